@@ -1,0 +1,79 @@
+/** Extracts the floating addresses from a scenario's configuration file, even if a daemon would reject that file. */
+import type { Scenario } from './scenario.js';
+
+export interface ScenarioFloatingAddress {
+  package: string;
+  /** The IP address without its prefix length. */
+  address: string;
+  net: string;
+  /** The address's own MAC, if it has one. */
+  mac?: string;
+}
+
+interface WrittenPackages {
+  [name: string]: { resources?: { address?: string; net?: string; mac?: string }[] } | null;
+}
+
+interface WrittenNodes {
+  [name: string]: Record<string, { primary?: string; standby?: string | string[] }>;
+}
+
+export function floatingAddresses(scenario: Scenario): ScenarioFloatingAddress[] {
+  const packages = (scenario.cluster['packages'] ?? {}) as WrittenPackages;
+  return Object.entries(packages).flatMap(([name, given]) =>
+    (given?.resources ?? []).flatMap(({ address, net, mac }) =>
+      address === undefined || net === undefined
+        ? []
+        : [
+            {
+              package: name,
+              address: address.split('/')[0]!,
+              net,
+              ...(mac !== undefined && { mac: mac.toLowerCase() }),
+            },
+          ],
+    ),
+  );
+}
+
+/**
+ * Returns the scenario with the replacement configuration that the `new-file` fault installs, as if all nodes had
+ * loaded it.
+ */
+export function scenarioAfterConfigChange(scenario: Scenario): Scenario {
+  return { ...scenario, cluster: { ...scenario.cluster, ...scenario.later } };
+}
+
+/**
+ * Returns the configuration that the scenario step `apply NAME` applies, without its `key` setting. Throws an Error if
+ * the scenario has no such file.
+ */
+export function getNamedConfig({ cluster, files }: Scenario, name: string): Record<string, unknown> {
+  if (!(name in files))
+    throw new Error(
+      `the scenario does not define a file named "${name}". Its files are: ${Object.keys(files).join(', ')}`,
+    );
+  return { ...cluster, ...files[name] };
+}
+
+/** Returns the floating addresses of the initial configuration and of every configuration that may be applied. */
+function allFloatingAddresses(scenario: Scenario): ScenarioFloatingAddress[] {
+  const later = Object.keys(scenario.files).map((name) => ({ ...scenario, cluster: getNamedConfig(scenario, name) }));
+  return [scenario, ...later].flatMap(floatingAddresses);
+}
+
+/** Maps each switch to the floating addresses that may answer on it, because a NIC of their network is connected to it. */
+export function floatingAddressesBySwitch(scenario: Scenario): Map<string, string[]> {
+  const nodes = (scenario.cluster['nodes'] ?? {}) as WrittenNodes;
+  const found = new Map<string, string[]>();
+  for (const { address, net } of allFloatingAddresses(scenario)) {
+    for (const [node, nics] of Object.entries(scenario.topology.nodes)) {
+      const { primary, standby } = nodes[node]?.[net] ?? {};
+      for (const nic of [primary ?? [], standby ?? []].flat()) {
+        const at = nics[nic];
+        if (at !== undefined && !found.get(at)?.includes(address)) found.set(at, [...(found.get(at) ?? []), address]);
+      }
+    }
+  }
+  return found;
+}

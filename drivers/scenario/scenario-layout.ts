@@ -1,0 +1,121 @@
+/**
+ * Describes the layout of a scenario as plain data for reports: nodes and their NICs, switches, clients, the arbiter
+ * and packages.
+ */
+import { floatingAddresses } from './floating.js';
+import type { Scenario } from './scenario.js';
+
+export interface ScenarioLayoutNic {
+  name: string;
+  /** The NIC's cable, or one cable per port for a bond or team. */
+  cables: { card: string; switch: string }[];
+  /** The NIC's network in the configuration file. It is null if baton does not manage the NIC. */
+  net: string | null;
+  role: 'primary' | 'standby' | null;
+  /** Whether the network carries only heartbeats. */
+  private: boolean;
+}
+
+export interface ScenarioLayout {
+  switches: { name: string; private: boolean }[];
+  trunks: { name: string; ends: [string, string] }[];
+  /** The nodes. `addresses` lists a node's own (non-floating) addresses without prefix lengths. */
+  nodes: { name: string; nics: ScenarioLayoutNic[]; addresses: string[] }[];
+  /** The nodes at the ends of the serial line. It is empty if there is no serial line. */
+  serial: string[];
+  clients: { name: string; switch: string; addresses: string[]; arbiter: boolean }[];
+  /** The number of shared disks that serve as the arbiter. */
+  disks: number;
+  packages: { name: string; nodes: string[]; addresses: string[] }[];
+}
+
+interface WrittenNet {
+  primary?: string;
+  standby?: string | string[];
+  address?: string | string[];
+  device?: string;
+}
+
+interface WrittenFile {
+  nodes?: Record<string, Record<string, WrittenNet | null>>;
+  nets?: Record<string, { heartbeat?: string } | null>;
+  quorum?: { arbiter?: { disk?: string | string[] } } | string;
+  packages?: Record<string, { nodes?: string[] } | null>;
+}
+
+/**
+ * Builds the layout from the configuration file as written, which may be invalid. Anything that is not understood is
+ * left out.
+ */
+export function describeScenarioLayout(scenario: Scenario): ScenarioLayout {
+  const file = scenario.cluster as WrittenFile;
+  const { topology } = scenario;
+  const nodes = Object.keys(topology.nodes).map((name) => describeNode(scenario, file, name));
+  const members = [topology.arbiter, ...topology.members];
+  const clients = Object.entries(topology.clients).map(([name, client]) => ({
+    name,
+    switch: client.switch,
+    addresses: client.addresses.map(stripPrefixLength),
+    arbiter: members.includes(name),
+  }));
+  return {
+    switches: topology.switches.map((name) => {
+      const nics = nodes.flatMap((node) =>
+        node.nics.filter((nic) => nic.cables.some((cable) => cable.switch === name)),
+      );
+      const quiet = nics.length > 0 && nics.every((nic) => nic.private);
+      return { name, private: quiet && !clients.some((client) => client.switch === name) };
+    }),
+    trunks: topology.trunks.map((trunk) => ({
+      name: trunk,
+      ends: splitTrunkNameIntoSwitches(trunk, topology.switches),
+    })),
+    nodes,
+    serial: nodes.map(({ name }) => name).filter((name) => file.nodes?.[name]?.['serial']?.device !== undefined),
+    clients,
+    disks: countArbiterDisks(file),
+    packages: Object.entries(file.packages ?? {}).map(([name, written]) => ({
+      name,
+      nodes: [...(written?.nodes ?? [])],
+      addresses: floatingAddresses(scenario).flatMap((one) => (one.package === name ? [one.address] : [])),
+    })),
+  };
+}
+
+/** Splits a trunk name into the names of its two switches, which may themselves contain dashes. */
+export function splitTrunkNameIntoSwitches(name: string, switches: readonly string[]): [string, string] {
+  const words = name.split('-');
+  for (let i = 1; i < words.length; i++) {
+    const ends: [string, string] = [words.slice(0, i).join('-'), words.slice(i).join('-')];
+    if (ends.every((end) => switches.includes(end))) return ends;
+  }
+  return [words[0]!, words.slice(1).join('-')];
+}
+
+function describeNode({ topology }: Scenario, file: WrittenFile, name: string): ScenarioLayout['nodes'][number] {
+  const nets = Object.entries(file.nodes?.[name] ?? {});
+  const lags = topology.lags[name] ?? {};
+  const cards = topology.nodes[name] ?? {};
+  const bundled = Object.values(lags).flatMap(({ ports }) => ports);
+  const names = [...Object.keys(cards).filter((card) => !bundled.includes(card)), ...Object.keys(lags)];
+  const nics = names.map((nic): ScenarioLayoutNic => {
+    const ports = lags[nic]?.ports ?? [nic];
+    const [net, written] = nets.find(([, given]) => [given?.primary, given?.standby].flat().includes(nic)) ?? [];
+    return {
+      name: nic,
+      cables: ports.flatMap((card) => (cards[card] === undefined ? [] : [{ card, switch: cards[card] }])),
+      net: net ?? null,
+      role: !written ? null : written.primary === nic ? 'primary' : 'standby',
+      private: net !== undefined && file.nets?.[net]?.heartbeat === 'private',
+    };
+  });
+  return { name, nics, addresses: nets.flatMap(([, given]) => [given?.address ?? []].flat()).map(stripPrefixLength) };
+}
+
+function countArbiterDisks({ quorum }: WrittenFile): number {
+  return typeof quorum === 'object' ? [quorum.arbiter?.disk ?? []].flat().length : 0;
+}
+
+function stripPrefixLength(address: string): string {
+  return address.split('/')[0]!;
+}

@@ -1,0 +1,122 @@
+/**
+ * Holds the configuration files of a simulated host: the file on its disk, and the stored texts and the record in its
+ * state directory.
+ */
+import { computeConfigChange, whyChangeIsRefused } from '../../src/config/change.js';
+import type { Cluster } from '../../src/config/cluster.js';
+import { ClusterFileError } from '../../src/config/problem.js';
+import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../src/core/revision.js';
+import {
+  shouldOverwriteConfigFile,
+  classifyConfigFileOnDisk,
+  initialRevisionRecord,
+  configTextId,
+  selectStartupConfig,
+  withRunningConfig,
+  type RevisionRecord,
+} from '../../src/core/revision-record.js';
+import type { ScenarioConfigFiles } from './cluster-files.js';
+import type { SimulatedStateDisk } from './disk.js';
+import type { Host } from './host.js';
+
+export class SimulatedConfigStore {
+  /** The text of the configuration file on disk. */
+  onDisk: string;
+  readonly #files: ScenarioConfigFiles;
+  readonly #host: Host;
+  readonly #disk: SimulatedStateDisk;
+  readonly #stored = new Map<ConfigTextId, string>();
+  #storedRecord: RevisionRecord | null = null;
+  /** The configuration texts that the daemon holds in memory. */
+  readonly #texts = new Map<ConfigTextId, string>();
+  #record: RevisionRecord;
+
+  constructor(files: ScenarioConfigFiles, host: Host, disk: SimulatedStateDisk, onDisk: string) {
+    this.#files = files;
+    this.#host = host;
+    this.#disk = disk;
+    this.onDisk = onDisk;
+    this.#record = initialRevisionRecord(configTextId(onDisk));
+  }
+
+  /** Whether a restarted daemon would run the same configuration as the current one. */
+  get isUnchanged(): boolean {
+    const stored = this.#storedRecord ?? initialRevisionRecord(configTextId(this.onDisk));
+    return selectStartupConfig(stored, configTextId(this.onDisk)).id === this.#record.running.id;
+  }
+
+  /** Returns the configuration that a starting daemon runs. */
+  start(): { cluster: Cluster; file: RunningConfig } {
+    this.#texts.clear();
+    const diskId = this.addText(this.onDisk);
+    const record = this.#storedRecord ?? initialRevisionRecord(diskId);
+    const file = selectStartupConfig(record, diskId);
+    this.#record = { ...record, running: file };
+    return { cluster: this.clusterOf(file.id), file };
+  }
+
+  /** Empties the state directory. */
+  lose(): void {
+    this.#stored.clear();
+    this.#storedRecord = null;
+  }
+
+  /** Keeps a configuration text that an operator passes to the daemon, and returns its ID. */
+  addText(text: string): ConfigTextId {
+    const id = configTextId(text);
+    this.#texts.set(id, text);
+    return id;
+  }
+
+  clusterOf(id: ConfigTextId): Cluster {
+    return this.#files.read(this.#textOf(id)!);
+  }
+
+  /** Reads and validates a configuration. In the simulator, the transfer payload is the plain text of the file. */
+  read(id: ConfigTextId, payload: string | undefined, running: Cluster): ConfigReadResult | null {
+    if (payload !== undefined && configTextId(payload) === id) this.addText(payload);
+    const text = this.#textOf(id);
+    if (text === undefined) return null;
+    try {
+      const cluster = this.#files.read(text);
+      const problems = [...whyChangeIsRefused(running, cluster), ...this.#missingNics(running, cluster)];
+      if (!this.#store([id])) problems.push(`cannot write to the state directory: ${this.#disk.refusal!.text}`);
+      return { parcel: text, problems, warnings: [], change: computeConfigChange(running, cluster) };
+    } catch (error) {
+      if (!(error instanceof ClusterFileError)) throw error;
+      return { parcel: text, problems: [error.message], warnings: [], change: null };
+    }
+  }
+
+  recordRunningFile(file: RunningConfig): void {
+    const before = this.#record.running.id;
+    this.#record = withRunningConfig(this.#record, file);
+    if (!this.#store([before, file.id])) return;
+    if (
+      shouldOverwriteConfigFile(file) &&
+      classifyConfigFileOnDisk(this.#record, configTextId(this.onDisk)) !== 'edited'
+    ) {
+      this.onDisk = this.#textOf(file.id)!;
+      this.#record.onDisk = file.id;
+    }
+    this.#storedRecord = this.#record;
+  }
+
+  #textOf(id: ConfigTextId): string | undefined {
+    return this.#texts.get(id) ?? this.#stored.get(id);
+  }
+
+  #store(ids: readonly ConfigTextId[]): boolean {
+    if (this.#disk.refusal === null) for (const id of ids) this.#stored.set(id, this.#textOf(id)!);
+    return this.#disk.refusal === null;
+  }
+
+  #missingNics(running: Cluster, cluster: Cluster): string[] {
+    const nicsIn = ({ nodes }: Cluster): string[] =>
+      nodes
+        .find(({ name }) => name === this.#host.name)
+        ?.nets.flatMap(({ primary, standby }) => [primary, ...standby]) ?? [];
+    const missing = nicsIn(cluster).filter((nic) => !this.#host.nics.has(nic) && !nicsIn(running).includes(nic));
+    return missing.map((nic) => `interface ${nic} does not exist`);
+  }
+}

@@ -1,0 +1,216 @@
+/**
+ * Simulates the worker that writes the lease to nftables in three steps: add an expiring token, check the lease, and
+ * commit if the token still exists (rules G2 to G4). Each transaction takes as long as a kernel commit. The process may
+ * be frozen between any two steps, but a submitted transaction still completes.
+ */
+import type { Action } from '../../src/core/action.js';
+import type { GateOutcome, Ms } from '../../src/core/input.js';
+import { generateGateTransactions, type GateTransactionResult, type GateTransaction } from '../gate-write.js';
+import type { Host } from './host.js';
+import type { Random } from './random.js';
+
+type WriteGate = Extract<Action, { kind: 'write-gate' }>;
+
+/**
+ * The duration of a commit. With probability `LOCK_CONTENTION_CHANCE`, it takes longer because another commit holds the
+ * kernel's lock.
+ */
+const COMMIT_MS = { from: 0.05, to: 1 };
+const CONTENDED_COMMIT_MS = { from: 5, to: 60 };
+const LOCK_CONTENTION_CHANCE = 0.003;
+/** The delay between a flush of the nftables rules and the notification about it. */
+const NOTICE_MS = { from: 0.3, to: 3 };
+
+export interface GateWorkerOptions {
+  host: Host;
+  random: Random;
+  /** The floating addresses in the configuration file. */
+  floating: readonly string[];
+  tokenMs: Ms;
+  /** Returns the time on this node's own clock, in which leases are expressed. */
+  now: () => Ms;
+  written: (id: number, outcome: GateOutcome, tookMs: Ms) => void;
+  lost: (text: string) => void;
+  /**
+   * Called between any two steps of a write, at the points where the whole process, including this worker, may be
+   * frozen.
+   */
+  mayPause: () => void;
+}
+
+export class SimulatedGateWorker {
+  #options: GateWorkerOptions;
+  #waiting: WriteGate | null = null;
+  #busy = false;
+  #ended = false;
+  #frozen = 0;
+  #held: (() => void)[] = [];
+  #key = 0;
+  #floating: ReadonlySet<string>;
+  /** The floating addresses of earlier configurations. They are kept until the first write under the current one. */
+  #previousAddresses: string[] = [];
+  /**
+   * The IDs of three lease write requests: the newest, the one being written, and the newest under an earlier
+   * configuration.
+   */
+  #posted = 0;
+  #writing = 0;
+  #lastIdOfPreviousConfig = 0;
+
+  constructor(options: GateWorkerOptions) {
+    this.#options = options;
+    this.#floating = new Set(options.floating);
+    const { gate } = options.host;
+    gate.install(options.floating);
+    gate.onFlushed = () => this.#after(NOTICE_MS, () => this.#restoreRules());
+  }
+
+  /**
+   * Applies a new list of floating addresses. Additions take effect immediately, and removals with the first write that
+   * is requested after this call.
+   */
+  applyConfig(floating: readonly string[], tokenMs: Ms): void {
+    this.#options = { ...this.#options, floating, tokenMs };
+    this.#previousAddresses.push(...this.#floating);
+    this.#floating = new Set(floating);
+    this.#lastIdOfPreviousConfig = this.#posted;
+    if (this.#options.host.gate.isInstalled) this.#options.host.gate.install(floating);
+  }
+
+  /**
+   * Queues a write of the lease to the simulated nftables rules. If several writes are queued, only the newest is
+   * performed.
+   */
+  post(action: WriteGate): void {
+    this.#waiting = action;
+    this.#posted = action.id;
+    if (!this.#busy) this.#next();
+  }
+
+  freeze(): void {
+    this.#frozen++;
+  }
+
+  thaw(): void {
+    if (--this.#frozen > 0) return;
+    for (const held of this.#held.splice(0)) this.#go(held);
+  }
+
+  end(): void {
+    this.#ended = true;
+    this.#options.host.gate.onFlushed = () => {};
+  }
+
+  #next(): void {
+    const action = this.#waiting;
+    this.#waiting = null;
+    this.#busy = action !== null;
+    if (action === null) return;
+    const { tokenMs, now, written } = this.#options;
+    const startedAt = now();
+    let newest = action;
+    this.#writing = action.id;
+    const newer = (): WriteGate | null => {
+      if (this.#waiting === null) return null;
+      newest = this.#waiting;
+      this.#writing = newest.id;
+      this.#waiting = null;
+      return newest;
+    };
+    this.#advanceWrite(generateGateTransactions(action, { tokenMs, now, newer }), (outcome) => {
+      written(newest.id, outcome, now() - startedAt);
+      this.#next();
+    });
+  }
+
+  #advanceWrite(
+    write: ReturnType<typeof generateGateTransactions>,
+    answer: (outcome: GateOutcome) => void,
+    last: GateTransactionResult = 'done',
+  ): void {
+    const step = write.next(last);
+    if (step.done) {
+      answer(step.value);
+      return;
+    }
+    const transact = (): void =>
+      this.#commit(
+        () => this.#transact(step.value),
+        (done) => {
+          if (done === 'missing') answer(MISSING);
+          // The write came too late, because its token has expired. The Linux driver retries immediately, whereas the
+          // simulator reports each refusal to the node, which requests a new write.
+          else if (done === 'token-over') answer({ ok: false, why: 'late' });
+          else this.#advanceWrite(write, answer, done);
+        },
+      );
+    if (step.value.do === 'act') this.#pausing(transact);
+    else transact();
+  }
+
+  #transact(asked: GateTransaction): GateTransactionResult | 'missing' {
+    const { gate } = this.#options.host;
+    switch (asked.do) {
+      case 'arm':
+        return gate.arm(++this.#key, asked.forMs);
+      case 'act':
+        return this.#done(gate.open(this.#key, asked.held, asked.forMs));
+      case 'close':
+        return this.#done(gate.close([]));
+      case 'expire':
+        return gate.close([...gate.held]);
+    }
+  }
+
+  /**
+   * Stops filtering the addresses of earlier configurations after the first successful lease write under the current
+   * one.
+   */
+  #done<T extends string>(outcome: T): T {
+    if (outcome !== 'done' || this.#writing <= this.#lastIdOfPreviousConfig) return outcome;
+    this.#previousAddresses = [];
+    this.#options.host.gate.setFloatingAddresses(this.#floating);
+    return outcome;
+  }
+
+  /**
+   * Commits a transaction. The kernel commits even if the process is frozen, and the process reads the result once it
+   * runs.
+   */
+  #commit<T>(effect: () => T, then: (result: T) => void): void {
+    const { host, random } = this.#options;
+    const span = random.unit() < LOCK_CONTENTION_CHANCE ? CONTENDED_COMMIT_MS : COMMIT_MS;
+    const { boot } = host;
+    host.world.clock.after(host.slowMs + random.between(span.from, span.to), () => {
+      // The host lost power during the commit.
+      if (host.boot !== boot) return;
+      const result = effect();
+      this.#pausing(() => then(result));
+    });
+  }
+
+  #restoreRules(): void {
+    const { host, lost } = this.#options;
+    this.#commit(
+      () => host.gate.install([...this.#floating, ...this.#previousAddresses]),
+      () => lost("baton's nftables tables were removed"),
+    );
+  }
+
+  #pausing(run: () => void): void {
+    if (!this.#ended) this.#options.mayPause();
+    this.#go(run);
+  }
+
+  #after(span: { from: Ms; to: Ms }, run: () => void): void {
+    this.#options.host.world.clock.after(this.#options.random.between(span.from, span.to), () => this.#go(run));
+  }
+
+  #go(run: () => void): void {
+    if (this.#ended) return;
+    if (this.#frozen > 0) this.#held.push(run);
+    else run();
+  }
+}
+
+const MISSING: GateOutcome = { ok: false, why: 'failed', text: 'No such file or directory' };

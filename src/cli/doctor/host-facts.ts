@@ -1,0 +1,297 @@
+/**
+ * Collects the facts about this host that `baton doctor` evaluates. It changes nothing, and omits whatever it cannot
+ * read.
+ */
+import { accessSync, constants, existsSync, readlinkSync, statfsSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { DaemonStatus } from '../../client/document.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { KeyError, readClusterKeys } from '../../config/key.js';
+import { checkArbiterEndpoints, type ArbiterFinding } from '../../host/quorum/arbiter-readiness.js';
+import { checkArbiterDisksWithTimeout, type ArbiterDiskFinding } from '../../host/quorum/disk-readiness.js';
+import { checkSerialLine, type SerialLineFinding } from '../../host/network/serial-readiness.js';
+import { checkFenceAgents, type FenceFinding } from '../../host/quorum/fence-readiness.js';
+import { checkPackagePrograms, type ProgramFinding } from '../../host/programs/program-readiness.js';
+import { checkSocketGroup, type UnixGroupProblem } from '../../host/group.js';
+import { checkHeartbeatPort, type UdpPortConflictFinding } from '../../host/network/port-holder.js';
+import { checkPrivilegesIfRoot, type PrivilegeFinding } from '../../host/privileges.js';
+import { listHostNics, type HostNic } from '../../host/host.js';
+import { listDirectoryOrEmpty, readFileOrNull } from '../../host/host-files.js';
+import { checkNetworkConfigFiles, type NetworkFileFinding } from '../../host/network/network-files.js';
+import { resolveAltname } from '../../host/network/altnames.js';
+import { isProgramInPath } from '../../../drivers/program.js';
+import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
+import { definesGateTables, stripGateTables } from './gate-tables.js';
+import { commandOutput } from './command-output.js';
+import { probeSilentPeers } from './peer-probe.js';
+
+export interface HostProcess {
+  pid: number;
+  name: string;
+  args: string[];
+}
+
+export interface HostFacts {
+  cluster: Cluster;
+  self: ClusterNode;
+  host: HostNic[];
+  /** The programs that baton's commands and test lab need but that are not installed. */
+  missingTools: string[];
+  processes: HostProcess[];
+  /** The current values of the relevant sysctls. A value is null if the sysctl does not exist. */
+  settings: { nic: string; role: 'primary' | 'standby'; name: string; value: string | null }[];
+  /** Maps each NIC whose addresses systemd-networkd removes on carrier loss to the base name of its .network file. */
+  networkd: Record<string, string>;
+  /** The NICs whose addresses NetworkManager removes on carrier loss. */
+  networkManager: string[];
+  /** The lines of /etc/network/interfaces and interfaces.d that name a NIC. */
+  interfaces: { nic: string; line: string }[];
+  /** The policy rules, nexthop objects, firewall rules and bound sockets that refer to a NIC by name. */
+  naming: { nic: string; kind: 'rule' | 'nexthop' | 'firewall' | 'socket'; text: string }[];
+  /** The floating addresses that appear in the host's network configuration files. */
+  networkFiles: NetworkFileFinding[];
+  /** The host's firewall files that contain a saved copy of baton's nftables tables. */
+  savedGates: string[];
+  packetSockets: boolean;
+  nftables: boolean;
+  /** The problem with the cluster key, or null if there is none. */
+  key: string | null;
+  /** The problems with the etcd arbiter or its certificates. */
+  arbiter: ArbiterFinding[];
+  /** The problems with the arbiter disks. */
+  disks: ArbiterDiskFinding[];
+  /** The problems with the serial line. */
+  line: SerialLineFinding[];
+  fencing: FenceFinding[];
+  /** The problems with the Unix group of the control socket. */
+  group: UnixGroupProblem[];
+  /** The problems with the commands and systemd units of packages. */
+  programs: ProgramFinding[];
+  /** The privileges that batond needs but the kernel denies. */
+  privileges: PrivilegeFinding[];
+  /** The other programs that are bound to the UDP heartbeat port. */
+  port: UdpPortConflictFinding[];
+  /** The daemon's directories that cannot be written. `problem` continues a sentence that begins with the directory's name. */
+  directories: { name: 'run' | 'state'; problem: string }[];
+  /** Maps each node that sends no heartbeats to a description of how it responds to ping, ARP or NDP. */
+  signs: Record<string, string>;
+  daemon: DaemonStatus | null;
+}
+
+export const REQUIRED_TOOLS = { ip: 'iproute2', nft: 'nftables', ping: 'iputils-ping' } as const;
+
+function networkNamespace(pid: string): string | null {
+  try {
+    return readlinkSync(`/proc/${pid}/ns/net`);
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Lists the processes in this network namespace. Processes in containers are omitted, because they have different NICs
+ * even if the names are the same.
+ */
+function processes(): HostProcess[] {
+  const own = networkNamespace('self');
+  return listDirectoryOrEmpty('/proc')
+    .filter((it) => /^\d+$/.test(it) && [null, own].includes(networkNamespace(it)))
+    .flatMap((pid) => {
+      const name = readFileOrNull(`/proc/${pid}/comm`)?.trim();
+      const args = readFileOrNull(`/proc/${pid}/cmdline`)?.split('\0').filter(Boolean) ?? [];
+      return name === undefined ? [] : [{ pid: Number(pid), name, args }];
+    });
+}
+
+function readSysctls(self: ClusterNode): HostFacts['settings'] {
+  return configuredNics(self).flatMap(({ nic, role }) =>
+    NIC_SYSCTLS.filter((setting) => setting.role === 'both' || setting.role === role).map(({ name }) => ({
+      nic,
+      role,
+      name,
+      value: readFileOrNull(`/proc/sys/net/${name.replace('{nic}', nic)}`)?.trim() ?? null,
+    })),
+  );
+}
+
+export function configuredNics(self: ClusterNode): { nic: string; role: 'primary' | 'standby'; net: string }[] {
+  return self.nets.flatMap(({ net, primary, standby }) => [
+    { nic: primary, role: 'primary' as const, net },
+    ...standby.map((nic) => ({ nic, role: 'standby' as const, net })),
+  ]);
+}
+
+function networkd(host: readonly HostNic[]): Record<string, string> {
+  return Object.fromEntries(
+    host.flatMap(({ nic, ifindex }) => {
+      const state = readFileOrNull(`/run/systemd/netif/links/${ifindex}`) ?? '';
+      const stateValue = (key: string): string =>
+        new RegExp(`^${key}=(.*)$`, 'm').exec(state)?.[1]?.replaceAll('"', '') ?? '';
+      const file = stateValue('NETWORK_FILE');
+      if (file === '' || stateValue('ADMIN_STATE') === 'unmanaged') return [];
+      const files = [file, ...stateValue('NETWORK_FILE_DROPINS').split(':').filter(Boolean)];
+      const last = (key: string): string | undefined =>
+        files
+          .flatMap((path) => [
+            ...(readFileOrNull(path) ?? '').matchAll(new RegExp(`^\\s*${key}\\s*=\\s*(\\S+)\\s*$`, 'gim')),
+          ])
+          .at(-1)?.[1];
+      // ConfigureWithoutCarrier keeps a NIC's addresses when the carrier is lost, unless IgnoreCarrierLoss says otherwise.
+      const ignoresCarrierLoss = /^(?:yes|true|on|1|infinity)$/i.test(
+        last('IgnoreCarrierLoss') ?? last('ConfigureWithoutCarrier') ?? '',
+      );
+      return ignoresCarrierLoss ? [] : [[nic, basename(file)]];
+    }),
+  );
+}
+
+async function networkManager(): Promise<string[]> {
+  const lines = (await commandOutput('nmcli', ['-t', '-f', 'DEVICE,STATE', 'device']))?.split('\n') ?? [];
+  const folder = '/etc/NetworkManager/conf.d';
+  const settled = listDirectoryOrEmpty(folder)
+    .map((file) => readFileOrNull(join(folder, file)) ?? '')
+    .filter((text) => /^\s*ignore-carrier\s*=\s*(?:yes|true|on|1)\s*$/im.test(text))
+    .flatMap((text) => [...text.matchAll(/interface-name:([^\s;,]+)/g)].map(([, nic]) => nic));
+  return lines.flatMap((line) => {
+    const [nic = '', state] = line.split(':');
+    return state === undefined || state === 'unmanaged' || settled.includes(nic) ? [] : [nic];
+  });
+}
+
+function interfaces(): HostFacts['interfaces'] {
+  const folder = '/etc/network/interfaces.d';
+  const files = ['/etc/network/interfaces', ...listDirectoryOrEmpty(folder).map((file) => join(folder, file))];
+  return files.flatMap((file) =>
+    (readFileOrNull(file) ?? '').split('\n').flatMap((raw) => {
+      const line = raw.trim();
+      const fields = line.split(/\s+/);
+      if (fields[0] !== 'iface' && fields[0] !== 'allow-hotplug') return [];
+      const nics = fields[0] === 'iface' ? fields.slice(1, 2) : fields.slice(1);
+      return nics.map((nic) => ({ nic, line }));
+    }),
+  );
+}
+
+async function findNicReferences(nics: readonly string[]): Promise<HostFacts['naming']> {
+  const [rules4, rules6, nexthops, firewall, sockets] = await Promise.all([
+    commandOutput('ip', ['rule', 'show']),
+    commandOutput('ip', ['-6', 'rule', 'show']),
+    commandOutput('ip', ['nexthop', 'show']),
+    commandOutput('nft', ['list', 'ruleset']),
+    commandOutput('ss', ['-Htuna']),
+  ]);
+  const found: HostFacts['naming'] = [];
+  const seek = (
+    kind: HostFacts['naming'][number]['kind'],
+    text: string | null,
+    names: (nic: string) => string[],
+  ): void => {
+    for (const line of (text ?? '').split('\n')) {
+      for (const nic of nics) {
+        const shown = line.trim().replace(/\s+/g, ' ');
+        if (names(nic).some((name) => ` ${shown} `.includes(name))) found.push({ nic, kind, text: shown });
+      }
+    }
+  };
+  seek('rule', rules4, (nic) => [` iif ${nic} `, ` oif ${nic} `]);
+  seek('rule', rules6, (nic) => [` iif ${nic} `, ` oif ${nic} `]);
+  seek('nexthop', nexthops, (nic) => [` dev ${nic} `]);
+  seek('firewall', firewall && stripGateTables(firewall), (nic) => [`"${nic}"`]);
+  seek('socket', sockets, (nic) => [`%${nic}:`]);
+  return found;
+}
+
+/**
+ * Returns the firewall files that contain baton's tables. It searches the files that the nftables units of Debian and
+ * Fedora load, and their include directories.
+ */
+function savedGates(): string[] {
+  const folders = ['/etc/nftables', '/etc/nftables.d'];
+  const included = folders.flatMap((folder) => listDirectoryOrEmpty(folder).map((file) => join(folder, file)));
+  const files = ['/etc/nftables.conf', '/etc/sysconfig/nftables.conf', ...included];
+  return files.filter((file) => definesGateTables(readFileOrNull(file) ?? ''));
+}
+
+async function diskProblems(cluster: Cluster): Promise<ArbiterDiskFinding[]> {
+  try {
+    return await checkArbiterDisksWithTimeout(cluster, readClusterKeys(cluster.key));
+  } catch {
+    // Without the cluster key, it is impossible to verify which cluster the arbiter disks belong to. The missing key is
+    // reported separately.
+    return [];
+  }
+}
+
+function keyProblem(path: string): string | null {
+  try {
+    readClusterKeys(path);
+    return null;
+  } catch (error) {
+    if (error instanceof KeyError) return error.message;
+    throw error;
+  }
+}
+
+/** A disk with less free space than this counts as full. */
+const FREE_MIN_BYTES = 1024 * 1024;
+
+/**
+ * Returns why the directory is not writable, or null. A missing directory is fine, because batond creates it. The check
+ * runs only as root, because only root has the same access as batond.
+ */
+export function whyDirectoryIsNotWritable(path: string): string | null {
+  if (process.getuid?.() !== 0 || !existsSync(path)) return null;
+  try {
+    accessSync(path, constants.W_OK);
+    const { bavail, bsize } = statfsSync(path);
+    const free = bavail * bsize;
+    return free < FREE_MIN_BYTES ? `${path} is full (${Math.floor(free / 1024)} KiB left)` : null;
+  } catch (error) {
+    return `${path} cannot be written (${(error as NodeJS.ErrnoException).code ?? String(error)})`;
+  }
+}
+
+/** Collects all facts about this host. Throws an `Error` if the NICs cannot be listed. */
+export async function collectHostFacts(
+  cluster: Cluster,
+  self: ClusterNode,
+  daemon: DaemonStatus | null,
+  directories: Record<'run' | 'state', string>,
+): Promise<HostFacts> {
+  const host = await listHostNics();
+  return {
+    cluster,
+    self,
+    host,
+    missingTools: Object.keys(REQUIRED_TOOLS).filter((tool) => !isProgramInPath(tool)),
+    processes: processes(),
+    settings: readSysctls(self),
+    networkd: networkd(host),
+    networkManager: await networkManager(),
+    interfaces: interfaces().map(({ nic, line }) => ({ nic: resolveAltname(nic, host), line })),
+    naming: await findNicReferences(configuredNics(self).map(({ nic }) => nic)),
+    networkFiles: checkNetworkConfigFiles(cluster, host),
+    savedGates: savedGates(),
+    packetSockets: existsSync('/proc/net/packet'),
+    // Only root can query nftables, so for other users the check is skipped and nftables is assumed to work.
+    nftables:
+      process.getuid?.() !== 0 ||
+      existsSync('/sys/module/nf_tables') ||
+      (await commandOutput('nft', ['list', 'tables'])) !== null,
+    key: keyProblem(cluster.key),
+    arbiter: await checkArbiterEndpoints(cluster),
+    disks: await diskProblems(cluster),
+    line: checkSerialLine(self),
+    fencing: (await checkFenceAgents(cluster)).findings,
+    programs: await checkPackagePrograms(cluster, self),
+    group: await checkSocketGroup(cluster),
+    privileges: checkPrivilegesIfRoot(self),
+    port: checkHeartbeatPort(cluster, self),
+    directories: (['run', 'state'] as const).flatMap((name) => {
+      const problem = whyDirectoryIsNotWritable(directories[name]);
+      return problem === null ? [] : [{ name, problem }];
+    }),
+    signs: await probeSilentPeers(cluster, daemon),
+    daemon,
+  };
+}

@@ -1,0 +1,73 @@
+/**
+ * Derives events from the differences between two status snapshots. A node's event log does not cover locks, or the
+ * NICs and packages of other nodes, but its status does.
+ */
+import type { NodeLogEntry } from '../../simulation/pages/absence.js';
+import type { NodeStatus } from '../../core/status.js';
+import { UNKNOWN_STATE, nicHealthAndReason, packageDisplayState } from './snapshot.js';
+
+/**
+ * Returns the events that lead from `before` to `after`. If `before` is null, every current state becomes an event. The
+ * `node` of an event is the node that it concerns.
+ */
+export function eventsFromStatusChange(before: NodeStatus | null, after: NodeStatus): NodeLogEntry[] {
+  return [...nicEvents(before, after), ...packageEvents(before, after), ...(before ? lockEvents(before, after) : [])];
+}
+
+function nicEvents(before: NodeStatus | null, after: NodeStatus): NodeLogEntry[] {
+  return after.peers.flatMap(({ node, nics = {} }) =>
+    Object.keys(nics).flatMap((nic): NodeLogEntry[] => {
+      const from = before === null ? UNKNOWN_STATE : nicHealthAndReason(before, node, nic);
+      const to = nicHealthAndReason(after, node, nic);
+      if (from === to || to === UNKNOWN_STATE) return [];
+      return [{ at: after.now, node, event: 'nic-health', nic, from, to, cause: to.split(' ')[1] ?? 'said-so' }];
+    }),
+  );
+}
+
+function packageEvents(before: NodeStatus | null, after: NodeStatus): NodeLogEntry[] {
+  return after.packages.flatMap((one): NodeLogEntry[] => {
+    const previous = before?.packages.find(({ name }) => name === one.name);
+    const from = before && previous ? packageDisplayState(before, previous).text : UNKNOWN_STATE;
+    const to = packageDisplayState(after, one).text;
+    if (one.node === after.node || (from === to && previous?.node === one.node)) return [];
+    const [reason] = one.reasons ?? [];
+    return [
+      {
+        at: one.since > (before?.now ?? -Infinity) ? one.since : after.now,
+        node: one.node ?? previous?.node ?? after.node,
+        event: 'package',
+        package: one.name,
+        from,
+        to,
+        cause: to === UNKNOWN_STATE ? 'node-lost' : (reason?.cause ?? 'document'),
+        evidence: {
+          ...(reason?.text && { text: reason.text }),
+          ...(reason?.from && { 'previous node': reason.from }),
+          epoch: one.epoch,
+        },
+      },
+    ];
+  });
+}
+
+function lockEvents(before: NodeStatus, after: NodeStatus): NodeLogEntry[] {
+  const onlyIn = ({ locks = [] }: NodeStatus, other: NodeStatus) =>
+    locks.filter(({ what, name }) => !other.locks?.some((lock) => lock.what === what && lock.name === name));
+  const lockEvent = (cause: string, what: string, name: string, text: string): NodeLogEntry => ({
+    at: after.now,
+    node: after.node,
+    event: 'operator',
+    ...(what === 'node' ? { peer: name } : { package: name }),
+    cause,
+    evidence: { text },
+  });
+  return [
+    ...onlyIn(after, before).map(({ what, name, owner, reason }) =>
+      lockEvent(`${what}-lock`, what, name, `${owner} locked ${what} ${name}: ${reason}`),
+    ),
+    ...onlyIn(before, after).map(({ what, name, owner }) =>
+      lockEvent(`${what}-unlock`, what, name, `The lock that ${owner} set on ${what} ${name} was released`),
+    ),
+  ];
+}

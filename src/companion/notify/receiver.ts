@@ -1,0 +1,102 @@
+/** Names the receivers that are configured under `notify`, and sends one message to one receiver. */
+import { basename } from 'node:path';
+import { escapeControlCharacters } from '../../config/reading/characters.js';
+import type { NotifyDestination, Notification } from '../../config/model/notification.js';
+import { parseServerUrl } from '../../config/values/server-url.js';
+import { receiverSecrets } from '../../config/redaction/secrets.js';
+import type { Ms } from '../../core/input.js';
+import { REDACTED_PLACEHOLDER } from '../../core/secret.js';
+import { truncateText, type NotificationMessage } from './message.js';
+import { MessageRejectedError } from './transport/rejected.js';
+
+/**
+ * A configured receiver with its name, such as `webhook hooks.example.com`. The name contains no secret, and stays the
+ * same when a password is changed.
+ */
+export type Receiver = Notification & { name: string };
+
+export interface DeliveryFailure {
+  /** The error message, with secrets redacted. */
+  text: string;
+  /** Whether the receiver will never accept this message, although it may accept others. */
+  isFinal: boolean;
+}
+
+const ANSWERS_WITHIN_MS: Ms = 15_000;
+
+export function namedReceivers(notify: readonly Notification[]): Receiver[] {
+  const names = notify.map((it) => `${it.kind} ${destinationLabel(it)}`);
+  return notify.map((it, i) => {
+    const before = names.slice(0, i).filter((name) => name === names[i]).length;
+    return { ...it, name: before === 0 ? names[i]! : `${names[i]} #${before + 1}` };
+  });
+}
+
+function destinationLabel(to: NotifyDestination): string {
+  switch (to.kind) {
+    case 'webhook':
+      return new URL(to.url).host;
+    case 'mail':
+      return to.to.join(', ');
+    case 'syslog':
+      return to.server.startsWith('/') ? to.server : parseServerUrl('syslog', to.server)!.host;
+    case 'snmp':
+      return to.host;
+    case 'exec':
+      return basename(to.command[0]!);
+  }
+}
+
+/** Makes one delivery attempt. Returns null on success and otherwise the failure, and never throws. */
+export async function deliverMessage(
+  to: NotifyDestination,
+  message: NotificationMessage,
+  signal?: AbortSignal,
+  withinMs = ANSWERS_WITHIN_MS,
+): Promise<DeliveryFailure | null> {
+  const ending = new AbortController();
+  const end = (): void => ending.abort();
+  const timer = setTimeout(end, withinMs);
+  signal?.addEventListener('abort', end);
+  const late = new Promise<never>((_, reject) =>
+    ending.signal.addEventListener('abort', () =>
+      reject(new Error(`the receiver did not respond within ${withinMs / 1000} s`)),
+    ),
+  );
+  try {
+    await Promise.race([late, send(to, message, ending.signal)]);
+    return null;
+  } catch (error) {
+    // A host with several addresses fails with an AggregateError that has one error per address and no message of its
+    // own.
+    const { message: text } = (error instanceof AggregateError ? error.errors[0] : error) as Error;
+    const redacted = receiverSecrets(to).reduce((rest, secret) => rest.replaceAll(secret, REDACTED_PLACEHOLDER), text);
+    return {
+      text: truncateText(escapeControlCharacters(redacted.trim()), 300),
+      isFinal: error instanceof MessageRejectedError,
+    };
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', end);
+    end();
+  }
+}
+
+/**
+ * Sends through the receiver's transport, which is loaded only if it is used. Each transport closes its connections
+ * when `signal` is aborted.
+ */
+async function send(to: NotifyDestination, message: NotificationMessage, signal: AbortSignal): Promise<void> {
+  switch (to.kind) {
+    case 'webhook':
+      return (await import('./transport/webhook.js')).send(to, message, signal);
+    case 'mail':
+      return (await import('./transport/mail.js')).send(to, message, signal);
+    case 'syslog':
+      return (await import('./transport/syslog.js')).send(to, message, signal);
+    case 'snmp':
+      return (await import('./transport/snmp.js')).send(to, message, signal);
+    case 'exec':
+      return (await import('./transport/exec.js')).send(to, message, signal);
+  }
+}

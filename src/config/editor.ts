@@ -1,0 +1,39 @@
+/** Edits the text of a configuration file while preserving its comments and the spelling of its values. */
+import { isScalar, isSeq, visit, type Document } from 'yaml';
+import { parseYamlDocument } from './reading/yaml-reader.js';
+
+interface Layout {
+  /**
+   * Whether to write the whole value on one line. Otherwise only lists of scalars, and the entries of other lists, are
+   * written inline.
+   */
+  isLine?: boolean;
+  comment?: string;
+}
+
+export class ConfigEditor {
+  readonly #document: Document;
+
+  constructor(text: string) {
+    this.#document = parseYamlDocument(text, { asWritten: true }).document;
+  }
+
+  /** Sets the value at a key path. Numbers and booleans must be passed as strings, which is how baton reads them. */
+  set(path: readonly string[], value: unknown, { isLine = false, comment }: Layout = {}): void {
+    const node = this.#document.createNode(value, { flow: isLine, aliasDuplicateObjects: false });
+    visit(node, {
+      Seq: (_, list) => void (list.flow = list.items.every(isScalar)),
+      Map: (_, map, above) => void (map.flow ||= above.some(isSeq)),
+    });
+    if (comment !== undefined) node.comment = ` ${comment}`;
+    this.#document.setIn(path, node);
+  }
+
+  remove(path: readonly string[]): void {
+    this.#document.deleteIn(path);
+  }
+
+  text(): string {
+    return this.#document.toString({ lineWidth: 0, singleQuote: true, flowCollectionPadding: true });
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * The result of parsing YAML. The parser reports every place where the text means something other than what its author
+ * probably intended.
+ */
+import {
+  isAlias,
+  isPair,
+  isScalar,
+  LineCounter,
+  parseAllDocuments,
+  stringify,
+  visit,
+  type Document,
+  type Scalar,
+  type SchemaOptions,
+  type YAMLError,
+} from 'yaml';
+import { findInvisibleCharacter } from './characters.js';
+import type { LocatedConfigProblem } from '../problem.js';
+
+export interface ParsedYaml {
+  document: Document;
+  lines: LineCounter;
+  value: unknown;
+  /** Warnings about text that was accepted as written but is probably a mistake. */
+  doubts: LocatedConfigProblem[];
+}
+
+export interface YamlReadOptions {
+  /**
+   * Whether values stay strings exactly as written, so that 0123 does not become 123 and 1.10 does not become 1.1.
+   * Otherwise YAML's numbers and booleans are recognized.
+   */
+  asWritten?: boolean;
+  /** The keys whose values are free text for people and may contain any character. */
+  prose?: readonly string[];
+}
+
+/** Thrown for invalid YAML. The problems are listed in the order in which they appear in the file. */
+export class YamlDocumentError extends Error {
+  override readonly name = 'YamlDocumentError';
+  constructor(readonly problems: LocatedConfigProblem[]) {
+    super(problems.map(({ line, column, text }) => `${line}:${column}: ${text}`).join('\n'));
+  }
+}
+
+/** The maximum number of values in a document after all aliases are expanded. */
+const VALUES_MAX = 1_000_000;
+
+const NUMBERS = ['int', 'float', 'bool'].map((name) => `tag:yaml.org,2002:${name}`);
+const TEXTS: SchemaOptions = {
+  customTags: (tags) => tags.filter((tag) => typeof tag === 'string' || !NUMBERS.includes(tag.tag)),
+};
+
+/** Serializes a value that was parsed with `asWritten` back to YAML. */
+export function stringifyYaml(value: unknown): string {
+  return stringify(value, TEXTS);
+}
+
+/** Parses a YAML document, and throws `YamlDocumentError` if it is invalid. An empty text has the value null. */
+export function parseYamlDocument(
+  written: string,
+  { asWritten = false, prose = [] }: YamlReadOptions = {},
+): ParsedYaml {
+  const text = withoutCodeFence(written);
+  const lines = new LineCounter();
+  const all = parseAllDocuments(text, {
+    lineCounter: lines,
+    prettyErrors: false,
+    merge: true,
+    ...(asWritten && TEXTS),
+  });
+  const at = (offset: number, text: string): LocatedConfigProblem => {
+    const { line, col } = lines.linePos(offset);
+    return { line: Math.max(1, line), column: Math.max(1, col), at: '', text };
+  };
+  // Ignore empty documents, which result from a `---` line at the beginning or end of the text.
+  const [document, second] = all.filter(({ contents, errors }) => !isNothing(contents) || errors.length > 0);
+  if (!document) return { document: parseAllDocuments('{}')[0]!, lines, value: null, doubts: [] };
+  const unseen = findInvisibleCharacters(document, text, prose, at);
+  // Invisible characters also cause errors later in the text, so report them first and on their own.
+  if (unseen.refused.length > 0) throw new YamlDocumentError(unseen.refused);
+  const found = [...document.errors, ...(second?.errors ?? [])].map((error) => at(error.pos[0], errorText(error)));
+  found.push(...misreadTags(document, text, at), ...(text.includes('*') ? misreadAliases(document, at) : []));
+  if (second)
+    found.push(
+      at(
+        second.contents?.range?.[0] ?? 0,
+        'a second YAML document starts here, after ---; remove it or move it to a separate file',
+      ),
+    );
+  if (found.length > 0) throw new YamlDocumentError(found.sort((a, b) => a.line - b.line || a.column - b.column));
+  keepKeysAsWritten(document);
+  const value: unknown = document.toJS({ maxAliasCount: -1 });
+  if (countExpandedValues(value, new Map()) > VALUES_MAX) {
+    const text = `the YAML aliases in this file expand to more than ${VALUES_MAX} values; use fewer nested aliases`;
+    throw new YamlDocumentError([at(firstAlias(document), text)]);
+  }
+  const cut = text.includes('#') ? findTruncatedPasswords(document, at) : [];
+  return { document, lines, value, doubts: [...unseen.doubted, ...cut] };
+}
+
+/**
+ * Turns Markdown code fence lines, copied from a web page along with the text, into comments. Line and column numbers
+ * are preserved.
+ */
+function withoutCodeFence(text: string): string {
+  return /^\s*```/.test(text) ? text.replace(/^```/gm, '#``') : text;
+}
+
+type At = (offset: number, text: string) => LocatedConfigProblem;
+
+function isNothing(contents: unknown): boolean {
+  return contents === null || (isScalar(contents) && contents.value === null && (contents.source ?? '') === '');
+}
+
+const FIX_HINTS: Partial<Record<YAMLError['code'], string>> = {
+  BAD_SCALAR_START: 'put the value in quotes',
+  BLOCK_AS_IMPLICIT_KEY: 'a value that contains a colon needs quotes',
+  TAB_AS_INDENT: 'indent with spaces',
+};
+
+function errorText({ code, message }: YAMLError): string {
+  const hint = FIX_HINTS[code];
+  return `not valid YAML: ${message.split('\n')[0]!}${hint === undefined ? '' : `; ${hint}`}`;
+}
+
+/**
+ * Finds values that YAML misreads as a tag or anchor. `password: !word` is an empty value with a tag, and `password:
+ * &word` is an anchor for an empty value.
+ */
+function misreadTags(document: Document, text: string, at: At): LocatedConfigProblem[] {
+  const found = document.warnings
+    .filter(({ code, pos }) => code === 'TAG_RESOLVE_FAILED' && !text.startsWith('!!', pos[0]))
+    .map(({ pos }) => at(pos[0], needsQuotesMessage('!', 'a tag')));
+  if (!text.includes('&')) return found;
+  visit(document, {
+    Scalar: (_, { anchor, range, value }) => {
+      if (anchor === undefined || value !== null || !range) return;
+      const start = text.lastIndexOf(`&${anchor}`, range[0]);
+      found.push(at(start, needsQuotesMessage('&', 'an anchor')));
+    },
+  });
+  return found;
+}
+
+/**
+ * Builds the message for a value that needs quotes. It omits the value, which may be a password; the position
+ * identifies it.
+ */
+const needsQuotesMessage = (sign: string, what: string): string =>
+  `YAML reads a value that starts with ${sign} as ${what}; put the value in quotes`;
+
+function misreadAliases(document: Document, at: At): LocatedConfigProblem[] {
+  const found: LocatedConfigProblem[] = [];
+  const known = new Set<string>();
+  visit(document, (_, node, path) => {
+    if (isAlias(node)) {
+      const { source, range } = node;
+      const isInside = path.some((above) => (above as Partial<Scalar>).anchor === source);
+      if (known.has(source) && !isInside) return;
+      const why = isInside ? 'is inside the value that it refers to' : 'has no matching anchor (&) earlier in the file';
+      found.push(
+        at(range?.[0] ?? 0, `this YAML alias (*) ${why}; if you meant a value that starts with *, put it in quotes`),
+      );
+    } else if ((node as Partial<Scalar> | null)?.anchor !== undefined) known.add((node as Scalar).anchor!);
+  });
+  return found;
+}
+
+function firstAlias(document: Document): number {
+  let offset = 0;
+  visit(document, {
+    Alias: (_, { range }) => {
+      offset = range?.[0] ?? 0;
+      return visit.BREAK;
+    },
+  });
+  return offset;
+}
+
+const INVALID_UTF8_MESSAGE =
+  'the text here is not valid UTF-8; save the file as UTF-8, or convert it (set -f to its current encoding): iconv -f WINDOWS-1252 -t UTF-8 FILE > NEW';
+
+/**
+ * Finds invisible characters. They are allowed in comments, cause a warning in quoted values, where they may be
+ * intended, and are errors elsewhere.
+ */
+function findInvisibleCharacters(document: Document, text: string, prose: readonly string[], at: At) {
+  const refused: LocatedConfigProblem[] = [];
+  const doubted: LocatedConfigProblem[] = [];
+  // Check the raw text first, because walking the document takes longer than parsing it and few files contain such
+  // characters.
+  if (!text.includes('\ufffd') && findInvisibleCharacter(text) === null) return { refused, doubted };
+  visit(document, {
+    Scalar: (_, node, path) => {
+      if (!node.range) return;
+      const [start, end] = node.range;
+      const source = text.slice(start, end);
+      const lost = source.indexOf('\ufffd');
+      if (lost >= 0) refused.push(at(start + lost, INVALID_UTF8_MESSAGE));
+      const pair = path.at(-1);
+      const isProse =
+        isPair(pair) && pair.value === node && isScalar(pair.key) && prose.includes(String(pair.key.value));
+      const unseen = isProse ? null : findInvisibleCharacter(source);
+      if (unseen === null) return;
+      const { index, name } = unseen;
+      const isPlain = node.type === 'PLAIN';
+      const message = isPlain
+        ? `the file contains ${name} here; remove it`
+        : `this value contains ${name}; remove it unless it is intended`;
+      (isPlain ? refused : doubted).push(at(start + index, message));
+    },
+  });
+  return { refused, doubted };
+}
+
+/** Finds passwords that a comment cuts short. In `password: one #two`, the value is only `one`. */
+function findTruncatedPasswords(document: Document, at: At): LocatedConfigProblem[] {
+  const found: LocatedConfigProblem[] = [];
+  visit(document, {
+    Pair: (_, { key, value }) => {
+      if (!isScalar(key) || !/pass/i.test(String(key.value)) || !isScalar(value)) return;
+      if (value.type !== 'PLAIN' || !/^\S/.test(value.comment ?? '') || !value.range) return;
+      found.push(
+        at(
+          value.range[1],
+          'the value ends here, because # starts a YAML comment; if the # is part of the value, put the value in quotes',
+        ),
+      );
+    },
+  });
+  return found;
+}
+
+/** Keeps mapping keys as they are written, so that a package named 0800 does not become 800, nor 1e3 become 1000. */
+function keepKeysAsWritten(document: Document): void {
+  visit(document, {
+    Pair: (_, { key }) => {
+      if (isScalar(key) && typeof key.value !== 'string' && key.source) key.value = key.source;
+    },
+  });
+}
+
+/**
+ * Counts the values as if every alias were expanded. Counts are cached, so that the time grows only with the size of
+ * the file.
+ */
+function countExpandedValues(value: unknown, known: Map<unknown, number>): number {
+  if (typeof value !== 'object' || value === null) return 1;
+  const before = known.get(value);
+  if (before !== undefined) return before;
+  const count = Object.values(value).reduce<number>((sum, inner) => sum + countExpandedValues(inner, known), 1);
+  known.set(value, count);
+  return count;
+}

@@ -1,0 +1,400 @@
+/**
+ * Checks that the sections of a syntactically valid configuration are consistent with each other. Each rule is one
+ * function.
+ */
+import { leaseMs } from '../../core/membership/lease-duration.js';
+import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
+import { checkPackageDependencies, checkPackageWeight } from './package-constraints.js';
+import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix } from '../cluster.js';
+import { checkCopyJobs } from './copy-rules.js';
+import { formatConfigDuration } from '../values/duration.js';
+import { checkEtcdOnFloatingAddress } from './etcd-hosts.js';
+import { checkFenceAgents } from './fence-parameters.js';
+import { checkFloatingMacs } from './macs.js';
+import { checkPackagePrograms } from './program-rules.js';
+import { whySerialTooSlow } from './serial-line.js';
+import { unknownNameMessage, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
+import { checkStorageSettings } from './storage-rules.js';
+
+const showPrefix = ({ address, prefixLength }: IpPrefix): string => `${address}/${prefixLength}`;
+
+function checkNotEmpty(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
+  if (cluster.nets.length === 0)
+    found.push({ path: ['nets'], text: 'no network is defined; add at least one, such as { public: {} }' });
+  if (cluster.nodes.length === 0) found.push({ path: ['nodes'], text: 'no node is defined; add at least one' });
+  return found;
+}
+
+/** Checks that each NIC is either the primary of one network or a standby for one or more networks. */
+function checkNodeNics(node: ClusterNode): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
+  const seen = new Map<string, { as: string; net: string; standsBy: boolean }>();
+  const claim = (nic: string, path: ConfigKeyPath, as: string, net: string, standsBy: boolean): void => {
+    const before = seen.get(nic);
+    if (before === undefined) seen.set(nic, { as, net, standsBy });
+    else if (!before.standsBy || !standsBy || before.net === net)
+      found.push({
+        path,
+        text: `${nic} is already ${before.as} on ${node.name}; list each interface only once, unless it is a standby that several networks share`,
+      });
+  };
+  for (const { net, primary, standby } of node.nets) {
+    const at: ConfigKeyPath = ['nodes', node.name, net];
+    claim(primary, [...at, 'primary'], `the primary interface of network ${net}`, net, false);
+    for (const [i, nic] of standby.entries()) {
+      if (nic === primary)
+        found.push({
+          path: [...at, 'standby', i],
+          text: `${nic} is the primary interface and cannot also be its standby; choose another interface`,
+        });
+      else claim(nic, [...at, 'standby', i], `a standby interface of network ${net}`, net, true);
+    }
+  }
+  if (node.nets.length === 0) {
+    found.push({
+      path: ['nodes', node.name],
+      atKey: true,
+      text: `node ${node.name} is not on any network; add at least one network with its primary interface`,
+    });
+  }
+  return found;
+}
+
+/**
+ * The network settings that NIC monitoring applies to a NIC as a whole. Networks that share a NIC must therefore have
+ * equal values for them.
+ */
+const PER_NIC_SETTINGS = ['failureDetection', 'upDelayMs', 'flapMax', 'flapWindowMs'] as const;
+const CONFIG_KEYS = {
+  failureDetection: 'failureDetection',
+  upDelayMs: 'upDelay',
+  flapMax: 'flapMax',
+  flapWindowMs: 'flapWindow',
+};
+
+/**
+ * Checks the networks that share a standby NIC. That NIC must be on the same layer 2 segment as the primary NICs of
+ * both, so the two networks are in effect bridged.
+ */
+function checkSharedStandbys(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
+  const reported = new Set<string>();
+  for (const node of cluster.nodes) {
+    for (const [i, one] of node.nets.entries()) {
+      for (const other of node.nets.slice(i + 1)) {
+        const at = other.standby.findIndex((nic) => one.standby.includes(nic));
+        if (at < 0 || reported.has(`${one.net} ${other.net}`)) continue;
+        reported.add(`${one.net} ${other.net}`);
+        const path: ConfigKeyPath = ['nodes', node.name, other.net, 'standby', at];
+        found.push(
+          ...checkSharedSettings(cluster, `${other.standby[at]!} of ${node.name}`, [one.net, other.net], path),
+        );
+      }
+    }
+  }
+  return found;
+}
+
+function checkSharedSettings(
+  cluster: Cluster,
+  nic: string,
+  names: readonly [string, string],
+  path: ConfigKeyPath,
+): ConfigFinding[] {
+  const [one, other] = names.map((name) => cluster.nets.find((net) => net.name === name));
+  if (!one || !other) return [];
+  const found: ConfigFinding[] = PER_NIC_SETTINGS.filter((key) => one[key] !== other[key]).map((key) => ({
+    path,
+    text: `${nic} is a standby for the networks ${one.name} and ${other.name}, which have different values for ${CONFIG_KEYS[key]}; use the same value in both`,
+  }));
+  const following = [one, other].find((net) => net.mac === 'follow');
+  if (following)
+    found.push({
+      path,
+      text: `${nic} is a standby for the networks ${one.name} and ${other.name}, but the setting mac: follow on network ${following.name} needs a standby that is not shared; remove mac: follow, or give each network its own standby`,
+    });
+  return found;
+}
+
+/** Checks that every address appears only once in the file and is valid for a host. */
+function addresses(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
+  const seen = new Map<string, string>();
+  const claim = (prefix: IpPrefix, path: ConfigKeyPath, as: string, others: IpPrefix[] = []): void => {
+    const before = seen.get(prefix.address);
+    if (before !== undefined)
+      found.push({ path, text: `${prefix.address} is already ${before}; each address can be used only once` });
+    else seen.set(prefix.address, as);
+    const unfit = whyNotHostAddressInSubnets(prefix, others);
+    if (unfit !== null) found.push({ path, text: `${unfit}; use an ordinary unicast host address` });
+  };
+  for (const node of cluster.nodes) {
+    for (const { net, addresses: own } of node.nets) {
+      for (const [i, prefix] of own.entries()) {
+        claim(prefix, ['nodes', node.name, net, 'address', i], `the address of node ${node.name} on network ${net}`);
+      }
+    }
+  }
+  const subnets = new Map<string, IpPrefix[]>();
+  for (const [name, i, resource] of addressResources(cluster)) {
+    const path: ConfigKeyPath = ['packages', name, 'resources', i, 'address'];
+    const { address, net } = resource;
+    const key = `${net} ${address.family}`;
+    const others = subnets.get(key) ?? firstPrefixPerSubnet(prefixesOn(cluster, net, address.family));
+    subnets.set(key, others);
+    claim(address, path, `a virtual IP of package ${name}`, others);
+  }
+  for (const net of cluster.nets) {
+    for (const [i, target] of net.targets.entries()) {
+      const before = seen.get(target.address);
+      const path: ConfigKeyPath = ['nets', net.name, 'targets', i];
+      if (before !== undefined)
+        found.push({
+          path,
+          text: `${target.address} is ${before}; a ping target must be a machine outside the cluster, such as the router`,
+        });
+      if (net.targets.findIndex((other) => other.address === target.address) < i) {
+        found.push({ path, text: `${target.address} is listed twice; remove one entry` });
+      }
+    }
+  }
+  return found;
+}
+
+function* addressResources(cluster: Cluster) {
+  for (const { name, resources } of cluster.packages) {
+    for (const [i, resource] of resources.entries()) {
+      if (resource.kind === 'address') yield [name, i, resource] as const;
+    }
+  }
+}
+
+function isLinkLocal(address: string): boolean {
+  return /^fe[89ab][0-9a-f]:/.test(address);
+}
+
+/** Checks that each ping target is on-link, because a target behind a router proves nothing about the link. */
+function targets(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
+  for (const net of cluster.nets) {
+    for (const [i, target] of net.targets.entries()) {
+      if (isLinkLocal(target.address)) continue;
+      const path: ConfigKeyPath = ['nets', net.name, 'targets', i];
+      const alone = { ...target, prefixLength: target.family === 4 ? 32 : 128 };
+      const unfit = whyNotHostAddressInSubnets(alone, prefixesOn(cluster, net.name, target.family));
+      if (unfit !== null)
+        found.push({ path, text: `${unfit}; use the address of another machine on the network, such as the router` });
+      for (const { name, nets } of cluster.nodes) {
+        // Skip /32 and /128 addresses, because for them only the host's routes show what is on-link.
+        const prefixes = prefixesOf(nets, net.name, target.family).filter((one) => !isHostPrefix(one));
+        if (prefixes.length === 0 || prefixes.some((prefix) => prefixContains(prefix, target.address))) continue;
+        const have = prefixes.map(showPrefix).join(', ');
+        found.push({
+          path,
+          text: `the ping target ${target.address} is outside the subnet of node ${name} (${have}); choose a target in that subnet`,
+        });
+        break;
+      }
+    }
+  }
+  return found;
+}
+
+function prefixesOn({ nodes }: Cluster, net: string, family: 4 | 6): IpPrefix[] {
+  return nodes.flatMap(({ nets }) => prefixesOf(nets, net, family));
+}
+
+function prefixesOf(nets: readonly NodeNet[], net: string, family: 4 | 6): IpPrefix[] {
+  return nets.filter((it) => it.net === net).flatMap((it) => it.addresses.filter((prefix) => prefix.family === family));
+}
+
+function quorum(cluster: Cluster): ConfigFinding[] {
+  const hasArbiter = typeof cluster.quorum === 'object' && cluster.quorum.arbiter !== undefined;
+  if (cluster.nodes.length !== 2 || cluster.packages.length === 0 || hasArbiter || cluster.quorum === 'none') return [];
+  return [
+    {
+      path: cluster.quorum === undefined ? ['packages'] : ['quorum'],
+      atKey: true,
+      text: 'a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
+    },
+  ];
+}
+
+/**
+ * Checks that `quorum: none` is used with at most two nodes. With three or more, a majority can decide which node
+ * serves.
+ */
+function checkQuorumNone(cluster: Cluster): ConfigFinding[] {
+  if (cluster.quorum !== 'none' || cluster.nodes.length <= 2 || cluster.packages.length === 0) return [];
+  const count = cluster.nodes.length;
+  return [
+    {
+      path: ['quorum'],
+      text: `quorum: none is allowed for at most two nodes, and this cluster has ${count}; remove it to use a majority of the nodes, or configure an arbiter`,
+    },
+  ];
+}
+
+/**
+ * The minimum safety margin if the configuration has `fence: lifetime`, with which virtual IPs expire through their
+ * address lifetimes. The kernel removes expired addresses at whole seconds, up to one second late.
+ */
+const LIFETIME_MARGIN_MIN_MS = 1100;
+
+function checkLifetimeFence(cluster: Cluster): ConfigFinding[] {
+  if (cluster.fence !== 'lifetime') return [];
+  const { marginMs, nodeTimeoutMs, heartbeatMs } = cluster.timing;
+  const path: ConfigKeyPath = ['fence'];
+  if (marginMs < LIFETIME_MARGIN_MIN_MS) {
+    const text = `fence: lifetime needs a timing margin of at least 1.1s, because the kernel can remove an expired address a second late, but margin is ${formatConfigDuration(marginMs)}; set timing: { margin: 1100ms, nodeTimeout: 3s } or longer`;
+    return [{ path, text }];
+  }
+  const longestMs = leaseMs(cluster.timing);
+  if (longestMs >= 1000 + 2 * heartbeatMs) return [];
+  return [
+    {
+      path,
+      text: `fence: lifetime needs a lease of at least one second plus two heartbeats (${formatConfigDuration(1000 + 2 * heartbeatMs)}), but nodeTimeout ${formatConfigDuration(nodeTimeoutMs)} and margin ${formatConfigDuration(marginMs)} give a lease of ${formatConfigDuration(Math.floor(longestMs))}; increase nodeTimeout`,
+    },
+  ];
+}
+
+function checkKnownName(what: string, name: string, names: readonly string[], path: ConfigKeyPath): ConfigFinding[] {
+  return names.includes(name) ? [] : [{ path, text: unknownNameMessage(what, name, names) }];
+}
+
+function checkDuplicates(names: readonly string[], path: ConfigKeyPath): ConfigFinding[] {
+  return names.flatMap((name, i) =>
+    names.indexOf(name) < i ? [{ path: [...path, i], text: `${name} is listed twice; remove one entry` }] : [],
+  );
+}
+
+function packages(cluster: Cluster): ConfigFinding[] {
+  const nodes = cluster.nodes.map(({ name }) => name);
+  const nets = cluster.nets.map(({ name }) => name);
+  const all = cluster.packages;
+  const names = all.map(({ name }) => name);
+  return all.flatMap((candidate) => {
+    const at: ConfigKeyPath = ['packages', candidate.name];
+    return [
+      ...checkDuplicates(candidate.nodes, [...at, 'nodes']),
+      ...candidate.nodes.flatMap((node, i) => checkKnownName('node', node, nodes, [...at, 'nodes', i])),
+      ...(['dependsOn', 'excludes'] as const).flatMap((key) =>
+        candidate[key].flatMap((other, i) =>
+          other === candidate.name
+            ? [{ path: [...at, key, i], text: `package ${other} cannot list itself in ${key}; remove the entry` }]
+            : checkKnownName('package', other, names, [...at, key, i]),
+        ),
+      ),
+      ...checkPackageDependencies(candidate, all, at),
+      ...checkPackageWeight(candidate, cluster, at),
+      ...resourceNets(candidate, cluster, nets, at),
+    ];
+  });
+}
+
+function resourceNets(
+  candidate: Package,
+  cluster: Cluster,
+  nets: readonly string[],
+  at: ConfigKeyPath,
+): ConfigFinding[] {
+  return candidate.resources.flatMap((resource, i) => {
+    if (resource.kind !== 'address') return [];
+    const path: ConfigKeyPath = [...at, 'resources', i, 'net'];
+    const without = cluster.nodes.find(
+      ({ name, nets: has }) => candidate.nodes.includes(name) && !has.some(({ net }) => net === resource.net),
+    );
+    if (!nets.includes(resource.net)) return checkKnownName('network', resource.net, nets, path);
+    if (!without) return [];
+    return [
+      {
+        path,
+        text: `node ${without.name} is listed for package ${candidate.name} but has no interface on network ${resource.net}; add an interface, or remove the node from the package`,
+      },
+    ];
+  });
+}
+
+function checkSerialSpeed(cluster: Cluster, { name, serial }: ClusterNode): ConfigFinding[] {
+  const text = leaseMs(cluster.timing) > 0 ? whySerialTooSlow(cluster, serial!.baud) : null;
+  return text === null ? [] : [{ path: ['nodes', name, 'serial'], text }];
+}
+
+function serialLines(cluster: Cluster): ConfigFinding[] {
+  const withLine = cluster.nodes.filter(({ serial }) => serial);
+  if (withLine.length === 0) return [];
+  if (cluster.nodes.length !== 2) {
+    return withLine.map(({ name }) => ({
+      path: ['nodes', name, 'serial'],
+      atKey: true,
+      text: `a serial line can be used only in a two-node cluster, and this cluster has ${cluster.nodes.length}; remove serial`,
+    }));
+  }
+  const [first, second] = cluster.nodes;
+  const baud = { first: first?.serial?.baud, second: second?.serial?.baud };
+  if (baud.first !== undefined && baud.second !== undefined && baud.first !== baud.second) {
+    return [
+      {
+        path: ['nodes', second!.name, 'serial', 'baud'],
+        text: `the serial line is set to ${baud.second} baud on ${second!.name} but ${baud.first} baud on ${first!.name}; use the same speed on both nodes`,
+      },
+    ];
+  }
+  const missing = cluster.nodes.find(({ serial }) => !serial);
+  return missing
+    ? [
+        {
+          path: ['nodes', missing.name],
+          atKey: true,
+          text: `node ${missing.name} has no serial line, but the other node has one; set serial on both nodes or on neither`,
+        },
+      ]
+    : checkSerialSpeed(cluster, first!);
+}
+
+function switches(cluster: Cluster): ConfigFinding[] {
+  const nics = cluster.nodes.flatMap((node) =>
+    node.nets.flatMap(({ primary, standby }) => [primary, ...standby].map((nic) => `${node.name}.${nic}`)),
+  );
+  const seen = new Map<string, string>();
+  return Object.entries(cluster.switches ?? {}).flatMap(([name, ports]) =>
+    ports.flatMap((port, i): ConfigFinding[] => {
+      const path: ConfigKeyPath = ['switches', name, i];
+      const before = seen.get(port);
+      seen.set(port, before ?? name);
+      if (before !== undefined)
+        return [
+          {
+            path,
+            text: `${port} is already listed under switch ${before}; an interface can be connected to only one switch`,
+          },
+        ];
+      return nics.includes(port) ? [] : [{ path, text: unknownNameMessage('interface', port, nics) }];
+    }),
+  );
+}
+
+/** Returns all inconsistencies in the configuration. */
+export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
+  return [
+    ...checkNotEmpty(cluster),
+    ...cluster.nodes.flatMap(checkNodeNics),
+    ...checkSharedStandbys(cluster),
+    ...addresses(cluster),
+    ...checkFloatingMacs(cluster),
+    ...targets(cluster),
+    ...quorum(cluster),
+    ...checkQuorumNone(cluster),
+    ...checkEtcdOnFloatingAddress(cluster),
+    ...checkLifetimeFence(cluster),
+    ...packages(cluster),
+    ...checkPackagePrograms(cluster),
+    ...checkStorageSettings(cluster),
+    ...checkCopyJobs(cluster),
+    ...serialLines(cluster),
+    ...checkFenceAgents(cluster),
+    ...switches(cluster),
+  ];
+}

@@ -1,0 +1,116 @@
+/** Checks a package's `dependsOn` and `excludes`. Together with its `weight`, they must be satisfiable on some node. */
+import type { Cluster, Package } from '../cluster.js';
+import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
+
+export function checkPackageDependencies(
+  candidate: Package,
+  all: readonly Package[],
+  at: ConfigKeyPath,
+): ConfigFinding[] {
+  return [
+    ...checkDependsAndExcludes(candidate, at),
+    ...checkCommonNode(candidate, all, at),
+    ...checkCycle(candidate, all, at),
+  ];
+}
+
+function checkDependsAndExcludes({ dependsOn, excludes }: Package, at: ConfigKeyPath): ConfigFinding[] {
+  return excludes.flatMap((other, i) =>
+    dependsOn.includes(other)
+      ? [
+          {
+            path: [...at, 'excludes', i],
+            text: `package ${other} is listed in both dependsOn and excludes; remove it from one of them`,
+          },
+        ]
+      : [],
+  );
+}
+
+/**
+ * Returns the package and all of its direct and indirect dependencies. They run on the same node, so one node must suit
+ * them all.
+ */
+function withDependencies(candidate: Package, all: readonly Package[]): Package[] {
+  if (candidate.dependsOn.length === 0) return [candidate];
+  const needed = new Set([candidate.name]);
+  for (const name of needed) for (const other of all.find((it) => it.name === name)?.dependsOn ?? []) needed.add(other);
+  return all.filter(({ name }) => needed.has(name));
+}
+
+export function checkPackageWeight(
+  candidate: Package,
+  { nodes, packages }: Cluster,
+  at: ConfigKeyPath,
+): ConfigFinding[] {
+  const group = withDependencies(candidate, packages);
+  const suiting = nodes.filter(({ name }) => group.every((one) => one.nodes.includes(name)));
+  const most = Math.max(...suiting.map(({ capacity }) => capacity ?? Infinity));
+  const weight = group.reduce((sum, one) => sum + one.weight, 0);
+  if (suiting.length === 0 || weight <= most) return [];
+  const names = group.map(({ name }) => name).join(', ');
+  const what =
+    group.length === 1
+      ? `package ${names} has a weight of`
+      : `packages ${names} must run on the same node and have a total weight of`;
+  return [
+    {
+      path: [...at, 'weight'],
+      text: `${what} ${weight}, but the largest capacity of an eligible node is ${most}; lower the weight or raise the capacity`,
+    },
+  ];
+}
+
+function checkCommonNode(candidate: Package, all: readonly Package[], at: ConfigKeyPath): ConfigFinding[] {
+  const group = withDependencies(candidate, all);
+  if (group.length < 2) return [];
+  const names = group.map(({ name }) => name).join(', ');
+  for (const { name, excludes } of group)
+    for (const other of excludes)
+      if (group.some((it) => it.name === other) && !group.find((it) => it.name === name)!.dependsOn.includes(other))
+        return [
+          {
+            path: [...at, 'dependsOn'],
+            atKey: true,
+            text: `packages ${names} must run on the same node because of dependsOn, but ${name} excludes ${other}; remove the dependency or the exclusion`,
+          },
+        ];
+  if (candidate.nodes.some((node) => group.every(({ nodes }) => nodes.includes(node)))) return [];
+  return [
+    {
+      path: [...at, 'dependsOn'],
+      atKey: true,
+      text: `packages ${names} must run on the same node because of dependsOn, but their nodes lists have no node in common; add a common node`,
+    },
+  ];
+}
+
+/** Finds a circular dependency between packages. It is reported once, at the package that comes first in the file. */
+function checkCycle(start: Package, all: readonly Package[], at: ConfigKeyPath): ConfigFinding[] {
+  const order = all.map(({ name }) => name);
+  const chain = [start.name];
+  const tried = new Set(chain);
+  let found: string[] | null = null;
+  const walk = (from: Package): void => {
+    for (const name of from.dependsOn) {
+      if (found) return;
+      if (name === start.name) found = [...chain, name];
+      const next = all.find((it) => it.name === name);
+      if (!next || tried.has(name) || order.indexOf(name) < order.indexOf(start.name)) continue;
+      tried.add(name);
+      chain.push(name);
+      walk(next);
+      chain.pop();
+    }
+  };
+  walk(start);
+  const steps = found as string[] | null;
+  if (!steps || steps.length < 3) return [];
+  return [
+    {
+      path: [...at, 'dependsOn'],
+      atKey: true,
+      text: `the packages have a circular dependency: ${steps.join(' → ')}; remove one of these dependencies`,
+    },
+  ];
+}

@@ -1,0 +1,85 @@
+/** Defines the schema of a package's `checks`. */
+import type { z } from 'zod';
+import type { HealthCheck, CheckTarget } from '../cluster.js';
+import { joinWithOr } from '../problem.js';
+import * as field from './value-schemas.js';
+import { interval, mapping, program, parsedString, integerInRange } from './value-schemas.js';
+
+const LOOPBACK = '127.0.0.1';
+
+const port = parsedString('a port, or an address and port such as 10.77.0.9:80 or "[::1]:80"', (text) => {
+  const [, inBrackets, plain, digits] = /^(?:(?:\[([^\]]+)\]|([^:\s]+)):)?(\d{1,5})$/.exec(text.trim()) ?? [];
+  const number = Number(digits);
+  return number >= 1 && number <= 65_535 ? { host: inBrackets ?? plain ?? LOOPBACK, port: number } : null;
+});
+
+const httpUrl = parsedString('a URL that begins with http:// or https://, without user and password', (text) => {
+  if (!/^https?:\/\//.test(text) || !URL.canParse(text)) return null;
+  const { username, password } = new URL(text);
+  return username === '' && password === '' ? text : null;
+});
+
+const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile'] as const;
+
+export const check = mapping(
+  {
+    tcp: port.optional(),
+    http: httpUrl.optional(),
+    command: program.optional(),
+    process: field.nonEmptyString.optional(),
+    file: field.absolutePath.optional(),
+    noFile: field.absolutePath.optional(),
+    every: interval.default(2000),
+    timeout: interval.default(1000),
+    fall: integerInRange(1, 1000).default(3),
+    rise: integerInRange(1, 1000).default(2),
+    required: field.booleanValue.optional(),
+    leader: field.booleanValue.optional(),
+    user: field.userName.optional(),
+  },
+  `a health check: a mapping with one of the keys ${joinWithOr(kinds)}`,
+)
+  .refine(
+    (it) => kinds.filter((kind) => it[kind] !== undefined).length === 1,
+    field.multiKeyValidationOptions(`a health check needs exactly one of these keys: ${kinds.join(', ')}`),
+  )
+  .refine(
+    (it) => !(it.leader === true && it.required === false),
+    field.multiKeyValidationOptions('a health check with leader: true cannot be optional; remove required: false'),
+  )
+  .refine(
+    (it) => it.user === undefined || it.command !== undefined,
+    field.multiKeyValidationOptions('the key user applies only to a command check; remove it from this check'),
+  );
+
+export type HealthCheckInput = z.output<typeof check>;
+
+function targetOf(check: HealthCheckInput): CheckTarget {
+  const kind = kinds.find((key) => check[key] !== undefined)!;
+  switch (kind) {
+    case 'tcp':
+      return { kind, ...check.tcp! };
+    case 'http':
+      return { kind, url: check.http! };
+    case 'command':
+      return { kind, command: check.command!, ...(check.user !== undefined && { user: check.user }) };
+    case 'process':
+      return { kind, name: check.process! };
+    case 'file':
+    case 'noFile':
+      return { kind: 'file', path: check[kind]!, isThere: kind === 'file' };
+  }
+}
+
+export function buildHealthCheckFromConfig(check: HealthCheckInput): HealthCheck {
+  const { every, timeout, fall, rise, leader, required = leader } = check;
+  return {
+    target: targetOf(check),
+    everyMs: every,
+    timeoutMs: timeout,
+    fall,
+    rise,
+    ...(required && { required }),
+    ...(leader && { leader }),
+  };
+}

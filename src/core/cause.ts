@@ -1,0 +1,410 @@
+/**
+ * Defines the codes for why something was done and for what is wrong. The event log, alarms, commands and tests share
+ * them, so a misspelled code does not compile. A recording or cluster state written by another version of baton may
+ * contain codes that are not listed here.
+ */
+import type { OperatorRequest } from './request.js';
+
+/** The reasons why a NIC is down. `NicUpCaveat` lists the caveats for a NIC that is up. */
+export type DownReason = 'missing' | 'admin' | 'carrier' | 'silent' | 'deaf' | 'mute' | 'unreachable';
+export type NicUpCaveat = 'split' | 'one-way' | 'isolated' | 'unproven' | 'small-frames';
+/**
+ * The reasons why a NIC is suspect. `waiting` means that carrier is back, but frames have not yet been received for
+ * `upDelay`. `missed` means that an expected test frame did not arrive, and the NIC is now being tested at a faster
+ * rate.
+ */
+export type SuspectReason = 'missed' | 'waiting';
+export type HealthReason = DownReason | NicUpCaveat | SuspectReason;
+
+/** The reasons why the coordinator places a package on a node, or leaves it where it is. */
+export type PlacementCause =
+  | 'first-placement'
+  | 'node-lost'
+  | 'node-left'
+  | 'node-leaving'
+  | 'node-halted'
+  | 'node-removed'
+  | 'net-down'
+  /** One of the package's health checks fails on its node and passes on another. */
+  | 'check-failed'
+  /** One of the package's programs failed to start, stop or keep running on its node. */
+  | 'program-failed'
+  /** Some resource of the package is not confirmed to be stopped on its node. */
+  | 'unclean'
+  /** An operator has locked the package or its node. */
+  | 'locked'
+  /**
+   * The cluster was stopped with `baton cluster halt --keep-packages`, so it is in maintenance and the package is left
+   * where it is.
+   */
+  | 'kept'
+  | 'not-started'
+  /**
+   * The package's node sends heartbeats but cannot write to its disk (`cannot-store`), or no longer answers the
+   * coordinator (`no-answer`). Either condition ends its lease.
+   */
+  | 'cannot-store'
+  | 'no-answer'
+  /** The package's node keeps losing its lease, while other nodes keep theirs. */
+  | 'loses-lease'
+  | 'failback'
+  | 'operator'
+  | 'follows'
+  /** The package moves away so that another package, which is down, can run on its node. */
+  | 'gives-way'
+  /** The package moves so that the packages that depend on it can run too. */
+  | 'rallies'
+  | 'resumed'
+  | 'cluster-halted'
+  | 'package-halted'
+  | 'disabled'
+  | 'depends-on'
+  | 'never-placed'
+  | 'settled';
+
+/**
+ * Classifies a move. A `planned` move results from an operator command, an orderly stop or the configuration file. A
+ * `for-another` move is made for the benefit of another package.
+ */
+export type MoveKind = 'planned' | 'for-another' | 'failure';
+
+const MOVE_KINDS: Readonly<Record<PlacementCause, MoveKind>> = {
+  'first-placement': 'planned',
+  'node-left': 'planned',
+  'node-leaving': 'planned',
+  'node-halted': 'planned',
+  'node-removed': 'planned',
+  locked: 'planned',
+  kept: 'planned',
+  failback: 'planned',
+  operator: 'planned',
+  resumed: 'planned',
+  'cluster-halted': 'planned',
+  'package-halted': 'planned',
+  disabled: 'planned',
+  'never-placed': 'planned',
+  settled: 'planned',
+  follows: 'for-another',
+  'gives-way': 'for-another',
+  rallies: 'for-another',
+  'depends-on': 'for-another',
+  'node-lost': 'failure',
+  'net-down': 'failure',
+  'check-failed': 'failure',
+  'program-failed': 'failure',
+  unclean: 'failure',
+  'not-started': 'failure',
+  'cannot-store': 'failure',
+  'no-answer': 'failure',
+  'loses-lease': 'failure',
+};
+
+/** Classifies a move by its cause. An unknown cause, from another version of baton, counts as a failure. */
+export function moveKindOf(cause: string): MoveKind {
+  return Object.hasOwn(MOVE_KINDS, cause) ? MOVE_KINDS[cause as PlacementCause] : 'failure';
+}
+
+export type PlacementAlarm = 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves';
+
+/**
+ * The causes of events about NICs, heartbeat paths, nodes and keys, as detected from the NICs' test frames and from
+ * heartbeats.
+ */
+type HealthCause =
+  | 'all-know'
+  | 'asked'
+  | 'carrier-returned'
+  | 'check-passed'
+  | 'foreign-net'
+  | 'given-up'
+  | 'heard'
+  | 'heard-again'
+  | 'heard-both-ways'
+  | 'long-frames-pass'
+  | 'no-line'
+  | 'no-nic'
+  | 'not-heard-there'
+  | 'observed'
+  | 'operator'
+  | 'port'
+  | 'ready'
+  | 'said-so'
+  | 'target-answers'
+  | 'target-missed'
+  | 'unfit'
+  | 'up-delay-over';
+
+/** The causes of events about elections, votes, leases and fencing. */
+type MembershipCause =
+  | 'all-present'
+  | 'cluster-file'
+  | 'elected'
+  | 'fencing'
+  | 'final'
+  | 'follows'
+  | 'forced'
+  | 'granted'
+  | 'joint'
+  | 'no-coordinator'
+  | 'no-record'
+  | 'not-renewed'
+  | 'record-damaged'
+  | 'restart'
+  | 'voters-differ'
+  | 'voters-joint';
+
+/** The causes of events about a node's departure and about changes read from the cluster state. */
+type PackageCause = 'document' | 'nobody-can-receive' | 'too-late';
+
+/** The causes of address moves, both between this node's NICs and onto this node. */
+type TakeoverCause =
+  | 'adopted'
+  | 'asked-again'
+  | 'configured-late'
+  | 'done'
+  | 'down'
+  | 'dropped-with-link'
+  | 'expired'
+  | 'failed'
+  | 'flushed'
+  | 'found'
+  | 'gate-shut'
+  | 'halt'
+  | 'held'
+  | 'late'
+  | 'lease-back'
+  | 'lease-over'
+  | 'left-by-earlier-run'
+  | 'left-by-former-file'
+  | 'local-switch'
+  | 'lost-with-link'
+  | 'macvlan'
+  | 'needed'
+  | 'no-fit-standby'
+  | 'nobody-answers'
+  | 'nobody-to-ask'
+  | 'not-allowed'
+  | 'not-ours'
+  | 'not-put-back'
+  | 'not-taken-back'
+  | 'nothing-held'
+  | 'other-node'
+  | 'placed'
+  | 'placed-elsewhere'
+  | 'put-back'
+  | 'put-back-by-other'
+  | 'put-by-other'
+  | 'raised-at-start'
+  | 'record-of-other-file'
+  | 'record-of-other-node'
+  | 'refresh'
+  | 'refused'
+  | 'refused-before'
+  | 'removed-by-other'
+  | 'restart'
+  | 'rival'
+  | 'rolled-back'
+  | 'settings'
+  | 'sighted'
+  | 'standby-lost'
+  | 'stop'
+  | 'stranger'
+  | 'switch-back'
+  | 'unconfirmed'
+  | 'unfinished'
+  | 'unheard';
+
+/** The reasons why a node switches to another configuration file, and the causes of the later steps of that change. */
+type ChangeCause = 'applied' | 'went-back' | 'own-file' | 'new-file' | 'bar-lifted' | 'trial-passed' | 'trial-failed';
+
+/**
+ * The causes of events about the node as a whole, and about a recording of the daemon's inputs that begins while the
+ * daemon is already running.
+ */
+type OtherCause = 'started' | 'own-stall' | 'held-back' | 'rehearsed' | 'stands';
+
+/** An errno name, such as `EEXIST`. */
+export type ErrorCode = `E${string}`;
+
+export type Cause =
+  | HealthReason
+  | HealthCause
+  | MembershipCause
+  | PlacementCause
+  | PackageCause
+  | TakeoverCause
+  | ChangeCause
+  | OtherCause
+  | AlarmName
+  | OperatorRequest['ask']
+  | ErrorCode;
+
+/** The alarms that a node raises about NICs, nodes and keys. */
+type NodeAlarm =
+  | 'cabling'
+  | 'clock-rate'
+  | 'flapping'
+  | 'heartbeats-blocked'
+  | 'key-file'
+  | 'key-newer'
+  | 'key-old'
+  | 'no-way-out'
+  | 'node-copied'
+  | 'node-lost'
+  | 'other-cluster'
+  | 'other-file'
+  | 'other-key'
+  | 'path-down'
+  | 'rerouted'
+  | 'standby-unfit';
+
+/** The alarms about the cluster and its quorum. */
+type ClusterAlarm =
+  | 'arbiter-foreign'
+  | 'arbiter-lost'
+  | 'arbiter-restored'
+  | 'arbiter-unreachable'
+  | 'dual'
+  | 'fencing-failed'
+  | 'file-not-taken'
+  | 'file-stays'
+  | 'no-quorum'
+  | 'node-removed'
+  | 'node-slow'
+  | 'state-lost'
+  | 'state-not-stored'
+  | 'unfencing-failed';
+
+/**
+ * The alarms about addresses and about the gate, which is the set of nftables rules that blocks virtual IPs while the
+ * node has no lease.
+ */
+type AddressAlarm =
+  | 'address-conflict'
+  | 'announce-unconfirmed'
+  | 'gate-flushed'
+  | 'gate-refused'
+  | 'locked'
+  | 'mac-refused'
+  | 'rival-manager'
+  | 'switch-failed'
+  | 'unsuitable';
+
+export type ProgramAlarm =
+  | 'program-failed'
+  | 'program-degraded'
+  | 'unclean'
+  /** This node still has storage of a package that was assigned to another node. */
+  | 'stale-storage'
+  | 'watchdog'
+  | 'adoptive-not-ready';
+
+/**
+ * The optional services that run in the companion process, a separate process beside batond. Each has an alarm and an
+ * event type of the same name.
+ */
+export const COMPANION_SERVICES = ['console', 'notify', 'drill', 'copy'] as const;
+export type CompanionServiceName = (typeof COMPANION_SERVICES)[number];
+
+/**
+ * The alarms about the daemon's own files and port, and about its two auxiliary processes: the program supervisor
+ * (keeper) and the companion process, which runs optional services such as the web console.
+ */
+export type DaemonAlarm =
+  | 'state-directory'
+  | 'log'
+  | 'recording'
+  | 'port-taken'
+  | 'group'
+  | 'keeper'
+  | 'file-not-written'
+  | 'companion'
+  | CompanionServiceName;
+
+export type AlarmName =
+  NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | ProgramAlarm | DaemonAlarm;
+
+/** The reasons why the health stage drops incoming data. Drops are counted per reason. */
+export type HealthInputDropReason =
+  | 'check-unasked'
+  | 'heartbeat-copied'
+  | 'heartbeat-duplicate'
+  | 'heartbeat-key'
+  | 'heartbeat-magic'
+  | 'heartbeat-malformed'
+  | 'heartbeat-not-for-us'
+  | 'heartbeat-other-cluster'
+  | 'heartbeat-other-file'
+  | 'heartbeat-replayed'
+  | 'heartbeat-retired'
+  | 'heartbeat-seal'
+  | 'heartbeat-short'
+  | 'heartbeat-unknown-nic'
+  | 'heartbeat-unknown-node'
+  | 'heartbeat-unproven'
+  | 'heartbeat-version'
+  | 'heartbeat-wrong-net'
+  | 'poll-cluster'
+  | 'poll-copied'
+  | 'poll-foreign-incarnation'
+  | 'poll-key'
+  | 'poll-length'
+  | 'poll-loop'
+  | 'poll-malformed'
+  | 'poll-retired'
+  | 'poll-seal'
+  | 'poll-short'
+  | 'poll-stale'
+  | 'poll-type'
+  | 'poll-unknown-sender'
+  | 'poll-unproven'
+  | 'poll-version'
+  | 'serial-busy'
+  | 'serial-looped'
+  | 'serial-magic'
+  | 'serial-short'
+  | 'serial-version'
+  | 'serial-without-line'
+  | 'target-unasked'
+  | 'unknown-nic'
+  | 'unknown-peer';
+
+export type MembershipInputDropReason =
+  | 'agent-unknown'
+  | 'answer-other-term'
+  | 'answer-unasked'
+  | 'append-of-own-term'
+  | 'dialogue-malformed'
+  | 'document-malformed'
+  | 'founded-already'
+  | 'founded-without-us'
+  | 'grant-other-term'
+  | 'grant-unasked'
+  | 'piece-old-term'
+  | 'placement-not-free'
+  | 'proposal-untimely'
+  | 'standing-malformed';
+
+export type PlacementInputDropReason =
+  | 'equipment-damaged'
+  | 'errand-damaged'
+  | 'errand-not-coordinator'
+  | 'errand-too-many'
+  | 'errand-unknown-name'
+  | 'outcome-damaged'
+  | 'outcome-unasked'
+  | 'warning-damaged';
+
+export type TakeoverInputDropReason =
+  | 'host-changed-unknown'
+  | 'inquiry-damaged'
+  | 'inquiry-foreign-address'
+  | 'inquiry-rate'
+  | 'inquiry-too-many'
+  | 'look-late'
+  | 'sighting-damaged'
+  | 'trial-damaged'
+  | 'trial-too-many';
+
+/** These causes of an outage mean that the node repaired the fault without moving the package. */
+export const IN_PLACE_REPAIR_CAUSES: readonly string[] = ['local-switch', 'restart'];

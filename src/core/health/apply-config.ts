@@ -1,0 +1,118 @@
+/**
+ * Switches health monitoring to a new configuration. Everything derived from the configuration is rebuilt as at
+ * startup. Knowledge about the NICs, nodes and paths that are in both configurations is kept, so that the switch itself
+ * marks nothing up or down.
+ */
+import type { Cluster } from '../../config/cluster.js';
+import { isDeepEqual } from '../equality.js';
+import { namesRemovedFromConfig, retainEntries } from '../removed-names.js';
+import { clearAlarm, clearAlarmsForRemovedSubjects } from '../journal.js';
+import { extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeat-schedule.js';
+import type { NetState, NicState } from './nic-state.js';
+import { recomputeNextPollDeadline } from './poll-schedule.js';
+import { configuredNicNames } from './nic-index.js';
+import { raiseNicSequenceNumbersToMax } from './session.js';
+import { initialState } from './initial-state.js';
+import { nicKey, type HealthContext, type HealthState } from './state.js';
+
+/** Migrates the health state from the configuration `before` to the new one, which is already in `context.world`. */
+export function applyConfig(context: HealthContext, before: Cluster): void {
+  const { world, state, now } = context;
+  const fresh = initialState(world, now);
+  state.netOf = fresh.netOf;
+  migratePeers(context, fresh, before);
+  migrateNics(context, fresh, before);
+  migrateChecks(context, fresh, before);
+  for (const byNic of [state.macs, state.senders]) retainEntries<unknown>(byNic, (key) => key in state.netOf);
+  retainEntries(state.cabling, (_, { nic, from }) => nic in state.nics && from in state.netOf);
+  clearAlarmsForRemovedSubjects(context, namesRemovedFromConfig(before, world.cluster, world.self.name));
+  // Clear the standby readiness of each primary NIC, which may have been a standby in the old configuration.
+  for (const { net, primary } of world.self.nets) {
+    clearAlarm(context, `unfit ${primary}`, { net, nic: primary });
+    const nic = context.state.nics[primary];
+    if (nic !== undefined) nic.readiness = [];
+  }
+  // If the timing settings changed, extend the peers' timeouts, because a pause that was normal under slower settings
+  // must not count as a failure.
+  if (!isDeepEqual(before.timing, world.cluster.timing))
+    extendPeerTimeoutsAfterStall(context, before.timing.heartbeatMs);
+  state.keys.reviewAt = now;
+  recomputeNextPollDeadline(state);
+  scheduleHeartbeats(context);
+}
+
+function migratePeers({ world, state }: HealthContext, fresh: HealthState, before: Cluster): void {
+  for (const [key, path] of Object.entries(fresh.paths)) {
+    const known = state.paths[key];
+    if (known?.kind === path.kind && known.from === path.from && known.to === path.to) fresh.paths[key] = known;
+  }
+  state.paths = fresh.paths;
+  // Sequence numbers are nonces, so they never restart within one run of the daemon, even for a node that is removed
+  // and added again.
+  const sequences = (state.sequences ??= {});
+  for (const { node, sequence } of Object.values(state.peers)) sequences[node] = sequence;
+  for (const [node, peer] of Object.entries(fresh.peers)) {
+    const known = state.peers[node];
+    if (known === undefined) {
+      peer.sequence = sequences[node] ?? 0;
+      continue;
+    }
+    const { paths, hasPrivate, nets, nicCount } = peer;
+    // A peer's NICs are identified by their index in the configuration, so map the old indexes to the new ones.
+    const [was, is] = [before, world.cluster].map(({ nodes }) => nodes.find(({ name }) => name === node)!);
+    const reportedHealth = (nic: string): number => known.nics[configuredNicNames(was!).indexOf(nic)] ?? -1;
+    const nics = known.nics.length === 0 ? [] : configuredNicNames(is!).map(reportedHealth);
+    const reroute = hasPrivate === known.hasPrivate ? {} : { privateSilentFrom: peer.since, reroutedAt: null };
+    fresh.peers[node] = { ...known, paths, hasPrivate, nets, nicCount, nics, dueAt: peer.dueAt, ...reroute };
+  }
+  state.peers = fresh.peers;
+}
+
+function migrateNics(context: HealthContext, fresh: HealthState, before: Cluster): void {
+  const { world, state } = context;
+  const sequence = raiseNicSequenceNumbersToMax(state);
+  for (const [name, nic] of Object.entries(fresh.nics)) {
+    const known = state.nics[name];
+    if (known?.net === nic.net) fresh.nics[name] = migrateNic(context, known, nic);
+    else nic.sequence = sequence;
+  }
+  state.nics = fresh.nics;
+  for (const [name, net] of Object.entries(fresh.nets)) {
+    const known = state.nets[name];
+    const isKept = isDeepEqual(known?.members, net.members) && isDeepEqual(before.timing, world.cluster.timing);
+    // Keep a network's monitoring state only if its NICs and timing are unchanged. Otherwise it starts with fast
+    // testing of all NICs (full polling), as at startup, because its connectivity and polling rate are unknown.
+    if (known !== undefined && isKept) fresh.nets[name] = known;
+    else if (known !== undefined) restartNetEvaluation(context, net, known);
+  }
+  state.nets = fresh.nets;
+}
+
+function migrateNic({ world, state }: HealthContext, known: NicState, { role, net }: NicState): NicState {
+  const targets = world.cluster.nets.flatMap((one) => one.targets.map(({ address }) => address));
+  retainEntries(known.targets, (address) => targets.includes(address));
+  for (const byNic of [known.hears, known.expects, known.long?.of ?? {}])
+    retainEntries<unknown>(byNic, (key) => state.netOf[key] === net);
+  return { ...known, role };
+}
+
+function restartNetEvaluation({ state, now }: HealthContext, net: NetState, known: NetState): void {
+  net.probesPass = known.probesPass;
+  net.unsettled = known.unsettled;
+  if (net.nics.includes(known.poller)) net.poller = known.poller;
+  for (const nic of net.nics) Object.assign(state.nics[nic]!, { windowFrom: now, expects: {} });
+}
+
+function migrateChecks({ world, state }: HealthContext, { checks }: HealthState, before: Cluster): void {
+  const known = state.checks;
+  checks.asked = known.asked;
+  for (const { name, checks: wanted, nodes } of world.cluster.packages) {
+    if (wanted === undefined || !isDeepEqual(wanted, before.packages.find((one) => one.name === name)?.checks))
+      continue;
+    checks.failures[name] = known.failures[name]!;
+    if (name in checks.own && name in known.own) checks.own[name] = known.own[name]!;
+    for (const key of nodes.map((node) => nicKey(node, name)))
+      if (key in known.told) checks.told[key] = known.told[key]!;
+  }
+  state.checks = checks;
+}

@@ -1,0 +1,102 @@
+/**
+ * Detects the test frames (poll frames) of one network that arrive on a NIC of another. That means that cables are
+ * swapped or plugged into the wrong switch, or that two networks are connected.
+ */
+import type { PollFrame } from '../wire/poll-content.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
+import { findCablingErrors, buildLayer2Segments, type SegmentNic, type CablingFinding } from './segment.js';
+import type { NicState } from './nic-state.js';
+import type { HealthContext } from './state.js';
+
+/**
+ * The number of normal poll intervals after which a frame that arrived from the wrong network is forgotten, unless
+ * another arrives.
+ */
+const POLLS_UNTIL_EXPIRY = 25;
+/**
+ * Two NICs count as being on the same segment if a frame passed between them within this many polls. This tolerates a
+ * few lost frames.
+ */
+const POLLS_ON_WIRE = 6;
+/**
+ * A cabling error must persist for this many polls before it raises an alarm. This exceeds `POLLS_ON_WIRE`, because a
+ * NIC whose cable is being moved appears on both its old and its new segment for that long.
+ */
+const POLLS_UNTIL_ALARM = 10;
+
+export function recordPollFromOtherNetwork({ state, now, out }: HealthContext, nic: NicState, poll: PollFrame): void {
+  const from = `${poll.node}/${poll.nic}`;
+  const key = `${nic.nic} ${from}`;
+  const known = state.cabling[key];
+  // Find out whether a ping target answers the sending NIC. A frame that only answers a poll has no connectivity rows,
+  // so the value from the sender's last poll is kept.
+  const row = poll.rows.find((one) => one.nic === poll.nic);
+  const answers = row === undefined ? known?.answers === true : row.target === 'answers';
+  state.cabling[key] = { at: now, nic: nic.nic, net: nic.net, from, fromNet: poll.net, answers };
+  state.miscabled ??= { found: '', since: now, lookAt: now };
+  if (known !== undefined && known.fromNet === poll.net) return;
+  const evidence = { here: nic.key, net: nic.net, there: from, thereNet: poll.net };
+  const about = { net: nic.net, nic: nic.nic };
+  out.push({ kind: 'journal', entry: { at: now, event: 'cabling', ...about, cause: 'foreign-net', evidence } });
+}
+
+/**
+ * Updates the cabling alarms once per normal poll interval, as long as frames arrive from the wrong network or such an
+ * alarm is raised.
+ */
+export function updateCablingAlarms(context: HealthContext): void {
+  const { world, state, now } = context;
+  const { miscabled } = state;
+  if (miscabled === null || now < miscabled.lookAt) return;
+  const { pollMs } = world.cluster.timing;
+  miscabled.lookAt = now + pollMs;
+  const over = now - POLLS_UNTIL_EXPIRY * pollMs;
+  for (const [key, { at }] of Object.entries(state.cabling)) if (at <= over) delete state.cabling[key];
+  const isOver = Object.keys(state.cabling).length === 0;
+  const segments = isOver ? [] : buildLayer2Segments(context, now - POLLS_ON_WIRE * pollMs);
+  const texts = findCablingErrors(segments).map(describeFinding);
+  const found = [...new Set(texts)].sort().join('\n');
+  if (found !== miscabled.found) {
+    miscabled.found = found;
+    miscabled.since = now;
+  }
+  if (!isOver && now - miscabled.since < POLLS_UNTIL_ALARM * pollMs) return;
+  for (const key of Object.keys(state.alarms))
+    if (key.startsWith('cabling ') && !texts.includes(key.slice(8))) clearAlarm(context, key);
+  for (const text of texts) raiseAlarm(context, `cabling ${text}`, 'cabling', text);
+  if (isOver) state.miscabled = null;
+}
+
+const describeNic = ({ nic, net }: SegmentNic): string => `${nic} (network ${net})`;
+
+function describeFinding(finding: CablingFinding): string {
+  switch (finding.kind) {
+    case 'joined':
+      return `the networks ${finding.nets.join(' and ')} should be separate, but a cable or a switch port connects them`;
+    case 'swapped': {
+      const [one, other] = [...finding.cards].sort(byNic);
+      return `the cables of two interfaces of ${one!.node} are swapped: ${describeNic(one!)} and ${describeNic(other!)}`;
+    }
+    case 'misplaced':
+      return `${describeNic(finding.card)} of ${finding.card.node} is plugged into the wrong network, ${finding.lies}`;
+    case 'undecided': {
+      const [some, others] = finding.sides.map(describeNics).sort();
+      if (finding.crossed) return `the cables of two interfaces are swapped, either on ${some!}, or on ${others!}`;
+      return `interfaces of different networks receive each other's frames, so a cable is plugged into the wrong network. The mistake is either on ${some!}, or on ${others!}`;
+    }
+  }
+}
+
+function describeNics(cards: readonly SegmentNic[]): string {
+  const nodes = [...new Set(cards.map(({ node }) => node))].sort();
+  const of = (node: string): string[] =>
+    cards
+      .filter((card) => card.node === node)
+      .sort(byNic)
+      .map(describeNic);
+  return nodes.map((node) => `${node}: ${of(node).join(' and ')}`).join(', ');
+}
+
+function byNic(one: SegmentNic, other: SegmentNic): number {
+  return `${one.node}/${one.nic}` < `${other.node}/${other.nic}` ? -1 : 1;
+}

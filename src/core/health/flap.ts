@@ -1,0 +1,43 @@
+/**
+ * Dampens flapping. Failback to a NIC that goes down repeatedly is held off for a while, and each further failure
+ * doubles that time. The first hold lasts at least until `flapWindow` has passed since the NIC's second failure, so
+ * that no window contains more than `flapMax` failbacks.
+ */
+import type { Net } from '../../config/cluster.js';
+import type { Ms } from '../input.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
+import type { NicState } from './nic-state.js';
+import type { HealthContext } from './state.js';
+
+/** The time for which failback to a flapping NIC is first held off, as a fraction of `flapWindow`. */
+const FIRST_HOLD_FRACTION = 1 / 10;
+const LONGEST_WINDOWS = 6;
+
+/** Records that the NIC has just gone down and, if it is flapping, holds off failback to it. */
+export function recordNicFailure(context: HealthContext, net: Net, nic: NicState): void {
+  const { now } = context;
+  nic.downs = nic.downs.filter((at) => at > now - net.flapWindowMs);
+  if (nic.downs.length === 0) nic.flapHoldMs = 0;
+  nic.downs.push(now);
+  if (nic.downs.length <= net.flapMax) return;
+  nic.flapHoldMs =
+    nic.flapHoldMs === 0
+      ? net.flapWindowMs * FIRST_HOLD_FRACTION
+      : Math.min(2 * nic.flapHoldMs, net.flapWindowMs * LONGEST_WINDOWS);
+  const second = nic.downs[Math.max(0, nic.downs.length - net.flapMax)] ?? now;
+  nic.verdict.holdUntil = Math.max(now + nic.flapHoldMs, second + net.flapWindowMs);
+  const seconds = Math.round((nic.verdict.holdUntil - now) / 1000);
+  const text = `${nic.nic} went down ${nic.downs.length} times within ${Math.round(net.flapWindowMs / 1000)} s, so baton will not move addresses back to it for ${seconds} s`;
+  raiseAlarm(context, `flapping ${nic.nic}`, 'flapping', text, { net: nic.net, nic: nic.nic });
+}
+
+/**
+ * Clears the NIC's flapping alarm if failback to it is no longer held off. Returns the time at which to call again, or
+ * null if it is not held off.
+ */
+export function expireNicFlapHoldDown(context: HealthContext, nic: NicState): Ms | null {
+  const { now } = context;
+  if (nic.verdict.holdUntil > now) return nic.verdict.holdUntil;
+  clearAlarm(context, `flapping ${nic.nic}`, { net: nic.net, nic: nic.nic });
+  return null;
+}

@@ -1,0 +1,125 @@
+/**
+ * Builds the health stage's state at daemon startup, when no NIC has been observed and no peer has been received, so
+ * everything is unverified.
+ */
+import { clusterNameHash } from '../wire/poll.js';
+import type { Ms } from '../input.js';
+import type { NodeContext } from '../world.js';
+import { bridgedNetName, nicsOnBridgedNet } from './bridged.js';
+import { initialChecksState } from './check.js';
+import { scheduleHeartbeats } from './heartbeat-schedule.js';
+import { initialKeyState } from './keys.js';
+import { initialPeers } from './peer.js';
+import { NETS_POLLED_SIMULTANEOUSLY, updatePollDeadlineForNet } from './poll-schedule.js';
+import { initialSerialState } from './serial.js';
+import { FAR_FUTURE, NEVER, nicKey, type HealthState } from './state.js';
+import type { NetState, NicState } from './nic-state.js';
+import { fullPollIntervalMs } from './window.js';
+
+const PHASES = 10;
+
+export function initialState(world: NodeContext, now: Ms): HealthState {
+  const state: HealthState = {
+    ...initialPeers(world, now),
+    keys: initialKeyState(world, now),
+    serial: initialSerialState(world.self),
+    checks: initialChecksState(world, now),
+    words: [],
+    stopping: false,
+    leaving: false,
+    beatDueAt: now,
+    otherClusterAt: NEVER,
+    dropped: {},
+    nets: {},
+    nics: {},
+    netOf: {},
+    macs: {},
+    sessions: {},
+    senders: {},
+    double: null,
+    startedAt: now,
+    cabling: {},
+    miscabled: null,
+    waysOut: {},
+    alarms: {},
+    decisions: [],
+    clusterTag: clusterNameHash(world.cluster.name),
+    dueAt: FAR_FUTURE,
+  };
+  for (const node of world.cluster.nodes)
+    for (const part of node.nets)
+      for (const nic of [part.primary, ...part.standby])
+        state.netOf[nicKey(node.name, nic)] = bridgedNetName(world, part.net);
+  const primaries = new Set(world.self.nets.map(({ primary }) => primary));
+  const names = new Set(world.self.nets.map(({ net }) => bridgedNetName(world, net)));
+  [...names].forEach((name, i) => {
+    const phaseMs = ((Math.floor(i / NETS_POLLED_SIMULTANEOUSLY) % PHASES) * world.cluster.timing.pollMs) / PHASES;
+    const nics = nicsOnBridgedNet(world, world.self, name);
+    for (const nic of nics) state.nics[nic] = initialNic(world, name, nic, primaries.has(nic), now);
+    const firstStandby = nics.find((nic) => !primaries.has(nic));
+    state.nets[name] = initialNet(world, name, nics, firstStandby ?? nics[0]!, now + phaseMs);
+  });
+  for (const net of Object.values(state.nets)) updatePollDeadlineForNet(state, net);
+  const context = { world, now };
+  scheduleHeartbeats({ ...context, state });
+  return state;
+}
+
+function initialNet(world: NodeContext, name: string, nics: string[], poller: string, now: Ms): NetState {
+  const members = world.cluster.nodes.flatMap((node) =>
+    nicsOnBridgedNet(world, node, name).map((nic) => ({ node: node.name, nic, key: nicKey(node.name, nic) })),
+  );
+  return {
+    name,
+    nics,
+    members,
+    // Start with fast testing of all NICs (full polling), because nothing is known about the network yet.
+    polling: 'full',
+    poller,
+    doubtUntil: now + 2 * world.cluster.timing.pollMs,
+    askedUntil: NEVER,
+    holdMs: 2 * world.cluster.timing.pollMs,
+    leftFullAt: NEVER,
+    pollDueAt: now,
+    checkDueAt: now + fullPollIntervalMs(world) / 2,
+    unsettled: false,
+    probesPass: false,
+    reports: {},
+    peers: {},
+  };
+}
+
+function initialNic(world: NodeContext, net: string, nic: string, primary: boolean, now: Ms): NicState {
+  return {
+    nic,
+    key: nicKey(world.self.name, nic),
+    net,
+    role: primary ? 'primary' : 'standby',
+    link: 'unseen',
+    polled: 'unknown',
+    observed: 'unknown',
+    ifindex: 0,
+    proven: false,
+    windowFrom: now,
+    receivingSince: NEVER,
+    heardAnyAt: NEVER,
+    waitingSince: NEVER,
+    sequence: 0,
+    round: 0,
+    sent: null,
+    hears: {},
+    polls: { heard: 0, lost: 0 },
+    expects: {},
+    targets: {},
+    rxPackets: -1,
+    txPackets: -1,
+    rxLinkLocal: 0,
+    movedAt: NEVER,
+    downs: [],
+    flapHoldMs: 0,
+    // Start as suspect, so that nothing is acted on before the NIC has been observed.
+    verdict: { health: 'suspect', reason: 'waiting', since: now, rank: 3, holdUntil: NEVER },
+    readiness: [],
+    ports: null,
+  };
+}

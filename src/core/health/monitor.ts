@@ -1,0 +1,377 @@
+/**
+ * The entry point of the health stage, which determines the health of this node's NICs and of every other node.
+ *
+ *   host-observed, carrier-changed ─▶ link ────────────────────┐
+ *   counters-read ─▶ counter                                   ▼
+ *   frame-received ─▶ session ─▶ connectivity ─▶ evaluation ─▶ verdict ─▶ flap, readiness, poller
+ *                        └▶ cabling                  ▲
+ *   echo-answered, probe replies ─▶ target ──────────┘
+ *   woke ─▶ round ─▶ poller (light, full), expectation (a missed poll), evaluation
+ *
+ *   datagram-received, serial-received ─▶ admission ─▶ session, path, reroute, peer ─▶ world.heard, link reports
+ *   woke ─▶ heartbeat timers ─▶ peer (suspect, lost), reroute, path, foreign senders ─▶ heartbeat
+ *   message from another stage ─▶ heartbeat
+ *
+ * While everything is healthy, one NIC per node and network sends a poll frame periodically, and all others know when
+ * the next one is due. The first missed frame makes all NICs poll rapidly and report which NICs they receive. A NIC
+ * that fails to send or receive for a whole window, while others reach each other, is faulty, and the reports show in
+ * which direction. Silence alone proves nothing.
+ */
+import type { Action } from '../action.js';
+import { ETHERTYPE_POLL, readEtherType } from '../wire/ethernet.js';
+import { isMacvlanName } from '../wire/macvlan.js';
+import { decodePoll, POLL_LENGTH_MAX, readClaimedSenderNic, type PollDropReason } from '../wire/poll.js';
+import type { PollFrame } from '../wire/poll-content.js';
+import { readMac } from '../wire/mac.js';
+import type { Input, Ms } from '../input.js';
+import type { NodeContext } from '../world.js';
+import { handleDatagram, handleSerialFrame } from './admission.js';
+import { recordPollFromOtherNetwork } from './cabling.js';
+import { discardChecksAfterDaemonStall, runDueChecks, handleCheckResult } from './check.js';
+import { handlePollWithOwnName, recordClonedPeerDetected } from './cloned-node.js';
+import { updateCounters } from './counter.js';
+import { setNextPollFrameDeadline, postponeExpectedPolls } from './expectation.js';
+import { bridgedNetName } from './bridged.js';
+import { runHeartbeatTimers, extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeat-schedule.js';
+import { updateHeartbeatPathInterfaces } from './path.js';
+import { recordPollFrame, storePeerConnectivityRows, lastTimeNodeReceivedFromNic } from './connectivity.js';
+import { evaluateLinkChange } from './nic-evaluation.js';
+import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './keys.js';
+import { handleLateMtuProbe, handleMtuProbe } from './mtu-probe.js';
+import { logPortChanges } from './lag-port.js';
+import { applyLinkObservation, applyCarrierPoll } from './link.js';
+import { updatePollDeadlineForNet, recomputeNextPollDeadline } from './poll-schedule.js';
+import { startFullPollingOnSuspicion, enterFullPolling, sendPollFrame } from './poller.js';
+import { updateStandbyNicReadiness } from './readiness.js';
+import { handleSerialChanged } from './serial.js';
+import { runPollTimers, handleNicHealthChange } from './round.js';
+import { admitPollFrame } from './session.js';
+import {
+  countDroppedInput,
+  FAR_FUTURE,
+  NEVER,
+  nicKey,
+  type HealthState,
+  type HealthContext,
+  type HealthContextWithoutActions,
+} from './state.js';
+import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
+import { recordTargetReply, pingTargetThatSentReply, capPingTargetMissCounts } from './target.js';
+import { fullPollIntervalMs, pollGraceMs } from './window.js';
+
+export type { NicHealthVerdict } from './nic-state.js';
+export type { HealthState } from './state.js';
+export { reachesPingTarget, clientReachability, type ClientReachability } from './reach.js';
+export { acceptedKeys } from './keys.js';
+export { describeCheck } from './check-text.js';
+export { packagesWithChecks, checkResultOnNode, passesRequiredChecks } from './check.js';
+export type { PackageCheckResult } from '../wire/check-report.js';
+export { isAliveWithoutHeartbeats, peerReachesNoTarget } from './sign-of-life.js';
+export { isLaterClone } from './cloned-node.js';
+export { initialState } from './initial-state.js';
+export { applyConfig } from './apply-config.js';
+export {
+  announceLeaving,
+  isNetUp,
+  nodeOfMac,
+  peerInfo,
+  setConfigRevisionInHeartbeats,
+  setRecurringParts,
+  sendToPeer,
+  type PeerView,
+} from './peer-messaging.js';
+export { status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
+
+/**
+ * With up to this many networks, the next polling deadline is recomputed exactly from all of them. With more, an
+ * occasional early wake-up is cheaper than that scan on every frame.
+ */
+const EXACT_NETS_MAX = 16;
+
+/** Returns the time at which this stage must run next, or Infinity if nothing is due. */
+export function deadline(_world: NodeContext, state: HealthState): Ms {
+  const dueAt = Math.min(state.dueAt, state.beatDueAt, state.checks.dueAt);
+  return dueAt >= FAR_FUTURE ? Infinity : dueAt;
+}
+
+/** Returns the health verdict of a local NIC. A NIC that is not in the configuration counts as missing. */
+export function nicVerdict(state: HealthState, nic: string): NicHealthVerdict {
+  return state.nics[nic]?.verdict ?? { health: 'down', reason: 'missing', since: 0, rank: 4, holdUntil: NEVER };
+}
+
+/**
+ * Starts fast testing of all NICs (full polling) on one network, or on all networks, for at least one measurement
+ * window. The first frames are sent at the next wake-up, which becomes due immediately.
+ */
+export function startFullRateNicPolling(context: HealthContext, name?: string): void {
+  const { world, state, now } = context;
+  for (const net of Object.values(state.nets)) {
+    if (name !== undefined && net.name !== bridgedNetName(world, name)) continue;
+    const windowMs = (world.cluster.timing.pollMisses + 2) * fullPollIntervalMs(world);
+    enterFullPolling(context, net, windowMs, 'operator', {});
+    net.pollDueAt = now;
+    updatePollDeadlineForNet(state, net);
+  }
+}
+
+function answerPollNow(context: HealthContext, id: number, name: string | undefined): void {
+  const { world, out } = context;
+  const known = world.self.nets.map(({ net }) => net);
+  if (name !== undefined && !known.includes(name)) {
+    const text = `this node has no network named ${name}. Its networks are: ${known.join(', ')}`;
+    out.push({ kind: 'answer-operator', id, answer: { ok: false, text } });
+    return;
+  }
+  startFullRateNicPolling(context, name);
+  out.push({
+    kind: 'answer-operator',
+    id,
+    answer: { ok: true, text: `polling all interfaces on network ${name ?? known.join(', ')}` },
+  });
+}
+
+export function handleInput(world: NodeContext, state: HealthState, now: Ms, input: Input, out: Action[]): void {
+  const context = { world, state, now, out };
+  switch (input.kind) {
+    case 'file-taken':
+      pathsChanged(context);
+      return;
+    case 'host-observed':
+      for (const nic of [...input.nics.map((it) => it.nic), ...input.missing]) handleObservation(context, nic);
+      pathsChanged(context);
+      return;
+    case 'carrier-changed': {
+      const nic = state.nics[input.nic];
+      if (nic === undefined) return countDroppedInput(state, 'unknown-nic');
+      let changed = false;
+      // A carrier that was lost and regained between two polls counts as both transitions.
+      for (const link of input.state === 'blinked' ? (['down', 'up'] as const) : [input.state]) {
+        if (!applyCarrierPoll(nic, link, now)) continue;
+        linkChanged(context, nic);
+        changed = true;
+      }
+      if (changed) pathsChanged(context);
+      return;
+    }
+    case 'counters-read':
+      updateCounters(context, input.counters, world.cluster.timing.pollMs);
+      return;
+    case 'frame-received':
+      handleFrame(context, input.nic, input.bytes);
+      return;
+    case 'datagram-received':
+      handleDatagram(context, input);
+      return;
+    case 'serial-received':
+      handleSerialFrame(context, input.bytes);
+      return;
+    case 'serial-changed':
+      handleSerialChanged(state, input);
+      pathsChanged(context);
+      return;
+    case 'echo-answered': {
+      const nic = state.nics[input.nic];
+      if (nic === undefined) countDroppedInput(state, 'unknown-nic');
+      else handleTargetReply(context, nic, input.target, 'echo');
+      return;
+    }
+    case 'check-answered':
+      handleCheckResult(context, input);
+      return;
+    case 'keys-read':
+      handleKeysRead(context, input);
+      return;
+    case 'stalled':
+      handleStall(context);
+      discardChecksAfterDaemonStall(context);
+      extendPeerTimeoutsAfterStall(context, input.forMs);
+      scheduleHeartbeats(context);
+      return;
+    case 'woke':
+      runPollTimers(context);
+      runHeartbeatTimers(context);
+      runDueChecks(context);
+      advanceKeyRotationAndAlarms(context);
+      return;
+    case 'operator-asked':
+      if (input.request.ask === 'poll-now') answerPollNow(context, input.id, input.request.net);
+      return;
+    case 'stop-asked':
+      state.stopping = input.how === 'stop';
+      return;
+    case 'started':
+    case 'host-changed':
+    case 'persisted':
+    case 'arbiter-answered':
+    case 'agent-exited':
+    case 'program-changed':
+    case 'program-unsent':
+    case 'watchdog-changed':
+    case 'equipment-seen':
+    case 'listeners-changed':
+    case 'listeners-ready':
+    case 'agents-described':
+    case 'gate-written':
+    case 'gate-lost':
+    case 'file-read':
+      return;
+  }
+}
+
+/** Updates the heartbeat paths, because this node's addresses may have moved to other NICs. */
+function pathsChanged(context: HealthContext): void {
+  updateHeartbeatPathInterfaces(context);
+  scheduleHeartbeats(context);
+}
+
+function handleObservation(context: HealthContext, name: string): void {
+  const { world, state, now, out } = context;
+  const nic = state.nics[name];
+  // A macvlan has no health of its own; it shares that of its parent NIC.
+  if (nic === undefined) return isMacvlanName(name) ? undefined : countDroppedInput(state, 'unknown-nic');
+  logPortChanges(state, nic, world.host[name]?.ports, now, out);
+  if (applyLinkObservation(nic, world.host[name], now)) linkChanged(context, nic);
+  else updateStandbyNicReadiness(context, state.nets[nic.net]!);
+}
+
+function linkChanged(context: HealthContext, nic: NicState): void {
+  const { state } = context;
+  const net = state.nets[nic.net]!;
+  evaluateLinkChange(context, nic);
+  handleNicHealthChange(context, net);
+}
+
+function handleFrame(context: HealthContext, name: string, bytes: Uint8Array): void {
+  const { world, state } = context;
+  const nic = state.nics[name];
+  if (nic === undefined) return countDroppedInput(state, 'unknown-nic');
+  if (readEtherType(bytes) !== ETHERTYPE_POLL) {
+    if (!hasAny(nic.targets)) return;
+    const target = pingTargetThatSentReply(context, nic, bytes);
+    if (target !== null) handleTargetReply(context, nic, target, 'probe');
+    return;
+  }
+  const poll = readPoll(context, bytes);
+  if (typeof poll === 'string') return countDroppedInput(state, poll);
+  const key = nicKey(poll.node, poll.nic);
+  if (state.netOf[key] === undefined) return countDroppedInput(state, 'poll-unknown-sender');
+  // Ignore a large test frame (MTU probe) until normal ones have arrived from its sender, because it cannot be
+  // distinguished from a replay before that.
+  if (bytes.length > POLL_LENGTH_MAX && nic.hears[key] === undefined) return;
+  const refused = admitPollFrame(context, nic, key, poll);
+  if (refused === 'poll-copied')
+    recordClonedPeerDetected(context, poll.node, { nic: poll.nic, mac: readMac(bytes, 6) });
+  if (refused === 'poll-stale' && bytes.length > POLL_LENGTH_MAX) handleLateMtuProbe(context, nic, key, poll);
+  if (refused === 'poll-foreign-incarnation') handlePollWithOwnName(context, poll, readMac(bytes, 6));
+  if (refused !== null) return countDroppedInput(state, refused);
+  handlePollKeyReport(context, poll);
+  if (poll.net !== nic.net) return recordPollFromOtherNetwork(context, nic, poll);
+  if (state.netOf[key] !== nic.net) return countDroppedInput(state, 'poll-unknown-sender');
+  if (poll.node !== world.self.name) state.macs[key] = readMac(bytes, 6);
+  if (bytes.length > POLL_LENGTH_MAX) return handleMtuProbe(context, nic, key, poll, bytes.length);
+  handlePoll(context, nic, key, poll);
+}
+
+function hasAny(record: Readonly<Record<string, unknown>>): boolean {
+  for (const _ in record) return true;
+  return false;
+}
+
+/**
+ * Reads the peer's accepted cluster keys from a NIC test frame, but only if the peer has no heartbeat path or has not
+ * reported its keys yet. Heartbeats are preferred because they are ordered and more complete.
+ */
+function handlePollKeyReport({ state, now }: HealthContextWithoutActions, { node, keys }: PollFrame): void {
+  const peer = state.peers[node];
+  if (peer !== undefined && (peer.paths.length === 0 || peer.keys.length === 0)) handleKeyReport(peer, keys, now);
+}
+
+function readPoll(context: HealthContextWithoutActions, bytes: Uint8Array): PollFrame | PollDropReason {
+  const { world, state } = context;
+  return matchOwnPoll(context, bytes) ?? decodePoll(bytes, state.clusterTag, world.seal, acceptedKeys(state));
+}
+
+/**
+ * Recognizes a frame that is byte for byte one that this node has just sent, and so needs no HMAC check. Most frames on
+ * an idle network are of this kind.
+ */
+function matchOwnPoll({ world, state }: HealthContextWithoutActions, bytes: Uint8Array): PollFrame | null {
+  const sent = state.nics[readClaimedSenderNic(bytes, world.self.name) ?? '']?.sent;
+  if (sent == null || bytes.length < sent.text.length) return null;
+  for (let i = 0; i < sent.text.length; i++) if (bytes[i] !== sent.text.charCodeAt(i)) return null;
+  return sent.poll;
+}
+
+function handlePoll(context: HealthContext, nic: NicState, key: string, poll: PollFrame): void {
+  const { world, state, now } = context;
+  const net = state.nets[nic.net]!;
+  const { pollMs } = world.cluster.timing;
+  const isNew = recordPollFrame(context, nic, key, poll);
+  const isOwn = poll.node === world.self.name;
+  if (!isOwn && poll.kind !== 'answer') handleRows(context, net, key, poll);
+  if (!isOwn && poll.asks) {
+    net.askedUntil = now + 2 * pollMs;
+    if (net.polling === 'light') enterFullPolling(context, net, 0, 'asked', { by: key });
+  }
+  if (isNew && mayChangeVerdict(state, nic, isOwn ? poll.nic : null))
+    startFullPollingOnSuspicion(context, net, 'heard-again', { nic: nic.key, heard: key });
+  setNextPollFrameDeadline(context, net, nic, key, poll);
+  if (isOwn && poll.kind === 'poll' && poll.nic === net.poller && net.polling === 'light')
+    sendPollFrame(context, net, nic, 'answer');
+  if (world.self.nets.length <= EXACT_NETS_MAX) recomputeNextPollDeadline(state);
+  else updatePollDeadlineForNet(state, net);
+}
+
+function handleRows(context: HealthContext, net: NetState, by: string, poll: PollFrame): void {
+  const { state } = context;
+  for (const name of net.nics)
+    if (state.nics[name]!.verdict.reason === 'mute') return handleRowsWithMuteNic(context, net, by, poll);
+  storePeerConnectivityRows(context, net, poll);
+}
+
+/**
+ * Stores a peer's report of which NICs it receives, while a local NIC is unable to transmit. Such a NIC cannot detect
+ * its own recovery, so it depends on a peer reporting that it receives the NIC again.
+ */
+function handleRowsWithMuteNic(context: HealthContext, net: NetState, by: string, poll: PollFrame): void {
+  const { world, state } = context;
+  const mute = net.nics.map((name) => state.nics[name]!).filter(({ verdict }) => verdict.reason === 'mute');
+  const before = mute.map(({ key }) => lastTimeNodeReceivedFromNic(net, poll.node, key));
+  storePeerConnectivityRows(context, net, poll);
+  const longAgo = 2 * (world.cluster.timing.pollMs + pollGraceMs(world));
+  const again = mute.find(({ key }, i) => lastTimeNodeReceivedFromNic(net, poll.node, key) - before[i]! > longAgo);
+  if (again) startFullPollingOnSuspicion(context, net, 'heard-again', { nic: by, heard: again.key });
+}
+
+/**
+ * Returns whether a frame that arrives after a long silence could change a NIC's health. It could if the receiving NIC,
+ * or a local NIC that sent the frame, is not fully up.
+ */
+function mayChangeVerdict(state: HealthState, nic: NicState, ownSender: string | null): boolean {
+  const plain = ({ verdict: { health, reason } }: NicState): boolean => health === 'up' && reason === undefined;
+  return !plain(nic) || (ownSender !== null && !plain(state.nics[ownSender]!));
+}
+
+function handleTargetReply(context: HealthContext, nic: NicState, target: string, to: 'echo' | 'probe'): void {
+  const { state } = context;
+  const net = state.nets[nic.net]!;
+  if (!recordTargetReply(context, nic, target, to)) return;
+  startFullPollingOnSuspicion(context, net, 'target-answers', { nic: nic.key, target });
+  updatePollDeadlineForNet(state, net);
+}
+
+/**
+ * Restarts the evidence windows after this daemon has stalled, because silence during the stall is no evidence against
+ * any NIC.
+ */
+function handleStall(context: HealthContextWithoutActions): void {
+  const { state, now } = context;
+  for (const net of Object.values(state.nets)) {
+    postponeExpectedPolls(context, net);
+    for (const name of net.nics) {
+      const nic = state.nics[name]!;
+      nic.windowFrom = now;
+      capPingTargetMissCounts(nic);
+    }
+  }
+}

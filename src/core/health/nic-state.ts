@@ -1,0 +1,192 @@
+/** Defines the health stage's state for this node's NICs and networks, as plain data. */
+import type { ConnectivityEntry, PollFrame, PingTargetState } from '../wire/poll-content.js';
+import type { LagPort, Ms } from '../input.js';
+import type { NicHealth, HealthReason } from '../status.js';
+
+/** Tracks a local NIC's reception of the MTU probes from one sender. */
+export interface MtuProbeReception {
+  /** The time at which this NIC last received an MTU probe from the sender. */
+  at: Ms;
+  /** The sequence number of the sender's newest probe that any local NIC received. */
+  sequence: number;
+  /** The number of probes that another local NIC has received since this NIC last did. */
+  missed: number;
+}
+
+export interface MtuProbeState {
+  /** The number of consecutive probe intervals in which large frames passed in both directions, as far as is known. */
+  passed: number;
+  of: Record<NicKey, MtuProbeReception>;
+  /** The number of consecutive probes from this NIC that no other local NIC received, although one should have. */
+  unheard: number;
+  /** Whether another local NIC received this NIC's last probe. It is null if none was sent. */
+  echoed: boolean | null;
+  /**
+   * Set if the NIC passes only small frames. It gives the direction in which large frames fail and the NIC that
+   * provided the evidence.
+   */
+  fails: { way: 'in' | 'out'; of: NicKey; frames: number } | null;
+}
+
+/** Identifies one NIC in the cluster, such as `alpha/eth0`. */
+export type NicKey = string;
+
+export type LinkState = 'unseen' | 'up' | 'down' | 'admin' | 'missing';
+
+export interface NicHealthVerdict {
+  health: NicHealth;
+  reason?: HealthReason;
+  since: Ms;
+  /**
+   * The health as a rank, where lower is better: 0 is up, 1 is up but has not yet received a test frame, 2 is up with a
+   * defect (one-way, isolated, split, small frames only, or a failure that is only reported), 3 is suspect and 4 is
+   * down.
+   */
+  rank: number;
+  /** The time until which failback to this NIC is held off because it is flapping. */
+  holdUntil: Ms;
+}
+
+/** An estimate of random frame loss: the rate over recent frames, and the worst rate, which decays slowly. */
+export interface LossEstimate {
+  lossNow: number;
+  lossHeld: number;
+}
+
+/** The receiving NIC's record of the poll frames from one sender. */
+export interface PollReceptionFromSender extends LossEstimate {
+  at: Ms;
+  sequence: number;
+  round: number;
+}
+
+export interface PingTargetTracker extends LossEstimate {
+  /** The time of the first request to this ping target. */
+  since: Ms;
+  askedAt: Ms;
+  answeredAt: Ms;
+  /** The round-trip time of the latest timely reply. It is used only for status output. */
+  roundTripMs?: Ms;
+  /** The number of probes that have timed out since the last reply. */
+  missed: number;
+  /** Whether the target is probed by ARP or neighbor discovery, because the NIC has no address to ping from. */
+  byProbe: boolean;
+  /**
+   * Whether unanswered ARP or NDP probes count as evidence. They do not until one has been answered, because the
+   * network may drop them.
+   */
+  owesProbes: boolean;
+  /**
+   * Whether the target missed an echo request. It is then also probed by ARP or NDP until it answers one, because it
+   * may be configured to ignore pings.
+   */
+  shunsEchoes: boolean;
+}
+
+export interface NicState {
+  nic: string;
+  key: NicKey;
+  net: string;
+  role: 'primary' | 'standby';
+  link: LinkState;
+  /** The latest link state from baton's direct polling of the carrier, which is more current than netlink notifications. */
+  polled: 'unknown' | 'up' | 'down' | 'admin';
+  /** The link state in the latest netlink observation. */
+  observed: 'unknown' | 'up' | 'down' | 'admin';
+  ifindex: number;
+  /** Whether the NIC has received a poll frame since its carrier last came up. */
+  proven: boolean;
+  /** The start of the evidence window. Silence before this time proves nothing. */
+  windowFrom: Ms;
+  /** The time since which frames have arrived without a long pause. */
+  receivingSince: Ms;
+  heardAnyAt: Ms;
+  /** The time at which the NIC stopped being down. It counts as up once it has received frames for `upDelay`. */
+  waitingSince: Ms;
+  sequence: number;
+  round: number;
+  /**
+   * The last test frame that the NIC sent, both as text with one character per byte and decoded. The decoded form omits
+   * the connectivity rows and the list of peer sessions.
+   */
+  sent: { text: string; poll: PollFrame } | null;
+  hears: Record<NicKey, PollReceptionFromSender>;
+  /**
+   * The numbers of test frames received and lost, used only for status output (`NicStatus.polls`). They are absent in
+   * state that an older version recorded.
+   */
+  polls?: { heard: number; lost: number };
+  /** The time at which each sender's next test frame is overdue, during normal, slow polling (light polling). */
+  expects: Record<NicKey, Ms>;
+  targets: Record<string, PingTargetTracker>;
+  rxPackets: number;
+  txPackets: number;
+  rxLinkLocal: number;
+  /** The time of the last reading in which the receive counter had risen, not counting link-local multicast frames. */
+  movedAt: Ms;
+  /**
+   * The interval at which the NIC updates its receive counter. It is absent if the counter appears to update
+   * immediately.
+   */
+  countPauseMs?: Ms;
+  /** The time since which frames have been received without the receive counter rising. */
+  uncountedSince?: Ms;
+  /** The times at which the NIC went down within `flapWindow`. */
+  downs: Ms[];
+  flapHoldMs: Ms;
+  verdict: NicHealthVerdict;
+  readiness: string[];
+  /** The results of the MTU probes. It is absent until there are any. */
+  long?: MtuProbeState;
+  /** The last observed ports of a bond or team. It is null for other NICs and before the first observation. */
+  ports: LagPort[] | null;
+}
+
+/** The latest connectivity report from a NIC of another node. */
+export interface PeerNicReport {
+  at: Ms;
+  target: PingTargetState;
+  lossPermille: number;
+  /**
+   * The reported connectivity entries with their arrival times, newest first. Older entries remain valid for the NICs
+   * that newer reports had no room to list.
+   */
+  words: { at: Ms; heard: readonly ConnectivityEntry[] }[];
+}
+
+export interface NetState {
+  name: string;
+  /** The local NICs on this network in configuration order, with the primary first. */
+  nics: string[];
+  /** All NICs on this network, across all nodes. */
+  members: { node: string; nic: string; key: NicKey }[];
+  polling: 'light' | 'full';
+  poller: string;
+  /** The time until which all NICs are tested at the fast rate (full polling) because this node suspects a fault. */
+  doubtUntil: Ms;
+  /** The time until which all NICs are tested at the fast rate (full polling) because a peer has asked for it. */
+  askedUntil: Ms;
+  /**
+   * How long fast testing (full polling) will last the next time that this node suspects a fault. It doubles while
+   * suspicions follow each other closely.
+   */
+  holdMs: Ms;
+  leftFullAt: Ms;
+  pollDueAt: Ms;
+  checkDueAt: Ms;
+  /** The time at which the network's NICs send their next MTU probes. */
+  longDueAt?: Ms;
+  /**
+   * Whether the network must be evaluated although no fault is suspected, for example because a NIC is waiting for its
+   * up delay.
+   */
+  unsettled: boolean;
+  /** Whether a ping target has answered an ARP or NDP probe, which shows that the network lets such probes through. */
+  probesPass: boolean;
+  reports: Record<NicKey, PeerNicReport>;
+  /**
+   * The rate at which each peer was last seen sending test frames: `light` is the normal, slow rate, and `full` the
+   * fast rate. A peer at the slow rate is not expected to send at the fast one.
+   */
+  peers: Record<string, 'light' | 'full'>;
+}

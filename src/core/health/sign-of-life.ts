@@ -1,0 +1,101 @@
+/**
+ * Detects a node whose poll frames arrive although its heartbeats do not, which shows that it is alive. Poll frames
+ * travel below IP, so a UDP firewall does not block them. They prove only that the node is running, not what it is
+ * doing.
+ */
+import type { Ms } from '../input.js';
+import type { NodeContext } from '../world.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
+import { bridgedNetName } from './bridged.js';
+import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
+import type { PeerState } from './peer-state.js';
+
+/**
+ * Returns the time of the last poll frame from that node, or `NEVER`. If `nets` is given, only those bridged networks
+ * count.
+ */
+function lastFrameAt({ nics }: HealthState, node: string, nets?: readonly string[]): Ms {
+  let last = NEVER;
+  for (const name in nics) {
+    const { hears, net } = nics[name]!;
+    if (nets?.includes(net) === false) continue;
+    for (const key in hears) if (key.startsWith(`${node}/`)) last = Math.max(last, hears[key]!.at);
+  }
+  return last;
+}
+
+/**
+ * Returns whether the peer's poll frames still arrive more than `byMs` after its last heartbeat. When a node dies, both
+ * stop together.
+ */
+function framesOutlastHeartbeats(
+  context: HealthContextWithoutActions,
+  frame: Ms,
+  { heardAt, otherFileAt, silentFrom }: PeerState,
+  byMs: Ms,
+): boolean {
+  return frame - Math.max(heardAt, otherFileAt, silentFrom) > byMs && isFresh(context, frame);
+}
+
+function isFresh({ world, now }: HealthContextWithoutActions, frame: Ms): boolean {
+  const {
+    cluster: { timing },
+  } = world;
+  return now - frame <= timing.nodeTimeoutMs + 2 * timing.pollMs;
+}
+
+/**
+ * Returns whether the node's poll frames arrive on that network. If they do and its heartbeats do not, something
+ * filters IP traffic.
+ */
+export function receivesPollFrames(context: HealthContextWithoutActions, node: string, net: string): boolean {
+  const { world, state } = context;
+  return isFresh(context, lastFrameAt(state, node, [bridgedNetName(world, net)]));
+}
+
+/** Returns whether the node's poll frames show that it is alive although none of its heartbeats arrive. */
+export function isAliveWithoutHeartbeats(world: NodeContext, state: HealthState, node: string, now: Ms): boolean {
+  const peer = state.peers[node];
+  if (peer === undefined || peer.health === 'alive' || peer.health === 'left') return false;
+  // The node counts as alive if its test frames continue for two heartbeat intervals after its last heartbeat. That
+  // margin must exceed one lost heartbeat, but must end before the node counts as lost, or two nodes would briefly
+  // serve at once.
+  const context = { world, state, now };
+  return framesOutlastHeartbeats(context, lastFrameAt(state, node), peer, 2 * world.cluster.timing.heartbeatMs);
+}
+
+/** Returns whether the node's poll frames report that no ping target answers it. */
+export function peerReachesNoTarget({ nets }: HealthState, node: string): boolean {
+  const reported = Object.values(nets).flatMap(({ reports }) =>
+    Object.keys(reports).flatMap((key) => (key.startsWith(`${node}/`) ? [reports[key]!.target] : [])),
+  );
+  return reported.includes('silent') && !reported.includes('answers');
+}
+
+/**
+ * Raises an alarm if a peer's poll frames arrive on a heartbeat network but its heartbeats do not, which means that
+ * something blocks them.
+ */
+export function updateBlockedHeartbeatAlarm(context: HealthContext, peer: PeerState): void {
+  const { world, state, now } = context;
+  const { node, health } = peer;
+  const key = `heartbeats-blocked ${node}`;
+  const isThere = health === 'alive' || health === 'left' || peer.paths.length === 0;
+  const nets = isThere
+    ? []
+    : peer.paths.flatMap((path) =>
+        state.paths[path]!.kind === 'serial' ? [] : [bridgedNetName(world, state.paths[path]!.net)],
+      );
+  const { nodeTimeoutMs } = world.cluster.timing;
+  if (nets.length === 0 || !framesOutlastHeartbeats(context, lastFrameAt(state, node, nets), peer, nodeTimeoutMs)) {
+    peer.onlyFramesFrom = null;
+    return clearAlarm(context, key, { peer: node });
+  }
+  // Wait before raising the alarm, because poll frames arrive slightly before heartbeats when a network recovers.
+  peer.onlyFramesFrom ??= now;
+  if (now - peer.onlyFramesFrom < nodeTimeoutMs) return;
+  const text =
+    `${node} is running, because its poll frames arrive, but its heartbeats do not. Either a firewall on one of the nodes blocks UDP port ` +
+    `${world.cluster.port}, or ${node} is configured with a different port`;
+  raiseAlarm(context, key, 'heartbeats-blocked', text, { peer: node });
+}

@@ -1,0 +1,158 @@
+/** Builds the health stage's part of the node status. */
+import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
+import type { Ms } from '../input.js';
+import type {
+  Alarm,
+  DecisionExplanation,
+  ClusterKeysStatus,
+  NetStatus,
+  NicStatus,
+  HeartbeatPathStatus,
+  PeerStatus,
+} from '../status.js';
+import type { NodeContext } from '../world.js';
+import { bridgedNetName } from './bridged.js';
+import { receptionTimesInReport } from './connectivity.js';
+import { keysStatus } from './keys.js';
+import { configuredNicNames } from './nic-index.js';
+import { usesPublicHeartbeatFallback } from './reroute.js';
+import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
+import type { PeerState, HeartbeatPathState } from './peer-state.js';
+import type { NetState, NicState } from './nic-state.js';
+import { isTargetAnswering, areArpOrNdpProbesFiltered } from './target.js';
+import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './window.js';
+
+export type HealthNicStatus = Omit<NicStatus, 'carrying' | 'locked'>;
+export type HealthNetStatus = Pick<NetStatus, 'name' | 'polling' | 'hearing'>;
+
+export interface HealthStatus {
+  alarms: Alarm[];
+  decisions: DecisionExplanation[];
+  nics: HealthNicStatus[];
+  nets: HealthNetStatus[];
+  peers: PeerStatus[];
+  paths: HeartbeatPathStatus[];
+  dropped: Record<string, number>;
+  keys: ClusterKeysStatus;
+}
+
+export function status(world: NodeContext, state: HealthState, now: Ms): HealthStatus {
+  const nets = Object.values(state.nets);
+  const context = { world, state, now };
+  return {
+    alarms: Object.values(state.alarms),
+    decisions: state.decisions,
+    nics: nets.flatMap((net) => net.nics.map((name) => nicStatus(context, net, state.nics[name]!))),
+    nets: world.self.nets.map(({ net }) => netStatus(context, net)),
+    peers: Object.values(state.peers).map((peer) => peerStatus(world, peer)),
+    paths: Object.values(state.paths).map((path) => pathStatus(state, path)),
+    dropped: state.dropped,
+    keys: keysStatus(state),
+  };
+}
+
+/**
+ * Returns the status of a configured network, with the connectivity matrix of the whole bridged network that contains
+ * it.
+ */
+function netStatus(context: HealthContextWithoutActions, name: string): HealthNetStatus {
+  const { world, state } = context;
+  const net = state.nets[bridgedNetName(world, name)]!;
+  return { name, polling: net.polling, hearing: matrix(context, net) };
+}
+
+function peerStatus(world: NodeContext, { node, health, since, nics, clock }: PeerState): PeerStatus {
+  const self = world.cluster.nodes.find(({ name }) => name === node);
+  const names = self === undefined ? [] : configuredNicNames(self);
+  const reported = names.flatMap((nic, i): [string, string][] => {
+    const packed = nics[i] ?? -1;
+    if (packed < 0) return [];
+    const reason = unpackNicHealthReason(packed);
+    return [[nic, reason === undefined ? unpackNicHealth(packed) : `${unpackNicHealth(packed)} ${reason}`]];
+  });
+  const { roundTripMs } = clock;
+  return {
+    node,
+    health,
+    since,
+    ...(reported.length > 0 && { nics: Object.fromEntries(reported) }),
+    ...(health === 'alive' && roundTripMs !== undefined && { roundTripMs }),
+  };
+}
+
+function pathStatus(state: HealthState, { peer, net, kind, state: is }: HeartbeatPathState): HeartbeatPathStatus {
+  return { peer, net, kind, state: is, rerouted: kind === 'public' && usesPublicHeartbeatFallback(state.peers[peer]!) };
+}
+
+/**
+ * Returns the length of the period over which the status reports NIC connectivity. During slow (light) polling it is
+ * longer, so that it covers as many polls as during fast (full) polling.
+ */
+function shownMs(context: HealthContextWithoutActions, net: NetState): Ms {
+  const { world } = context;
+  const { pollMs, pollMisses } = world.cluster.timing;
+  if (net.polling === 'light') return pollMisses * pollMs + pollGraceMs(world);
+  return (
+    missedFramesThreshold(world, worstNetFrameLossRate(context, net)) * fullPollIntervalMs(world) + pollGraceMs(world)
+  );
+}
+
+function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: NicState): HealthNicStatus {
+  const { world } = context;
+  const hearing = matrix(context, net);
+  const { health, reason, since } = nic.verdict;
+  const hears = hearing.filter((pair) => pair.to === nic.key).map((pair) => [pair.from, pair.agoMs]);
+  const heardBy = hearing.filter((pair) => pair.from === nic.key).map((pair) => [pair.to, pair.agoMs]);
+  const nets = world.self.nets.filter(({ primary, standby }) => [primary, ...standby].includes(nic.nic));
+  const names = nets.map((part) => part.net);
+  return {
+    name: nic.nic,
+    net: names[0] ?? net.name,
+    ...(names.length > 1 && { nets: names }),
+    role: nic.role,
+    health,
+    ...(reason === undefined ? {} : { reason }),
+    since,
+    poller: nic.nic === net.poller,
+    rxPackets: Math.max(0, nic.rxPackets),
+    txPackets: Math.max(0, nic.txPackets),
+    polls: { heard: 0, lost: 0, ...nic.polls },
+    hears: Object.fromEntries(hears) as Record<string, Ms>,
+    heardBy: Object.fromEntries(heardBy) as Record<string, Ms>,
+    ...(nic.ports === null ? {} : { ports: nic.ports }),
+    targets: targetsStatus(context, nic),
+    ...(nic.role === 'standby' ? { ready: { ok: nic.readiness.length === 0, why: nic.readiness } } : {}),
+  };
+}
+
+function targetsStatus(context: HealthContextWithoutActions, nic: NicState): NicStatus['targets'] {
+  const { world, now } = context;
+  const shown: NicStatus['targets'] = {};
+  for (const [address, target] of Object.entries(nic.targets)) {
+    const everAnswered = target.answeredAt !== NEVER;
+    shown[address] = {
+      answers: nic.link === 'up' && isTargetAnswering(world, target, now),
+      ...(everAnswered ? { agoMs: now - target.answeredAt } : {}),
+      ...(target.roundTripMs === undefined ? {} : { roundTripMs: target.roundTripMs }),
+      ...(areArpOrNdpProbesFiltered(context, nic, target) ? { note: 'probe-blocked' as const } : {}),
+    };
+  }
+  return shown;
+}
+
+/** Lists the NIC pairs for which `to` received a frame from `from` within the window. */
+function matrix(context: HealthContextWithoutActions, net: NetState): HealthNetStatus['hearing'] {
+  const { state, now } = context;
+  const limit = shownMs(context, net);
+  const pairs: HealthNetStatus['hearing'] = [];
+  const add = (from: string, to: string, at: Ms): void => {
+    if (now - at <= limit) pairs.push({ from, to, agoMs: now - at });
+  };
+  for (const name of net.nics) {
+    const nic = state.nics[name]!;
+    for (const [from, heard] of Object.entries(nic.hears)) add(from, nic.key, heard.at);
+  }
+  for (const [to, report] of Object.entries(net.reports))
+    for (const [from, { at }] of Object.entries(receptionTimesInReport(report))) add(from, to, at);
+  return pairs;
+}

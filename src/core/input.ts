@@ -1,0 +1,420 @@
+/**
+ * Defines every event that a node's state machine can receive, as one closed union with past-tense names. The drivers
+ * produce inputs and `node.ts` handles them.
+ *
+ *   driver (linux, simulator) ──Input──▶ node.step(now, input) ──Action[]──▶ driver
+ *
+ * All inputs are plain data, so they can pass through `postMessage`, be written to the flight recorder as one JSON
+ * line, and be read back.
+ */
+import type { Cluster, PackageProgram } from '../config/cluster.js';
+import type { ArbiterAnswer } from './membership/arbiter-record.js';
+import type { OperatorRequest } from './request.js';
+import type { ConfigReadResult, RunningConfig, ConfigTextId } from './revision.js';
+import type { Ms } from './time.js';
+
+export type { Ms };
+
+/** One address as rtnetlink shows it (RTM_NEWADDR). */
+export interface Address {
+  family: 4 | 6;
+  /** The address in canonical text form, without the prefix length (RFC 5952 for IPv6). */
+  local: string;
+  prefixLength: number;
+  /** The peer of a point-to-point address. It is absent if it equals `local`. */
+  peer?: string;
+  broadcast?: string;
+  /**
+   * The address label (IFA_LABEL). If it starts with the NIC's name, as in `eth0:1`, the driver substitutes the new
+   * NIC's name when the address moves.
+   */
+  label?: string;
+  scope: number;
+  /**
+   * The IFA_F_* bits as the kernel reports them. They include tentative, dadfailed and secondary, which the planner
+   * masks out.
+   */
+  flags: number;
+  /** The remaining lifetimes in seconds at the time of observation. An absent lifetime is infinite. */
+  validS?: number;
+  preferredS?: number;
+  /** The protocol that created the address (IFA_PROTO, since Linux 5.18). It is 0 if absent. */
+  protocol?: number;
+  /** The metric of the address's prefix route (IFA_RT_PRIORITY). */
+  metric?: number;
+}
+
+export interface NextHop {
+  nic: string;
+  gateway?: string;
+  /** The user-settable RTNH_F_* bits (onlink, pervasive). */
+  flags: number;
+  /** The weight of the next hop minus one (rtnh_hops). */
+  hops: number;
+  /** The unrecognized attributes of this next hop, in the same form as `Route.other`. */
+  other?: Record<string, string>;
+}
+
+/** One route as rtnetlink reports it (RTM_NEWROUTE). All strings are canonical, so equal routes have equal strings. */
+export interface Route {
+  family: 4 | 6;
+  /** The destination prefix, such as `10.0.0.0/8`. A default route has `0.0.0.0/0` or `::/0`. */
+  destination: string;
+  source?: string;
+  table: number;
+  protocol: number;
+  scope: number;
+  /** The RTN_* route type, such as 1 for RTN_UNICAST. */
+  type: number;
+  tos: number;
+  /** The route metric (RTA_PRIORITY). If absent, the kernel fills in its default, which is 0 for IPv4 and 1024 for IPv6. */
+  metric?: number;
+  nic: string;
+  /** The next-hop address. It may belong to the other address family (RTA_VIA). */
+  gateway?: string;
+  preferredSource?: string;
+  /** The user-settable RTNH_F_* bits (onlink is 4, pervasive is 2). */
+  flags: number;
+  /**
+   * Maps RTAX_* numbers (mtu, advmss, window and so on) to their values. RTAX_LOCK (1) is the bit mask of the locked
+   * metrics.
+   */
+  metrics?: Record<string, number>;
+  /** The IPv6 router preference (RTA_PREF, RFC 4191). */
+  preference?: number;
+  /** The remaining lifetime in seconds at the time of observation. It is absent if the route never expires. */
+  expiresS?: number;
+  /** The next hops of a multipath route, including the one on this NIC. It is absent for an ordinary route. */
+  nextHops?: NextHop[];
+  /** The ID of the route's nexthop object (RTA_NH_ID). Such routes are reported to the operator but never moved. */
+  nextHopId?: number;
+  /**
+   * The attributes that baton does not interpret, kept verbatim as a map from rta_type to the payload in hex. A
+   * string-valued metric has a key such as `8.16`.
+   */
+  other?: Record<string, string>;
+}
+
+export interface Neighbour {
+  family: 4 | 6;
+  address: string;
+  mac: string;
+  /** The NUD_* state bits. 0x80 means permanent. */
+  state: number;
+  /** The NTF_* flag bits (router is 0x80, proxy is 0x08). */
+  flags: number;
+  /** The protocol that created the entry (NDA_PROTOCOL, since Linux 4.20). It is 0 if absent. */
+  protocol?: number;
+}
+
+/**
+ * One port of a bond or team. An `active` port carries traffic, alone or with others, and a `backup` port is on
+ * standby. `up` means that the port has carrier but the kernel does not report its role, as in a team. `down` means
+ * that it has no carrier, is administratively down, or was marked as failed by the bond.
+ */
+export interface LagPort {
+  nic: string;
+  state: 'active' | 'backup' | 'up' | 'down';
+}
+
+/**
+ * The complete kernel state of one NIC. `settings` holds the sysctls that baton sets or reads, under the names used in
+ * `takeover/settings`.
+ */
+export interface NicObservation {
+  nic: string;
+  ifindex: number;
+  /** The MAC address, such as `02:00:00:00:00:01`. */
+  mac: string;
+  mtu: number;
+  /** The ARPHRD_* link type. 1 is Ethernet. */
+  linkType: number;
+  /** The device kind (IFLA_INFO_KIND), such as `veth`, `bond` or `vlan`. It is absent for most physical NICs. */
+  kind?: string;
+  /** The parent NIC of a macvlan. */
+  below?: string;
+  /** The name of the bridge, bond, team or VRF that this NIC is a port of. */
+  master?: string;
+  masterKind?: string;
+  /** Whether the NIC is administratively up (IFF_UP). */
+  admin: boolean;
+  carrier: boolean;
+  addresses: Address[];
+  /** The routes in all tables that have a next hop on this NIC, except local, broadcast, multicast and anycast routes. */
+  routes: Route[];
+  /** The permanent neighbor entries, and the entries of gateways and peers. */
+  neighbours: Neighbour[];
+  /**
+   * The IPv4 and IPv6 multicast groups joined on the NIC (`/proc/net/igmp`, `igmp6`), except those that the kernel
+   * joins automatically.
+   */
+  groups: string[];
+  settings: Record<string, string>;
+  /**
+   * The ports of a bond or team, or of the bond or team beneath a VLAN, sorted by name. It is absent for every other
+   * kind of NIC.
+   */
+  ports?: LagPort[];
+  /** The names of the NIC's VLAN, macvlan and ipvlan children. They are reported to the operator but not moved. */
+  children: string[];
+}
+
+/** The counters of one NIC that can be read without taking a kernel lock (sysfs `statistics/*`, `carrier_changes`). */
+export interface NicCounters {
+  nic: string;
+  rxPackets: number;
+  txPackets: number;
+  /**
+   * The number of frames received for the link-local group addresses 01:80:c2:00:00:0x. They do not count as evidence
+   * that the NIC receives traffic.
+   */
+  rxLinkLocal: number;
+}
+
+export interface KernelStepFailure {
+  /** The index of the step that failed. */
+  step: number;
+  /** The errno name, such as `EEXIST`. */
+  code: string;
+  /** The kernel's error message (extended ack), or else the strerror text. */
+  text: string;
+}
+
+export type GateOutcome = { ok: true } | { ok: false; why: 'late' } | { ok: false; why: 'failed'; text: string };
+
+/**
+ * Describes how a command ended. With `timed-out` and `ended` (by `end-agent`, or because the daemon exited), its
+ * process group was killed. With `refused`, it was never run and `text` gives the reason.
+ */
+export type AgentOutcome =
+  | { how: 'exited'; code: number }
+  | { how: 'killed'; signal: string }
+  | { how: 'timed-out' }
+  | { how: 'ended' }
+  | { how: 'refused'; text: string };
+
+/** The metadata that an installed fence agent reports about itself, as far as it is needed to run the agent. */
+export interface FenceAgentMetadata {
+  /** The actions that the agent supports. */
+  actions: string[];
+  /**
+   * Whether the fenced node must run the agent's `on` action itself to be unfenced, because the action restores
+   * something that only that node can acquire, such as a key on a shared disk.
+   */
+  opensItself: boolean;
+  /**
+   * How long each action may take according to the agent's own parameters. An agent that is killed earlier may still
+   * have fenced the node.
+   */
+  needsMs: { off: Ms; on: Ms; reboot: Ms; monitor: Ms };
+}
+
+/** One command that the keeper (baton's process supervisor) runs for a program of a package, and its current state. */
+export interface ProgramRun {
+  /** The ID of the run, which is unique on this host. */
+  id: string;
+  package: string;
+  /**
+   * The ID, name, kind and timeouts of the program. They are copied here because the program may have been removed from
+   * the configuration file by the time it is stopped.
+   */
+  program: string;
+  name: string;
+  kind: PackageProgram['kind'];
+  timeoutMs: Ms;
+  startTimeoutMs?: Ms;
+  stopTimeoutMs?: Ms;
+  monitorTimeoutMs?: Ms;
+  /** How many programs of the package were started before this one. */
+  rank: number;
+  /**
+   * The operation that the command performs. `look` is a probe: it runs the monitor command to check whether the
+   * program has stopped.
+   */
+  does: 'start' | 'halt' | 'kill' | 'force' | 'monitor' | 'look';
+  /** Whether this run is the periodic check that the program is not also running on a standby node (rule X8). */
+  isProbe?: true;
+  /**
+   * Set on the start command of an exclusive program, which must never run on two nodes. It holds the version (epoch)
+   * of the package's placement on this node, and whether the program has a monitor command.
+   */
+  exclusive?: { epoch: { term: number; revision: number }; hasMonitor: boolean };
+  /** Whether the program had failed or had been killed before this command. */
+  isCleanUp: boolean;
+  /**
+   * Set on the stop command of a healthy package, to the version (epoch) of the package's placement. If the command
+   * exits with 1 and the placement is still the same, the package is disabled.
+   */
+  decidesIn?: string;
+  /** Whether the command's process has been started. */
+  isBegun: boolean;
+  /** How the command ended. It is null until then. */
+  outcome: AgentOutcome | null;
+  /**
+   * Why the command's processes were terminated: `order` means that an `end-program` action asked for it, and `loss`
+   * that the supervisor process (the keeper) was killed.
+   */
+  endedBy?: 'order' | 'loss';
+  /** Whether all processes of the run have exited, including daemonized ones. The run never changes after that. */
+  isGone: boolean;
+  /** Whether a process has survived SIGKILL and hangs in the kernel. This is reported only for runs with `awaitsStuck`. */
+  isStuck?: true;
+  lastLine?: string;
+  /**
+   * For a start command, the block device that the program has mounted. For a probe, the device that must be free,
+   * which is checked instead of running a monitor command. `number` is `MAJOR:MINOR`. `diskseq` distinguishes disks
+   * that had the same number, and is empty if the kernel has none.
+   */
+  device?: { path: string; number: string; diskseq: string };
+}
+
+/**
+ * Maps the description of each script, unit, agent, user or mount point that a package needs to its digest, or to null
+ * if it is missing.
+ */
+export type PackagePrerequisites = Record<string, string | null>;
+
+export type KeeperInput =
+  | { kind: 'program-changed'; run: ProgramRun }
+  /**
+   * Reports that the request to run a command never reached the process supervisor (the keeper), so nothing was run and
+   * the request is forgotten.
+   */
+  | { kind: 'program-unsent'; id: string };
+
+export type Input =
+  /**
+   * The first input that a node receives. `run` is the state that an earlier daemon left in the run directory
+   * (`switch.json` and `ledger.json`), or null if that is missing or damaged. `durable` is the node's persistent state
+   * from the file `state.record`, or null if it is missing or its checksum fails; `damaged` distinguishes the two
+   * cases. `hostUpMs` is the host's uptime.
+   */
+  | {
+      kind: 'started';
+      run: { switch: unknown; ledger: unknown } | null;
+      durable: unknown;
+      damaged: boolean;
+      hostUpMs: Ms;
+      /**
+       * The commands that earlier daemons asked the process supervisor (the keeper) to run, and whose results they have
+       * not yet discarded. It is absent if there are none.
+       */
+      runs?: ProgramRun[];
+    }
+  /**
+   * Reports the current kernel state of the listed NICs, including the macvlans of floating addresses. Configured NICs
+   * that do not exist are listed in `missing`. It is sent at startup and within milliseconds of any change.
+   */
+  | { kind: 'host-observed'; nics: NicObservation[]; missing: string[] }
+  /**
+   * Reports a carrier change found by the lock-free poll, which runs every `carrierPoll`. It is sent only if the state
+   * differs from the last one sent. `blinked` means that carrier was lost and regained between two polls.
+   */
+  | { kind: 'carrier-changed'; nic: string; state: 'up' | 'down' | 'admin' | 'missing' | 'blinked' }
+  /** Reports the NIC counters, once per `poll` interval. */
+  | { kind: 'counters-read'; counters: NicCounters[] }
+  /** Delivers one Ethernet frame, without FCS, of a protocol that baton listens for (poll frames, ARP or NDP). */
+  | { kind: 'frame-received'; nic: string; bytes: Uint8Array }
+  | { kind: 'echo-answered'; nic: string; target: string }
+  /**
+   * The result of `change-host`. `failed` identifies the step that failed, if any, and `undone` is whether the
+   * completed steps were rolled back.
+   */
+  | { kind: 'host-changed'; id: number; failed?: KernelStepFailure; undone: boolean }
+  /** Delivers one UDP datagram from the address `from`, received on the heartbeat socket of that NIC and local address. */
+  | { kind: 'datagram-received'; nic: string; to: string; from: string; bytes: Uint8Array }
+  /** Delivers one frame with a valid checksum from the serial line. */
+  | { kind: 'serial-received'; bytes: Uint8Array }
+  /**
+   * Reports that the serial device was opened, or that it cannot be opened or has disappeared. `text` gives the reason,
+   * such as `ENOENT: no such file or directory`. The driver keeps retrying.
+   */
+  | { kind: 'serial-changed'; state: 'up' | 'down'; text: string }
+  /**
+   * The result of a `store` action. The node's persistent state is on disk, unless `failed` gives an error such as
+   * `ENOSPC`.
+   */
+  | { kind: 'persisted'; id: number; failed?: { code: string; text: string } }
+  | { kind: 'arbiter-answered'; id: number; answer: ArbiterAnswer }
+  /**
+   * The result of `write-gate`, which updates the nftables rules that block virtual IPs, or of the newest one if
+   * several were queued. `late` means that the rules are unchanged, because the kernel refused the transaction or too
+   * little of the lease was left. `tookMs` is the time from the write's first step (arming) to the kernel's reply.
+   */
+  | { kind: 'gate-written'; id: number; outcome: GateOutcome; tookMs: Ms }
+  /**
+   * Reports that another program flushed or changed the gate, which is the set of nftables rules that blocks virtual
+   * IPs without a lease. The rules are restored in the blocking state until the next `write-gate` action.
+   */
+  | { kind: 'gate-lost'; text: string }
+  /** The result of `run-agent`. `output` is the tail of the combined stdout and stderr, with secrets masked. */
+  | { kind: 'agent-exited'; id: string; outcome: AgentOutcome; output: string; tookMs: Ms }
+  /** The result of `run-check`. `unknown` means that the checker itself was stalled. `text` explains a failure. */
+  | { kind: 'check-answered'; id: number; result: 'passes' | 'fails' | 'unknown'; text: string }
+  | KeeperInput
+  | MoveListenerInput
+  /**
+   * Reports the result of the first `feed-watchdog`, and of any later one whose result differs. `trouble` is the reason
+   * why the watchdog is not armed, or null if it is armed.
+   */
+  | { kind: 'watchdog-changed'; trouble: string | null }
+  /**
+   * Reports, for each package, which prerequisites of its programs this host has. It is sent at startup and on every
+   * change.
+   */
+  | { kind: 'equipment-seen'; packages: Record<string, PackagePrerequisites> }
+  /**
+   * Reports the metadata of each entry of `fenceAgents`, in configuration order. An entry is null if the agent provides
+   * none, as with a plain command. It arrives some time after startup.
+   */
+  | { kind: 'agents-described'; agents: (FenceAgentMetadata | null)[] }
+  /**
+   * Reports the IDs of the keys now in the key file, newest last. From now on, each can be used to send and verify
+   * messages. If the file cannot be read, `trouble` gives the reason and `keys` is empty.
+   */
+  | { kind: 'keys-read'; keys: string[]; trouble?: string }
+  | { kind: 'operator-asked'; id: number; request: OperatorRequest }
+  /** The result of `read-file`. `reading` is null if the text is not on this node or the transferred payload is damaged. */
+  | { kind: 'file-read'; id: ConfigTextId; reading: ConfigReadResult | null }
+  /**
+   * The result of a `take-file` action, which activates a new configuration. The sockets, the netlink worker and the
+   * nftables rules are ready for this configuration, which is active from now on.
+   */
+  | { kind: 'file-taken'; cluster: Cluster; file: RunningConfig }
+  /**
+   * Asks the daemon to exit. With `restart`, everything stays in place for the next daemon to adopt. With `stop`,
+   * addresses return to their original NICs and settings are restored. `asksForTime` means that the next daemon will
+   * run the same configuration, so the cluster is asked for a grace period before it fails over (rule U1).
+   */
+  | { kind: 'stop-asked'; how: 'stop' | 'restart'; asksForTime?: true }
+  /**
+   * Reports that the engine thread itself was stalled. It is delivered before any input that was queued during the
+   * stall.
+   */
+  | { kind: 'stalled'; forMs: Ms }
+  /** Reports that the deadline has been reached. Every socket was drained first. */
+  | { kind: 'woke' };
+
+/** The inputs about listeners: local programs that want to be warned before a package moves. */
+export type MoveListenerInput =
+  /**
+   * Reports, for each package, the longest time that any local program that has subscribed to its planned moves may
+   * take to get ready for one.
+   */
+  | { kind: 'listeners-changed'; packages: Record<string, Ms> }
+  /**
+   * Reports that the local programs that were warned of a planned move (by a `tell-listeners` action) are ready or out
+   * of time. `lateMs` is the timeout that a program exceeded, or null if all answered.
+   */
+  | { kind: 'listeners-ready'; warning: number; lateMs: Ms | null };
+
+/**
+ * Returns whether the input reports NIC traffic, as most inputs do. Only health monitoring handles such inputs, and the
+ * later stages see just the resulting changes in health.
+ */
+export function isNicTrafficInput({ kind }: Input): boolean {
+  return kind === 'frame-received' || kind === 'counters-read' || kind === 'echo-answered';
+}
+
+/** The routing protocol number that marks the routes that are resources of packages. */
+export const PACKAGE_ROUTE_PROTOCOL = 184;

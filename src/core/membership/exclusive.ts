@@ -1,0 +1,117 @@
+/**
+ * Determines which nodes may still be using the storage of an exclusive package (rules X1 to X3). Neither a clean
+ * shutdown nor an expired lease proves that a node has stopped using a disk.
+ */
+import { memoizeByObject } from '../computed-once.js';
+import type { Cluster, Package } from '../../config/cluster.js';
+import type { Ms } from '../input.js';
+import type { NodeContext } from '../world.js';
+import type { Placement } from './cluster-state.js';
+import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
+import { safeWaitForLeaseExpiryMs } from './lease-duration.js';
+import { FAR_FUTURE, type MembershipState } from './state.js';
+
+/**
+ * The number of watchdog timeouts that can pass before the watchdog reboots the node. A stalled daemon may feed the
+ * watchdog once based on an outdated check, and the kernel feeds it once more when that daemon is killed. Each can
+ * happen at the very end of the previous timeout.
+ */
+export const WATCHDOG_TIMEOUTS_UNTIL_REBOOT = 3;
+
+export const exclusivePackages = memoizeByObject(
+  ({ packages }: Cluster): ReadonlyMap<string, Package> =>
+    new Map(packages.filter(({ exclusive }) => exclusive).map((one) => [one.name, one])),
+);
+
+/** Returns whether an exclusive package is placed on that node and is not confirmed to be released there. */
+export function holdsExclusiveStorage({ cluster }: NodeContext, { record }: MembershipState, node: string): boolean {
+  for (const name of exclusivePackages(cluster).keys()) {
+    const placement = record.document?.placements[name];
+    if (placement?.node === node && !placement.isLetGo) return true;
+  }
+  return false;
+}
+
+/** Returns the names of the fence agents that can cut that node off from shared storage. */
+export function storageFenceAgentNames(cluster: Cluster, node: string): string[] {
+  return fenceAgentsForNode(cluster, node).filter(storageFencingMethod).map(fenceAgentName);
+}
+
+/** Returns whether the package is exclusive, and neither a fence agent nor a watchdog can release it from that node. */
+export function needsManualFencing(cluster: Cluster, name: string, node: string): boolean {
+  const one = exclusivePackages(cluster).get(name);
+  return one !== undefined && one.onLeaseLoss !== 'reboot' && storageFenceAgentNames(cluster, node).length === 0;
+}
+
+/**
+ * Rule X1b: returns whether a fence agent has cut the node's power or storage, or an operator has confirmed that it is
+ * off, and it has had no lease since.
+ */
+export function isCutOffFromStorage({ fencing }: MembershipState, node: string): boolean {
+  const fence = fencing.nodes[node];
+  return fence?.does === 'fence' && fence.cut !== undefined && !fence.isGranted;
+}
+
+/** Returns the watchdog timeout to record in a new placement of the package, if the package relies on a watchdog. */
+export function watchdogTimeoutForPlacement(cluster: Cluster, name: string): Pick<Placement, 'watchdogMs'> {
+  const isGuarded = exclusivePackages(cluster).get(name)?.onLeaseLoss === 'reboot';
+  return isGuarded ? { watchdogMs: cluster.watchdog!.timeoutMs } : {};
+}
+
+/**
+ * Rule X1c: returns the time by which an owner whose leases expire at `leasesEnd` has either been reset by its watchdog
+ * or released everything.
+ */
+export function watchdogResetAt({ cluster }: NodeContext, { watchdogMs }: Placement, leasesEnd: Ms): Ms {
+  return watchdogMs === undefined
+    ? FAR_FUTURE
+    : leasesEnd + safeWaitForLeaseExpiryMs(WATCHDOG_TIMEOUTS_UNTIL_REBOOT * watchdogMs, cluster.timing);
+}
+
+/**
+ * Rule X2: describes a node that may still have the package although it is not placed there. Returns null if there is
+ * none.
+ */
+export function describeNodeStillUsingStorage(world: NodeContext, state: MembershipState, name: string): string | null {
+  const { document } = state.record;
+  if (document === null || !exclusivePackages(world.cluster).has(name)) return null;
+  const { node: holder = null, isLetGo } = document.placements[name] ?? {};
+  for (const { name: node } of world.cluster.nodes) {
+    const peer = state.peers[node];
+    const job = node === world.self.name ? world.jobs[name] : peer?.standing?.jobs[name];
+    const isHeard = node === world.self.name || peer?.health === 'alive' || peer?.health === 'suspect';
+    const cut = document.fences?.[node]?.cut;
+    // A node that sends heartbeats has power, even if it was recorded as powered off.
+    if (job?.held === false || cut === 'storage' || (cut === 'power' && !isHeard)) continue;
+    if (isHeard && job?.isUnclean) return incompletePackageStopText(name, node);
+    if (node === holder && !isLetGo) continue;
+    if (isHeard) return `${node} has not yet confirmed that ${name} is stopped there`;
+    // A package that the cluster state has never placed may still be running on this peer, under another name or from a
+    // cluster state that was lost.
+    if (job?.isUnclean || (holder === null && !document.orders.removedNodes.includes(node)))
+      return `${node} is offline and may still be running ${name}. ${manualFenceHint(node)}`;
+  }
+  return null;
+}
+
+export function incompletePackageStopText(name: string, node: string): string {
+  return `${name} did not stop completely on ${node}. Stop what baton status lists there, or reboot ${node}. If nothing is left, run on ${node}: baton package clear ${name}`;
+}
+
+export function manualFenceHint(node: string): string {
+  return `If you are certain that ${node} is powered off, run: baton node fenced ${node}`;
+}
+
+/** Describes what an exclusive package is waiting for while its owner is unreachable. */
+export function describeWaitForStorageRelease(world: NodeContext, placement: Placement, node: string): string {
+  const conditions = storageFenceAgentNames(world.cluster, node).map((agent) => `is fenced by ${agent}`);
+  if (placement.watchdogMs !== undefined)
+    conditions.push(
+      `is reset by its watchdog, ${Math.ceil(watchdogResetAt(world, placement, 0) / 1000)} s after its lease expires`,
+    );
+  const waits =
+    conditions.length > 0
+      ? `so failover waits until ${node} ${conditions.join(' or ')}`
+      : `and no fence agent can cut its power or its storage access`;
+  return `${node} may still be using the shared storage, ${waits}. ${manualFenceHint(node)}`;
+}

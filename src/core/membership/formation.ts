@@ -1,0 +1,200 @@
+/** Forms a new cluster, and lets an operator force a cluster to run without its majority (rule P3). */
+import type { Cause } from '../cause.js';
+import type { NodeContext } from '../world.js';
+import { arbiterVoterKey, initializeArbiter, canArbiterVote } from './arbiter.js';
+import { localConfigDigestAndLeaseExpiry } from './lease-config.js';
+import {
+  ARBITER_VOTER_NAME,
+  compareVersions,
+  formatStateVersion,
+  type ClusterState,
+  type OperatorOverrides,
+  type StateVersion,
+  type Voter,
+} from './cluster-state.js';
+import { adoptClusterState, isRecordOnDisk } from './durable.js';
+import { becomeFollower, majorityLeaseEnd } from './role.js';
+import { isQuorum } from './quorum.js';
+import { inlineOrChunkClusterState } from './outbox.js';
+import {
+  NEVER,
+  otherNodeNames,
+  packageNames,
+  selfVoter,
+  clusterStateVersionInRecord,
+  voterKey,
+  type VoterKey,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from './state.js';
+
+const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
+
+/**
+ * Returns the nodes that prevent a new cluster from being formed, because they are absent or already have a cluster
+ * state.
+ */
+export function nodesBlockingFormation({ world, state }: MembershipContextWithoutActions): string[] {
+  return otherNodeNames(world).filter((node) => {
+    const { health, standing } = state.peers[node] ?? {};
+    return health !== 'alive' || !standing || standing.version.term >= 0;
+  });
+}
+
+export function initialClusterState(world: NodeContext, version: StateVersion, voters: Voter[]): ClusterState {
+  const nowhere = { node: null, epoch: version, state: 'run' as const };
+  const placements = Object.fromEntries(packageNames(world).map((name) => [name, nowhere]));
+  return {
+    version,
+    voters: { next: voters },
+    placements,
+    orders: NO_ORDERS,
+    ...localConfigDigestAndLeaseExpiry(world),
+  };
+}
+
+/** Forms the cluster if this node has the lowest name, every node is present and has no state, and the arbiter is empty. */
+export function formClusterIfAllPresent(context: MembershipContext): void {
+  const { world, state, now } = context;
+  if (state.record.document !== null || !isRecordOnDisk(state)) return;
+  if (otherNodeNames(world).some((node) => node < world.self.name) || nodesBlockingFormation(context).length > 0)
+    return;
+  const voters = presentVoters(context);
+  const { arbiter } = state;
+  if (arbiter === null) {
+    adoptClusterState(context, initialClusterState(world, { term: 0, revision: 0 }, voters));
+    return logClusterFormed(context, 'all-present');
+  }
+  if (!arbiter.missing || arbiter.question !== null || now < arbiter.pauseUntil) return;
+  const first = (storageId: string): ClusterState =>
+    initialClusterState(world, { term: 0, revision: 0 }, [...voters, { name: ARBITER_VOTER_NAME, storageId }]);
+  // Write the first cluster state to the arbiter. This node then adopts it from the arbiter's answer, like every other
+  // node that reads it.
+  initializeArbiter(context, arbiter, first, { for: 'formation' });
+}
+
+export function logClusterFormed({ world, state, now, out }: MembershipContext, cause: Cause): void {
+  const { document } = state.record;
+  const voters = document?.voters.next.map(({ name }) => name) ?? [];
+  const evidence = {
+    version: formatStateVersion(clusterStateVersionInRecord(state.record)),
+    voters,
+    by: world.self.name,
+  };
+  out.push({ kind: 'journal', entry: { at: now, event: 'formed', cause, evidence } });
+  state.electAt = Math.min(state.electAt, now + world.cluster.timing.heartbeatMs);
+}
+
+/** Returns the eligible voters that are present: this node and the live peers that have not been removed. */
+function presentVoters(context: MembershipContextWithoutActions): Voter[] {
+  const { world, state } = context;
+  const removed = state.record.document?.orders.removedNodes ?? [];
+  const peers = otherNodeNames(world).flatMap((name) => {
+    const { health, standing } = state.peers[name] ?? {};
+    return health === 'alive' && standing ? [{ name, storageId: standing.storageId }] : [];
+  });
+  return [selfVoter(context), ...peers.filter(({ name }) => !removed.includes(name))].sort((a, b) =>
+    a.name < b.name ? -1 : 1,
+  );
+}
+
+/**
+ * Sends the first cluster state to its voters that have no state yet. Every node that has it does so until there is a
+ * coordinator.
+ */
+export function distributeInitialState({ world, state, now }: MembershipContextWithoutActions): void {
+  const document = state.durable?.document;
+  if (!document || document.version.revision !== 0 || state.election.role === 'coordinator' || !isRecordOnDisk(state))
+    return;
+  if (now < state.spreadAt) return;
+  const { heartbeatMs } = world.cluster.timing;
+  for (const { name, storageId } of document.voters.next) {
+    const { health, standing } = state.peers[name] ?? {};
+    if (health !== 'alive' || standing?.storageId !== storageId || standing.version.term >= 0) continue;
+    inlineOrChunkClusterState(state, name, document, { founds: true, term: state.record.term });
+    state.spreadAt = now + heartbeatMs;
+  }
+}
+
+/**
+ * How far `baton cluster run --force` advances the election term. Partitioned nodes may meanwhile elect their own
+ * coordinators several times, and none of their terms may equal the forced one, or neither side would yield when they
+ * meet.
+ */
+const FORCED_TERMS = 1000;
+/**
+ * If enough voters are present but there is no coordinator after this many `nodeTimeout` periods, the election counts
+ * as stuck.
+ */
+const UNELECTED_TIMEOUTS = 10;
+
+/** Returns the reason why the cluster may not be force-started now, or null if it may. */
+export function whyForceStartIsRefused({ world, state, now }: MembershipContextWithoutActions): string | null {
+  const { nodeTimeoutMs } = world.cluster.timing;
+  const { election, coordinator } = state;
+  const hasCoordinator =
+    election.role !== 'coordinator' && now - (coordinator === null ? NEVER : state.coordinatorHeardAt) < nodeTimeoutMs;
+  if (hasCoordinator || (election.role === 'coordinator' && now < majorityLeaseEnd(world, state, election)))
+    return `--force is not needed: the cluster has a quorum, and ${coordinator ?? world.self.name} is its coordinator`;
+  if (state.kind === 'solo')
+    return '--force has no effect with "quorum: none": a node starts on its own as soon as it reaches a ping target';
+  if (!isRecordOnDisk(state))
+    return 'the state directory cannot be written. Free some space or repair the file system first';
+  const newer = otherNodeNames(world).find((name) => {
+    const { health, standing } = state.peers[name] ?? {};
+    return (
+      health === 'alive' && standing && compareVersions(standing.version, clusterStateVersionInRecord(state.record)) > 0
+    );
+  });
+  return newer === undefined
+    ? null
+    : `${newer} has a newer cluster state than this node. Run the command on ${newer} instead`;
+}
+
+function withQuorum(document: ClusterState): ClusterState {
+  const content = { ...document };
+  delete content.alone;
+  return content;
+}
+
+/**
+ * Rule P3: forces a cluster state whose term is above all known terms and whose voters are the ones present. Returns
+ * the reason for a refusal, or null.
+ */
+export function forceClusterState(context: MembershipContext): string | null {
+  const { world, state, now } = context;
+  const refusal = whyForceStartIsRefused(context);
+  if (refusal !== null) return refusal;
+  const { nodeTimeoutMs } = world.cluster.timing;
+  const hasWaited = now >= state.patientUntil && now - state.quorumMissedAt >= UNELECTED_TIMEOUTS * nodeTimeoutMs;
+  state.patientUntil = now;
+  const voters = presentVoters(context);
+  const arbiter = arbiterVoterKey(state);
+  const hasArbiter = arbiter !== null && now - state.arbiter!.answeredAt < 2 * nodeTimeoutMs && canArbiterVote(state);
+  if (hasArbiter) voters.push({ name: ARBITER_VOTER_NAME, storageId: state.arbiter!.seen!.record.storageId });
+  // A node that has lost its state continues from the arbiter's copy.
+  const document = state.record.document ?? state.arbiter?.seen?.record.document ?? null;
+  const present = voters.map(voterKey);
+  state.electAt = Math.min(state.electAt, now);
+  const isPresent = (voter: VoterKey): boolean => present.includes(voter);
+  if (document !== null && document.alone !== true && isQuorum(document.voters, isPresent)) {
+    const names = voters
+      .map(({ name }) => name)
+      .filter((name) => name !== world.self.name && name !== ARBITER_VOTER_NAME);
+    return hasWaited && names.length > 0
+      ? `no coordinator was elected although this node can reach ${names.join(', ')}. Run baton status there to see whether the state directory is writable, or stop batond there and repeat this command`
+      : null;
+  }
+  const terms = Object.values(state.peers).map(({ standing }) => standing?.term ?? 0);
+  const term = Math.max(state.record.term, state.arbiter?.seen?.record.term ?? 0, ...terms) + FORCED_TERMS;
+  const version = { term, revision: 0 };
+  if (state.election.role !== 'follower') becomeFollower(context);
+  adoptClusterState(
+    context,
+    document === null
+      ? initialClusterState(world, version, voters)
+      : { ...withQuorum(document), version, voters: { next: voters } },
+  );
+  logClusterFormed(context, 'forced');
+  return null;
+}

@@ -1,0 +1,565 @@
+/**
+ * The entry point of the membership stage, which implements elections, the cluster state, quorum and leases according
+ * to docs/reference/internals/membership.md.
+ *
+ *   started ───────────▶ durable record (loaded from disk, or a new voter)
+ *   heartbeats ────────┬▶ header       storage ID, term, role, version, jobs
+ *                      ├▶ election     ask, reply ──▶ coordinator ──append, grant──▶ outbox
+ *                      ├▶ follower     append, piece ──answer──▶ outbox ──▶ heartbeats of the health stage
+ *                      └▶ lease        grant
+ *   persisted ─────────▶ durable record ──▶ the outbox sends what waited for the disk
+ *   arbiter-answered ──▶ arbiter ──▶ a vote, an acknowledgment or a cluster state
+ *   woke ──────────────▶ election, coordinator, formation and arbiter, by their deadlines
+ *
+ * Messages and results only change the state. `reconcile` is the one place that then acts on that state. A coordinator
+ * therefore commits and announces the commit in the same step that brings the last reply.
+ */
+import type { Cause, MembershipInputDropReason } from '../cause.js';
+import type { Action } from '../action.js';
+import { decodeMembershipMessage, type MembershipMessage } from '../wire/membership-message.js';
+import { PART_KIND } from '../wire/part.js';
+import { isLaterClone, sendToPeer } from '../health/monitor.js';
+import type { HealthState } from '../health/state.js';
+import type { Input, Ms } from '../input.js';
+import type { Alarm, DecisionExplanation, MembershipStatus } from '../status.js';
+import type { AcceptedHeartbeat, NodeContext } from '../world.js';
+import { buildMembershipStatus, logMembershipChanges, membershipStatusChangeTimes } from './status.js';
+import {
+  sendAppendReply,
+  handleAppend,
+  handleStateChunk,
+  packagesWithAddressesOnHost,
+  matchesPackagesHeldLocally,
+  nextReplyRetransmitAt,
+} from './follower.js';
+import { handleArbiterAnswer, arbiterDeadlines, sendNextArbiterRequestIfDue, initialArbiterState } from './arbiter.js';
+import { appendClusterState } from './commit.js';
+import { runCoordinator, coordinatorDeadlines, handleAppendReply } from './coordinator.js';
+import { BLANK_VERSION, type ClusterState, type StateVersion } from './cluster-state.js';
+import { handleDurableWriteResult, restoreDurableRecord, retryFailedDurableRecordWrite } from './durable.js';
+import {
+  handleCoordinatorDeparture,
+  handleVoteRequest,
+  handleVoteReply,
+  campaignIfDue,
+  tallyVotes,
+} from './election.js';
+import { exclusivePackages } from './exclusive.js';
+import { initialFencingState } from './fence-state.js';
+import {
+  handleFenceAgentExited,
+  hasNodeAwaitingFencing,
+  advanceFenceOperations,
+  fencingDeadlines,
+  unfence,
+  confirmFencedByOperator,
+} from './fencing.js';
+import { healthFlagDeadlines } from './node-fitness.js';
+import {
+  forceClusterState,
+  whyForceStartIsRefused,
+  logClusterFormed,
+  formClusterIfAllPresent,
+  distributeInitialState,
+} from './formation.js';
+import { mayNewOwnerHaveStartedPackage, canPrepareHandover } from './handover.js';
+import { handleLeaseGrant, isKnownCommitted, currentLeaseEnd, servablePackages, applyPendingGrants } from './lease.js';
+import { becomeFollower, majorityLeaseEnd, resetElectionTimer } from './role.js';
+import {
+  clusterStateIfChangeable,
+  nextPackageReleaseAt,
+  isPackageFreeToMove,
+  proposeChange,
+  type ClusterStateChange,
+} from './proposal.js';
+import { mayGrantRestartGrace, extendLeaseForRestart } from './restart.js';
+import { bestClientReachInOwnPartition } from './arbiter-yield.js';
+import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum } from './solo.js';
+import { flushOutbox } from './outbox.js';
+import {
+  countDroppedInput,
+  FAR_FUTURE,
+  NEVER,
+  packageNames,
+  earliestFutureTime,
+  type MembershipState,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from './state.js';
+import {
+  isPeerHealthUnchanged,
+  handleHeartbeatHeader,
+  syncPeerHealthAndListLeaving,
+  publishHeartbeatHeader,
+} from './heartbeat-header.js';
+
+export type { MembershipState } from './state.js';
+export { hasQuorum, isNeededForQuorum } from './status.js';
+export { maxLeaseExpiryMs } from './lease-config.js';
+export { applyConfig } from './apply-config.js';
+export {
+  describeFenceWait,
+  mayBeServedElsewhere,
+  nodesWithoutLockSupport,
+  peerVersionStatus,
+  buildCoordinatorViewOfNode,
+} from './node-view.js';
+export type { CoordinatorViewOfNode } from './node-view.js';
+export type { ClusterStateChange } from './proposal.js';
+export { placementReasons } from './reasons.js';
+
+export interface MembershipStageStatus {
+  membership: MembershipStatus | null;
+  alarms: Alarm[];
+  decisions: DecisionExplanation[];
+  dropped: Record<string, number>;
+}
+
+export function initialState(world: NodeContext, now: Ms): MembershipState {
+  const { quorum, packages } = world.cluster;
+  return {
+    kind: packages.length === 0 ? 'off' : quorum === 'none' ? 'solo' : 'voting',
+    started: false,
+    startedAt: now,
+    dropped: {},
+    alarms: {},
+    decisions: [],
+    record: { storageId: '', term: 0, votedFor: null, document: null },
+    durable: null,
+    storing: [],
+    storeId: 0,
+    storedId: 0,
+    retryAt: FAR_FUTURE,
+    wasBlank: false,
+    election: { role: 'follower' },
+    heardAt: now,
+    answeredAt: now,
+    electAt: FAR_FUTURE,
+    tries: 0,
+    spreadAt: NEVER,
+    patientUntil: NEVER,
+    sequence: 0,
+    sent: [],
+    lease: { end: NEVER, term: -1, committed: BLANK_VERSION },
+    grants: [],
+    grantTookMs: null,
+    lapses: [],
+    coordinator: null,
+    coordinatorHeardAt: NEVER,
+    append: null,
+    answerOwed: false,
+    ungrantedSince: null,
+    yields: false,
+    saidHeld: [],
+    held: [],
+    outbox: [],
+    pieces: {},
+    peers: {},
+    arbiter: initialArbiterState(world),
+    fencing: initialFencingState(),
+    leaving: false,
+    words: [],
+    told: { role: 'follower', coordinator: null, lease: false, voters: null },
+    quorumMissedAt: now,
+    now,
+    dueAt: FAR_FUTURE,
+  };
+}
+
+/** Handles one input. Returns false if the input did not concern this stage and nothing has changed. */
+export function handleInput(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  health: HealthState,
+  input: Input,
+  out: Action[],
+): boolean {
+  if (state.kind === 'off') return false;
+  state.now = now;
+  if (!state.started && input.kind !== 'started') return false;
+  let hasReleased = false;
+  // The set of held packages rarely changes, so check before rebuilding it.
+  if (!matchesPackagesHeldLocally(world, state.held)) {
+    hasReleased = hasReleasedPackage(world, state);
+    state.held = packagesWithAddressesOnHost(world);
+  }
+  const context = { world, state, now, out };
+  switch (input.kind) {
+    case 'started':
+      handleStarted(context, input);
+      break;
+    case 'persisted':
+      handleDurableWriteResult(context, input);
+      break;
+    case 'arbiter-answered': {
+      const done = handleArbiterAnswer(context, input);
+      if (done?.purpose.for === 'formation') logClusterFormed(context, 'all-present');
+      break;
+    }
+    case 'agent-exited':
+      handleFenceAgentExited(context, input);
+      break;
+    case 'agents-described':
+      state.fencing.traits = input.agents;
+      break;
+    case 'file-taken':
+      break;
+    case 'stop-asked':
+      if (input.asksForTime && requestRestartGrace(context, health)) break;
+      if (!hasReleased) return false;
+      break;
+    case 'stalled':
+      handleStall(context, input.forMs);
+      break;
+    case 'woke':
+      if (now < state.dueAt && !hasReleased && !hasPeerHealthChanged(context, health)) return false;
+      break;
+    default:
+      // Most inputs do not concern this stage.
+      if (world.heard.length === 0 && !hasReleased) return false;
+  }
+  for (const node of syncPeerHealthAndListLeaving(context, health)) handleCoordinatorDeparture(context, node);
+  for (const heartbeat of world.heard) handleHeartbeat(context, heartbeat);
+  reconcile(context, health, input);
+  return true;
+}
+
+function handleStarted(context: MembershipContext, input: Extract<Input, { kind: 'started' }>): void {
+  const { world, state, now } = context;
+  const { quorum } = world.cluster;
+  state.started = true;
+  state.startedAt = now;
+  state.heardAt = now;
+  state.answeredAt = now;
+  resetElectionTimer(context);
+  if (typeof quorum === 'object') state.patientUntil = now - input.hostUpMs + quorum.startWaitMs;
+  restoreDurableRecord(context, input);
+}
+
+/** Rule U1: asks the cluster to wait for this daemon, which is about to restart. Returns false if that is not possible. */
+function requestRestartGrace(context: MembershipContext, health: HealthState): boolean {
+  const { world, state, now, out } = context;
+  if (state.leaving || state.restart || currentLeaseEnd(context) === null || !mayGrantRestartGrace(world, state))
+    return false;
+  state.restart = { until: null };
+  publishHeartbeatHeader(context, health);
+  if (state.election.role !== 'coordinator' && state.coordinator !== null)
+    sendToPeer(world, health, now, state.coordinator, [], out);
+  return true;
+}
+
+/**
+ * Handles this daemon's own stall. Silence during the stall is no evidence against any peer, but this node's lease and
+ * ages keep running.
+ */
+function handleStall({ world, state, now }: MembershipContextWithoutActions, forMs: Ms): void {
+  state.electAt = Math.max(state.electAt, now + world.cluster.timing.heartbeatMs);
+  const { election } = state;
+  if (election.role !== 'coordinator') return;
+  for (const status of Object.values(election.answered)) status.at = Math.min(now, status.at + forMs);
+}
+
+function handleHeartbeat(context: MembershipContext, heartbeat: AcceptedHeartbeat): void {
+  const { world, state } = context;
+  handleHeartbeatHeader(context, heartbeat);
+  for (const part of heartbeat.parts) {
+    if (part.kind <= PART_KIND.standing || part.kind > PART_KIND.piece) continue;
+    const message = decodeMembershipMessage(part, packageNames(world));
+    if (message === null) countDroppedInput(state, 'dialogue-malformed');
+    else handleMessage(context, heartbeat, message);
+  }
+}
+
+function handleMessage(context: MembershipContext, heartbeat: AcceptedHeartbeat, message: MembershipMessage): void {
+  const { state } = context;
+  const count = (reason: MembershipInputDropReason | null): void =>
+    void (reason !== null && countDroppedInput(state, reason));
+  switch (message.kind) {
+    case 'append':
+      return handleAppend(context, heartbeat, message);
+    case 'answer':
+      return count(handleAppendReply(context, heartbeat, message));
+    case 'grant':
+      return count(handleLeaseGrant(context, message));
+    case 'ask':
+      return handleVoteRequest(context, heartbeat.node, message);
+    case 'reply':
+      return handleVoteReply(context, heartbeat.node, message);
+    case 'piece':
+      return handleStateChunk(context, heartbeat.node, message);
+  }
+}
+
+/** Returns whether this node has released a package since this stage's last step. */
+function hasReleasedPackage(world: NodeContext, state: MembershipState): boolean {
+  for (const name of state.held) if (world.jobs[name]?.held === false) return true;
+  return false;
+}
+
+function hasFailure({ jobs }: NodeContext): boolean {
+  for (const name in jobs) if (jobs[name]!.failure !== undefined) return true;
+  return false;
+}
+
+/**
+ * Returns whether this node is the coordinator and a peer's health has changed. That needs immediate handling, because
+ * a lost node's lease may already have ended, which frees its packages to move (rule C6b).
+ */
+function hasPeerHealthChanged(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { state } = context;
+  return state.election.role === 'coordinator' && !isPeerHealthUnchanged(context, health);
+}
+
+/** Does all work that the current state calls for. */
+function reconcile(context: MembershipContext, health: HealthState, input: Input): void {
+  const { world, state, now } = context;
+  retryFailedDurableRecordWrite(context);
+  applyPendingGrants(context);
+  if (state.arbiter !== null) state.arbiter.reach = bestClientReachInOwnPartition(context, health);
+  // Decide that a peer is silent only on a timer wake-up, when all queued messages have been processed.
+  const mayJudgeSilence = input.kind === 'woke';
+  const mustNotLead = isLaterClone(health) || world.file.leftWith !== undefined;
+  if (mustNotLead && state.election.role !== 'follower') becomeFollower(context);
+  if (state.kind === 'solo') electCoordinatorWithoutQuorum(context, health, mayJudgeSilence && !mustNotLead);
+  else {
+    formClusterIfAllPresent(context);
+    distributeInitialState(context);
+    tallyVotes(context);
+    if (mayJudgeSilence) campaignIfDue(context, mustNotLead);
+    tallyVotes(context);
+  }
+  if (state.election.role === 'coordinator') runCoordinator(context, state.election);
+  if (state.restart && currentLeaseEnd(context) !== null)
+    extendLeaseForRestart(context, isKnownCommitted(context, state.record.document!));
+  advanceFenceOperations(context, mayJudgeSilence);
+  sendNextArbiterRequestIfDue(context);
+  sendAppendReply(context);
+  const hasMessages = state.outbox.length > 0;
+  // Update the heartbeat header before sending, because the same heartbeat may report that a package is released. The
+  // coordinator must already know by then if no other node may start a failed package, and the header must not still
+  // report an exclusive package as held (rule X2).
+  if (hasMessages && (hasFailure(context.world) || exclusivePackages(context.world.cluster).size > 0))
+    publishHeartbeatHeader(context, health);
+  flushOutbox(context, health);
+  publishHeartbeatHeader(context, health);
+  logMembershipChanges(context);
+  scheduleNextStep(context, mayJudgeSilence);
+  // Sending also evaluates the peer's health, so handle a peer that was just found lost immediately.
+  if (hasMessages && hasPeerHealthChanged(context, health)) state.dueAt = now;
+}
+
+/**
+ * Computes this stage's next deadline. If `judged` is false, overdue work that has to wait for a wake-up becomes due
+ * now.
+ */
+function scheduleNextStep(context: MembershipContextWithoutActions, judged: boolean): void {
+  const { world, state, now } = context;
+  const { election } = state;
+  const deadlines = [state.retryAt, ...arbiterDeadlines(context), ...membershipStatusChangeTimes(context)];
+  deadlines.push(...healthFlagDeadlines(world, state));
+  if (election.role === 'follower') deadlines.push(nextReplyRetransmitAt(context));
+  if (state.durable?.document?.version.revision === 0) deadlines.push(state.spreadAt);
+  if (election.role === 'coordinator')
+    deadlines.push(...coordinatorDeadlines(context, election), nextPackageReleaseAt(context));
+  if (election.role === 'coordinator') deadlines.push(...fencingDeadlines(context, election));
+  state.dueAt = earliestFutureTime(now, deadlines);
+  if (election.role === 'coordinator') {
+    if (!judged && hasNodeAwaitingFencing(context, election)) state.dueAt = now;
+    return;
+  }
+  const silenceDeadlines = [state.electAt];
+  if (state.kind === 'solo') {
+    const at = earliestTimeToLeadWithoutPeer(context);
+    silenceDeadlines.push(at);
+    // This node may lead without its peer as soon as a ping target answers. No input signals that, so check once per
+    // heartbeat interval.
+    if (now >= at) state.dueAt = Math.min(state.dueAt, now + world.cluster.timing.heartbeatMs);
+  }
+  for (const at of silenceDeadlines) if (at > now || !judged) state.dueAt = Math.min(state.dueAt, Math.max(at, now));
+}
+
+export function deadline(world: NodeContext, state: MembershipState): Ms {
+  if (state.kind === 'off' || !state.started) return Infinity;
+  // The takeover stage, which runs later in the step, has released a package. The coordinator and placement must learn
+  // of that immediately.
+  if (hasReleasedPackage(world, state)) return state.now;
+  return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
+}
+
+export function status(world: NodeContext, state: MembershipState, now: Ms): MembershipStageStatus {
+  const { alarms, decisions, dropped } = state;
+  const context = { world, state, now };
+  return { membership: buildMembershipStatus(context), alarms: Object.values(alarms), decisions, dropped };
+}
+
+/**
+ * Rule N3: returns the packages that this node may serve now, each with the epoch of its placement. The result is empty
+ * without a lease.
+ */
+export function packagesAllowedToServe(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+): Record<string, StateVersion> {
+  const context = { world, state, now };
+  return servablePackages(context);
+}
+
+/** Returns the local time until which this node may serve, or null if it has no valid lease. */
+export function leaseEnd(world: NodeContext, state: MembershipState, now: Ms): Ms | null {
+  const context = { world, state, now };
+  return currentLeaseEnd(context);
+}
+
+/** Returns the newest stored cluster state, whether or not it is committed, or null if there is none. */
+export function clusterState(state: MembershipState): ClusterState | null {
+  return state.record.document;
+}
+
+/** Returns the node that this node regarded as coordinator in its last step, or null if there was none. */
+export function knownCoordinator(state: MembershipState): string | null {
+  return state.told.coordinator;
+}
+
+/**
+ * Returns the committed cluster state if it may be changed now. Returns null if this node is not the coordinator or a
+ * proposal is in progress (rules C3, E9).
+ */
+export function changeableClusterState(world: NodeContext, state: MembershipState, now: Ms): ClusterState | null {
+  const context = { world, state, now };
+  return clusterStateIfChangeable(context);
+}
+
+/** Returns the time until which the cluster state, leases and releases stay unchanged if no input arrives. */
+export function membershipUnchangedUntil(world: NodeContext, state: MembershipState, now: Ms): Ms {
+  const { election } = state;
+  const leaseEnd = election.role === 'coordinator' ? majorityLeaseEnd(world, state, election) : FAR_FUTURE;
+  return Math.min(deadline(world, state), leaseEnd > now ? leaseEnd : FAR_FUTURE);
+}
+
+/** Returns whether the package may be placed on a node other than its current one (rule C6). */
+export function isPackageReleasedByOwner(world: NodeContext, state: MembershipState, now: Ms, name: string): boolean {
+  const context = { world, state, now };
+  return isPackageFreeToMove(context, name);
+}
+
+/** Rule C6c: records an operator's confirmation that the node is off. Returns the reason for a refusal, or null. */
+export function confirmNodePoweredOff(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  node: string,
+  out: Action[],
+): string | null {
+  const context = { world, state, now, out };
+  const refused = confirmFencedByOperator(context, node);
+  scheduleNextStep(context, false);
+  return refused;
+}
+
+/** Has the fence agents unfence the node, whether or not it is reachable. Returns the reason for a refusal, or null. */
+export function unfenceNode(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  node: string,
+  out: Action[],
+): string | null {
+  const context = { world, state, now, out };
+  const refused = unfence(context, node);
+  scheduleNextStep(context, false);
+  return refused;
+}
+
+/** Rule C7: returns whether the package may keep running on its current node until its new node is ready. */
+export function mayServeUntilNewNodeIsReady(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  name: string,
+): boolean {
+  const context = { world, state, now };
+  return canPrepareHandover(context, name);
+}
+
+/**
+ * Returns the source node of a prepared move that the receiver cannot have started yet, so that the package may return
+ * there immediately. Returns null otherwise.
+ */
+export function sourceNodeOfRevertibleMove(state: MembershipState, name: string): string | null {
+  const { election, record } = state;
+  const giver = record.document?.placements[name]?.giver;
+  if (giver === undefined || election.role !== 'coordinator') return null;
+  return mayNewOwnerHaveStartedPackage(election, record.document!, name) ? null : giver.node;
+}
+
+/**
+ * Proposes a change to the cluster state and returns its version, or null if nothing may be changed now. A package that
+ * is not yet free to move (rules C6, C7) keeps its placement, and that part of the change is counted as dropped.
+ */
+export function proposeStateChange(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  change: ClusterStateChange,
+  cause: Cause,
+  out: Action[],
+): StateVersion | null {
+  const context = { world, state, now, out };
+  const version = proposeChange(context, change, cause);
+  // This stage has already run in this step, so the proposal is sent in the next one.
+  if (version !== null) state.dueAt = now;
+  return version;
+}
+
+/**
+ * Proposes a complete next cluster state, which the reconfig stage uses to switch the configuration. Call it only if
+ * `changeableClusterState` returns a state.
+ */
+export function proposeClusterState(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  next: ClusterState,
+  cause: Cause,
+  out: Action[],
+): void {
+  if (state.election.role !== 'coordinator') return;
+  appendClusterState({ world, state, now, out }, state.election, next, cause);
+  state.dueAt = now;
+}
+
+/**
+ * Makes the coordinator resend the cluster state to a node that has just switched to the same configuration file. That
+ * node dropped the earlier messages while the files differed.
+ */
+export function resendClusterStateToNode(state: MembershipState, now: Ms, node: string): void {
+  const { election } = state;
+  if (election.role !== 'coordinator') return;
+  delete election.pieced[node];
+  election.roundWanted = true;
+  state.dueAt = now;
+}
+
+/** Marks this node as about to stop. Every heartbeat reports that from now on. */
+export function markThisNodeAsStopping(_world: NodeContext, state: MembershipState): void {
+  state.leaving = true;
+}
+
+/**
+ * Rule P3: forces a cluster state with a higher term and the voters that are reachable now. `dryRun` only checks
+ * whether that is possible. Returns the reason for a refusal, or null.
+ */
+export function forceStartCluster(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  dryRun: boolean,
+  out: Action[],
+): string | null {
+  const context = { world, state, now, out };
+  const refusal = dryRun ? whyForceStartIsRefused(context) : forceClusterState(context);
+  scheduleNextStep(context, false);
+  return refusal;
+}

@@ -1,0 +1,131 @@
+/** Provides the later stages with the membership stage's view of each node. */
+import type { Package } from '../../config/cluster.js';
+import { NO_HEALTH_FLAGS } from '../wire/health-flags.js';
+import type { ReportedPackageState } from '../wire/heartbeat-header.js';
+import type { HealthState } from '../health/state.js';
+import type { Ms } from '../input.js';
+import type { PeerHealth, PeerStatus } from '../status.js';
+import type { NodeContext } from '../world.js';
+import { describeWaitForStorageRelease, exclusivePackages, manualFenceHint } from './exclusive.js';
+import { isFenced, fencingAllowsLeaseGrant, waitsForFence } from './fence.js';
+import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
+import { localHealthFlags } from './node-fitness.js';
+import { mayServeAfterLeaseExpires } from './maintenance.js';
+import { hasStoredCommittedState, isPackageFreeToMove, nodeLostAt } from './proposal.js';
+import { otherNodeNames, type MembershipState } from './state.js';
+
+/** The coordinator's view of a node, which may be the coordinator itself. */
+export interface CoordinatorViewOfNode {
+  health: PeerHealth | 'unheard';
+  /** The ID of the node's most recently seen daemon run. It is empty if none has been seen. */
+  incarnation: string;
+  /** Whether the node reports that it is about to stop and wants its packages moved away. */
+  leaving: boolean;
+  /** Whether the node's daemon is in an announced restart, during which its packages stay there (rule U2). */
+  isRestarting?: true;
+  /** Whether a fence agent is running for the node or has just finished, so that it gets no lease (rule C4). */
+  isBeingShut: boolean;
+  /** Whether the node reports that it can write the cluster state to disk. */
+  stores: boolean;
+  /** Whether the node reports that it is not repeatedly losing its lease. */
+  keepsLease: boolean;
+  /**
+   * Whether the node still replies to the coordinator, which only the coordinator can know. A node that sends
+   * heartbeats but does not reply gets no lease.
+   */
+  answers: boolean;
+  /** Whether the node has stored the committed cluster state. Only the coordinator can know this. */
+  hasStored: boolean;
+  /** The state that the node reports for each package. */
+  jobs: Record<string, ReportedPackageState>;
+}
+
+export function buildCoordinatorViewOfNode(
+  world: NodeContext,
+  state: MembershipState,
+  _health: HealthState,
+  now: Ms,
+  node: string,
+): CoordinatorViewOfNode {
+  const restart = state.record.document?.restarts?.[node] !== undefined && { isRestarting: true as const };
+  if (node === world.self.name) {
+    const { incarnation, jobs } = world;
+    const { cannotStore, losesLease } = localHealthFlags(world, state);
+    const own = { stores: !cannotStore, keepsLease: !losesLease, answers: true, hasStored: true };
+    return { health: 'alive', incarnation, leaving: state.leaving, isBeingShut: false, ...own, ...restart, jobs };
+  }
+  const { health, standing, healthFlags, incarnation } = state.peers[node] ?? {
+    health: 'unheard',
+    standing: null,
+    healthFlags: NO_HEALTH_FLAGS,
+    incarnation: '',
+  };
+  const { election } = state;
+  // A fenced node counts as lost immediately, because there is no need to wait for it.
+  const context = { world, state, now };
+  const isOff = health !== 'left' && election.role === 'coordinator' && isFenced(context, election, node);
+  const { leaving = false, jobs = {} } = standing ?? {};
+  const isBeingShut = election.role === 'coordinator' && !fencingAllowsLeaseGrant(context, node);
+  const reported = { stores: !healthFlags.cannotStore, keepsLease: !healthFlags.losesLease };
+  const known =
+    election.role === 'coordinator'
+      ? { answers: now < nodeLostAt(world, state, election, node), hasStored: hasStoredCommittedState(election, node) }
+      : { answers: true, hasStored: true };
+  return {
+    health: isOff ? 'lost' : health,
+    incarnation,
+    leaving,
+    isBeingShut,
+    ...reported,
+    ...known,
+    ...(!isOff && restart),
+    jobs,
+  };
+}
+
+/** Returns a peer's baton version and whether it is restarting, for the status output. */
+export function peerVersionStatus(
+  { peers, record }: MembershipState,
+  node: string,
+): Pick<PeerStatus, 'version' | 'isRestarting'> {
+  const peer = peers[node];
+  return {
+    ...(peer?.standing && { version: peer.abilities.version }),
+    ...(record.document?.restarts?.[node] !== undefined && { isRestarting: true }),
+  };
+}
+
+/** Returns the peers that run a version of baton without support for locks and maintenance mode. */
+export function nodesWithoutLockSupport(world: NodeContext, { peers }: MembershipState): string[] {
+  return otherNodeNames(world).filter((node) => peers[node]?.standing && !peers[node].abilities.obeysLocks);
+}
+
+/** Describes the fencing that the package's failover is waiting for. Returns null if it is not waiting for any. */
+export function describeFenceWait(world: NodeContext, state: MembershipState, now: Ms, name: string): string | null {
+  const placement = state.record.document?.placements[name];
+  const node = placement?.node ?? null;
+  const context = { world, state, now };
+  if (node === null || node === world.self.name || isPackageFreeToMove(context, name)) return null;
+  const health = state.peers[node]?.health;
+  if (health === 'alive' || placement!.isLetGo) return null;
+  if (mayServeAfterLeaseExpires(state, node))
+    return `${node} may still be serving the package, because maintenance mode lets it serve without a lease. ${manualFenceHint(node)}`;
+  if (exclusivePackages(world.cluster).has(name)) return describeWaitForStorageRelease(world, placement!, node);
+  if (!waitsForFence(world, state, name, node)) return null;
+  if (health === 'unheard' && state.kind === 'solo')
+    return `${node} has not been seen since this node started. ${manualFenceHint(node)}`;
+  return `failover waits until ${node} is fenced by ${fenceAgentsForNode(world.cluster, node).map(fenceAgentName).join(' or ')}`;
+}
+
+/**
+ * Returns whether another node may also be serving the package, as far as this node knows. That is possible only with
+ * `quorum: none`, if the peer is unreachable or reports that it holds the package.
+ */
+export function mayBeServedElsewhere(world: NodeContext, state: MembershipState, { name, nodes }: Package): boolean {
+  if (state.kind !== 'solo') return false;
+  return otherNodeNames(world).some((node) => {
+    const { health, standing } = state.peers[node] ?? { health: 'unheard', standing: null };
+    if (!nodes.includes(node) || health === 'left') return false;
+    return health === 'lost' || standing === null || standing.jobs[name]?.held === true;
+  });
+}

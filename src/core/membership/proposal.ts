@@ -1,0 +1,265 @@
+/** Determines what the coordinator may change, and when a package is free to move to another node (rules C3, C6, C7). */
+import type { Cause } from '../cause.js';
+import type { Ms } from '../input.js';
+import type { NodeContext } from '../world.js';
+import { matchesLocalConfig } from './lease-config.js';
+import { hasStoredVersion, latestPossibleLeaseExpiry, majorityLeaseEnd } from './role.js';
+import { appendClusterState } from './commit.js';
+import {
+  compareVersions,
+  type ClusterState,
+  type OperatorOverrides,
+  type Placement,
+  type PlacementReason,
+  type StateVersion,
+} from './cluster-state.js';
+import { isRecordOnDisk } from './durable.js';
+import {
+  exclusivePackages,
+  isCutOffFromStorage,
+  describeNodeStillUsingStorage,
+  watchdogResetAt,
+  watchdogTimeoutForPlacement,
+} from './exclusive.js';
+import { isFenced, waitsForFence, withFenceRecords } from './fence.js';
+import { abandonHandover, mayNewOwnerHaveStartedPackage, placementRevertedToSourceNode } from './handover.js';
+import { mayServeAfterLeaseExpires } from './maintenance.js';
+import { withPlacementReasons } from './reasons.js';
+import { restartGraceEndsAt } from './restart.js';
+import {
+  countDroppedInput,
+  FAR_FUTURE,
+  NEVER,
+  packageNames,
+  earliestFutureTime,
+  type CoordinatorState,
+  type MembershipState,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from './state.js';
+
+/**
+ * A requested placement. With `giver`, the move is prepared (rule C7): that source node keeps serving until the new
+ * node is ready.
+ */
+export type DesiredPlacement = Pick<Placement, 'node' | 'state'> & { giver?: { node: string } };
+
+export interface ClusterStateChange {
+  placements?: Record<string, DesiredPlacement>;
+  /** The reasons for the entries in `placements`, by package. */
+  reasons?: Record<string, PlacementReason>;
+  orders?: OperatorOverrides;
+}
+
+/**
+ * Rules C3 and E9: returns the cluster state if the coordinator may change it now, and null otherwise. No proposal may
+ * be in progress, a state of its own term must be committed, and its majority lease must be valid.
+ */
+export function clusterStateIfChangeable({ world, state, now }: MembershipContextWithoutActions): ClusterState | null {
+  const { election, record } = state;
+  if (election.role !== 'coordinator' || record.document === null || !isRecordOnDisk(state)) return null;
+  if (!matchesLocalConfig(world, record.document)) return null;
+  if (compareVersions(election.committed, record.document.version) !== 0) return null;
+  return now < majorityLeaseEnd(world, state, election) ? record.document : null;
+}
+
+/** Rule C6: returns whether the package may be placed on a node other than its current one. */
+export function isPackageFreeToMove(context: MembershipContextWithoutActions, name: string): boolean {
+  const { election, record } = context.state;
+  if (election.role !== 'coordinator' || record.document === null) return false;
+  const placement = record.document.placements[name];
+  if (describeNodeStillUsingStorage(context.world, context.state, name) !== null) return false;
+  if (!placement || placement.node === null || placement.isLetGo) return true;
+  const { node, state: ordered, giver } = placement;
+  if (giver !== undefined && !isPackageReleasedByNode(context, election, name, giver.node, 'halt')) return false;
+  return (
+    !mayNewOwnerHaveStartedPackage(election, record.document, name) ||
+    isPackageReleasedByNode(context, election, name, node, ordered)
+  );
+}
+
+/**
+ * Returns whether a node that has, or may have, the package no longer serves it: it has confirmed the release, is lost
+ * and its leases have expired, or has been fenced (rule C6).
+ */
+export function isPackageReleasedByNode(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  name: string,
+  node: string,
+  ordered: Placement['state'],
+): boolean {
+  const { world, state } = context;
+  if (ordered === 'halt' && hasConfirmedRelease(context, election, node, name)) return true;
+  if (node === world.self.name || mayUseStorage(context, election, node, name)) return false;
+  if (isFenced(context, election, node)) return true;
+  if (mayServeAfterLeaseExpires(state, node)) return false;
+  return !waitsForFence(world, state, name, node) && isLostWithLeasesExpired(context, election, node);
+}
+
+/**
+ * Rule C6a: returns whether the node's latest reply shows that it has stored the committed order and released the whole
+ * package.
+ */
+function hasConfirmedRelease(
+  { world, state }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+  name: string,
+): boolean {
+  if (node === world.self.name) return isRecordOnDisk(state) && world.jobs[name]?.held === false;
+  return hasStoredCommittedState(election, node) && !election.answered[node]!.held.includes(name);
+}
+
+/** Rule X1: returns whether a node that has not confirmed the release may still be using the package's storage. */
+function mayUseStorage(
+  { world, state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+  name: string,
+): boolean {
+  if (!exclusivePackages(world.cluster).has(name) || isCutOffFromStorage(state, node)) return false;
+  // The watchdog gives no guarantee here, because a daemon that stops during maintenance disarms it.
+  if (mayServeAfterLeaseExpires(state, node)) return true;
+  return (
+    now < watchdogResetAt(world, state.record.document!.placements[name]!, latestPossibleLeaseExpiry(election, node))
+  );
+}
+
+/**
+ * Rule X3: records in the cluster state which exclusive packages have been released, because their node may be off when
+ * they are next started.
+ */
+export function recordReleasedPackages(context: MembershipContext, election: CoordinatorState): void {
+  const exclusive = exclusivePackages(context.world.cluster);
+  const document = exclusive.size === 0 ? null : clusterStateIfChangeable(context);
+  if (document === null) return;
+  const gone = Object.entries(document.placements).filter(
+    ([name, { node, state, isLetGo }]) =>
+      exclusive.has(name) &&
+      node !== null &&
+      state === 'halt' &&
+      !isLetGo &&
+      hasConfirmedRelease(context, election, node, name),
+  );
+  if (gone.length === 0) return;
+  const placements = { ...document.placements };
+  for (const [name, placement] of gone) placements[name] = { ...placement, isLetGo: true };
+  appendClusterState(context, election, { ...document, placements }, 'halt');
+}
+
+/** Returns whether the node has confirmed that the committed cluster state is on its disk. */
+export function hasStoredCommittedState(election: CoordinatorState, node: string): boolean {
+  return hasStoredVersion(election, node, election.committed);
+}
+
+/** Rule C6b: returns whether the node is lost and every lease that any coordinator granted to it has expired. */
+function isLostWithLeasesExpired(
+  { world, state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+): boolean {
+  return now >= Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));
+}
+
+/** Returns the time at which the node counts as lost if it sends no further reply. */
+export function nodeLostAt(world: NodeContext, state: MembershipState, election: CoordinatorState, node: string): Ms {
+  const { nodeTimeoutMs, heartbeatMs } = world.cluster.timing;
+  const { health, aliveAt } = state.peers[node] ?? { health: 'unheard', aliveAt: NEVER };
+  const restartedAt = restartGraceEndsAt(state, election, node);
+  if (health === 'left') return Math.max(election.since, restartedAt);
+  const status = election.answered[node];
+  // Measure from the node's return, because a reply from before its absence says nothing about how soon it answers now.
+  const since = Math.max(status?.at ?? election.since, health === 'alive' ? aliveAt : NEVER);
+  return Math.max(restartedAt, since + (status !== undefined || health === 'alive' ? nodeTimeoutMs : heartbeatMs / 2));
+}
+
+/**
+ * Returns the next time at which a lost node's package may become free to move merely because time has passed (rule
+ * C6b).
+ */
+export function nextPackageReleaseAt({ world, state, now }: MembershipContextWithoutActions): Ms {
+  const { election, record } = state;
+  if (election.role !== 'coordinator' || record.document === null) return FAR_FUTURE;
+  const deadlines = Object.values(record.document.placements)
+    .flatMap(({ node, giver }) => [node, giver?.node ?? null])
+    .filter((node) => node !== null && node !== world.self.name)
+    .map((node) => Math.max(latestPossibleLeaseExpiry(election, node!), nodeLostAt(world, state, election, node!)));
+  for (const name of exclusivePackages(world.cluster).keys()) {
+    const placement = record.document.placements[name];
+    if (placement?.node != null)
+      deadlines.push(watchdogResetAt(world, placement, latestPossibleLeaseExpiry(election, placement.node)));
+  }
+  return earliestFutureTime(now, deadlines);
+}
+
+/**
+ * Proposes a change to the cluster state and returns the new version. A package that is not yet free to move (rules C6,
+ * C7) keeps its placement, and that part of the change is counted as dropped. Returns null if nothing may be changed
+ * now, or if nothing is left to change.
+ */
+export function proposeChange(
+  context: MembershipContext,
+  { placements = {}, reasons = {}, orders }: ClusterStateChange,
+  cause: Cause,
+): StateVersion | null {
+  const { world, state } = context;
+  const document = clusterStateIfChangeable(context);
+  if (document === null || state.election.role !== 'coordinator') {
+    countDroppedInput(state, 'proposal-untimely');
+    return null;
+  }
+  const epoch = { term: document.version.term, revision: document.version.revision + 1 };
+  const next: ClusterState['placements'] = { ...document.placements };
+  for (const [name, wanted] of Object.entries(placements)) {
+    const placed = resolvePlacement(context, state.election, document, name, wanted, epoch);
+    if (placed === null) countDroppedInput(state, 'placement-not-free');
+    else {
+      abandonHandover(state.election, document, name, placed, epoch);
+      next[name] = placed;
+    }
+  }
+  const changed = { ...document, placements: next, orders: orders ?? document.orders };
+  const content = withFenceRecords(context, withPlacementReasons(world.cluster, document, changed, reasons));
+  if (JSON.stringify(content) === JSON.stringify(document)) return null;
+  return appendClusterState(context, state.election, content, cause);
+}
+
+/**
+ * Returns the watchdog for a new placement. If the package may still be running from the previous placement, that
+ * placement's watchdog, or lack of one, is kept.
+ */
+function watchdogFor(
+  context: MembershipContextWithoutActions,
+  name: string,
+  present: Placement | undefined,
+): Pick<Placement, 'watchdogMs'> {
+  if (isPackageFreeToMove(context, name)) return watchdogTimeoutForPlacement(context.world.cluster, name);
+  return present?.watchdogMs === undefined ? {} : { watchdogMs: present.watchdogMs };
+}
+
+/** Returns the placement that results from the request, or null if the request is not allowed. */
+function resolvePlacement(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  document: ClusterState,
+  name: string,
+  { node, state: ordered, giver }: DesiredPlacement,
+  epoch: StateVersion,
+): Placement | null {
+  const { world } = context;
+  const present = document.placements[name];
+  if (!packageNames(world).includes(name)) return null;
+  if (node !== null && !world.cluster.nodes.some((it) => it.name === node)) return null;
+  if (present?.node === node && present.state === ordered) return present;
+  // Rule C7: a stop keeps the epoch, so that the owner knows which placement it must release.
+  if (present !== undefined && present.node === node && ordered === 'halt') return { ...present, state: 'halt' };
+  // The receiver of a prepared move is not the owner yet, and a new placement on it would lose track of the source
+  // node.
+  if ((present?.node === node && present.giver === undefined) || isPackageFreeToMove(context, name))
+    return { node, epoch, state: ordered, ...watchdogFor(context, name, present) };
+  if (present?.node == null || ordered === 'halt') return null;
+  if (giver?.node === present.node && present.state === 'run' && present.giver === undefined)
+    return { node, epoch, state: ordered, giver: { node: present.node, epoch: present.epoch } };
+  return present.giver?.node === node ? placementRevertedToSourceNode(election, document, name, epoch) : null;
+}

@@ -1,0 +1,101 @@
+/**
+ * Stores the reason for each package's placement in the cluster state. Reasons are committed with the placement, so
+ * that every node can report them even after a restart or the loss of the deciding coordinator. Packages placed for the
+ * same reason share one entry, because a lost node may have run hundreds. Older daemons ignore the reasons.
+ */
+import type { Cluster } from '../../config/cluster.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { ClusterState, Placement, PlacementReason } from './cluster-state.js';
+import { clusterStateBytesMax } from './cluster-state-size.js';
+
+const TEXT_MAX = 200;
+
+const roomFor = memoizeByObject((cluster: Cluster) => clusterStateBytesMax(cluster));
+
+/**
+ * Returns the reasons for a package's placement, newest first. The last one explains why it moved to its node. The list
+ * is empty if an older daemon placed the package or there was no room.
+ */
+export function placementReasons({ placements, reasons = {} }: ClusterState, name: string): PlacementReason[] {
+  return (placements[name]?.why ?? []).flatMap((key) => reasons[key] ?? []);
+}
+
+/** Returns `next` with reasons added for the placements that changed since `before`, as far as the size limit allows. */
+export function withPlacementReasons(
+  cluster: Cluster,
+  before: ClusterState,
+  next: ClusterState,
+  given: Readonly<Record<string, PlacementReason>>,
+): ClusterState {
+  const changed = Object.keys(next.placements).filter((name) => next.placements[name] !== before.placements[name]);
+  if (changed.length === 0) return next;
+  const known = { ...before.reasons };
+  const placements = { ...next.placements };
+  for (const name of changed) {
+    const placement: Placement = { ...placements[name]! };
+    delete placement.why;
+    const { node } = placement;
+    const former = before.placements[name];
+    const reason = given[name];
+    const arrivalReason = former?.node === node ? (former.why ?? []).slice(-1) : [];
+    const why =
+      reason === undefined
+        ? arrivalReason
+        : [...new Set([keyOf(known, toStoredReason(reason, former, placement)), ...arrivalReason])];
+    placements[name] = why.length === 0 ? placement : { ...placement, why };
+  }
+  const whole = pruneUnusedReasons({ ...next, placements, reasons: known });
+  if (fits(cluster, whole)) return whole;
+  // If not all reasons fit, keep the newest, because operators ask about them most.
+  const newest = pruneUnusedReasons({ ...whole, placements: without(placements, (name) => !changed.includes(name)) });
+  return fits(cluster, newest) ? newest : pruneUnusedReasons({ ...whole, placements: without(placements, () => true) });
+}
+
+function toStoredReason(
+  { cause, text }: PlacementReason,
+  former: Placement | undefined,
+  { node }: Placement,
+): PlacementReason {
+  const from = former?.node ?? null;
+  const short = text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX - 3)}...` : text;
+  return { cause, text: short, ...(from !== null && from !== node && { from }) };
+}
+
+/** Returns the key of an identical stored reason, or else stores the reason under the lowest free number. */
+function keyOf(known: Record<string, PlacementReason>, reason: PlacementReason): string {
+  const text = JSON.stringify(reason);
+  const found = Object.keys(known).find((key) => JSON.stringify(known[key]) === text);
+  if (found !== undefined) return found;
+  let free = 0;
+  while (String(free) in known) free++;
+  known[free] = reason;
+  return String(free);
+}
+
+/** Returns the cluster state without the reasons that no placement refers to. */
+function pruneUnusedReasons({ reasons = {}, ...document }: ClusterState): ClusterState {
+  const named = new Set(Object.values(document.placements).flatMap(({ why = [] }) => why));
+  const kept = Object.entries(reasons).filter(([key]) => named.has(key));
+  return kept.length === 0 ? document : { ...document, reasons: Object.fromEntries(kept) };
+}
+
+function without(
+  placements: ClusterState['placements'],
+  isLeftOut: (name: string) => boolean,
+): ClusterState['placements'] {
+  return Object.fromEntries(
+    Object.entries(placements).map(([name, { why, ...placement }]) => [
+      name,
+      why === undefined || isLeftOut(name) ? placement : { ...placement, why },
+    ]),
+  );
+}
+
+/**
+ * Returns whether the cluster state fits the size that fixed storage areas were created for. Locks are not counted,
+ * because they have a separate reserve.
+ */
+function fits(cluster: Cluster, document: ClusterState): boolean {
+  const orders = { ...document.orders, locks: undefined };
+  return JSON.stringify({ ...document, orders }).length <= roomFor(cluster);
+}

@@ -1,0 +1,434 @@
+/**
+ * Defines the state of the membership stage, as plain data. Durable records and cluster states are replaced, never
+ * mutated.
+ */
+import type { Cause, MembershipInputDropReason } from '../cause.js';
+import type { Action } from '../action.js';
+import type { NodeCapabilities } from '../wire/capabilities.js';
+import type { NodeHealthFlags } from '../wire/health-flags.js';
+import type { AnsweredMessageId, MembershipMessage } from '../wire/membership-message.js';
+import type { HeartbeatHeader } from '../wire/heartbeat-header.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { DecisionInputs } from '../equality.js';
+import type { ClientReachability } from '../health/reach.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { Ms } from '../input.js';
+import type { Revision } from '../revision.js';
+import type { Alarm, DecisionExplanation, PeerHealth } from '../status.js';
+import type { NodeContext } from '../world.js';
+import type { LastSeenArbiterState } from './arbiter-memory.js';
+import type {
+  ArbiterRecord,
+  ArbiterRequest,
+  ArbiterCompareAndSwapToken,
+  ArbiterFailureReason,
+  ArbiterDiskBlock,
+} from './arbiter-record.js';
+import type { FencingState } from './fence-state.js';
+import { BLANK_VERSION, type ClusterState, type StateVersion, type Voter } from './cluster-state.js';
+
+/** A time far in the past, for events that never happened. The state must survive JSON, which has no -Infinity. */
+export const NEVER: Ms = -1e15;
+/** A time far in the future, for deadlines that are never reached. */
+export const FAR_FUTURE: Ms = 1e15;
+
+/** The persistent state of a voter, which is always written as one whole file. */
+export interface DurableRecord {
+  storageId: string;
+  /** The highest term that this voter has seen. */
+  term: number;
+  /** The candidate that this voter voted for in that term, if any. */
+  votedFor: Voter | null;
+  /** The newest stored cluster state, whether or not it is committed. It is null on a node without state. */
+  document: ClusterState | null;
+}
+
+/** A durable record that is being written to disk. */
+export interface PendingDurableRecordWrite {
+  id: number;
+  /** The time at which the write was requested. */
+  at: Ms;
+  record: DurableRecord;
+}
+
+/** Identifies a voter as `name/storageId`. */
+export type VoterKey = string;
+
+/** The coordinator's record of a voter's acknowledgments. */
+export interface VoterAck {
+  /** The send time of the newest append (the coordinator's periodic message) of this term that the voter has answered. */
+  sentAt: Ms;
+  /** The newest cluster state version that the voter has confirmed storing. */
+  version: StateVersion;
+}
+
+/** The latest reply that the coordinator has received from a node. */
+export interface LatestAppendReply extends AnsweredMessageId {
+  at: Ms;
+  /** The sequence number of the append that the reply answers. */
+  round: number;
+  storageId: string;
+  version: StateVersion;
+  held: string[];
+}
+
+export interface CoordinatorState {
+  role: 'coordinator';
+  since: Ms;
+  /** The time by which every lease granted by an earlier coordinator has certainly expired (rule E8). */
+  oldLeasesEnd: Ms;
+  committed: StateVersion;
+  acked: Record<VoterKey, VoterAck>;
+  /**
+   * For each node, the time by which every lease granted to it has certainly expired (rule C5). It defaults to
+   * `oldLeasesEnd`.
+   */
+  leaseBounds: Record<string, Ms>;
+  answered: Record<string, LatestAppendReply>;
+  roundAt: Ms;
+  /** The sequence number of the appends in the latest round. */
+  round: number;
+  /** The time at which the append is retransmitted to the nodes that have not replied. */
+  repeatAt: Ms;
+  /** Whether a new round must be sent immediately. */
+  roundWanted: boolean;
+  /** The cause of the current proposal. */
+  cause: Cause;
+  /** The cluster state before the current proposal. */
+  before: ClusterState | null;
+  /** The desired set of voters (rule V1), and the time since which it has been unchanged. */
+  wanted: string;
+  wantedSince: Ms;
+  /** The reason why each voter was added or removed in the last change, by name. */
+  why: Record<string, string>;
+  /**
+   * The progress of the moves in which the old node serves until the new one is ready (rule C7). A move is in
+   * `prepared` once the new node has stored it, and the old node is then told to release the package. It is in `given`
+   * once the package is released, and the new node is then told to start it.
+   */
+  prepared: string[];
+  given: string[];
+  /**
+   * The package moves that were abandoned before the destination node was told to start. Each is kept until that node
+   * has stored the cluster state version `until`, so that it never acts on the abandoned move.
+   */
+  withheld: { node: string; epoch: StateVersion; until: StateVersion }[];
+  /** For each node, the last cluster state version that was sent to it in chunks, and when. */
+  pieced: Record<string, { version: StateVersion; at: Ms }>;
+}
+
+export type ElectionRole =
+  | { role: 'follower' }
+  | { role: 'pre-candidate'; round: number; since: Ms; yes: Record<VoterKey, true> }
+  /**
+   * A candidate. For each voter, `votes` holds the time at which that voter last answered a coordinator, computed from
+   * the vote's arrival time and the age reported in it (rule E8).
+   */
+  | { role: 'candidate'; since: Ms; votes: Record<VoterKey, Ms>; askedArbiter: boolean }
+  | CoordinatorState;
+
+export interface Lease {
+  end: Ms;
+  /** The term of the coordinator that granted the lease. */
+  term: number;
+  /** The committed cluster state version that the coordinator reported with the grant. */
+  committed: StateVersion;
+}
+
+/** A lease grant that waits until the cluster state version `need` is on disk (rule N2). */
+export interface LeaseGrantAwaitingDiskWrite extends Lease {
+  need: StateVersion;
+}
+
+/** An append from the coordinator that still needs a reply, or whose reply may be repeated. */
+export interface ReceivedAppend extends AnsweredMessageId {
+  node: string;
+  term: number;
+}
+
+export interface MembershipPeer {
+  health: PeerHealth | 'unheard';
+  /** The peer's latest heartbeat header. It is null if none has arrived since this daemon or the peer's daemon started. */
+  standing: HeartbeatHeader | null;
+  /** The health flags and capabilities that the peer sent with its heartbeat header. */
+  healthFlags: NodeHealthFlags;
+  abilities: NodeCapabilities;
+  incarnation: string;
+  /** The time of the peer's last heartbeat, or `NEVER` before the first. */
+  heardAt: Ms;
+  /**
+   * The time of the peer's last heartbeat with a different configuration. Such a peer is running, but is otherwise
+   * ignored.
+   */
+  otherFileAt: Ms;
+  /** The time at which the peer last came back online or started a new daemon. */
+  aliveAt: Ms;
+}
+
+/** The chunks of one cluster state that have been received from one node. */
+export interface StateChunkBuffer {
+  founds: boolean;
+  term: number;
+  version: StateVersion;
+  count: number;
+  texts: Record<string, string>;
+}
+
+export interface PendingArbiterRequest {
+  id: number;
+  at: Ms;
+  request: ArbiterRequest;
+  /** The purpose that the request serves if it succeeds. */
+  purpose: { for: 'look' } | { for: 'formation' } | { for: 'vote'; term: number; seenAt: Ms } | { for: 'ack' };
+}
+
+/** This node's knowledge of the shared disks that serve as the arbiter (rule A7). */
+export interface DiskArbiterLocalState {
+  /** The storage ID of the disk that `blocks` and the counters refer to. */
+  storageId: string;
+  /** The blocks as they appeared in the latest read. */
+  blocks: Record<string, ArbiterDiskBlock | null>;
+  /** The highest counter values that this node has written, or tried to write, to its own block. */
+  beat: number;
+  writes: number;
+  /**
+   * The latest term in which this run of the daemon requested the disk's vote, and the latest in which it won that
+   * vote.
+   */
+  stoodIn: number;
+  wonIn: number;
+  /** The last time at which a write was confirmed by reading it back. */
+  wroteAt: Ms;
+}
+
+export interface ArbiterState {
+  /** The state of a disk arbiter. It is null for an etcd arbiter. */
+  disk: DiskArbiterLocalState | null;
+  /** The error of the latest failed request. */
+  trouble: { why: ArbiterFailureReason | null; text: string } | null;
+  question: PendingArbiterRequest | null;
+  askedAt: Ms;
+  answeredAt: Ms;
+  /**
+   * The time since which the arbiter's storage ID has differed from the one in the cluster state. While they match, it
+   * is the time of the last step.
+   */
+  lostSince: Ms;
+  /** The number of consecutive requests that got no valid answer. */
+  missed: number;
+  /** The time at which a write was last requested. */
+  triedAt: Ms;
+  /** The number of consecutive failed writes, and the error message of the latest. */
+  lostWrites: number;
+  failure: string;
+  /** The time before which no further request is sent, except for a vote. */
+  pauseUntil: Ms;
+  /**
+   * The arbiter's content in the latest answer. It is null before the first answer, and whenever the content is no
+   * longer known.
+   */
+  seen: {
+    stamp: ArbiterCompareAndSwapToken;
+    record: ArbiterRecord;
+    /** The time at which this node first saw the arbiter's current content, from which it measures how long the arbiter has been idle (rule A4). */ since: Ms;
+  } | null;
+  /** Whether the latest answer reported that the arbiter's key does not exist. */
+  missing: boolean;
+  /** The storage ID in the latest record that was read. It is null before the first. */
+  storageId: string | null;
+  /** The newest state that the etcd arbiter has ever shown. It is null before the first answer. */
+  memory: LastSeenArbiterState | null;
+  /**
+   * How well this node or its followers reach clients, as of this step. A node that reaches none lets another node win
+   * the arbiter's vote (rule A8).
+   */
+  reach: ClientReachability;
+  sequence: number;
+}
+
+export interface OutboxEntry {
+  /** The ID of the disk write that must complete before the message is sent. */
+  after: number;
+  to: string;
+  message: MembershipMessage;
+  /** Whether the message is a retransmission. */
+  again: boolean;
+}
+
+/** The complete state of the membership stage, as plain data. */
+export interface MembershipState {
+  /** The mode of operation. It is `off` if no packages are configured, and `solo` with `quorum: none`. */
+  kind: 'off' | 'voting' | 'solo';
+  started: boolean;
+  startedAt: Ms;
+  dropped: Record<string, number>;
+  alarms: Record<string, Alarm>;
+  decisions: DecisionExplanation[];
+  record: DurableRecord;
+  /** The newest record that is certainly on disk. It is null until there is one. */
+  durable: DurableRecord | null;
+  storing: PendingDurableRecordWrite[];
+  storeId: number;
+  /** The ID of the latest successful disk write. */
+  storedId: number;
+  /** The time at which a failed disk write is retried. */
+  retryAt: Ms;
+  /** Whether the disk had no valid record when the daemon started. */
+  wasBlank: boolean;
+  election: ElectionRole;
+  /** The time of the last message from a coordinator. Initially it is the daemon's start time. */
+  heardAt: Ms;
+  /**
+   * The last time at which this voter replied to a coordinator, including itself. Initially it is the daemon's start
+   * time.
+   */
+  answeredAt: Ms;
+  electAt: Ms;
+  /** The number of election attempts since the last message from a coordinator. */
+  tries: number;
+  /** The time at which the first cluster state is next sent to voters without state. */
+  spreadAt: Ms;
+  /** Rule E10: until this time, the node does not campaign if it would need the arbiter's vote. */
+  patientUntil: Ms;
+  /** The last sequence number used for appends, replies and voting rounds. */
+  sequence: number;
+  /** The send times of recent appends and replies, newest last. Entries older than one lease duration are discarded. */
+  sent: { sequence: number; at: Ms }[];
+  lease: Lease;
+  grants: LeaseGrantAwaitingDiskWrite[];
+  /**
+   * The time from this node's latest reply to the coordinator until the resulting lease grant arrived. It is null
+   * before the first grant.
+   */
+  grantTookMs: Ms | null;
+  /** The times at which the lease recently expired, newest last. */
+  lapses: Ms[];
+  /** The coordinator that this node follows, which may be this node itself. */
+  coordinator: string | null;
+  coordinatorHeardAt: Ms;
+  /** The newest append from the current coordinator. */
+  append: ReceivedAppend | null;
+  answerOwed: boolean;
+  /** The send time of the reply that is still waiting for a grant. It is null if no grant is outstanding. */
+  ungrantedSince: Ms | null;
+  /**
+   * With `quorum: none`, whether this node has stepped down as coordinator, after meeting another coordinator or losing
+   * its ping targets, and has not yet released everything.
+   */
+  yields: boolean;
+  /** The packages that the last reply reported as held. */
+  saidHeld: string[];
+  /** The packages that this node held in the last step. */
+  held: string[];
+  outbox: OutboxEntry[];
+  pieces: Record<string, StateChunkBuffer>;
+  peers: Record<string, MembershipPeer>;
+  arbiter: ArbiterState | null;
+  fencing: FencingState;
+  leaving: boolean;
+  /**
+   * Set when this daemon is about to restart. `until` is the time until which its virtual IPs may keep answering (rule
+   * U1), or null while that grace period has not been granted yet.
+   */
+  restart?: { until: Ms | null };
+  /** A committed configuration revision that this node has been unable to fetch. */
+  forgone?: Revision;
+  /** The values from which the current heartbeat header was built, kept to detect changes. */
+  words: DecisionInputs;
+  /** The role, coordinator, lease state and voters that were last written to the event log. */
+  told: { role: string; coordinator: string | null; lease: boolean; voters: ClusterState['voters'] | null };
+  /** The time since which there has been no quorum. While there is one, it is the time of the last step. */
+  quorumMissedAt: Ms;
+  /** The time of the last step. */
+  now: Ms;
+  dueAt: Ms;
+}
+
+/** The membership stage's context at one moment, for functions that emit no actions. */
+export interface MembershipContextWithoutActions {
+  readonly world: NodeContext;
+  readonly state: MembershipState;
+  readonly now: Ms;
+}
+
+/** The context for one step of the membership stage. Requested actions are appended to `out`. */
+export interface MembershipContext extends MembershipContextWithoutActions {
+  readonly out: Action[];
+}
+
+export function countDroppedInput(state: MembershipState, reason: MembershipInputDropReason): void {
+  state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
+}
+
+export function voterKey({ name, storageId }: Voter): VoterKey {
+  return `${name}/${storageId}`;
+}
+
+export function selfVoter({ world, state }: MembershipContextWithoutActions): Voter {
+  return { name: world.self.name, storageId: state.record.storageId };
+}
+
+const selfKeyOf = memoizeByObject(({ storageId }: DurableRecord, name: string) => voterKey({ name, storageId }));
+
+export function selfVoterKey({ world, state }: MembershipContextWithoutActions): VoterKey {
+  return selfKeyOf(state.record, world.self.name);
+}
+
+/** Returns the earliest of the times that is later than `now`, or `FAR_FUTURE` if there is none. */
+export function earliestFutureTime(now: Ms, times: readonly Ms[]): Ms {
+  let at = FAR_FUTURE;
+  for (const time of times) if (time > now && time < at) at = time;
+  return at;
+}
+
+export function clusterStateVersionInRecord(record: DurableRecord | null): StateVersion {
+  return record?.document?.version ?? BLANK_VERSION;
+}
+
+const packageNamesOf = memoizeByObject((cluster: Cluster): readonly string[] =>
+  cluster.packages.map(({ name }) => name),
+);
+
+export function packageNames({ cluster }: NodeContext): readonly string[] {
+  return packageNamesOf(cluster);
+}
+
+const othersOf = memoizeByObject((self: ClusterNode, { nodes }: Cluster): readonly string[] =>
+  nodes.map(({ name }) => name).filter((name) => name !== self.name),
+);
+
+/** Returns the names of all configured nodes except this one. */
+export function otherNodeNames({ cluster, self }: NodeContext): readonly string[] {
+  return othersOf(self, cluster);
+}
+
+/** Returns the minimum time for which a follower waits for its coordinator before it campaigns (rule E3). */
+export function minElectionTimeoutMs(world: NodeContext): Ms {
+  return 2 * world.cluster.timing.heartbeatMs;
+}
+
+/** Returns the time after which a node that has not replied may be gone. */
+export function replyTimeoutMs(world: NodeContext): Ms {
+  return 1.5 * world.cluster.timing.heartbeatMs;
+}
+
+export function randomBetween(world: NodeContext, low: number, high: number): number {
+  return low + (high - low) * world.random();
+}
+
+/** Returns `count` random groups of 8 hex digits. */
+export function randomHexWords(world: NodeContext, count: number): string {
+  const word = (): string =>
+    Math.floor(world.random() * 2 ** 32)
+      .toString(16)
+      .padStart(8, '0');
+  return Array.from({ length: count }, word).join('');
+}
+
+/**
+ * Generates a storage ID of 32 hex digits. It contains the daemon's incarnation, so two daemons never generate the same
+ * one.
+ */
+export function generateStorageId(world: NodeContext): string {
+  return world.incarnation.padStart(16, '0').slice(0, 16) + randomHexWords(world, 2);
+}

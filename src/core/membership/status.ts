@@ -1,0 +1,324 @@
+/** Produces the membership stage's status, event log entries and alarms. */
+import type { Ms } from '../input.js';
+import type { MembershipStatus } from '../status.js';
+import type { NodeContext } from '../world.js';
+import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
+import { ARBITER_VOTER_NAME, formatStateVersion, type ClusterState } from './cluster-state.js';
+import { isWaitingForPeersAfterBoot } from './election.js';
+import { fenceStatuses } from './fence.js';
+import { recordLeaseLoss, updateSlowNodeAlarm } from './node-fitness.js';
+import { nodesBlockingFormation } from './formation.js';
+import { findOldClusterOnArbiter, type FormerCluster } from './former-cluster.js';
+import { currentLeaseEnd } from './lease.js';
+import { majorityLeaseEnd } from './role.js';
+import { isQuorum, isVoter, voterNames } from './quorum.js';
+import {
+  NEVER,
+  otherNodeNames,
+  selfVoter,
+  clusterStateVersionInRecord,
+  type ArbiterState,
+  type MembershipState,
+  type VoterKey,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from './state.js';
+
+const RAN_ALONE_TEXT =
+  'waiting for an operator, because this node last ran alone with "quorum: none". On the node that served last, run: baton cluster run --force';
+
+/**
+ * Returns the node that this node currently regards as coordinator, or null if no coordinator has been in contact
+ * recently.
+ */
+export function currentCoordinator({ world, state, now }: MembershipContextWithoutActions): string | null {
+  if (state.election.role === 'coordinator') return world.self.name;
+  const { coordinator, coordinatorHeardAt } = state;
+  return now - coordinatorHeardAt < world.cluster.timing.nodeTimeoutMs ? coordinator : null;
+}
+
+/** Returns whether there is a coordinator with a majority, as far as this node knows. */
+export function hasQuorum(context: MembershipContextWithoutActions): boolean {
+  const { world, state, now } = context;
+  const { election } = state;
+  if (election.role === 'coordinator') return now < majorityLeaseEnd(world, state, election);
+  return currentCoordinator(context) !== null && (state.append !== null || state.kind === 'solo');
+}
+
+/** Describes what this node is waiting for to reach a quorum. Returns undefined if it is not waiting. */
+export function describeQuorumWait(context: MembershipContextWithoutActions): string | undefined {
+  const { world, state, now } = context;
+  if (state.kind === 'off' || hasQuorum(context)) return undefined;
+  const { document } = state.record;
+  if (state.alarms['state-not-stored'] !== undefined) return 'waiting for the state directory to become writable';
+  if (state.kind === 'solo')
+    return `waiting until a ping target answers and ${otherNodeNames(world).join(', ')} either comes online or is known to be offline`;
+  if (document === null) return waitingToForm(context);
+  if (document.alone === true) return RAN_ALONE_TEXT;
+  const missing = absentVoters(world, state, document);
+  const nodes = missing.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');
+  const names =
+    nodes !== '' && missing.includes(ARBITER_VOTER_NAME)
+      ? `${nodes} and ${voterDisplayName(ARBITER_VOTER_NAME)}`
+      : missing.map(voterDisplayName).join(', ');
+  if (isWaitingForPeersAfterBoot(context, document)) {
+    const seconds = Math.ceil((state.patientUntil - now) / 1000);
+    return `waiting up to ${seconds} s for ${nodes} to come online`;
+  }
+  if (isQuorum(document.voters, allBut(missing))) return 'waiting for the election of a coordinator';
+  const areBack = missing.every((name) => name === world.self.name || state.peers[name]?.health === 'alive');
+  if (areBack)
+    return `waiting for ${names}, which came back with an empty state directory. If the old state cannot be restored, run: baton cluster run --force`;
+  // A voter just names the nodes that it waits for. A node that is not a voter also says why it waits: it cannot know
+  // what the voters have decided since it lost its vote.
+  if (isVoter(document.voters, selfVoter(context))) return `waiting for ${names}`;
+  return `waiting for ${names}, because only ${names} ${missing.length > 1 ? 'have' : 'has'} the latest cluster state`;
+}
+
+function allBut(names: readonly string[]): (voter: VoterKey) => boolean {
+  return (voter) => !names.includes(voter.slice(0, voter.lastIndexOf('/')));
+}
+
+/**
+ * Returns whether losing that node now would cost the quorum, as far as this node knows. It is always false if the
+ * configuration has fewer than three voters.
+ */
+export function isNeededForQuorum(world: NodeContext, state: MembershipState, node: string): boolean {
+  const { document } = state.record;
+  const { nodes } = world.cluster;
+  if (state.kind !== 'voting' || document === null || nodes.length + (state.arbiter === null ? 0 : 1) < 3) return false;
+  return !isQuorum(document.voters, allBut([...absentVoters(world, state, document), node]));
+}
+
+/** Returns the voter's name for use in messages. */
+export function voterDisplayName(name: string): string {
+  return name === ARBITER_VOTER_NAME ? 'the arbiter' : name;
+}
+
+function waitingToForm(context: MembershipContextWithoutActions): string {
+  const { world, state } = context;
+  const { arbiter } = state;
+  const absent = otherNodeNames(world).filter((name) => {
+    const { health, standing } = state.peers[name] ?? {};
+    return health !== 'alive' || !standing;
+  });
+  if (absent.length > 0) return `waiting for ${absent.join(', ')}`;
+  if (nodesBlockingFormation(context).length > 0) return 'waiting for a coordinator';
+  if (arbiter !== null && !arbiter.missing && arbiter.seen === null) return 'waiting for the arbiter';
+  const former = findOldClusterOnArbiter(context);
+  if (former !== null)
+    return `waiting until the data of an earlier cluster is removed from the arbiter. Run: ${former.command}`;
+  return 'waiting for the cluster to be formed';
+}
+
+/**
+ * Returns the voters that are unreachable or whose storage ID differs from the one in the cluster state. During a voter
+ * change, both the old and the new voters are considered.
+ */
+function absentVoters(world: NodeContext, state: MembershipState, { voters }: ClusterState): string[] {
+  const absent = [...voters.next, ...(voters.previous ?? [])]
+    .filter(({ name, storageId }) => {
+      if (name === ARBITER_VOTER_NAME)
+        return state.arbiter?.seen?.record.storageId !== storageId || !isArbiterReached(state);
+      if (name === world.self.name) return storageId !== state.record.storageId;
+      const { health, standing } = state.peers[name] ?? {};
+      return health !== 'alive' || standing?.storageId !== storageId;
+    })
+    .map(({ name }) => name);
+  return [...new Set(absent)];
+}
+
+/** Returns whether the last request to the arbiter was answered or is not overdue yet. */
+function isArbiterReached({ arbiter }: MembershipState): boolean {
+  return arbiter !== null && arbiter.missed === 0 && arbiter.answeredAt !== NEVER;
+}
+
+/** Logs the changes of role, coordinator, lease and voters since the last step, and updates the alarms. */
+export function logMembershipChanges(context: MembershipContext): void {
+  const { state, now, out } = context;
+  const { told } = state;
+  const { role } = state.election;
+  if (role !== told.role) {
+    const evidence = {
+      term: state.record.term,
+      version: formatStateVersion(clusterStateVersionInRecord(state.record)),
+    };
+    const cause = role === 'coordinator' ? 'elected' : role === 'follower' ? 'follows' : 'no-coordinator';
+    out.push({ kind: 'journal', entry: { at: now, event: 'role', from: told.role, to: role, cause, evidence } });
+    told.role = role;
+  }
+  const coordinator = currentCoordinator(context);
+  if (coordinator !== told.coordinator) {
+    const ends = {
+      ...(told.coordinator !== null && { from: told.coordinator }),
+      ...(coordinator !== null && { to: coordinator }),
+    };
+    const cause = coordinator === null ? 'silent' : 'heard';
+    const evidence = { term: state.record.term };
+    out.push({ kind: 'journal', entry: { at: now, event: 'coordinator', ...ends, cause, evidence } });
+    told.coordinator = coordinator;
+  }
+  const hasLease = currentLeaseEnd(context) !== null;
+  if (hasLease !== told.lease) {
+    const [from, to] = hasLease ? ['over', 'valid'] : ['valid', 'over'];
+    const cause = hasLease ? 'granted' : 'not-renewed';
+    const evidence = { end: state.lease.end, term: state.lease.term };
+    out.push({ kind: 'journal', entry: { at: now, event: 'lease', from, to, cause, evidence } });
+    told.lease = hasLease;
+    if (!hasLease) recordLeaseLoss(context);
+  }
+  reportVoters(context);
+  updateSlowNodeAlarm(context);
+  reviewAlarms(context);
+}
+
+/** Logs a change of voters when this node learns of it. Only the coordinator can add the reason. */
+function reportVoters({ state, now, out }: MembershipContext): void {
+  const {
+    record: { document },
+    election,
+    told,
+  } = state;
+  if (document === null || document.voters === told.voters) return;
+  const from = told.voters === null ? null : votersText(told.voters);
+  const to = votersText(document.voters);
+  told.voters = document.voters;
+  if (from === null || from === to) return;
+  const cause = document.voters.previous === undefined ? 'final' : 'joint';
+  const why = election.role === 'coordinator' && cause === 'joint' ? { why: whyText(election.why) } : {};
+  const evidence = { version: formatStateVersion(document.version), ...why };
+  out.push({
+    kind: 'journal',
+    entry: { at: now, event: 'voters', from, to, cause, evidence },
+  });
+}
+
+function whyText(why: Record<string, string>): string[] {
+  return Object.entries(why).map(([name, cause]) => `${voterDisplayName(name)} ${cause}`);
+}
+
+function votersText({ next, previous }: ClusterState['voters']): string {
+  const names = voterNames(next).map(voterDisplayName).join(', ');
+  return previous === undefined ? names : `${names} with ${voterNames(previous).map(voterDisplayName).join(', ')}`;
+}
+
+function reviewAlarms(context: MembershipContext): void {
+  const { world, state, now, out } = context;
+  const { arbiter, record } = state;
+  const waiting = describeQuorumWait(context);
+  if (waiting === undefined) clearMembershipAlarm(state, 'no-quorum', now, out);
+  else if (now >= state.quorumMissedAt + world.cluster.timing.nodeTimeoutMs)
+    raiseMembershipAlarm(state, 'no-quorum', `the cluster has no quorum: this node is ${waiting}`, now, out);
+  if (waiting === undefined) state.quorumMissedAt = now;
+  if (arbiter !== null) {
+    reviewArbiterAlarms(context, arbiter);
+    const listed = record.document?.voters.next.find(({ name }) => name === ARBITER_VOTER_NAME);
+    const seen = arbiter.seen?.record.storageId;
+    const isLost = listed !== undefined && (arbiter.missing || (seen !== undefined && seen !== listed.storageId));
+    if (!isLost) arbiter.lostSince = now;
+    // Report that the arbiter has lost its data only after two readings show it, because a reading from before the
+    // cluster was formed is out of date.
+    if (isLost && now - arbiter.lostSince >= world.cluster.timing.nodeTimeoutMs)
+      raiseMembershipAlarm(
+        state,
+        'arbiter-lost',
+        'the arbiter has lost its data, and cannot vote until the coordinator has added it again',
+        now,
+        out,
+      );
+    else if (!isLost && seen !== undefined) clearMembershipAlarm(state, 'arbiter-lost', now, out);
+  }
+  const self = record.document?.voters.next.find(({ name }) => name === world.self.name);
+  if (self !== undefined && self.storageId !== record.storageId) {
+    const text =
+      'this node has lost its saved state. It can run packages, but cannot vote until the coordinator has added it again';
+    raiseMembershipAlarm(state, 'state-lost', text, now, out);
+  } else clearMembershipAlarm(state, 'state-lost', now, out);
+}
+
+/**
+ * Updates the alarms about failed arbiter requests: the arbiter was restored from a backup, belongs to another cluster,
+ * or is unreachable.
+ */
+function reviewArbiterAlarms(context: MembershipContext, arbiter: ArbiterState): void {
+  const { world, state, now, out } = context;
+  const { missed, trouble } = arbiter;
+  const isBack = missed > 0 && trouble?.why === 'stale' && arbiter.disk === null;
+  const key = `/baton/${world.cluster.name}/voter`;
+  const text = `the arbiter was restored from an older backup and cannot vote (${trouble?.text ?? ''}). Run: etcdctl del ${key}`;
+  if (isBack) return raiseMembershipAlarm(state, 'arbiter-restored', text, now, out);
+  clearMembershipAlarm(state, 'arbiter-restored', now, out);
+  const isForeign = trouble?.why === 'foreign' || trouble?.why === 'unprepared';
+  const former = findOldClusterOnArbiter(context);
+  if (missed > 0 && isForeign)
+    raiseMembershipAlarm(
+      state,
+      'arbiter-foreign',
+      `the configured arbiter cannot be used by this cluster: ${trouble.text}`,
+      now,
+      out,
+    );
+  else if (former !== null) raiseMembershipAlarm(state, 'arbiter-foreign', formerText(former), now, out);
+  else clearMembershipAlarm(state, 'arbiter-foreign', now, out);
+  const silence = isForeign ? null : arbiterFailureText(arbiter);
+  if (silence !== null) raiseMembershipAlarm(state, 'arbiter-unreachable', silence, now, out);
+  else if (missed === 0 || isForeign) clearMembershipAlarm(state, 'arbiter-unreachable', now, out);
+}
+
+function formerText({ nodes, command }: FormerCluster): string {
+  return `the arbiter still holds the data of an earlier cluster with the same name (nodes ${nodes.join(', ')}). If that cluster no longer exists, run: ${command}`;
+}
+
+/**
+ * Returns the reason why the arbiter cannot vote, or null if it can. A reason is returned after three failed requests,
+ * or two failed writes while reads succeed. If the cause is unknown it takes six failed requests, because only the
+ * alarm's first text is logged and it should name the cause.
+ */
+function arbiterFailureText({ missed, trouble, lostWrites, failure }: ArbiterState): string | null {
+  if (missed >= 3 && trouble !== null) return `the arbiter is unreachable: ${trouble.text}`;
+  if (missed >= 6) return 'the arbiter does not answer';
+  return lostWrites >= 2 ? `the arbiter can be read but not written, so it cannot vote: ${failure}` : null;
+}
+
+/** Returns the times at which the reported state can change without any input. */
+export function membershipStatusChangeTimes({ world, state }: MembershipContextWithoutActions): Ms[] {
+  const { nodeTimeoutMs } = world.cluster.timing;
+  return [state.coordinatorHeardAt + nodeTimeoutMs, state.lease.end, state.quorumMissedAt + nodeTimeoutMs];
+}
+
+export function buildMembershipStatus(context: MembershipContextWithoutActions): MembershipStatus | null {
+  const { state, now } = context;
+  if (state.kind === 'off') return null;
+  const { election, record, arbiter } = state;
+  const end = currentLeaseEnd(context);
+  const waiting = describeQuorumWait(context);
+  return {
+    coordinator: currentCoordinator(context),
+    role: election.role,
+    term: record.term,
+    quorum: hasQuorum(context),
+    ...(waiting !== undefined && { waiting }),
+    version: formatStateVersion(clusterStateVersionInRecord(record)),
+    committed: committedText(state),
+    voters: voterNames(record.document?.voters.next ?? []),
+    ...(record.document?.voters.previous !== undefined && {
+      previousVoters: voterNames(record.document.voters.previous),
+    }),
+    hasVote: state.kind === 'solo' || (record.document !== null && isVoter(record.document.voters, selfVoter(context))),
+    fences: fenceStatuses(context),
+    leaseLeftMs: end === null ? null : end - now,
+    ...(arbiter !== null && {
+      arbiter: {
+        reachable: isArbiterReached(state),
+        agoMs: arbiter.answeredAt === NEVER ? null : now - arbiter.answeredAt,
+        kind: arbiter.disk === null ? 'etcd' : 'disk',
+        ...(arbiter.missed > 0 && arbiter.trouble !== null && { trouble: arbiter.trouble.text }),
+      },
+    }),
+  };
+}
+
+function committedText({ election, lease }: MembershipState): string | null {
+  const version = election.role === 'coordinator' ? election.committed : lease.committed;
+  return version.term < 0 ? null : formatStateVersion(version);
+}

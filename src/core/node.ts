@@ -1,0 +1,284 @@
+/**
+ * Implements one cluster node as a pure state machine that turns inputs and time into actions.
+ *
+ *            ┌──────────────────────── step(now, input) ────────────────────────┐
+ *   input ──▶│ host ──▶ health ──▶ membership ──▶ placement ──▶ takeover ──▶    │──▶ actions
+ *            │                                                      reconfig    │
+ *            └──────────────────── deadline(): when to wake ────────────────────┘
+ *
+ * `host` is the latest observation of the kernel. Health decides what is up, membership who belongs to the cluster,
+ * placement which node runs each package, takeover how addresses move, and reconfig which configuration is next.
+ *
+ * The stages run in data-flow order. Each reads the state of the earlier stages, never their events, so a stage that
+ * missed an event (after a restart or a snapshot) still makes the same decision. The state is plain data.
+ */
+import type { Action } from './action.js';
+import * as change from './reconfig/change.js';
+import type { Cluster, ClusterNode } from '../config/cluster.js';
+import * as health from './health/monitor.js';
+import type { Input, Ms, NicObservation } from './input.js';
+import { nextRandom } from './random.js';
+import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
+import type { NodeStatus } from './status.js';
+import * as membership from './membership/member.js';
+import * as packages from './placement/packages.js';
+import * as takeover from './takeover/takeover.js';
+import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
+import type { LocalPackageState, NodeContext } from './world.js';
+
+export interface NodeOptions {
+  cluster: Cluster;
+  /** This node's name in the configuration file. The constructor throws a RangeError if the name is not listed there. */
+  node: string;
+  seal: HmacFunction;
+  cipher: Cipher;
+  /** The IDs of the cluster keys at startup. See `World.keys`. */
+  keys: readonly KeyId[];
+  /** The ID of this daemon run: 16 hex digits, chosen at random on each start. */
+  incarnation: string;
+  seed: number;
+  /** The text ID and revision of the configuration in `cluster`. It is absent if no revision was ever applied. */
+  file?: RunningConfig | undefined;
+  /** The version of baton. It defaults to 0.1.0. */
+  version?: string;
+}
+
+export interface NodeState {
+  random: { seed: number };
+  host: Record<string, NicObservation>;
+  /** The NICs that are being reconfigured. See `World.moving`. */
+  moving: Record<string, number>;
+  health: health.HealthState;
+  membership: membership.MembershipState;
+  packages: packages.PackagesState;
+  takeover: takeover.TakeoverState;
+  change: change.ReconfigState;
+  /** The local state of each package. See `World.jobs`. */
+  jobs: Record<string, LocalPackageState>;
+}
+
+export class Node {
+  readonly state: NodeState;
+  /** The options that the node was created with. */
+  readonly options: NodeOptions;
+  #world: NodeContext;
+
+  /** Creates a node. If `restored` is given, the node resumes from that snapshot of its state. */
+  constructor(options: NodeOptions, now: Ms, restored?: NodeState) {
+    this.options = options;
+    const random = restored?.random ?? { seed: options.seed };
+    const host = restored?.host ?? {};
+    const moving = restored?.moving ?? {};
+    const jobs = restored?.jobs ?? {};
+    this.#world = {
+      cluster: options.cluster,
+      self: requireClusterNode(options.cluster, options.node),
+      file: restored?.change.file ?? options.file ?? INITIAL_RUNNING_CONFIG,
+      version: options.version ?? '0.1.0',
+      incarnation: options.incarnation,
+      seal: options.seal,
+      cipher: options.cipher,
+      keys: options.keys,
+      random: () => nextRandom(random),
+      host,
+      moving,
+      heard: [],
+      mail: [],
+      jobs,
+    };
+    this.state = restored ?? {
+      random,
+      host,
+      moving,
+      health: health.initialState(this.#world, now),
+      membership: membership.initialState(this.#world, now),
+      packages: packages.initialState(this.#world, now),
+      takeover: takeover.initialState(this.#world, now),
+      change: change.initialState(this.#world.file, now),
+      jobs,
+    };
+  }
+
+  /** The active configuration. */
+  get cluster(): Cluster {
+    return this.#world.cluster;
+  }
+
+  /** The IDs of all cluster keys that this node uses to accept and send messages. */
+  get keys(): readonly KeyId[] {
+    return health.acceptedKeys(this.state.health);
+  }
+
+  step(now: Ms, input: Input): Action[] {
+    const actions: Action[] = [];
+    this.#trackMovingNics(input);
+    if (input.kind === 'started') {
+      const entry = {
+        at: now,
+        event: 'node-started',
+        cause: 'started',
+        evidence: { incarnation: this.#world.incarnation },
+      } as const;
+      actions.push({ kind: 'journal', entry });
+    } else if (input.kind === 'host-observed') {
+      for (const missing of input.missing) delete this.state.host[missing];
+      for (const observed of input.nics) this.state.host[observed.nic] = observed;
+    } else if (input.kind === 'file-taken') {
+      this.#applyConfig(now, input, actions);
+    } else if (input.kind === 'stalled') {
+      actions.push({
+        kind: 'journal',
+        entry: { at: now, event: 'stalled', cause: 'own-stall', evidence: { forMs: input.forMs } },
+      });
+    }
+    const { state } = this;
+    // Most inputs bring no heartbeat, and setting an array's length costs much more than reading it.
+    if (this.#world.heard.length > 0) this.#world.heard.length = 0;
+    if (this.#world.mail.length > 0) this.#world.mail.length = 0;
+    health.handleInput(this.#world, state.health, now, input, actions);
+    const membershipEvaluated = membership.handleInput(
+      this.#world,
+      state.membership,
+      now,
+      state.health,
+      input,
+      actions,
+    );
+    packages.handleInput(
+      this.#world,
+      state.packages,
+      now,
+      state.health,
+      state.membership,
+      input,
+      actions,
+      membershipEvaluated,
+    );
+    takeover.handleInput(
+      this.#world,
+      state.takeover,
+      now,
+      state.health,
+      state.membership,
+      state.packages,
+      input,
+      actions,
+      membershipEvaluated,
+    );
+    if (change.hasWork(this.#world, state.change, state.membership, now, input)) {
+      const stages = { health: state.health, membership: state.membership, takeover: state.takeover };
+      change.handleInput({ world: this.#world, state: state.change, now, ...stages, out: actions }, input);
+    }
+    if (actions.length === 0) return actions;
+    this.#announceDeparture(now, actions);
+    return this.#dropUnsafeSends(actions);
+  }
+
+  /**
+   * Switches all stages to a new configuration. Each stage keeps its state for whatever is in both files. The
+   * membership stage is switched after the takeover stage, because it reports that stage's package states.
+   */
+  #applyConfig(now: Ms, { cluster, file }: Input & { kind: 'file-taken' }, out: Action[]): void {
+    const { state } = this;
+    const before = this.#world.cluster;
+    const world = { ...this.#world, cluster, file, self: requireClusterNode(cluster, this.options.node) };
+    this.#world = world;
+    health.applyConfig({ world, state: state.health, now, out }, before);
+    takeover.applyConfig({ world, state: state.takeover, now, out }, before);
+    membership.applyConfig({ world, state: state.membership, now, out }, state.health, before);
+    packages.applyConfig(world, state.packages);
+  }
+
+  /**
+   * Sends a final heartbeat before a clean stop or an announced restart, so that the peers need not wait for a timeout
+   * to notice that this node is gone.
+   */
+  #announceDeparture(now: Ms, actions: Action[]): void {
+    const exit = actions.findIndex((action) => action.kind === 'exit');
+    if (exit < 0 || !(this.state.health.stopping || this.state.membership.restart?.until != null)) return;
+    const farewellActions: Action[] = [];
+    health.announceLeaving(this.#world, this.state.health, now, farewellActions);
+    actions.splice(exit, 0, ...farewellActions);
+  }
+
+  #trackMovingNics(input: Input): void {
+    const { moving } = this.state;
+    if (input.kind === 'host-changed') {
+      for (const nic of Object.keys(moving)) if (moving[nic] === input.id) moving[nic] = 0;
+    } else if (input.kind === 'host-observed') {
+      for (const nic of [...input.nics.map((observed) => observed.nic), ...input.missing])
+        if (moving[nic] === 0) delete moving[nic];
+    }
+  }
+
+  /**
+   * Filters out two kinds of unsafe packets. The first is echo requests on NICs whose addresses are moving: the kernel
+   * would still use the address that the NIC has just lost, send an ARP request first, and so teach the whole network
+   * the wrong MAC. The second is frames from a MAC that a NIC no longer has, because another NIC may have it by now.
+   */
+  #dropUnsafeSends(actions: Action[]): Action[] {
+    const { moving } = this.state;
+    for (const action of actions) {
+      if (action.kind !== 'change-host') continue;
+      for (const step of action.steps) moving['route' in step ? step.route.nic : step.nic] = action.id;
+    }
+    return actions.filter((action) => {
+      if (action.kind === 'send-echo') return moving[action.nic] === undefined;
+      return action.kind !== 'send-frame' || !takeover.usesOutdatedMac(this.#world, this.state.takeover, action);
+    });
+  }
+
+  /** Returns the latest time at which the node needs a `woke` input, or Infinity if no timer is pending. */
+  deadline(): Ms {
+    return Math.min(
+      health.deadline(this.#world, this.state.health),
+      membership.deadline(this.#world, this.state.membership),
+      packages.deadline(this.#world, this.state.packages),
+      takeover.deadline(this.#world, this.state.takeover),
+      change.deadline(this.state.change),
+    );
+  }
+
+  status(now: Ms): NodeStatus {
+    const { state } = this;
+    const healthStatus = health.status(this.#world, state.health, now);
+    const membershipStatus = membership.status(this.#world, state.membership, now);
+    const run = packages.status(this.#world, state.packages, now, state.health, state.membership);
+    const moved = takeover.status(this.#world, state.takeover, now);
+    const changed = change.status(this.#world, state.change, state.membership);
+    const stages = [healthStatus, membershipStatus, run, moved, changed];
+    return {
+      cluster: this.#world.cluster.name,
+      node: this.#world.self.name,
+      now,
+      alarms: stages.flatMap((stage) => stage.alarms).sort((a, b) => a.since - b.since),
+      nics: healthStatus.nics.map((nic) => ({ carrying: [], ...nic, ...moved.nics[nic.name] })),
+      nets: healthStatus.nets.map((net) => ({ switching: false, switches: 0, ...net, ...moved.nets[net.name] })),
+      peers: healthStatus.peers.map((peer) => ({
+        ...peer,
+        ...membership.peerVersionStatus(state.membership, peer.node),
+      })),
+      paths: healthStatus.paths,
+      membership: membershipStatus.membership,
+      gate: moved.gate,
+      packages: run.packages.map((one) => {
+        const programs = moved.programs[one.name];
+        return programs === undefined ? one : { ...one, programs };
+      }),
+      roles: run.roles,
+      halted: run.halted,
+      ...run.ordered,
+      ...(changed.file && { file: changed.file }),
+      decisions: stages.flatMap((stage) => stage.decisions).sort((a, b) => a.at - b.at),
+      dropped: Object.assign({}, ...stages.map((stage) => stage.dropped)) as Record<string, number>,
+      keys: healthStatus.keys,
+    };
+  }
+}
+
+/** Returns the named node's configuration. Throws a RangeError if there is no such node. */
+export function requireClusterNode(cluster: Cluster, name: string): ClusterNode {
+  const self = cluster.nodes.find((node) => node.name === name);
+  if (!self) throw new RangeError(`node ${name} is not in the configuration file`);
+  return self;
+}

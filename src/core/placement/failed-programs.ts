@@ -1,0 +1,77 @@
+/** Determines what the cluster does when a node reports that a package's programs have failed there (rule R6). */
+import { compareVersions, formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
+import { incompletePackageStopText } from '../membership/exclusive.js';
+import type { LocalPackageState } from '../world.js';
+import type { ClusterSnapshot } from './state.js';
+
+type Known = Pick<ClusterSnapshot, 'document' | 'nodes'>;
+
+/**
+ * Returns the failure that the package's node reports for the current placement. A failure in an earlier epoch does not
+ * count, because the package has been placed again since.
+ */
+export function failureInCurrentPlacement({ document, nodes }: Known, name: string): LocalPackageState['failure'] {
+  const placement = document.placements[name];
+  const job = nodes[placement?.node ?? '']?.jobs[name];
+  if (job?.failure === undefined || job.epoch === null) return undefined;
+  return compareVersions(job.epoch, placement!.epoch) === 0 ? job.failure : undefined;
+}
+
+/** Returns whether a program exited with code 1 and the package has not yet been both disabled and stopped for that. */
+export function mustDisableFailedPackage(snapshot: Known, name: string): boolean {
+  if (failureInCurrentPlacement(snapshot, name) !== 'everywhere') return false;
+  const { placements, orders } = snapshot.document;
+  const { state, epoch } = placements[name]!;
+  return state === 'run' || orders.packages[name]?.failedIn !== formatStateVersion(epoch);
+}
+
+/**
+ * Returns the operator overrides with the failed packages disabled. The version of the failed placement is recorded, so
+ * that an operator can enable a package while its node still reports that failure.
+ */
+export function withFailedPackagesDisabled(snapshot: ClusterSnapshot, orders: OperatorOverrides): OperatorOverrides {
+  const failed = snapshot.packages.filter(({ name }) => mustDisableFailedPackage(snapshot, name));
+  if (failed.length === 0) return orders;
+  const packages = { ...orders.packages };
+  for (const { name } of failed) {
+    const failedIn = formatStateVersion(snapshot.document.placements[name]!.epoch);
+    packages[name] = { ...packages[name], enabled: false, failedIn };
+  }
+  return { ...orders, packages };
+}
+
+export function isBannedOnNode({ nodes }: Pick<ClusterSnapshot, 'nodes'>, name: string, node: string): boolean {
+  return nodes[node]?.jobs[name]?.failure === 'here';
+}
+
+export function bannedNodeText(name: string, node: string): string {
+  return `a program of ${name} has failed on ${node}`;
+}
+
+export function disabledPackageText({ document }: Known, name: string): string {
+  return `a program of ${name} exited with code 1 on ${document.placements[name]!.node!}, so baton disabled the package. Fix the program, then run: baton package enable ${name}`;
+}
+
+/**
+ * Returns whether the package was disabled because a program failed. It uses the cluster state, which outlives the
+ * daemon that reported the failure.
+ */
+export function isDisabledByFailure(
+  { document: { orders, placements } }: Pick<Known, 'document'>,
+  name: string,
+): boolean {
+  const { enabled, failedIn } = orders.packages[name] ?? {};
+  return enabled === false && placements[name] !== undefined && failedIn === formatStateVersion(placements[name].epoch);
+}
+
+/**
+ * Describes a package that did not stop completely on its node. Returns null if that node is unreachable or reports no
+ * such problem.
+ */
+export function describeIncompletePackageStop({ document, nodes }: Known, name: string): string | null {
+  const node = document.placements[name]?.node ?? '';
+  const { health, jobs } = nodes[node] ?? {};
+  return (health === 'alive' || health === 'suspect') && jobs![name]?.isUnclean
+    ? incompletePackageStopText(name, node)
+    : null;
+}

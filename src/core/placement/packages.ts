@@ -1,0 +1,238 @@
+/**
+ * The entry point of the placement stage, which decides which node runs which package. It covers placement by the
+ * coordinator, operator requests and a node's orderly stop.
+ *
+ *   operator-asked ─▶ pending request ──forward──▶ task ─▶ plan ────┐
+ *                                                                   ▼
+ *   health, membership ─▶ snapshot ─▶ eligibility ─▶ placement ─▶ coordinator ──one change──▶ membership
+ *                                            └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
+ */
+import type { Action } from '../action.js';
+import { retainEntries } from '../removed-names.js';
+import type { HealthState } from '../health/state.js';
+import { FAR_FUTURE, NEVER } from '../health/state.js';
+import { isNicTrafficInput, type Input, type Ms } from '../input.js';
+import * as membership from '../membership/member.js';
+import type { MembershipState } from '../membership/member.js';
+import type { Alarm, DecisionExplanation, NodeStatus, PackageStatus } from '../status.js';
+import type { NodeContext } from '../world.js';
+import {
+  acceptClusterRequest,
+  pendingRequestsDeadline,
+  asClusterRequest,
+  isCoordinator,
+  advancePendingRequests,
+  handleForwardedRequests,
+} from './request-forwarding.js';
+import { trackFailoverCounts } from './damping.js';
+import { finishNodeStopAfterHandovers, beginGracefulNodeStop } from './departure.js';
+import { exchangePackagePrerequisites } from './prerequisites.js';
+import { handleMoveListenerInput } from './listeners.js';
+import { lockStatuses, withLockTimeRemainingUpdated } from './locks.js';
+import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
+import { decidePlacements } from './placement.js';
+import { trackPackageChanges, buildPackageStatuses, updatePackageAlarms, nodeRoles } from './report.js';
+import type { PackagesState, PlacementStageContext } from './state.js';
+import {
+  arePlacementInputsUnchanged,
+  hasNoPendingWork,
+  capturePlacementInputs,
+  mayCoordinatorSkipPlacement,
+} from './skip-evaluation.js';
+import { coordinatePlacements } from './coordinator-step.js';
+import { dropUnansweredTasks, expireTasks } from './task.js';
+import { repeatOrEndMoveWarnings } from './warning.js';
+
+export type { PackagesState } from './state.js';
+
+export interface PackageStageStatus {
+  packages: PackageStatus[];
+  roles: NodeStatus['roles'];
+  halted: string[];
+  ordered?: Pick<NodeStatus, 'locks' | 'maintenance'>;
+  alarms: Alarm[];
+  decisions: DecisionExplanation[];
+  dropped: Record<string, number>;
+}
+
+export function initialState(_world: NodeContext, now: Ms): PackagesState {
+  return {
+    startedAt: now,
+    dropped: {},
+    asked: [],
+    tasks: {},
+    requestedNodes: {},
+    moves: {},
+    failed: {},
+    since: {},
+    seen: {},
+    leaving: null,
+    alarms: {},
+    decisions: [],
+    lookedAt: NEVER,
+    rest: null,
+    dueAt: FAR_FUTURE,
+  };
+}
+
+/**
+ * Switches this stage to the new configuration in `world`. Unfinished requests were planned under the old one, so they
+ * are planned again.
+ */
+export function applyConfig(world: NodeContext, state: PackagesState): void {
+  const packages = world.cluster.packages.map(({ name }) => name);
+  const nodes = world.cluster.nodes.map(({ name }) => name);
+  const prerequisiteReports = state.prerequisites?.of ?? {};
+  const ofListeners = [state.listeners?.of ?? {}, state.warnings ?? {}];
+  for (const byPackage of [
+    state.requestedNodes,
+    state.moves,
+    state.failovers ?? {},
+    state.seen,
+    prerequisiteReports,
+    ...ofListeners,
+  ])
+    retainEntries<unknown>(byPackage, (name) => packages.includes(name));
+  retainEntries(state.requestedNodes, (_, node) => nodes.includes(node));
+  retainEntries(state.failed, (key) => packages.includes(key.split('@')[0]!) && nodes.includes(key.split('@')[1]!));
+  retainEntries(state.tasks, (_, { answer }) => answer !== null);
+  if (state.leaving) state.leaving.packages = state.leaving.packages.filter((name) => packages.includes(name));
+  state.rest = null;
+  state.lookedAt = NEVER;
+}
+
+/** Handles one input. `membershipEvaluated` is whether the membership stage processed this input. */
+export function handleInput(
+  world: NodeContext,
+  state: PackagesState,
+  now: Ms,
+  health: HealthState,
+  membershipState: MembershipState,
+  input: Input,
+  out: Action[],
+  membershipEvaluated: boolean,
+): void {
+  // Skip inputs that only report traffic on a NIC, because their effect on packages is picked up with the next
+  // heartbeat.
+  if (isNicTrafficInput(input)) return;
+  const context: PlacementStageContext = { world, state, now, health, membership: membershipState, out };
+  if (input.kind === 'operator-asked') {
+    const request = asClusterRequest(input.request);
+    if (request !== null) acceptClusterRequest(context, input.id, request);
+  } else if (input.kind === 'stop-asked') {
+    if (input.how === 'stop') beginGracefulNodeStop(context);
+  }
+  handleMoveListenerInput(context, input);
+  if (world.cluster.packages.length === 0) return;
+  exchangePackagePrerequisites(context, input);
+  if (mayCoordinatorSkipPlacement(context, membershipEvaluated)) return;
+  handleForwardedRequests(context);
+  if (maySkipAsFollower(context, input)) return;
+  state.lookedAt = now;
+  const document = membership.clusterState(membershipState);
+  const timers: ConditionDurationTracker = { since: {}, dueAt: FAR_FUTURE };
+  const wasIdle = hasNoPendingWork(state);
+  evaluate(context, timers);
+  expireTasks(context);
+  advancePendingRequests(context);
+  finishNodeStopAfterHandovers(context);
+  const { heartbeatMs } = world.cluster.timing;
+  const isWarning = Object.keys(state.warnings ?? {}).length > 0;
+  const isBusy =
+    isWarning || state.leaving?.mayGo === false || Object.values(state.tasks).some(({ answer }) => answer === null);
+  state.dueAt = Math.min(pendingRequestsDeadline(context), timers.dueAt, isBusy ? now + heartbeatMs : FAR_FUTURE);
+  // Remember this evaluation's inputs, so that later evaluations can be skipped while they are unchanged. Do not do so
+  // after a proposal or an operator request, because both need another evaluation.
+  state.rest =
+    wasIdle && membership.clusterState(membershipState) === document ? capturePlacementInputs(context) : null;
+}
+
+function maySkipAsFollower(context: PlacementStageContext, input: Input): boolean {
+  const { world, state, now } = context;
+  if (isCoordinator(context) || !hasNoPendingWork(state) || now >= state.dueAt) return false;
+  // A former coordinator must keep evaluating until its stored answers to operator requests have expired.
+  for (const _ in state.tasks) return false;
+  const isRoutine = input.kind === 'woke' || input.kind === 'datagram-received' || input.kind === 'gate-written';
+  return (isRoutine && now - state.lookedAt < world.cluster.timing.heartbeatMs) || arePlacementInputsUnchanged(context);
+}
+
+/** Evaluates the placements. The coordinator acts on the result if it may, and every other node only updates its alarms. */
+function evaluate(context: PlacementStageContext, timers: ConditionDurationTracker): void {
+  const { state } = context;
+  if (!isCoordinator(context)) {
+    dropUnansweredTasks(context);
+    if (state.warnings !== undefined) delete state.warnings;
+  }
+  trackFailoverCounts(context, membership.clusterState(context.membership)?.orders.packages ?? {});
+  const coordinated = isCoordinator(context) ? coordinatePlacements(context, timers) : null;
+  const document = membership.clusterState(context.membership);
+  // No package can start without a coordinator, so reset the timers that measure how long a problem has lasted. They
+  // start again once there is a coordinator.
+  if (coordinated === null && (document === null || membership.knownCoordinator(context.membership) === null))
+    return void (state.since = {});
+  // No package can start while the cluster state belongs to another configuration file, so reset the timers that would
+  // report a start as overdue.
+  if (document?.digest !== context.world.cluster.digest) return void (state.since = {});
+  const snapshot = coordinated?.picture ?? buildClusterSnapshot(context, document, timers);
+  trackPackageChanges(context, snapshot);
+  repeatOrEndMoveWarnings(context, snapshot);
+  // Every node counts down the locks, for its status output and in case it becomes coordinator.
+  if (coordinated === null) withLockTimeRemainingUpdated(snapshot, document.orders);
+  updatePackageAlarms(context, snapshot, coordinated?.decided ?? decidePlacements(snapshot, snapshot.document.orders));
+  state.since = timers.since;
+}
+
+export function deadline(_world: NodeContext, state: PackagesState): Ms {
+  return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
+}
+
+export function status(
+  world: NodeContext,
+  state: PackagesState,
+  now: Ms,
+  health: HealthState,
+  membershipState: MembershipState,
+): PackageStageStatus {
+  const context: PlacementStageContext = { world, state, now, health, membership: membershipState, out: [] };
+  const { dropped, decisions } = state;
+  const alarms = Object.values(state.alarms);
+  const document = membership.clusterState(membershipState);
+  if (world.cluster.packages.length === 0) {
+    const roles = Object.fromEntries(world.cluster.nodes.map(({ name }) => [name, 'idle' as const]));
+    return { packages: [], roles, halted: [], alarms, decisions, dropped };
+  }
+  const blank = {
+    version: { term: -1, revision: 0 },
+    voters: { next: [] },
+    placements: {},
+    orders: { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} },
+    digest: '',
+  };
+  const snapshot = buildClusterSnapshot(context, document ?? blank, { since: {}, dueAt: FAR_FUTURE });
+  const { orders } = snapshot.document;
+  const names = world.cluster.nodes.map(({ name }) => name);
+  const halted = names.filter(
+    (name) => orders.clusterHalted || orders.haltedNodes.includes(name) || orders.removedNodes.includes(name),
+  );
+  const ordered = {
+    ...(orders.locks && { locks: lockStatuses(context, orders) }),
+    ...(orders.kept && { maintenance: true }),
+  };
+  return {
+    packages: buildPackageStatuses(context, snapshot),
+    roles: nodeRoles(snapshot),
+    halted,
+    ordered,
+    alarms,
+    decisions,
+    dropped,
+  };
+}
+
+/**
+ * Returns whether the daemon may exit after `stop-asked`: it holds nothing, no node can receive its packages, or the
+ * wait has timed out. It is always true without packages.
+ */
+export function mayDaemonExit(_world: NodeContext, state: PackagesState, _now: Ms): boolean {
+  return state.leaving?.mayGo ?? true;
+}

@@ -1,0 +1,461 @@
+/**
+ * Decides where each package should be, from scratch on each snapshot. No plan is remembered, so a target that dies
+ * during a move, or a new coordinator, merely changes the outcome.
+ *
+ *   verdict (node | rest | as-is) ──compared with the cluster state──▶ change
+ *
+ * A move takes two changes: `halt` on the current node and, once the package is released there, the placement on the
+ * new node (rules C6, C7). A prepared move takes one change, which names the old node as the source.
+ */
+import type { Package } from '../../config/cluster.js';
+import type { OperatorOverrides } from '../membership/cluster-state.js';
+import { isPlacementFrozen } from '../membership/maintenance.js';
+import {
+  whyPackageCannotRunOnNode,
+  whyNodeIsUnavailable,
+  isNodeOutOfService,
+  packageNetsDownOrUnknown,
+  conflictWithOtherPackages,
+  packageOccupiesNode,
+  whyStorageBlocksPackageStart,
+  type Placements,
+} from './eligibility.js';
+import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
+import { chooseAnyUsableNode } from './choice.js';
+import {
+  bannedNodeText,
+  disabledPackageText,
+  failureInCurrentPlacement,
+  isDisabledByFailure,
+  mustDisableFailedPackage,
+  describeIncompletePackageStop,
+} from './failed-programs.js';
+import * as group from './group.js';
+import { failBackIfDue, moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './voluntary-moves.js';
+import { decidePackageMoveOffNode } from './leaving.js';
+import { describeLock } from './locks.js';
+import { maxMoveDelayFromProgramsMs } from './programs.js';
+import type { ClusterSnapshot } from './state.js';
+import {
+  canMoveAutomatically,
+  isOperatorCause,
+  isPackageEnabled,
+  type PackagePlacementInputs,
+  type PlacementVerdictCause,
+  type PlacementVerdict,
+} from './verdict.js';
+import { nodeHealthText } from './wording.js';
+
+export interface PlacementDecision {
+  verdicts: Record<string, PlacementVerdict>;
+  /** The placements that the next cluster state should change. It is empty if there are none. */
+  change: Placements;
+}
+
+/**
+ * Decides the placement of every package. `orders` holds the operator commands, including those about to be committed.
+ * The packages in `held` keep their placements for the moment, wherever they ought to be.
+ */
+export function decidePlacements(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  held?: ReadonlySet<string>,
+): PlacementDecision {
+  const placements: Placements = { ...snapshot.document.placements };
+  const verdicts: Record<string, PlacementVerdict> = {};
+  const change: Placements = {};
+  const yields = group.requiredEvictions(snapshot, orders);
+  for (const candidate of group.inDependencyOrder(snapshot.packages)) {
+    const { name } = candidate;
+    const verdict = decideForPackage({ picture: snapshot, orders, placements, candidate, yields }, verdicts);
+    verdicts[name] = verdict;
+    const next = held?.has(name) ? null : nextPlacement(snapshot, placements, candidate, verdict);
+    if (next !== null) change[name] = next;
+    const now = next ?? placements[name];
+    if (now === undefined) continue;
+    const to = isOnItsWay(snapshot, now, verdict) ? verdict.node : placements[name]?.next;
+    placements[name] = to === undefined ? now : { ...now, next: to };
+    if (to === undefined) continue;
+    // Also reserve room for the package's dependents, because they will follow it.
+    for (const { name: other, dependsOn } of snapshot.packages) {
+      const its = placements[other];
+      if (dependsOn.includes(name) && its?.node === now.node) placements[other] = { ...its, next: to };
+    }
+  }
+  return { verdicts, change };
+}
+
+/**
+ * Returns whether the package is moving off a live node. A move from an unresponsive node may take long, so no room is
+ * reserved for it.
+ */
+function isOnItsWay(
+  snapshot: ClusterSnapshot,
+  { node }: Placements[string],
+  verdict: PlacementVerdict,
+): verdict is Extract<PlacementVerdict, { to: 'node' }> {
+  return verdict.to === 'node' && verdict.node !== node && node !== null && snapshot.nodes[node]?.health === 'alive';
+}
+
+function decideForPackage(
+  input: Omit<PackagePlacementInputs, 'allowed'>,
+  verdicts: Record<string, PlacementVerdict>,
+): PlacementVerdict {
+  const { picture, orders, placements, candidate } = input;
+  const { name } = candidate;
+  if (isPlacementFrozen(orders)) return { to: 'as-is', cause: 'kept', why: ['the cluster is in maintenance mode'] };
+  if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: ['an operator stopped the cluster'] };
+  if (orders.packages[name]?.halted === true)
+    return { to: 'rest', cause: 'package-halted', why: ['an operator stopped the package'] };
+  const key = `package ${name}` as const;
+  if (orders.locks?.[key]?.isDown) return { to: 'rest', cause: 'locked', why: [describeLock(orders, key)!] };
+  const unclean = describeIncompletePackageStop(picture, name);
+  if (unclean !== null) return { to: 'rest', cause: 'unclean', why: [unclean] };
+  if (mustDisableFailedPackage(picture, name))
+    return { to: 'rest', cause: 'program-failed', why: [disabledPackageText(picture, name)] };
+  const bound = boundTo(picture, placements, verdicts, candidate);
+  if (bound !== null && bound.node === null) return { to: 'rest', cause: 'depends-on', why: [bound.why] };
+  const allowed = bound === null ? candidate.nodes : candidate.nodes.filter((node) => node === bound.node);
+  const one: PackagePlacementInputs = { ...input, allowed };
+  const requestedNode = picture.memory.requestedNodes[name];
+  if (requestedNode !== undefined && allowed.includes(requestedNode)) {
+    const isThere =
+      placements[name]?.node === requestedNode &&
+      !isNodeOutOfService(orders, requestedNode) &&
+      whyPackageWillNotRun(picture, name, requestedNode) === null;
+    if (isThere || whyPackageCannotRunOnNode(picture, orders, placements, candidate, requestedNode, true) === null)
+      return { to: 'node', node: requestedNode, cause: 'operator', why: ['an operator requested this node'] };
+  }
+  const node = placements[name]?.node ?? null;
+  return node === null ? decideUnplaced(one) : decidePlaced(one, node);
+}
+
+/**
+ * Returns the node on which the package's dependencies run, or the reason why there is no such node. Returns null if it
+ * has no dependencies.
+ */
+function boundTo(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  verdicts: Record<string, PlacementVerdict>,
+  candidate: Package,
+): { node: string; why: '' } | { node: null; why: string } | null {
+  let node: string | null = null;
+  for (const name of candidate.dependsOn) {
+    const placement = placements[name];
+    const verdict = verdicts[name];
+    const goesAway = verdict?.to === 'node' && verdict.node !== placement?.node;
+    if (placement?.node == null || placement.state === 'halt' || goesAway || verdict?.to === 'rest')
+      return { node: null, why: `it depends on ${name}, which is not running` };
+    if (node !== null && placement.node !== node)
+      return { node: null, why: `it depends on ${candidate.dependsOn.join(', ')}, which run on different nodes` };
+    node = placement.node;
+    const isHere = packageOccupiesNode(snapshot, placements, candidate.name, node);
+    if (!isHere && snapshot.nodes[node]?.jobs[name]?.state !== 'running')
+      return { node: null, why: `it depends on ${name}, which has not started on ${node} yet` };
+  }
+  return node === null ? null : { node, why: '' };
+}
+
+function decideUnplaced(one: PackagePlacementInputs): PlacementVerdict {
+  const { picture, orders, placements, candidate, allowed } = one;
+  if (!isPackageEnabled(one)) return { to: 'as-is', cause: 'disabled', why: ['the package is disabled'] };
+  const nodes = canMoveAutomatically(one) ? allowed : allowed.filter((node) => node === candidate.nodes[0]);
+  const { node, why } = chooseAnyUsableNode(picture, orders, placements, candidate, nodes);
+  if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : [whyNowhere(one)] };
+  // At power-up the nodes appear one after another, so wait briefly for a more preferred node.
+  const better = nodes.slice(0, nodes.indexOf(node)).filter((it) => isUnknown(picture, candidate, it));
+  if (better.length > 0 && !picture.lasts(`unknown ${candidate.name}`, 2 * picture.nodeTimeoutMs))
+    return {
+      to: 'as-is',
+      cause: 'never-placed',
+      why: [`baton is waiting briefly for a preferred node (${better.join(', ')}) to come online`],
+    };
+  return { to: 'node', node, cause: 'first-placement', why };
+}
+
+/** Explains why no node is even a candidate for the package. */
+function whyNowhere({ placements, candidate, allowed }: PackagePlacementInputs): string {
+  const { dependsOn, failover, name, nodes } = candidate;
+  const [other] = dependsOn;
+  const bound = other === undefined ? '' : `${dependsOn.join(', ')} runs on ${placements[other]?.node ?? 'no node'}`;
+  if (allowed.length === 0) return `${bound}, where ${name} is not allowed to run`;
+  const only = `the package is configured with "failover: ${failover}", so it starts automatically only on ${nodes[0]!}`;
+  return other === undefined ? only : `${bound}; ${only}`;
+}
+
+function isUnknown(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
+  return (
+    snapshot.nodes[node]?.health === 'unheard' || packageNetsDownOrUnknown(snapshot, candidate, node, null).length > 0
+  );
+}
+
+function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdict {
+  const { picture, orders, placements, candidate, allowed } = one;
+  const { name } = candidate;
+  const owner = picture.nodes[node];
+  const stay: PlacementVerdict = {
+    to: 'node',
+    node,
+    cause: placements[name]!.state === 'run' ? 'settled' : 'resumed',
+    why: [],
+  };
+  if (owner === undefined || !candidate.nodes.includes(node))
+    return decidePackageMoveOffNode(one, node, 'node-removed', [`${node} is no longer in the node list of ${name}`]);
+  if (orders.removedNodes.includes(node))
+    return decidePackageMoveOffNode(one, node, 'node-removed', [`${node} was removed from the cluster`]);
+  if (orders.haltedNodes.includes(node))
+    return decidePackageMoveOffNode(one, node, 'node-halted', [`an operator took ${node} out of service`]);
+  if (!allowed.includes(node))
+    return decidePackageMoveOffNode(one, node, 'follows', [
+      `it depends on ${candidate.dependsOn.join(', ')}, which runs on another node`,
+    ]);
+  if (owner.isRestarting && placements[name]!.state === 'run')
+    return { ...stay, why: [`batond on ${node} is restarting`] };
+  if (owner.leaving) return leaveOrStop(one, node, 'node-leaving', [`batond on ${node} is stopping`]);
+  if (owner.health === 'left') return decidePackageMoveOffNode(one, node, 'node-left', [nodeHealthText(node, 'left')]);
+  if (owner.health === 'lost') return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'lost')]);
+  if (owner.health === 'unheard')
+    return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'unheard')]);
+  const unable = whyNodeIsUnavailable(picture, node);
+  if (unable !== null) return leaveOrStop(one, node, owner.stores ? 'no-answer' : 'cannot-store', [unable]);
+  const unprepared = unpreparedText(picture, name, node);
+  if (unprepared !== null) return decidePackageMoveOffNode(one, node, 'no-answer', [unprepared]);
+  if (failureInCurrentPlacement(picture, name) === 'here')
+    return decidePackageMoveOffNode(one, node, 'program-failed', [bannedNodeText(name, node)]);
+  if (!isPackageEnabled(one) && isDisabledByFailure(picture, name))
+    return { to: 'rest', cause: 'disabled', why: [disabledPackageText(picture, name)] };
+  // A node starts a package only once it passes the required checks, so a package that waits for them has not failed to start.
+  const unmet = unmetRequiredCheck(picture, candidate, node);
+  if (unmet !== null && (placements[name]!.state === 'halt' || didNotStart(picture, name, node)))
+    return leaveFailing(one, node, unmet);
+  if (didNotStart(picture, name, node))
+    return decidePackageMoveOffNode(one, node, 'not-started', [`the package did not start on ${node}`]);
+  const down = packageNetsDownOrUnknown(picture, candidate, node, false);
+  if (down.length > 0) {
+    if (!picture.lasts(`net-down ${name}@${node}`, picture.netDownMs)) return stay;
+    return leaveOrStop(one, node, 'net-down', [`network ${down.join(', ')} is down on ${node}`]);
+  }
+  const locked = placements[name]!.state === 'run' ? applicableLock(one, node) : null;
+  if (locked !== null) return { ...stay, cause: 'locked', why: [locked] };
+  const failing = describeCheckFailure(picture, candidate, node);
+  if (failing !== null) return leaveFailing(one, node, failing);
+  const together = moveIfDependentLacksNetwork(one, node) ?? leaveUnstableLease(one, node);
+  if (together !== null) return together;
+  if (placements[name]!.state === 'run')
+    return moveIfBlockingOtherPackage(one, node) ?? failBackIfDue(one, node) ?? stay;
+  if (!isPackageEnabled(one)) return { to: 'rest', cause: 'disabled', why: ['the package is disabled'] };
+  const closed = describeLock(orders, `node ${node}`);
+  if (closed !== null) return decidePackageMoveOffNode(one, node, 'locked', [closed]);
+  const taken =
+    conflictWithOtherPackages(picture, placements, candidate, node) ??
+    whyStorageBlocksPackageStart(picture, candidate, node);
+  if (taken !== null) return decidePackageMoveOffNode(one, node, 'gives-way', [taken]);
+  return moveIfBlockingOtherPackage(one, node) ?? failBackIfDue(one, node) ?? stay;
+}
+
+/**
+ * Works like `decidePackageMoveOffNode`, for a node that clients may still reach. If the package has nowhere to go, a failing
+ * required check stops it.
+ */
+function leaveOrStop(
+  one: PackagePlacementInputs,
+  node: string,
+  cause: PlacementVerdictCause,
+  why: string[],
+): PlacementVerdict {
+  const { picture, candidate } = one;
+  const verdict = decidePackageMoveOffNode(one, node, cause, why);
+  const stays = verdict.to === 'as-is' || (verdict.to === 'node' && verdict.node === node);
+  if (!stays || describeCheckFailure(picture, candidate, node) === null || applicableLock(one, node) !== null)
+    return verdict;
+  const unmet = unmetRequiredCheck(picture, candidate, node);
+  return unmet === null ? verdict : leaveFailing(one, node, unmet);
+}
+
+/**
+ * Describes the lock on the package, on a package that would have to move with it, or on its node. Returns null if
+ * there is none.
+ */
+function applicableLock({ picture, orders, candidate }: PackagePlacementInputs, node: string): string | null {
+  if (orders.locks === undefined) return null;
+  const ofGroup = group
+    .dependencyGroup(picture.packages, candidate)
+    .flatMap(({ name }) => describeLock(orders, `package ${name}`) ?? []);
+  return ofGroup[0] ?? describeLock(orders, `node ${node}`);
+}
+
+/** Returns how long a node may take to start a package that has only addresses. */
+export function packageStartTimeoutMs({ nodeTimeoutMs }: ClusterSnapshot): number {
+  return 1000 + 2 * nodeTimeoutMs;
+}
+
+/** Returns why a package that is placed on the node will not run there. Returns null if it runs or may still start. */
+export function whyPackageWillNotRun(snapshot: ClusterSnapshot, name: string, node: string): string | null {
+  const unable = whyNodeIsUnavailable(snapshot, node) ?? unpreparedText(snapshot, name, node);
+  if (unable !== null) return unable;
+  // Count a program failure only while the package is ordered to run. A package that is started again on a node where
+  // it failed gets the full start timeout again.
+  const isPut = snapshot.document.placements[name]?.state === 'run';
+  if (isPut && failureInCurrentPlacement(snapshot, name) !== undefined) return bannedNodeText(name, node);
+  const unmet = unmetRequiredCheck(
+    snapshot,
+    snapshot.packages.find((one) => one.name === name)!,
+    node,
+  );
+  if (unmet !== null) return unmet;
+  return isPut && didNotStart(snapshot, name, node) ? `the package did not start on ${node}` : null;
+}
+
+/**
+ * Returns a message if the package is moving to a node that has not stored the new placement. The package then keeps
+ * running on its old node.
+ */
+function unpreparedText(snapshot: ClusterSnapshot, name: string, node: string): string | null {
+  const isMoving = snapshot.document.placements[name]?.giver !== undefined;
+  return isMoving && snapshot.nodes[node]!.isBehind ? `${node} has not saved the latest cluster state yet` : null;
+}
+
+/**
+ * Moves a package away from a node that fails a check. No alarm is raised until the other nodes have had time to rerun
+ * their checks.
+ */
+function leaveFailing(one: PackagePlacementInputs, node: string, failing: string): PlacementVerdict {
+  const { picture, candidate } = one;
+  const verdict = decidePackageMoveOffNode(one, node, 'check-failed', [failing]);
+  const patienceMs = Math.max(...candidate.checks!.map(({ everyMs, timeoutMs }) => everyMs + timeoutMs));
+  const isAlarming = picture.lasts(`check-failed ${candidate.name}@${node}`, patienceMs + picture.netDownMs);
+  if (verdict.alarm !== 'check-failed-nowhere-to-go' || isAlarming) return verdict;
+  delete verdict.alarm;
+  return verdict;
+}
+
+/**
+ * Moves a package from a node that keeps losing its lease to one that does not. The condition must persist, because a
+ * cluster-wide problem does not end all leases at the same moment.
+ */
+function leaveUnstableLease(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, candidate } = one;
+  if (picture.nodes[node]!.keepsLease || !picture.lasts(`loses-lease ${candidate.name}@${node}`, picture.netDownMs))
+    return null;
+  const verdict = decidePackageMoveOffNode(one, node, 'loses-lease', [`${node} keeps losing its lease`]);
+  return verdict.alarm !== undefined || (verdict.to === 'node' && verdict.node !== node) ? verdict : null;
+}
+
+function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boolean {
+  const placement = snapshot.document.placements[name];
+  if (placement?.node !== node || snapshot.nodes[node]?.jobs[name]?.state === 'running') return false;
+  // For a stopped package, rely on the recorded start failure. Once the package is placed on this node again, it gets
+  // the full start timeout again.
+  if (placement.state === 'halt') return (snapshot.memory.failed[`${name}@${node}`] ?? 0) > snapshot.now;
+  const giver = snapshot.sourceNodes[name];
+  // The start is not overdue if the package's old node cannot store the move. The package then waits for that node's
+  // lease to end (rule C6b), which takes long after a restart with a grace period.
+  if (giver && snapshot.nodes[giver]?.stores === false) return false;
+  // Allow more time while a program is starting or stopping, because it has its own timeout.
+  if (snapshot.nodes[node]?.jobs[name]?.isBusy) {
+    const candidate = snapshot.packages.find((one) => one.name === name)!;
+    return snapshot.lasts(
+      `busy ${name}@${node}`,
+      packageStartTimeoutMs(snapshot) + maxMoveDelayFromProgramsMs(candidate),
+    );
+  }
+  return snapshot.lasts(`not-running ${name}@${node}`, packageStartTimeoutMs(snapshot));
+}
+
+/**
+ * Returns the next placement that brings the package closer to where it should be (`verdict`). Returns null if the
+ * cluster state already matches, or if something else must happen first.
+ */
+function nextPlacement(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  candidate: Package,
+  verdict: PlacementVerdict,
+): Placements[string] | null {
+  if (verdict.to === 'as-is') return null;
+  const { name } = candidate;
+  const { node, state, giver } = placements[name] ?? { node: null, state: 'halt' };
+  const goes = verdict.to === 'node' ? verdict.node : null;
+  if (node === null) return goes === null ? null : { node: goes, state: 'run' };
+  if (goes === node) {
+    const mayRunOnMoveSource = giver !== undefined && snapshot.released[name] !== true;
+    if (state === 'run' || mayRunOnMoveSource || whyStorageBlocksPackageStart(snapshot, candidate, node) !== null)
+      return null;
+    return { node, state: 'run' };
+  }
+  // If a prepared move has not reached its target yet, the package must first return to its source node before it can
+  // go elsewhere.
+  const sourceNode = snapshot.sourceNodes[name];
+  if (sourceNode && snapshot.nodes[sourceNode]?.health === 'alive' && snapshot.nodes[sourceNode].stores)
+    return { node: sourceNode, state: 'run' };
+  if (hasDependentsOnNode(snapshot, placements, candidate, node)) return null;
+  // Wait for the target to confirm the order. The package can still run on its old node, so it is not given to a node
+  // that may have died in the meantime.
+  const waits = goes !== null && canFollowOrders(snapshot, node) && isStoreConfirmationPending(snapshot, goes);
+  if (goes !== null && snapshot.released[name] === true) return waits ? null : { node: goes, state: 'run' };
+  if (state !== 'run' || (isSuspect(snapshot, node) && !isOperatorCause(verdict.cause))) return null;
+  if (goes !== null && isPreparable(snapshot, placements, candidate, node, goes))
+    return waits ? null : { node: goes, state: 'run', giver: { node } };
+  return canFollowOrders(snapshot, node) || goes === null ? { node, state: 'halt' } : null;
+}
+
+/**
+ * Returns whether the new node can store the order before the old one releases the package (rule C7). Packages with
+ * dependencies or dependents move one after another instead.
+ */
+function isPreparable(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  { name, dependsOn }: Package,
+  from: string,
+  to: string,
+): boolean {
+  if (snapshot.nodes[from]?.health !== 'alive' || !canFollowOrders(snapshot, from) || !snapshot.mayPrepare(name))
+    return false;
+  if (dependsOn.length > 0 || snapshot.packages.some((other) => other.dependsOn.includes(name))) return false;
+  // A node must not give up one package and receive another by prepared moves at the same time, because the coordinator
+  // delays its commit notices to a node that is giving one up.
+  return !Object.values(placements).some(({ node, giver }) => giver && (giver.node === to || node === from));
+}
+
+/**
+ * Returns whether the node is suspect, so that its reports are stale. It may be back in a moment, as after a restart,
+ * and the reason for stopping the package may be gone.
+ */
+function isSuspect({ nodes }: ClusterSnapshot, node: string): boolean {
+  return nodes[node]?.health === 'suspect';
+}
+
+/**
+ * Returns whether the node's confirmation that it has stored the stop order is still expected. In a moment the node
+ * will either have confirmed or count as unresponsive.
+ */
+function isStoreConfirmationPending({ nodes }: ClusterSnapshot, node: string): boolean {
+  return !nodes[node]!.hasStored && !nodes[node]!.isBehind;
+}
+
+/**
+ * Returns whether the node can act on an order. A node that is silent or cannot store is not told to stop a package:
+ * its lease will end, and by then it may have recovered.
+ */
+function canFollowOrders({ nodes }: ClusterSnapshot, node: string): boolean {
+  const there = nodes[node];
+  return (there?.health === 'alive' || there?.health === 'suspect') && there.stores && there.answers;
+}
+
+/**
+ * Returns whether a dependent package is still on the node and must be stopped first. On an unreachable node there is
+ * nothing to stop.
+ */
+function hasDependentsOnNode(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  { name }: Package,
+  node: string,
+): boolean {
+  if (!canFollowOrders(snapshot, node)) return false;
+  return snapshot.packages.some(
+    (other) => other.dependsOn.includes(name) && packageOccupiesNode(snapshot, placements, other.name, node),
+  );
+}

@@ -1,0 +1,69 @@
+/** Lists the configured programs of packages, and computes how long they may take. */
+import { memoizeByObject } from '../computed-once.js';
+import type { Cluster, Package, PackageProgram, PackageResource } from '../../config/cluster.js';
+import type { Ms, ProgramRun } from '../input.js';
+
+type ProgramAction = ProgramRun['does'];
+export type ProgramTimeouts = Pick<
+  PackageProgram,
+  'timeoutMs' | 'startTimeoutMs' | 'stopTimeoutMs' | 'monitorTimeoutMs'
+>;
+
+const TIMEOUT_KEYS = {
+  start: 'startTimeoutMs',
+  halt: 'stopTimeoutMs',
+  kill: 'stopTimeoutMs',
+  force: 'stopTimeoutMs',
+  monitor: 'monitorTimeoutMs',
+  look: 'monitorTimeoutMs',
+} as const;
+
+/**
+ * The steps that a move waits for: a start in progress, the stop, the end of the processes that the stop left, and the
+ * start on the next node.
+ */
+const STEPS_OF_A_MOVE: readonly ProgramAction[] = ['start', 'halt', 'kill', 'start'];
+/**
+ * The steps that a move waits for if the package is exclusive. The program is also probed after its stop, and
+ * `forceHalt` adds killing the processes that use it, a second stop and a second probe.
+ */
+const STEPS_IF_EXCLUSIVE: readonly ProgramAction[] = [...STEPS_OF_A_MOVE, 'look', 'force', 'halt', 'look'];
+
+/** Returns how long that command of a program may run. The stop timeout is also the time from SIGTERM to SIGKILL. */
+export function programTimeoutMs(program: ProgramTimeouts, action: ProgramAction): Ms {
+  return program[TIMEOUT_KEYS[action]] ?? program.timeoutMs;
+}
+
+export function isProgram(resource: PackageResource): resource is PackageProgram {
+  return 'commands' in resource;
+}
+
+/**
+ * Returns the package's programs in start order. That is the configuration order, except that programs marked
+ * `deferred` come last.
+ */
+export const programsInStartOrder = memoizeByObject(({ resources }: Package): readonly PackageProgram[] => {
+  const all = resources.filter(isProgram);
+  return [...all.filter(({ deferred }) => !deferred), ...all.filter(({ deferred }) => deferred)];
+});
+
+export const packagesWithPrograms = memoizeByObject(({ packages }: Cluster): readonly Package[] =>
+  packages.filter((one) => programsInStartOrder(one).length > 0),
+);
+
+/** Returns the maximum time that the package's programs add to a move. */
+export function maxMoveDelayFromProgramsMs(one: Package): Ms {
+  const steps = one.exclusive ? STEPS_IF_EXCLUSIVE : STEPS_OF_A_MOVE;
+  return programsInStartOrder(one).reduce(
+    (sum, program) => steps.reduce((ms, step) => ms + programTimeoutMs(program, step), sum),
+    0,
+  );
+}
+
+/**
+ * Returns the maximum time that all packages' programs add to a move. The times add up, because dependent packages move
+ * one after another.
+ */
+export const totalMoveDelayFromProgramsMs = memoizeByObject(({ packages }: Cluster): Ms =>
+  packages.reduce((sum, one) => sum + maxMoveDelayFromProgramsMs(one), 0),
+);

@@ -1,0 +1,211 @@
+/** Derives each package's state for the status output and the alarms. */
+import type { AlarmName } from '../cause.js';
+import { clearAlarm, raiseAlarm, recordDecision } from '../journal.js';
+import { formatStateVersion } from '../membership/cluster-state.js';
+import { needsManualFencing } from '../membership/exclusive.js';
+import * as membership from '../membership/member.js';
+import type { NodeStatus, PackageStatus } from '../status.js';
+import type { LocalPackageState } from '../world.js';
+import { packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
+import { packageChecksStatus } from './check-results.js';
+import { prerequisiteProblems } from './prerequisites.js';
+import {
+  failureInCurrentPlacement,
+  isBannedOnNode,
+  isDisabledByFailure,
+  describeIncompletePackageStop,
+} from './failed-programs.js';
+import { describeLock } from './locks.js';
+import { packagesWithPrograms, maxMoveDelayFromProgramsMs } from './programs.js';
+import { predictFailoverReadiness } from './failover-readiness.js';
+import type { PlacementDecision } from './placement.js';
+import type { ClusterSnapshot, ObservedPackage, PlacementStageContext } from './state.js';
+import { explainPlacementCause, packageLabel } from './wording.js';
+
+function stateOf(job: LocalPackageState['state']): PackageStatus['state'] {
+  return job === 'suspended' ? 'halted' : job;
+}
+
+/** Returns the package's state as its owner reports it or, without a report, as its placement implies. */
+export function observedPackageState(
+  { nodes, document }: ClusterSnapshot,
+  name: string,
+): Omit<ObservedPackage, 'since'> {
+  const placement = document.placements[name];
+  const node = placement?.node ?? null;
+  const epoch = placement === undefined ? null : formatStateVersion(placement.epoch);
+  const giver = placement?.giver;
+  // The source node serves the package until a prepared move completes.
+  if (
+    giver !== undefined &&
+    nodes[giver.node]?.health === 'alive' &&
+    nodes[giver.node]!.jobs[name]?.state === 'running'
+  )
+    return { state: 'running', node: giver.node, epoch: formatStateVersion(giver.epoch) };
+  if (describeIncompletePackageStop({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
+  if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
+  const there = node === null ? undefined : nodes[node];
+  const answers = there?.health === 'alive' || there?.health === 'suspect';
+  if (node === null || !answers) return { state: 'halted', node, epoch };
+  const job = there.jobs[name];
+  if (job?.held === false && failureInCurrentPlacement({ nodes, document }, name))
+    return { state: 'failed', node, epoch };
+  if (placement!.state === 'halt') return { state: job?.held === true ? 'halting' : 'halted', node, epoch };
+  if (job === undefined || job.state === 'halted') return { state: 'starting', node, epoch };
+  return { state: stateOf(job.state), node, epoch };
+}
+
+/** Records the changes since the last evaluation, for the `since` field and for `baton why`. */
+export function trackPackageChanges(context: PlacementStageContext, snapshot: ClusterSnapshot): void {
+  const { state, now } = context;
+  for (const { name } of snapshot.packages) {
+    const observed = observedPackageState(snapshot, name);
+    const before = state.seen[name];
+    if (before !== undefined && before.state === observed.state && before.node === observed.node) {
+      before.epoch = observed.epoch;
+      continue;
+    }
+    state.seen[name] = { ...observed, since: now };
+    if (before?.node === observed.node || observed.node === null) continue;
+    const coordinator = membership.knownCoordinator(context.membership);
+    if (coordinator === context.world.self.name) continue;
+    const [reason] = membership.placementReasons(snapshot.document, name);
+    // Record no decision for a placement that already existed when this daemon started. The daemon cannot know when it
+    // was made, and its reason is in the cluster state.
+    if (before === undefined && reason !== undefined) continue;
+    const evidence = { epoch: observed.epoch, coordinator, before: before?.node ?? null };
+    const why =
+      reason === undefined
+        ? `the coordinator${coordinator === null ? '' : ` ${coordinator}`} recorded no reason`
+        : reason.text || explainPlacementCause(reason.cause);
+    recordDecision(
+      context,
+      name,
+      `${name} is assigned to ${observed.node}: ${why}`,
+      reason?.cause ?? 'document',
+      evidence,
+    );
+  }
+}
+
+interface DueAlarm {
+  what: AlarmName;
+  package: string;
+  text: string;
+}
+
+/** Raises the package alarms that have become due, and clears the ones that no longer apply. */
+export function updatePackageAlarms(
+  context: PlacementStageContext,
+  snapshot: ClusterSnapshot,
+  decided: PlacementDecision,
+): void {
+  const keys = new Set<string>();
+  for (const { what, package: name, text } of [
+    ...dueAlarms(snapshot, decided),
+    ...prerequisiteAlarms(context, snapshot),
+  ]) {
+    const key = `${what} ${name}`;
+    keys.add(key);
+    raiseAlarm(context, key, what, text, { package: name });
+  }
+  for (const [key, { what }] of Object.entries(context.state.alarms))
+    if (!keys.has(key)) clearAlarm(context, key, { package: key.slice(what.length + 1) });
+}
+
+/** Returns the placement alarms that apply now. A planned move raises none. */
+function dueAlarms(snapshot: ClusterSnapshot, { verdicts }: PlacementDecision): DueAlarm[] {
+  const { orders } = snapshot.document;
+  return snapshot.packages.flatMap((one): DueAlarm[] => {
+    const { name, enabled } = one;
+    const verdict = verdicts[name];
+    if (
+      verdict === undefined ||
+      verdict.cause === 'kept' ||
+      orders.clusterHalted ||
+      orders.packages[name]?.halted === true
+    )
+      return [];
+    const due: DueAlarm[] = [];
+    const { alarm, delay } = verdict;
+    const why = delay === undefined ? verdict.why : [...verdict.why, delay];
+    const node = snapshot.document.placements[name]?.node ?? null;
+    const situation = verdict.to === 'node' ? `stays on ${node}` : 'is down';
+    // The `package-down` alarm already says why a package is down, so the `too-many-moves` alarm then describes only
+    // the delay before the next start.
+    const isOnlyDelay = alarm === 'too-many-moves' && verdict.to !== 'node' && delay !== undefined;
+    const problem = isOnlyDelay ? `is waiting for its next start: ${delay}` : `${situation}: ${why.join('; ')}`;
+    if (alarm !== undefined) due.push({ what: alarm, package: name, text: `${packageLabel(one)} ${problem}` });
+    const isEnabled = orders.packages[name]?.enabled ?? enabled;
+    const { state } = observedPackageState(snapshot, name);
+    const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
+    const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(one)));
+    if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
+      const awaited = snapshot.awaited?.[name] ?? null;
+      const reasons = awaited === null ? why : [...why, awaited];
+      const reason = reasons.length > 0 ? reasons.join('; ') : `it is not running on ${node ?? 'any node'} yet`;
+      due.push({ what: 'package-down', package: name, text: `${packageLabel(one)} is down: ${reason}` });
+    }
+    return due;
+  });
+}
+
+function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot): DueAlarm[] {
+  return packagesWithPrograms(context.world.cluster).flatMap((one): DueAlarm[] => {
+    const lacks = Object.values(prerequisiteProblems(context, snapshot, one) ?? {}).flatMap((texts) => texts ?? []);
+    const text = `not every node is ready for ${packageLabel(one)}: ${lacks.join('; ')}`;
+    return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: one.name, text }];
+  });
+}
+
+/**
+ * Returns each node's role, according to whether it runs its own packages (`primary`), other nodes' packages
+ * (`takeover`), both (`dual`) or none (`idle`).
+ */
+export function nodeRoles(snapshot: ClusterSnapshot): NodeStatus['roles'] {
+  const role = (node: string): NodeStatus['roles'][string] => {
+    const names = packageNamesPlacedOn(snapshot.document.placements, node);
+    const own = snapshot.packages.filter((one) => names.includes(one.name) && one.nodes[0] === node).length;
+    if (names.length === 0) return 'idle';
+    if (own === names.length) return 'primary';
+    return own === 0 ? 'takeover' : 'dual';
+  };
+  return Object.fromEntries(Object.keys(snapshot.nodes).map((node) => [node, role(node)]));
+}
+
+export function buildPackageStatuses(context: PlacementStageContext, snapshot: ClusterSnapshot): PackageStatus[] {
+  const { orders } = snapshot.document;
+  const elsewhere = predictFailoverReadiness(
+    snapshot,
+    (node) => membership.isNeededForQuorum(context.world, context.membership, node),
+    (name, node) => needsManualFencing(context.world.cluster, name, node),
+  );
+  return snapshot.packages.map((one) => {
+    const { name, enabled, resources } = one;
+    const checks = packageChecksStatus(snapshot, one);
+    const { state, node, epoch } = observedPackageState(snapshot, name);
+    const lacks = prerequisiteProblems(context, snapshot, one);
+    const barred = one.nodes.filter((other) => isBannedOnNode(snapshot, name, other));
+    const failovers = orders.packages[name]?.failovers;
+    const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
+    const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, one, node!, false) : [];
+    return {
+      name,
+      state,
+      since: context.state.seen[name]?.since ?? context.state.startedAt,
+      node,
+      epoch,
+      enabled: orders.packages[name]?.enabled ?? enabled,
+      locked: describeLock(orders, `package ${name}`) !== null,
+      addresses,
+      ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
+      ...(netsDown.length > 0 && { netsDown }),
+      ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
+      ...(checks !== undefined && { checks }),
+      ...(barred.length > 0 && { barred }),
+      ...(failovers && { failovers: failovers.count }),
+      ...(lacks && { lacks }),
+      reasons: membership.placementReasons(snapshot.document, name),
+    };
+  });
+}

@@ -1,0 +1,104 @@
+/** Builds a snapshot of everything that is known at this moment, as the input to placement decisions. */
+import type { Cluster } from '../../config/cluster.js';
+import * as health from '../health/monitor.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { Ms } from '../input.js';
+import type { ClusterState } from '../membership/cluster-state.js';
+import { exclusivePackages, describeNodeStillUsingStorage } from '../membership/exclusive.js';
+import * as membership from '../membership/member.js';
+import { packageNets } from './eligibility.js';
+import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
+
+/**
+ * Tracks for how long each named condition has held without interruption. A condition counts as ended if a placement
+ * evaluation does not ask about it.
+ */
+export interface ConditionDurationTracker {
+  since: Record<string, Ms>;
+  /**
+   * The earliest time at which a condition will have lasted long enough. It is far in the future if none is being
+   * waited for.
+   */
+  dueAt: Ms;
+}
+
+export function buildClusterSnapshot(
+  context: PlacementStageContext,
+  document: ClusterState,
+  timers: ConditionDurationTracker,
+): ClusterSnapshot {
+  const { world, state, now } = context;
+  const { cluster } = world;
+  const { packages } = cluster;
+  const { nodeTimeoutMs, pollMs, heartbeatMs } = cluster.timing;
+  const netDownMs = 1.5 * (pollMs + heartbeatMs);
+  const wakeAt = (at: Ms): void => void (timers.dueAt = Math.min(timers.dueAt, at));
+  const lasts: ClusterSnapshot['lasts'] = (condition, forMs) => {
+    const dueAt = (timers.since[condition] ??= state.since[condition] ?? now) + forMs;
+    if (now < dueAt) wakeAt(dueAt);
+    return now >= dueAt;
+  };
+  return {
+    now,
+    nodeTimeoutMs,
+    netDownMs,
+    packages,
+    nodes: Object.fromEntries(cluster.nodes.map(({ name }) => [name, nodeSnapshot(context, name, lasts, netDownMs)])),
+    capacities: Object.fromEntries(
+      cluster.nodes.flatMap(({ name, capacity }) => (capacity === undefined ? [] : [[name, capacity]])),
+    ),
+    document,
+    released: Object.fromEntries(
+      packages.map(({ name }) => [name, membership.isPackageReleasedByOwner(world, context.membership, now, name)]),
+    ),
+    mayPrepare: (name) => membership.mayServeUntilNewNodeIsReady(world, context.membership, now, name),
+    sourceNodes: Object.fromEntries(
+      packages.map(({ name }) => [name, membership.sourceNodeOfRevertibleMove(context.membership, name)]),
+    ),
+    awaited: Object.fromEntries(
+      packages.map(({ name }) => [name, membership.describeFenceWait(world, context.membership, now, name)]),
+    ),
+    otherUsers: Object.fromEntries(
+      [...exclusivePackages(cluster).keys()].map((name) => [
+        name,
+        describeNodeStillUsingStorage(world, context.membership, name),
+      ]),
+    ),
+    memory: state,
+    lasts,
+    wakeAt,
+  };
+}
+
+/** Returns the networks on which packages have floating addresses. */
+export const packageNetNames = memoizeByObject((cluster: Cluster): readonly string[] => [
+  ...new Set(cluster.packages.flatMap((one) => packageNets(one))),
+]);
+
+function nodeSnapshot(
+  { world, membership: membershipState, health: healthState, now }: PlacementStageContext,
+  name: string,
+  lasts: ClusterSnapshot['lasts'],
+  steadyMs: Ms,
+): NodeSnapshot {
+  const isSelf = name === world.self.name;
+  const view = membership.buildCoordinatorViewOfNode(world, membershipState, healthState, now, name);
+  const names = packageNetNames(world.cluster);
+  const nets: NodeSnapshot['nets'] = {};
+  for (const net of names) nets[net] = health.isNetUp(world, healthState, name, net);
+  const checks: NodeSnapshot['checks'] = {};
+  for (const one of health.packagesWithChecks(world.cluster)) {
+    const verdict = health.checkResultOnNode(world, healthState, name, one.name);
+    if (verdict !== null) checks[one.name] = verdict;
+  }
+  return {
+    ...view,
+    // A node always counts itself as alive.
+    health: isSelf ? 'alive' : view.health,
+    jobs: isSelf ? world.jobs : view.jobs,
+    nets,
+    checks,
+    isBehind: !view.hasStored && lasts(`behind ${name}`, world.cluster.timing.heartbeatMs),
+    steady: names.filter((net) => nets[net] === true && lasts(`net-up ${net}@${name}`, steadyMs)),
+  };
+}

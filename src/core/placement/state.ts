@@ -1,0 +1,278 @@
+/** Defines the state of the placement stage, as plain data, and the snapshot on which it bases its decisions. */
+import type { Action } from '../action.js';
+import type { Package } from '../../config/cluster.js';
+import type { DecisionInputs } from '../equality.js';
+import type { PackageCheckResult } from '../health/monitor.js';
+import type { PlacementInputDropReason } from '../cause.js';
+import type { HealthState } from '../health/state.js';
+import type { PackagePrerequisites, Ms } from '../input.js';
+import type { ClusterState, OperatorOverrides } from '../membership/cluster-state.js';
+import type { MembershipState, CoordinatorViewOfNode } from '../membership/member.js';
+import type { Alarm, DecisionExplanation, PackageStatus } from '../status.js';
+import type { OperatorAnswer, ClusterRequest, MoveOrder } from '../request.js';
+import type { NodeContext } from '../world.js';
+
+/** An operator request that this node has received and not yet answered. */
+export interface PendingRequest {
+  id: number;
+  request: ClusterRequest;
+  /** The node on which each package was placed at the time of the request, as far as this node knew. */
+  at: Record<string, string>;
+  since: Ms;
+  /** The time at which the request was last sent to the coordinator. */
+  sentAt: Ms;
+  /** The time since which no coordinator has been known. It is null while there is one. */
+  aloneSince: Ms | null;
+  /**
+   * The extra time for which programs that asked to be warned of a move may delay the request. See
+   * `OperatorRequestTask.waitMs`.
+   */
+  waitMs?: Ms;
+}
+
+/** An operator request that the coordinator is carrying out. */
+export interface OperatorRequestTask {
+  /** The node that received the request from the operator. */
+  node: string;
+  request: ClusterRequest;
+  at: Record<string, string>;
+  since: Ms;
+  /** Whether the changes that the request asks for have been written to a cluster state. */
+  begun: boolean;
+  /** A description of what the request does, for the operator. */
+  text: string;
+  /** For each package that the request moves or starts, its target node and its previous node. */
+  targets: Record<string, { to: string; from: string | null }>;
+  /** The packages that must be running again, on any node, before the request is complete. */
+  awaits: string[];
+  /**
+   * The extra time, beyond the request's own timeout, for which programs that asked to be warned of a move may delay
+   * it. It is absent if there were no such programs when the request was made.
+   */
+  waitMs?: Ms;
+  /** Descriptions of the programs that were warned of the move and were not ready in time. */
+  late?: string[];
+  answer: OperatorAnswer | null;
+  answeredAt: Ms;
+}
+
+/** The state of the programs that want to be warned before a package moves. */
+export interface MoveListenersState {
+  /**
+   * For each package, the longest time that a program on this node may take to get ready after a warning that the
+   * package will move. `sayAt` is when these times are next sent to the peers.
+   */
+  own: Record<string, Ms>;
+  sayAt: Ms;
+  /** For each node, the ID of the daemon run that this node last told which local programs want a warning before a move. */
+  runs: Record<string, string>;
+  /**
+   * For each node, including this one, and each package, that node's report of the programs that want a warning before
+   * the package moves.
+   */
+  of: Record<string, Record<string, NodeMoveListeners>>;
+  /**
+   * For each package, the latest warning of a move that was passed to the subscribed programs on this node, and the
+   * total number of warnings.
+   */
+  warned: Record<string, ReceivedMoveWarning>;
+  warnings: number;
+}
+
+export interface NodeMoveListeners {
+  withinMs: Ms;
+  /** The time at which this entry expires unless the node repeats it. */
+  until: Ms;
+  /** The node's latest reply to this coordinator that its programs are ready for the move. */
+  ready?: { id: string; lateMs: Ms | null };
+}
+
+export interface ReceivedMoveWarning {
+  /** The coordinator that sent the warning, and its ID for it. */
+  by: string;
+  id: string;
+  /** A key that identifies the move by its kind, source and target. */
+  way: string;
+  /** The number that identifies the move warning to the subscribed programs on this node. */
+  warning: number;
+  heardAt: Ms;
+  ready: { lateMs: Ms | null } | null;
+  isOver: boolean;
+}
+
+/** A warning that the coordinator has issued for a planned move. It is kept until the package runs again. */
+export interface IssuedMoveWarning {
+  id: string;
+  order: MoveOrder;
+  from: string;
+  to: string | null;
+  /** The version (epoch) of the package's placement before the move. */
+  epoch: string;
+  /**
+   * The packages that move together and therefore wait together. A dependent that stopped first would be down for the
+   * whole wait.
+   */
+  group: string[];
+  /**
+   * Whether one of the packages that move together failed while the move was waiting, so that the move may have a
+   * different cause by now.
+   */
+  isOvertaken?: true;
+  /**
+   * The nodes that are warned, the ones among them that are not ready yet, and the time until which they are waited
+   * for.
+   */
+  nodes: string[];
+  awaited: string[];
+  until: Ms;
+  saidAt: Ms;
+}
+
+/** The effect that a request will have. The fields are the same as in `OperatorRequestTask`. */
+export interface RequestPlan {
+  orders: OperatorOverrides;
+  targets: OperatorRequestTask['targets'];
+  /** The packages that must be running again before the request is complete. It is absent if there are none. */
+  awaits?: OperatorRequestTask['awaits'];
+  /** A description of what the request does, which `--dry-run` shows. */
+  text: string;
+  /**
+   * The fencing action that is performed when the request begins. The value `vouch` records that the node is powered
+   * off, and `open` unfences it.
+   */
+  fence?: { does: 'vouch' | 'open'; node: string };
+}
+
+export type PlanningResult = { plan: RequestPlan } | { refused: string } | { done: string };
+
+export interface PackagesState {
+  startedAt: Ms;
+  dropped: Record<string, number>;
+  asked: PendingRequest[];
+  /**
+   * The coordinator's tasks, keyed by `node/incarnation/id`. Answered tasks are kept for a while, so that a resent
+   * request gets the same answer.
+   */
+  tasks: Record<string, OperatorRequestTask>;
+  /** The node that an operator has requested for each package, until the package is there. */
+  requestedNodes: Record<string, string>;
+  /** The times at which each package was moved automatically, within its `movesWindow`. */
+  moves: Record<string, Ms[]>;
+  /** For each package, the failover count and the number of resets in the cluster state, and when this node first saw them. */
+  failovers?: Record<string, { count: number; resets: number; at: Ms }>;
+  /**
+   * For each `package@node` on which a start failed, the time until which it is not tried there again. Entries are kept
+   * as long as the node stays up.
+   */
+  failed: Record<string, Ms>;
+  /** The time since which each timed condition has held without interruption. */
+  since: Record<string, Ms>;
+  /** The last observed state of each package. */
+  seen: Record<string, ObservedPackage>;
+  /**
+   * The progress of an orderly stop, with the packages that were on this node when it began. `mayGo` means that there
+   * is nothing left to wait for.
+   */
+  leaving: { since: Ms; packages: string[]; mayGo: boolean } | null;
+  /** The prerequisites that each node has for each package, and the time at which this node next reports its own. */
+  prerequisites?: { of: Record<string, Record<string, PackagePrerequisites>>; sayAt: Ms };
+  /** The state of the programs that want a warning before a package moves. It is absent if no node has reported any. */
+  listeners?: MoveListenersState;
+  /** The warnings of upcoming moves that this node has issued, by package. Only a coordinator has any. */
+  warnings?: Record<string, IssuedMoveWarning>;
+  alarms: Record<string, Alarm>;
+  decisions: DecisionExplanation[];
+  /**
+   * The time of the last evaluation. A node that is not the coordinator evaluates once per heartbeat interval, which is
+   * often enough for alarms.
+   */
+  lookedAt: Ms;
+  /**
+   * The inputs of the last evaluation, which let the next be skipped while they are unchanged. It is null if an
+   * evaluation is required.
+   */
+  rest: LastPlacementInputs | null;
+  dueAt: Ms;
+}
+
+export interface ObservedPackage {
+  state: PackageStatus['state'];
+  since: Ms;
+  node: string | null;
+  epoch: string | null;
+}
+
+/** The context for one step of the placement stage. */
+export interface PlacementStageContext {
+  world: NodeContext;
+  state: PackagesState;
+  now: Ms;
+  health: HealthState;
+  membership: MembershipState;
+  out: Action[];
+}
+
+export interface NodeSnapshot extends CoordinatorViewOfNode {
+  /**
+   * Whether the node has gone a whole heartbeat interval without confirming that it stored the committed cluster state.
+   * Either the node is dead or its disk hangs.
+   */
+  isBehind: boolean;
+  /** For each network, whether the node has a NIC that is not down, or null if that is unknown. */
+  nets: Record<string, boolean | null>;
+  /** The health check result of each package on this node. Packages without checks have no entry. */
+  checks: Record<string, PackageCheckResult>;
+  /** The networks that have been up on the node for long enough that a package may move there because of them. */
+  steady: string[];
+  /** Whether earlier program failures on this node are ignored, because there is no better node. */
+  isPardoned?: true;
+  /** Whether checks that are not required are ignored on this node, because no node passes them. */
+  isLastResort?: true;
+}
+
+/** A snapshot of everything on which placement is based, as the coordinator knows it at one moment. */
+export interface ClusterSnapshot {
+  now: Ms;
+  nodeTimeoutMs: Ms;
+  /** How long a network must be down on a node before a package leaves because of it. */
+  netDownMs: Ms;
+  packages: readonly Package[];
+  /** The nodes by name, in configuration order. */
+  nodes: Record<string, NodeSnapshot>;
+  capacities: Record<string, number>;
+  document: ClusterState;
+  released: Record<string, boolean>;
+  /** Returns whether the package may keep running on its current node until its new node is ready (rule C7). */
+  mayPrepare: (name: string) => boolean;
+  /**
+   * For each package whose move can still be canceled, because the destination has not been told to start it, the node
+   * to which it may return immediately. It is null for other packages.
+   */
+  sourceNodes: Record<string, string | null>;
+  /** For each package, a description of the fencing that it is waiting for, or null. */
+  awaited?: Record<string, string | null>;
+  /**
+   * For each exclusive package, a description of a node that may still have it although it is not placed there, or
+   * null.
+   */
+  otherUsers?: Record<string, string | null>;
+  memory: Pick<PackagesState, 'requestedNodes' | 'moves' | 'failed' | 'failovers'>;
+  /** Records that the condition holds now, and returns whether it has held for `forMs` without interruption. */
+  lasts: (condition: string, forMs: Ms) => boolean;
+  /** Requests another evaluation at that time, even if nothing else changes. */
+  wakeAt: (at: Ms) => void;
+}
+
+export interface LastPlacementInputs {
+  /** The time at which the last placement decision must be reevaluated, because a record that it depended on expires. */
+  until: Ms;
+  /** The time until which the membership stage's view stays unchanged if no message arrives. */
+  steadyUntil: Ms;
+  /** The decision inputs that can change without the membership stage (`own`), and all decision inputs (`all`). */
+  own: DecisionInputs;
+  all: DecisionInputs;
+}
+
+export function countDroppedInput({ state }: PlacementStageContext, reason: PlacementInputDropReason): void {
+  state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
+}

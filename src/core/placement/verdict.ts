@@ -1,0 +1,89 @@
+/** Defines the placement verdict for one package, and the inputs from which it is decided. */
+import type { PlacementAlarm, PlacementCause } from '../cause.js';
+import type { Package } from '../../config/cluster.js';
+import type { OperatorOverrides } from '../membership/cluster-state.js';
+import { packageNets, type Placements } from './eligibility.js';
+import * as group from './group.js';
+import type { ClusterSnapshot } from './state.js';
+
+export type PlacementVerdictCause = PlacementCause;
+
+/**
+ * Where a package should be: on a node, stopped (`rest`), or unchanged. `why` holds explanations for operators, and
+ * `delay` explains why flap damping holds the failover back and until when.
+ */
+export type PlacementVerdict = {
+  cause: PlacementVerdictCause;
+  why: string[];
+  alarm?: PlacementAlarm;
+  delay?: string;
+} & (
+  | { to: 'node'; node: string }
+  | { to: 'rest' }
+  /** The placement stays as it is in the cluster state. */
+  | { to: 'as-is' }
+);
+
+/** The causes of automatic moves, which count toward `movesMax`. */
+const AUTOMATIC_MOVE_CAUSES: readonly PlacementVerdictCause[] = [
+  'node-lost',
+  'node-left',
+  'net-down',
+  'check-failed',
+  'program-failed',
+  'not-started',
+  'cannot-store',
+  'no-answer',
+  'loses-lease',
+  'failback',
+  'gives-way',
+  'rallies',
+];
+
+export function countsTowardPackageMoveLimit(cause: PlacementVerdictCause): boolean {
+  return AUTOMATIC_MOVE_CAUSES.includes(cause);
+}
+
+/** The causes that come from an operator's command rather than from a node's observed state. */
+const OPERATOR_CAUSES: readonly PlacementVerdictCause[] = [
+  'operator',
+  'node-halted',
+  'node-removed',
+  'cluster-halted',
+  'package-halted',
+  'disabled',
+];
+
+export function isOperatorCause(cause: PlacementVerdictCause): boolean {
+  return OPERATOR_CAUSES.includes(cause);
+}
+
+export interface PackagePlacementInputs {
+  picture: ClusterSnapshot;
+  orders: OperatorOverrides;
+  placements: Placements;
+  candidate: Package;
+  yields: Record<string, group.Eviction>;
+  /**
+   * The nodes on which the package may run: its configured nodes or, if it has dependencies, the node on which they
+   * run.
+   */
+  allowed: string[];
+}
+
+export function canMoveAutomatically({ candidate, orders }: PackagePlacementInputs): boolean {
+  return group.mayMoveAutomatically(candidate, orders);
+}
+
+export function isPackageEnabled({ orders, candidate }: PackagePlacementInputs): boolean {
+  return orders.packages[candidate.name]?.enabled ?? candidate.enabled;
+}
+
+/** Returns whether the package has used up its `movesMax`, which stops failbacks. */
+export function movedTooOften({ memory, now }: ClusterSnapshot, { name, movesMax, movesWindowMs }: Package): boolean {
+  return (memory.moves[name] ?? []).filter((at) => now - at < movesWindowMs).length >= movesMax;
+}
+
+export function hasStableNets(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
+  return packageNets(candidate).every((net) => snapshot.nodes[node]?.steady.includes(net) === true);
+}

@@ -1,0 +1,212 @@
+/**
+ * The entry point of the reconfig stage, which switches the configuration file while the cluster runs (rules F1 to F7 of
+ * docs/reference/internals/membership.md).
+ *
+ *   operator ─▶ request ─▶ validation ──check, want, chunk──▶ every node reads the text
+ *                   └─propose─▶ coordinator: proposal ─▶ cluster state ─▶ probation
+ *   any node reports "revision 14 is committed" ─▶ activation ─▶ take-file ─▶ file-taken ─▶ each stage's `applyConfig`
+ *
+ * This stage accepts its messages from every node of the cluster, whichever configuration that node runs. All other
+ * messages are accepted only from nodes with the same configuration.
+ */
+import { decodeConfigChunk, decodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
+import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
+import { decodeRevisionReport } from '../wire/revision-report.js';
+import { retainEntries } from '../removed-names.js';
+import { isNicTrafficInput, type Input, type Ms } from '../input.js';
+import * as membership from '../membership/member.js';
+import { otherNodeNames } from '../membership/state.js';
+import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../revision.js';
+import type { Alarm, DecisionExplanation, ConfigRevisionStatus } from '../status.js';
+import type { NodeContext } from '../world.js';
+import { beginConfigRequest, handleConfigRequestRefusal, advanceConfigRequests } from './operator-request.js';
+import {
+  activateCommittedRevision,
+  handleRevisionReport,
+  publishRevisionReport,
+  logConfigActivated,
+} from './activation.js';
+import { handleConfirmRevisionMessage, handleProposeMessage } from './proposal.js';
+import { sendTransferMessage, type ReconfigState, type ReconfigContext } from './state.js';
+import { answerValidationRequests, handleValidationRequest, handleValidationResult } from './validation.js';
+import { expireConfigTexts, handleChunk, handleChunkRequest, handleConfigRead } from './config-transfer.js';
+import { coordinateConfigChange, configProbationTimeoutMs } from './probation.js';
+
+export type { ReconfigState, ReconfigContext } from './state.js';
+
+export function initialState(file: RunningConfig, now: Ms): ReconfigState {
+  const revision = file.leftWith ?? file.revision;
+  const isOnTrial = file.fallback !== undefined || file.departs === 'went-back';
+  return {
+    file,
+    known: revision && { revision, isOnTrial, at: now },
+    word: null,
+    words: {},
+    texts: {},
+    checks: {},
+    pendingRequests: [],
+    tokens: 0,
+    watch: null,
+    committedAt: null,
+    isTaking: false,
+    ledAt: now,
+    alarms: {},
+    decisions: [],
+    dropped: {},
+    isBusy: revision !== null,
+    dueAt: null,
+  };
+}
+
+/** Returns whether this stage needs to handle the input. In steady state it does not. */
+export function hasWork(
+  world: NodeContext,
+  state: ReconfigState,
+  membershipState: membership.MembershipState,
+  now: Ms,
+  input: Input,
+): boolean {
+  if (isNicTrafficInput(input)) return false;
+  if (state.isBusy || world.mail.length > 0 || now >= (state.dueAt ?? Infinity)) return true;
+  return input.kind === 'operator-asked' || input.kind === 'file-read' || isChangeInProgress(state, membershipState);
+}
+
+/**
+ * Returns whether this node is the coordinator and the cluster state records a change that is unfinished or new to this
+ * node.
+ */
+function isChangeInProgress(state: ReconfigState, membershipState: membership.MembershipState): boolean {
+  const applied = membership.clusterState(membershipState)?.file;
+  if (applied === undefined || membershipState.election.role !== 'coordinator') return false;
+  return applied.before !== undefined || compareRevisions(applied, state.known?.revision) > 0;
+}
+
+export function handleInput(context: ReconfigContext, input: Input): void {
+  const { world, state, now } = context;
+  if (input.kind === 'file-read') handleConfigRead(context, input);
+  else if (input.kind === 'file-taken') handleConfigActivated(context);
+  else if (input.kind === 'operator-asked') {
+    const { id, request } = input;
+    if (request.ask === 'file-plan' || request.ask === 'file-apply' || request.ask === 'file-keep')
+      beginConfigRequest(context, id, request);
+  }
+  let hasChanged = world.mail.length === 0;
+  for (const { node, part } of world.mail) hasChanged = handlePart(context, node, part) || hasChanged;
+  if (hasChanged || state.isBusy || isChangeInProgress(state, context.membership) || now >= (state.dueAt ?? Infinity))
+    advance(context);
+}
+
+function handleConfigActivated(context: ReconfigContext): void {
+  const { world, state, now } = context;
+  state.file = world.file;
+  state.isTaking = false;
+  state.ledAt = now;
+  // Discard the cached results for configuration texts that were already read, because each result is a comparison with
+  // the previous configuration.
+  retainEntries(state.texts, (_, { is }) => is !== 'read');
+  for (const byNode of [state.words, state.checks])
+    retainEntries<unknown>(byNode, (node) => otherNodeNames(world).includes(node));
+  logConfigActivated(context);
+}
+
+/** Decodes and handles one heartbeat part for this stage. Returns whether it contained new information. */
+function handlePart(context: ReconfigContext, node: string, part: HeartbeatPart): boolean {
+  const { dropped } = context.state;
+  const message =
+    part.kind === PART_KIND.revision
+      ? decodeRevisionReport(part)
+      : part.kind === PART_KIND.leaf
+        ? decodeConfigChunk(part)
+        : decodeTransferMessage(part);
+  if (message === null) dropped['letter-malformed'] = (dropped['letter-malformed'] ?? 0) + 1;
+  else if ('revision' in message) return handleRevisionReport(context, node, message);
+  else if ('says' in message) handleTransferMessage(context, node, message);
+  else handleChunk(context, node, message);
+  return true;
+}
+
+function handleTransferMessage(context: ReconfigContext, node: string, message: ConfigTransferMessage): void {
+  switch (message.says) {
+    case 'want':
+      return handleChunkRequest(context, node, message.id, message.from);
+    case 'check':
+      return handleValidationRequest(context, node, message);
+    case 'verdict':
+      return handleValidationResult(context, node, message);
+    case 'refusal':
+      return handleConfigRequestRefusal(context, message);
+    case 'propose':
+    case 'keep': {
+      const text =
+        message.says === 'keep'
+          ? handleConfirmRevisionMessage(context, message)
+          : handleProposeMessage(context, node, message);
+      if (text !== null) sendTransferMessage(context, node, { says: 'refusal', token: message.token, text });
+    }
+  }
+}
+
+/**
+ * Does all work that the current state calls for. While a change is in progress it runs four times per heartbeat
+ * interval, so no other deadlines are needed.
+ */
+function advance(context: ReconfigContext): void {
+  const { world, state, now } = context;
+  const hasPendingValidations = answerValidationRequests(context);
+  advanceConfigRequests(context);
+  // Update this node's revision report first, because the coordinator counts its own report like any other.
+  publishRevisionReport(context);
+  coordinateConfigChange(context);
+  const follows = activateCommittedRevision(context);
+  const isUnclear = publishRevisionReport(context);
+  advanceConfigRequests(context);
+  state.isBusy =
+    hasPendingValidations ||
+    follows ||
+    isUnclear ||
+    state.pendingRequests.length > 0 ||
+    isChangeInProgress(state, context.membership);
+  const expiry = expireConfigTexts(context);
+  const isWaiting = state.dueAt !== null && state.dueAt > now;
+  const nextCheckAt = now + world.cluster.timing.heartbeatMs / 4;
+  state.dueAt = !state.isBusy ? expiry : isWaiting ? Math.min(state.dueAt!, nextCheckAt) : nextCheckAt;
+}
+
+export function deadline(state: ReconfigState): Ms {
+  return state.dueAt ?? Infinity;
+}
+
+export interface ReconfigStatus {
+  file: ConfigRevisionStatus | null;
+  alarms: Alarm[];
+  decisions: DecisionExplanation[];
+  dropped: Record<string, number>;
+}
+
+export function status(
+  world: NodeContext,
+  state: ReconfigState,
+  membershipState: membership.MembershipState,
+): ReconfigStatus {
+  const { file, known, alarms, decisions, dropped } = state;
+  const report = { alarms: Object.values(alarms), decisions, dropped };
+  if (known === null) return { ...report, file: null };
+  const recorded = membership.clusterState(membershipState)?.file;
+  const applied =
+    recorded !== undefined && runsRevision(file, recorded) && membershipState.kind !== 'off' ? recorded : undefined;
+  const { before, trial } = applied ?? {};
+  const isBehind = compareRevisions(known.revision, file.leftWith ?? file.revision) > 0;
+  const onTrial = trial?.confirmMs === undefined ? 'trial' : 'unconfirmed';
+  const isOnTrial = file.fallback !== undefined && file.leftWith === undefined;
+  return {
+    ...report,
+    file: {
+      number: revisionNumber(file.revision),
+      id: file.id,
+      ...(file.departs && { departs: file.departs }),
+      ...file.origin,
+      state: isBehind ? 'changing' : isOnTrial ? onTrial : before === undefined ? 'settled' : 'changing',
+      ...(isOnTrial && { backAt: known.at + (trial?.confirmMs ?? configProbationTimeoutMs(world)) }),
+    },
+  };
+}

@@ -1,0 +1,447 @@
+/** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
+import type { CompanionServiceName, HealthReason } from './cause.js';
+
+export type { DownReason, HealthReason, SuspectReason, NicUpCaveat } from './cause.js';
+import type { LagPort, Ms, ProgramRun } from './input.js';
+import type { RevisionOrigin } from './revision.js';
+
+export type NicHealth = 'up' | 'suspect' | 'down';
+
+/**
+ * One event log entry, which records a transition with its old and new value, cause and evidence. `at` is in
+ * milliseconds on the node's monotonic clock.
+ */
+export interface JournalEntry {
+  at: Ms;
+  /** The type of the event, from a closed list. Tests and `baton events` filter by it. */
+  event: JournalEvent;
+  net?: string;
+  nic?: string;
+  address?: string;
+  /** The name of the other node that the event is about. */
+  peer?: string;
+  /** The name of the package that the event is about. */
+  package?: string;
+  from?: string;
+  to?: string;
+  /** A `Cause` code, or a code from another version of baton. */
+  cause: string;
+  /** The observations behind the event, as plain data for `baton why`. */
+  evidence?: Record<string, unknown>;
+}
+
+export type JournalEvent =
+  | 'node-started'
+  | 'node-stopping'
+  /** A NIC's health changed. `from` and `to` are values such as `up`, `up split`, `suspect missed` and `down carrier`. */
+  | 'nic-health'
+  /** A network switched between the light and the full mode of polling, in which its NICs exchange test frames. */
+  | 'polling'
+  /** A NIC received frames from a different network. The evidence names both ends. */
+  | 'cabling'
+  /** Addresses began to move from the NIC `from` to the NIC `to`. */
+  | 'switch-started'
+  | 'switch-done'
+  | 'switch-failed'
+  | 'mac-taken'
+  | 'mac-tested'
+  /**
+   * An interface failover is called for but was refused because of a lock, flapping, or the lack of an eligible
+   * standby.
+   */
+  | 'switch-refused'
+  /** baton repaired a setting or address that something else had changed. */
+  | 'mended'
+  /** A starting daemon adopted a network's existing addresses from the kernel. */
+  | 'adopted'
+  | 'settings'
+  | 'announced'
+  /** This event lists the kernel objects on a NIC that baton does not move in an interface failover. */
+  | 'not-moved'
+  | 'readiness'
+  /** A port of a bond or team changed state. `from` and `to` are `active`, `backup`, `up`, `down` or `gone`. */
+  | 'port'
+  | 'alarm-raised'
+  | 'alarm-cleared'
+  | 'link-locked'
+  | 'link-unlocked'
+  | 'operator'
+  | 'stalled'
+  /**
+   * This event is logged only with `--shadow`, in which baton only observes. It lists the steps that baton would have
+   * taken, or the simulator's assessment of another program's failover.
+   */
+  | 'shadow'
+  | 'clash'
+  /** A peer's health changed. `from` and `to` are `alive`, `suspect`, `lost` or `left`. */
+  | 'peer-health'
+  /**
+   * The key file changed, every node now has the newest cluster key, or the older key was retired. Keys are identified
+   * by their IDs.
+   */
+  | 'keys'
+  /** A heartbeat path to a peer changed state. `from` and `to` are `up` or `down`. */
+  | 'path'
+  /**
+   * Heartbeats to a peer moved to the public network because the private paths are silent, or moved back. `from` and
+   * `to` are `private` or `public`.
+   */
+  | 'rerouted'
+  /** This node's role changed. `from` and `to` are `follower`, `pre-candidate`, `candidate` or `coordinator`. */
+  | 'role'
+  /** This node now sees a different coordinator, or none. `from` and `to` are node names. */
+  | 'coordinator'
+  /** A cluster state was committed. The evidence holds its version and its changes. */
+  | 'committed'
+  /**
+   * This node learned that the voters changed. The cause is `joint` while both the old and the new voters count, and
+   * then `final`.
+   */
+  | 'voters'
+  /** This node's lease changed state. `from` and `to` are `valid` or `over`. */
+  | 'lease'
+  | 'gate'
+  /** The durable record is missing or damaged, so this node counts as a new voter. */
+  | 'state-lost'
+  /**
+   * The coordinator uses fence agents to fence a lost node, and later to unfence it. `to` is `begun`, `done`, `failed`
+   * or `given-up`, or `went-on` if an agent succeeded that does not isolate the node.
+   */
+  | 'fencing'
+  | 'unfencing'
+  | 'formed'
+  /** A package changed state on this node. `from` and `to` are its old and new local state. */
+  | 'package'
+  /**
+   * Records whether a package is being served anywhere, as far as this node knows. batond logs this event outside the
+   * state machine; see uptime/service.ts.
+   */
+  | 'service'
+  /** The coordinator placed a package. `from` and `to` are node names. */
+  | 'placed'
+  /** The result of a package's health check changed on this node. `from` and `to` are `passes` or `fails`. */
+  | 'check'
+  /**
+   * A package's program changed state on this node. `from` and `to` are `halted`, `starting`, `running`, `failed` or
+   * `halting`.
+   */
+  | 'program'
+  /** A program printed a line. The cause names the command: `start`, `halt` or `kill`. */
+  | 'output'
+  /**
+   * A configuration change progressed. `to` is `taken`, `on-trial`, `kept` or `going-back`, and the evidence holds the
+   * revision number.
+   */
+  | 'file'
+  /**
+   * The events that the companion process logs through the control socket: an admin command from the web console, a
+   * drill, a file copy or a notification.
+   */
+  | CompanionServiceName
+  | 'announce-confirmed'
+  | 'address-conflict'
+  | 'rival';
+
+export interface Alarm {
+  since: Ms;
+  /**
+   * The stable name of the alarm, such as `cabling`, `flapping`, `rival-manager`, `standby-unfit`, `clash` or
+   * `switch-failed`.
+   */
+  what: string;
+  text: string;
+}
+
+export interface NicStatus {
+  name: string;
+  /** The NIC's network. If it has several, this is the first one in the configuration file. */
+  net: string;
+  /** All networks for which the NIC is a standby, if there are several. */
+  nets?: string[];
+  role: 'primary' | 'standby';
+  health: NicHealth;
+  reason?: HealthReason;
+  since: Ms;
+  /** The network's addresses that are currently on this NIC, such as `10.77.0.1/24`. */
+  carrying: string[];
+  /** Whether this is the NIC that sends this node's poll frames (periodic link test frames) on its network. */
+  poller: boolean;
+  rxPackets: number;
+  txPackets: number;
+  /**
+   * The number of poll frames received from other NICs since batond started, and the number lost between received ones.
+   * An older batond omits this.
+   */
+  polls?: { heard: number; lost: number };
+  /**
+   * Maps each NIC that this NIC received frames from in the last window, such as `beta/eth0`, to how many milliseconds
+   * ago that was.
+   */
+  hears: Record<string, Ms>;
+  /** The NICs that report having received frames from this NIC, in the same form as `hears`. */
+  heardBy: Record<string, Ms>;
+  /** The ports of a bond or team, or of the bond or team beneath a VLAN. */
+  ports?: LagPort[];
+  /**
+   * For each ping target, whether it answers, how long ago it last did, and the round-trip time of its latest timely
+   * reply.
+   */
+  targets: Record<string, { answers: boolean; agoMs?: Ms; roundTripMs?: Ms; note?: 'probe-blocked' }>;
+  /** Whether the NIC is ready to take over now and, if not, the reasons. It is present only for standbys. */
+  ready?: { ok: boolean; why: string[] };
+  locked?: { owner: string; reason: string; until?: Ms };
+  /**
+   * The MAC addresses that the NIC uses besides its own, for floating addresses or for a network whose MAC moves with
+   * its addresses (`mac: follow`). `wait` means that a test frame from that MAC has not been answered yet. `plain`
+   * means that the test failed, so the NIC's own MAC is announced instead.
+   */
+  macs?: { mac: string; of: 'floating' | 'net'; net?: string; use: 'wait' | 'mac' | 'plain' }[];
+}
+
+export interface NetStatus {
+  name: string;
+  polling: 'light' | 'full';
+  /** The active NIC, which holds the network's addresses on this node. */
+  carrier?: string;
+  switching: boolean;
+  switches: number;
+  /**
+   * The network's connectivity matrix as this node knows it: which NIC (`node/nic`) received frames from which, and how
+   * many milliseconds ago.
+   */
+  hearing: { from: string; to: string; agoMs: Ms }[];
+}
+
+/**
+ * A recorded decision that explains, for example, a NIC's health or the choice of a network's active NIC. Decisions are
+ * listed newest last.
+ */
+export interface DecisionExplanation {
+  at: Ms;
+  subject: string;
+  text: string;
+  /** A cause code, or a free-text reason. */
+  cause: string;
+  evidence: Record<string, unknown>;
+}
+
+export type PeerHealth = 'alive' | 'suspect' | 'lost' | 'left';
+
+export interface HeartbeatPathStatus {
+  peer: string;
+  net: string;
+  kind: 'private' | 'public' | 'serial';
+  state: 'up' | 'down';
+  /** Whether this path over the public network carries the heartbeats because the private paths are silent. */
+  rerouted: boolean;
+}
+
+export interface PeerStatus {
+  node: string;
+  /** The peer's health. `unheard` means that nothing was received from it since this daemon started. */
+  health: PeerHealth | 'unheard';
+  since: Ms;
+  /** The peer's baton version. It is absent if the peer has not reported it yet, or if the cluster has no packages. */
+  version?: string;
+  /** Whether the peer is in an announced restart, during which its packages are not moved. */
+  isRestarting?: true;
+  /**
+   * The last reported health of each of the peer's NICs, such as `up` or `down carrier`. It is absent until the first
+   * report.
+   */
+  nics?: Record<string, string>;
+  /**
+   * The heartbeat round-trip time, measured every two seconds. It is absent before the first measurement and while the
+   * peer is not alive.
+   */
+  roundTripMs?: Ms;
+}
+
+export interface ProgramStatus {
+  name: string;
+  kind: ProgramRun['kind'];
+  state: 'halted' | 'starting' | 'running' | 'degraded' | 'halting' | 'failed' | 'unclean';
+  /** The number of restarts within the program's `restartWindow`. */
+  restarts: number;
+}
+
+export interface PackageStatus {
+  name: string;
+  /**
+   * The state that the package's owner reports or, without a report, the state implied by its placement in the cluster
+   * state.
+   */
+  state: 'running' | 'starting' | 'halting' | 'halted' | 'failed' | 'unclean';
+  since: Ms;
+  /** The node on which the package runs or is meant to run. */
+  node: string | null;
+  epoch: string | null;
+  enabled: boolean;
+  locked: boolean;
+  addresses: string[];
+  /** An operator has stopped the package or the whole cluster. A daemon of version 0.2.0 never reports this. */
+  isStopped?: true;
+  /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
+  netsDown?: string[];
+  /**
+   * `ok` says whether the package would run elsewhere if its node died now. `why` gives the reasons why it would not
+   * or, if `ok` is true, why the node that would take it is not healthy. The field is absent if the package does not
+   * run, has no other node, or would move to wherever its service elects a new leader.
+   */
+  ready?: { ok: boolean; why: string[] };
+  /**
+   * The health check result on each node. `passes` is null while unknown, and `fails` names the first failing check,
+   * such as `tcp 80`. `isRequired` means that the failing check is required. `isReplica` means that it is a leader
+   * check, which a standby normally fails. The property is absent if the package has no checks, and in an older batond.
+   */
+  checks?: Record<string, { passes: boolean | null; fails?: string; isRequired?: true; isReplica?: true }>;
+  /**
+   * The state of the package's programs on the responding node, in start order. It is absent if the package has no
+   * programs.
+   */
+  programs?: ProgramStatus[];
+  /**
+   * The nodes on which the package's programs failed recently. The package moves there only on an operator's command,
+   * or if no other node is available. It is absent if there are none.
+   */
+  barred?: string[];
+  /** The number of failovers in a row, each within `movesWindow` of the previous one. Absent if there was none. */
+  failovers?: number;
+  /**
+   * For each node, the program prerequisites that are missing or that differ from those on the active node, or null if
+   * the node has not reported them. It is absent if no node has such a problem.
+   */
+  lacks?: Record<string, string[] | null>;
+  /**
+   * The reasons for the package's current placement, newest first. The last one explains why it moved to its node, and
+   * `from` names the previous node. An older batond omits this.
+   */
+  reasons?: { cause: string; text: string; from?: string }[];
+}
+
+/**
+ * This node's view of cluster membership. It is null in `NodeStatus` if no packages are configured, because no cluster
+ * is formed then.
+ */
+export interface MembershipStatus {
+  coordinator: string | null;
+  role: 'follower' | 'pre-candidate' | 'candidate' | 'coordinator';
+  term: number;
+  /** Whether there is a coordinator with a majority, as far as this node knows. */
+  quorum: boolean;
+  /** A description of what the node is waiting for, such as `waits for beta, gamma`. */
+  waiting?: string;
+  version: string;
+  committed: string | null;
+  /** The names of the voters. The arbiter is listed as `@arbiter`. */
+  voters: string[];
+  /** During a voter change, the previous voters, of whom a majority is also required. */
+  previousVoters?: string[];
+  /**
+   * The nodes that are fenced or due to be fenced by fence agents. The coordinator reports more detail than other
+   * nodes.
+   */
+  fences: { node: string; state: 'due' | 'under-way' | 'failed' | 'shut' | 'opening'; agent?: string; text?: string }[];
+  /** Whether this node is a voter. A node that has lost its stored state is not one until it is added again. */
+  hasVote: boolean;
+  leaseLeftMs: Ms | null;
+  arbiter?: {
+    reachable: boolean;
+    agoMs: Ms | null;
+    kind: 'etcd' | 'disk';
+    /** Why the latest request to the arbiter failed. */ trouble?: string;
+  };
+}
+
+export interface NodeStatus {
+  cluster: string;
+  node: string;
+  /** The current time on the node's monotonic clock, which all `at` and `since` values also use. */
+  now: Ms;
+  alarms: Alarm[];
+  nics: NicStatus[];
+  nets: NetStatus[];
+  peers: PeerStatus[];
+  paths: HeartbeatPathStatus[];
+  membership: MembershipStatus | null;
+  gate: 'open' | 'closed' | 'off';
+  packages: PackageStatus[];
+  /**
+   * For each node, whether it runs no packages (`idle`), its own (`primary`), other nodes' (`takeover`) or both
+   * (`dual`).
+   */
+  roles: Record<string, 'idle' | 'primary' | 'takeover' | 'dual'>;
+  /** The nodes that an operator has stopped or removed. */
+  halted: string[];
+  /** The locks on packages and nodes. It is absent if there are none. */
+  locks?: LockStatus[];
+  /** Whether the cluster is in maintenance, in which packages stay as they are whether or not the daemons are running. */
+  maintenance?: boolean;
+  /** The status of the configuration revision. It is absent if no revision was ever applied. */
+  file?: ConfigRevisionStatus;
+  decisions: DecisionExplanation[];
+  /** The number of dropped messages per reason, across all stages. */
+  dropped: Record<string, number>;
+  keys: ClusterKeysStatus;
+}
+
+/**
+ * The status of the configuration revision. The origin fields are absent on a node that was offline when the revision
+ * was applied.
+ */
+export interface ConfigRevisionStatus extends Partial<RevisionOrigin> {
+  /** The number of the newest revision that this node has activated. */
+  number: number;
+  /** The ID of the configuration text that this node runs. */
+  id: string;
+  /** Why the running text differs from the revision's text. */
+  departs?: 'edited' | 'went-back';
+  /**
+   * The progress of the change. While it is `changing`, the next change has to wait. An `unconfirmed` revision is
+   * rolled back unless an operator keeps it.
+   */
+  state: 'changing' | 'trial' | 'unconfirmed' | 'settled';
+  /** The latest time at which the revision will be rolled back, as far as this node knows. */
+  backAt?: Ms;
+}
+
+export interface LockStatus {
+  what: 'package' | 'node';
+  name: string;
+  owner: string;
+  reason: string;
+  /** The time at which the lock expires. If absent, the lock lasts until it is released. */
+  until?: Ms;
+}
+
+/** The status of the cluster keys, each identified by 8 hex digits. The key file holds two keys during a rotation. */
+export interface ClusterKeysStatus {
+  /** The keys in the key file, newest last. */
+  file: string[];
+  /** The keys in the key file that this node accepts. */
+  taken: string[];
+  /** The key that authenticates the messages that all nodes receive. */
+  speaks: string;
+  /**
+   * During a key rotation, `lacking` lists the nodes that do not have the newest key, and `unheard` the nodes that have
+   * been silent since batond started.
+   */
+  lacking: string[];
+  unheard: string[];
+  /** The keys that were removed from the key file but are still accepted. */
+  leaving: string[];
+  peers: PeerKeysStatus[];
+}
+
+export interface PeerKeysStatus {
+  node: string;
+  /**
+   * The keys that the peer last reported accepting, newest last. It is empty if the peer has been silent since batond
+   * started.
+   */
+  takes: string[];
+  /** The key that authenticated the peer's last message. It is null if no message was received. */
+  sends: string | null;
+  /** The key that will authenticate the next message addressed only to this peer. */
+  spokenTo: string;
+}

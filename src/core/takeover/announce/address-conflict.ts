@@ -1,0 +1,156 @@
+/**
+ * Handles another host's claim to an address that this node serves. If that host is a cluster node, it has lost the
+ * address and may not know yet, so this node announces the address again immediately. For any other host an alarm is
+ * raised, and the address is defended so rarely that two defenders cannot answer each other forever (RFC 5227 section
+ * 2.4(c)).
+ */
+import type { Ms } from '../../input.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
+import { type AddressClaim, isOwnMac } from '../claim.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage, type FloatingAddress, findFloatingAddress } from '../floating-address.js';
+import { packageEpochIfAllowedToServe } from '../serving-permission.js';
+import { activeNicForNet, netsOfNic } from '../own-nets.js';
+import { startAnnouncementBurst, lastAnnouncedAt, announceOnce } from './announce.js';
+import type { AddressConflict } from './state.js';
+
+/** The minimum interval between defenses of an address (DEFEND_INTERVAL in RFC 5227 section 1.1). */
+const DEFEND_INTERVAL: Ms = 10_000;
+/**
+ * The delay from a conflicting host's last claim to our final announcement of the address (ANNOUNCE_INTERVAL in RFC
+ * 5227 section 1.1). It exceeds the one second for which Linux keeps the first of two claims (locktime).
+ */
+const FINAL_ANNOUNCEMENT_DELAY_MS: Ms = 2000;
+/** The time within which one of our own frames may come back through a switching loop. */
+const LOOP_ECHO_MS: Ms = 2000;
+/**
+ * The minimum interval between announcements that answer another cluster node's claim to the address. Such claims end
+ * by themselves.
+ */
+const REPEAT_MIN: Ms = 1000;
+
+/**
+ * Checks whether an address claim received on the NIC conflicts with an address that this node serves, and defends the
+ * address if so.
+ */
+export function checkForAddressConflict(context: TakeoverContext, nic: string, claim: AddressClaim): void {
+  const { world } = context;
+  const floating = findFloatingAddress(world.cluster, claim.address);
+  if (floating === undefined || !netsOfNic(world.self, nic).some(({ net }) => net === floating.net)) return;
+  if (
+    world.jobs[floating.package]?.state !== 'running' ||
+    packageEpochIfAllowedToServe(context, floating.package) === null
+  )
+    return;
+  if (!isOwnMac(world, claim.mac) || isDuplicateOfOurMac(context, floating, claim, nic))
+    defendAddress(context, floating, claim.mac, nic);
+}
+
+/**
+ * Returns whether another host uses both our address and our MAC. That is the case if the announcement arrives on the
+ * active NIC, because a switch never returns a frame to its sender. The network's other NICs receive our announcements
+ * all the time.
+ */
+function isDuplicateOfOurMac(
+  context: TakeoverContext,
+  { net, prefix, mac }: FloatingAddress,
+  claim: AddressClaim,
+  nic: string,
+): boolean {
+  const { state, now, world } = context;
+  if (!claim.gratuitous || nic !== activeNicForNet(context, net)) return false;
+  if (claim.mac !== mac && claim.mac !== world.host[nic]?.mac) return false;
+  return now - lastAnnouncedAt(state.announcer, net, prefix.address) > LOOP_ECHO_MS;
+}
+
+/** Defends a running package's address that another MAC has claimed. Logging and announcing are rate-limited. */
+export function defendAddress(context: TakeoverContext, floating: FloatingAddress, mac: string, nic: string): void {
+  const { state, now } = context;
+  const { net, prefix } = floating;
+  const { address } = prefix;
+  const peer = nodeOfMac(context, mac);
+  const known = state.floating.rivals[address];
+  const pauseMs = peer === null ? DEFEND_INTERVAL : REPEAT_MIN;
+  const isDue = known === undefined || now - known.toldAt >= pauseMs;
+  const isNew = known?.mac !== mac;
+  const lastWordAt = known?.lastWordAt ?? null;
+  const earliest = lastWordAt === null ? 0 : lastWordAt + DEFEND_INTERVAL;
+  const lastWordDue = peer === null ? Math.max(now + FINAL_ANNOUNCEMENT_DELAY_MS, earliest) : null;
+  const toldAt = isDue ? now : known.toldAt;
+  state.floating.rivals[address] = { mac, lastAt: now, toldAt, lastWordDue, lastWordAt };
+  state.floating.lookAt = Math.min(state.floating.lookAt ?? Infinity, lastWordDue ?? now + REPAIR_BACK_OFF_RESET_MS);
+  const about = { net, nic, address, package: floating.package, evidence: { mac } };
+  if (peer === null)
+    raiseTakeoverAlarm(context, `conflict ${address}`, 'address-conflict', conflictText(context, address, mac, net));
+  if (isDue || isNew) {
+    if (peer === null) logEvent(context, { event: 'address-conflict', cause: 'stranger', ...about });
+    else logEvent(context, { event: 'rival', cause: 'other-node', peer, ...about });
+  }
+  const active = activeNicForNet(context, net);
+  if (!isDue || active === null) return;
+  if (peer === null) announceOnce(state.announcer, now, { net, nic: active, address, cause: 'address-conflict' });
+  else startAnnouncementBurst(state.announcer, now, { net, nic: active, address, cause: 'rival' });
+}
+
+function conflictText({ world }: TakeoverContext, address: string, mac: string, net: string): string {
+  if (!isOwnMac(world, mac))
+    return `${address} is also used by another host, with the MAC address ${mac}, on network ${net}`;
+  return `${address} is announced by another host that uses this node's MAC address ${mac}, or network ${net} has a loop`;
+}
+
+function nodeOfMac({ state, peers }: TakeoverContext, mac: string): string | null {
+  const reported = Object.entries(state.floating.macs).find(([, macs]) => macs.includes(mac));
+  return reported?.[0] ?? peers.nodeOf(mac);
+}
+
+/**
+ * Announces an address once more after a conflicting host has fallen silent, because its claim remains in the network's
+ * neighbor caches. Conflicts that have ended are cleared.
+ */
+export function reannounceAfterConflictEnds(context: TakeoverContext): void {
+  const { rivals } = context.state.floating;
+  for (const [address, conflict] of Object.entries(rivals)) {
+    if (conflict.lastWordDue !== null && context.now >= conflict.lastWordDue)
+      sendFinalAnnouncement(context, address, conflict);
+    if (context.now < conflict.lastAt + REPAIR_BACK_OFF_RESET_MS) continue;
+    delete rivals[address];
+    clearTakeoverAlarm(context, `conflict ${address}`);
+  }
+}
+
+function sendFinalAnnouncement(context: TakeoverContext, address: string, conflict: AddressConflict): void {
+  const { world, state, now } = context;
+  Object.assign(conflict, { toldAt: now, lastWordAt: now, lastWordDue: null });
+  const floating = findFloatingAddress(world.cluster, address);
+  const nic = floating === undefined ? null : activeNicForNet(context, floating.net);
+  if (floating === undefined || nic === null) return;
+  announceOnce(state.announcer, now, { net: floating.net, nic, address, cause: 'address-conflict' });
+}
+
+/**
+ * Announces a package's addresses again once no other node may be serving it. With `quorum: none`, both nodes may serve
+ * during a partition, and the one that gives up may have announced last.
+ */
+export function reannounceAfterSplitBrain(context: TakeoverContext): void {
+  const { world, state, now, peers } = context;
+  const before = state.floating.shared;
+  const running = world.cluster.packages.filter(({ name }) => world.jobs[name]?.state === 'running');
+  const shared = running.filter((one) => peers.mayShare(one));
+  state.floating.shared = shared.map(({ name }) => name);
+  for (const one of running) {
+    if (shared.includes(one) || !before.includes(one.name)) continue;
+    for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, one.name)) {
+      const nic = activeNicForNet(context, net);
+      if (nic !== null)
+        startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'rival' });
+    }
+  }
+}
+
+export function addressConflictDeadline({ state }: TakeoverContext): Ms {
+  const times = Object.values(state.floating.rivals).map((x) =>
+    Math.min(x.lastAt + REPAIR_BACK_OFF_RESET_MS, x.lastWordDue ?? Infinity),
+  );
+  return Math.min(Infinity, ...times);
+}

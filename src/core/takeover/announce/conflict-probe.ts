@@ -1,0 +1,61 @@
+/**
+ * Probes for conflicting hosts. A host that has one of our addresses and only answers requests is noticed by nobody but
+ * the clients that it answers, and it attracts all new clients. The owner of an address therefore probes for it
+ * periodically, in a way that changes no neighbor cache (RFC 5227 section 1.1). Any host that answers is handled as a
+ * conflict.
+ *
+ * A probe is sent from the NIC that holds the address, with that NIC's own MAC, so that the reply reaches it whichever
+ * MAC the address has.
+ */
+import { buildAddressProbeFrame } from '../../health/target.js';
+import type { Ms } from '../../input.js';
+import type { TakeoverContext } from '../context.js';
+import type { FloatingAddress } from '../floating-address.js';
+import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import { runningAddressesOnNet } from './refresh.js';
+
+/** The interval between probes for one address, if there are only a few. */
+const PROBE_INTERVAL_MS: Ms = 10_000;
+/** The minimum interval between two probes on one network, however many addresses it has. */
+const PAUSE_MIN: Ms = 250;
+/** The share of a network's announcement rate limit that these probes may use. */
+const RATE_SHARE = 1 / 10;
+
+export function probeForConflicts(context: TakeoverContext): void {
+  const { world, state, now } = context;
+  const seeking = (state.floating.seeking ??= {});
+  for (const { net } of world.self.nets) {
+    const known = seeking[net];
+    if (known !== undefined && known.dueAt > now) continue;
+    const running = runningAddressesOnNet(context, net);
+    if (running.length === 0) {
+      delete seeking[net];
+      continue;
+    }
+    if (known !== undefined) sendProbe(context, net, nextAddressToProbe(context, running, known.next));
+    seeking[net] = { dueAt: now + pauseMs(context, net, running.length), next: (known?.next ?? -1) + 1 };
+  }
+}
+
+function pauseMs({ world }: TakeoverContext, net: string, addresses: number): Ms {
+  const rate = findNetConfig(world, net)?.announceRate;
+  return Math.max(PROBE_INTERVAL_MS / addresses, PAUSE_MIN, rate === undefined ? 0 : 1000 / (rate * RATE_SHARE));
+}
+
+/**
+ * Returns the next address to probe, in rotation. With many addresses each is probed rarely, so every second probe
+ * checks whether a known conflict has ended.
+ */
+function nextAddressToProbe({ state }: TakeoverContext, running: FloatingAddress[], next: number): FloatingAddress {
+  const claimed = running.filter(({ prefix }) => prefix.address in state.floating.rivals);
+  if (claimed.length === 0) return running[next % running.length]!;
+  const list = next % 2 === 0 ? running : claimed;
+  return list[Math.floor(next / 2) % list.length]!;
+}
+
+function sendProbe(context: TakeoverContext, net: string, { prefix }: FloatingAddress): void {
+  const nic = activeNicForNet(context, net);
+  const observed = nic === null ? undefined : context.world.host[nic];
+  if (nic === null || !observed?.carrier) return;
+  context.out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(observed, prefix.family, prefix.address) });
+}

@@ -1,0 +1,48 @@
+/**
+ * Announces every running address periodically, spread evenly over `announceEvery`, so that no neighbor cache forgets
+ * it or stays wrong for long.
+ */
+import type { Ms } from '../../input.js';
+import type { TakeoverContext } from '../context.js';
+import { type FloatingAddress, floatingAddresses } from '../floating-address.js';
+import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import { announceOnce } from './announce.js';
+import type { PeriodicAnnouncementSchedule } from './state.js';
+
+export function runningAddressesOnNet({ world }: TakeoverContext, net: string): FloatingAddress[] {
+  return floatingAddresses(world.cluster).filter((x) => x.net === net && world.jobs[x.package]?.state === 'running');
+}
+
+export function refreshAnnouncements(context: TakeoverContext): void {
+  const { world, state, now } = context;
+  const { refresh } = state.floating;
+  for (const { net } of world.self.nets) {
+    const known = refresh[net];
+    if (known !== undefined && known.dueAt > now) continue;
+    const running = runningAddressesOnNet(context, net);
+    const everyMs = findNetConfig(world, net)?.announceEveryMs;
+    if (running.length === 0 || everyMs === undefined) {
+      delete refresh[net];
+      continue;
+    }
+    const pauseMs = everyMs / running.length;
+    if (known === undefined) {
+      refresh[net] = { dueAt: now + pauseMs, next: 0 };
+      continue;
+    }
+    const floating = running[known.next % running.length];
+    const nic = activeNicForNet(context, net);
+    if (floating && nic !== null)
+      announceOnce(state.announcer, now, { net, nic, address: floating.prefix.address, cause: 'refresh' });
+    refresh[net] = {
+      dueAt: Math.max(known.dueAt + pauseMs, now + pauseMs / 2),
+      next: (known.next + 1) % running.length,
+    };
+  }
+}
+
+export function nextPeriodicAnnouncementAt(refresh: Readonly<Record<string, PeriodicAnnouncementSchedule>>): Ms {
+  let at = Infinity;
+  for (const key in refresh) at = Math.min(at, refresh[key]!.dueAt);
+  return at;
+}

@@ -1,0 +1,102 @@
+/**
+ * Applies the sysctl settings that each NIC needs. They are set once, when the NIC is first observed, and restored at a
+ * clean stop. If something changes them later, `baton doctor` reports it.
+ */
+import { configuredNicNames } from '../health/nic-index.js';
+import type { NicObservation } from '../input.js';
+import { logEvent } from './alarms.js';
+import { startAnnouncementBurst } from './announce/announce.js';
+import type { TakeoverContext } from './context.js';
+import { withoutNicResources } from './owned-resources.js';
+import { primaryAndStandbyNics } from './own-nets.js';
+import { requestKernelChange } from './pending-changes.js';
+import { buildRunDirectoryRecord } from './run-record.js';
+import { type SysctlChange, sysctlsToUndoForRole, sysctlStep, requiredSysctlChanges } from './settings.js';
+
+/** Applies the sysctls to the newly observed NICs, including a new device under an old name. */
+export function applyNicSysctls(context: TakeoverContext, nics: readonly NicObservation[]): void {
+  const { world, state } = context;
+  const mine = configuredNicNames(world.self);
+  const changes: SysctlChange[][] = [];
+  for (const observed of nics.filter(({ nic }) => mine.includes(nic))) {
+    const key = `${observed.nic} ${observed.ifindex}`;
+    if (state.settingsDone.includes(key)) continue;
+    state.settingsDone = [...state.settingsDone.filter((x) => !x.startsWith(`${observed.nic} `)), key];
+    if (state.ledger.settings.some((x) => x.nic === observed.nic && x.ifindex !== observed.ifindex)) {
+      const settings = state.ledger.settings.filter((x) => x.nic !== observed.nic);
+      state.ledger = { ...withoutNicResources(state.ledger, observed.nic), settings };
+    }
+    const role = world.self.nets.some((own) => own.standby.includes(observed.nic)) ? 'standby' : 'primary';
+    const wanted = requiredSysctlChanges(observed, role);
+    const undone = sysctlsToUndoForRole(observed, role, state.ledger.settings);
+    state.ledger = {
+      ...state.ledger,
+      settings: [...without(state.ledger.settings, [...wanted, ...undone]), ...wanted],
+    };
+    if (wanted.length + undone.length > 0) changes.push([...wanted, ...undone]);
+  }
+  if (changes.length === 0) return;
+  // Save the original values to the run directory only once, with the first change, because that file is large with
+  // hundreds of NICs.
+  const record = buildRunDirectoryRecord(context);
+  changes.forEach((records, i) => {
+    const steps = records.map((x) => sysctlStep(x, x.value));
+    const undo = records.map((x) => sysctlStep(x, x.original));
+    requestKernelChange(context, { for: 'settings', records }, { steps, undo, ...(i === 0 && { record }) });
+  });
+}
+
+function without(settings: SysctlChange[], records: SysctlChange[]): SysctlChange[] {
+  const names = new Set(records.map((x) => `${x.nic} ${x.name}`));
+  return settings.filter((x) => !names.has(`${x.nic} ${x.name}`));
+}
+
+/** Handles the kernel's response to a sysctl change. */
+export function handleSysctlResult(context: TakeoverContext, records: SysctlChange[], failure: string | null): void {
+  const { state } = context;
+  const nic = records[0]?.nic ?? '';
+  const evidence = Object.fromEntries(
+    records.map((x) => [x.name.replace('{nic}', x.nic), `${x.original} → ${x.value}`]),
+  );
+  if (failure === null) {
+    logEvent(context, { event: 'settings', nic, cause: 'needed', evidence });
+    reannounceAfterArpIgnore(context, nic);
+  } else {
+    state.ledger = { ...state.ledger, settings: without(state.ledger.settings, records) };
+    const refused = records.map((x) => `${x.nic} ${x.ifindex} ${x.name}`);
+    state.settingsRefused = [...new Set([...(state.settingsRefused ?? []), ...refused])];
+    logEvent(context, { event: 'settings', nic, cause: 'refused', evidence: { ...evidence, failure } });
+  }
+}
+
+/**
+ * Announces the active NIC's addresses again. Until `arp_ignore` was set, a standby also answered ARP for them, and
+ * hosts that learned its MAC still send there, where `rp_filter` drops the packets.
+ */
+function reannounceAfterArpIgnore({ world, state, now }: TakeoverContext, nic: string): void {
+  for (const own of world.self.nets.filter((x) => primaryAndStandbyNics(x).includes(nic))) {
+    const net = state.nets[own.net];
+    if (!net || net.active === nic) continue;
+    const addresses = net.portfolio.addresses.filter((x) => x.family === 4);
+    for (const { local } of addresses)
+      startAnnouncementBurst(state.announcer, now, {
+        net: own.net,
+        nic: net.active,
+        address: local,
+        cause: 'settings',
+      });
+  }
+}
+
+/**
+ * Returns the sysctls of these NICs that must be restored, which are the ones that nothing else has changed. One that
+ * still shows its original value is included, because the observation may predate baton's change and rewriting the
+ * original is harmless.
+ */
+export function sysctlsToRestore({ world, state }: TakeoverContext, nics: readonly string[]): SysctlChange[] {
+  return state.ledger.settings.filter((x) => {
+    const observed = world.host[x.nic];
+    if (!nics.includes(x.nic) || observed?.ifindex !== x.ifindex) return false;
+    return [x.value, x.original].includes(observed.settings[x.name] ?? '');
+  });
+}

@@ -1,0 +1,102 @@
+/** A configured floating address. Every node knows all of them, whichever node holds them. */
+import { memoizeByObject } from '../computed-once.js';
+import type { Cluster, IpPrefix } from '../../config/cluster.js';
+import { samePrefix } from '../wire/ip.js';
+import type { Address } from '../input.js';
+import { BATON_ADDRESS_PROTOCOL, addressKey, IFA_F_NOPREFIXROUTE, IFA_F_NODAD } from './identity.js';
+
+export interface FloatingAddress {
+  package: string;
+  net: string;
+  prefix: IpPrefix;
+  /** Whether the kernel may choose the address as the source of new connections. */
+  source: boolean;
+  /** The address's own MAC, which moves with it. If absent, it uses the MAC of the NIC that holds it. */
+  mac?: string;
+}
+
+/** Indexes the floating addresses of a configuration, in configuration order. */
+const floatingIndex = memoizeByObject((cluster: Cluster) => {
+  const byPackage = new Map(
+    cluster.packages.map(({ name, resources }) => [
+      name,
+      resources.flatMap((resource): FloatingAddress[] => {
+        if (resource.kind !== 'address') return [];
+        const { net, address: prefix, source, mac } = resource;
+        return [{ package: name, net, prefix, source, ...(mac !== undefined && { mac }) }];
+      }),
+    ]),
+  );
+  const all = [...byPackage.values()].flat();
+  const macs = new Set(all.flatMap(({ mac }) => mac ?? []));
+  const nets = [...new Set(all.map(({ net }) => net))];
+  return { all, macs, nets, byAddress: new Map(all.map((floating) => [floating.prefix.address, floating])), byPackage };
+});
+
+export function floatingAddresses(cluster: Cluster): readonly FloatingAddress[] {
+  return floatingIndex(cluster).all;
+}
+
+/** Returns the networks that have floating addresses. */
+export function floatingNets(cluster: Cluster): readonly string[] {
+  return floatingIndex(cluster).nets;
+}
+
+/** Returns the MAC addresses that move with floating addresses. */
+export function floatingMacs(cluster: Cluster): ReadonlySet<string> {
+  return floatingIndex(cluster).macs;
+}
+
+/** Returns all floating addresses in canonical form, without prefix lengths. */
+export function floatingAddressStrings(cluster: Cluster): string[] {
+  return floatingAddresses(cluster).map(({ prefix }) => prefix.address);
+}
+
+/** Looks up a floating address. `address` must be in canonical form, without a prefix length. */
+export function findFloatingAddress(cluster: Cluster, address: string): FloatingAddress | undefined {
+  return floatingIndex(cluster).byAddress.get(address);
+}
+
+export function floatingAddressesOfPackage(cluster: Cluster, name: string): readonly FloatingAddress[] {
+  return floatingIndex(cluster).byPackage.get(name) ?? [];
+}
+
+/**
+ * Returns a floating address as it is added to the kernel. Duplicate address detection is off, because it would leave
+ * the address unreachable for a second or two. The address is deprecated immediately if it must not be chosen as a
+ * source (RFC 4862 section 5.5.4). The lifetime is in whole seconds. It gets a prefix route only if none of the node's
+ * `stationary` addresses already reaches its subnet.
+ */
+export function floatingKernelAddress(
+  { prefix, source }: FloatingAddress,
+  validS: number,
+  stationary: readonly Address[],
+): Address {
+  const { family, address, prefixLength } = prefix;
+  const isReached = stationary.some((own) => own.family === family && samePrefix(own.local, address, own.prefixLength));
+  return {
+    family,
+    local: address,
+    prefixLength,
+    scope: 0,
+    flags: isReached ? IFA_F_NODAD | IFA_F_NOPREFIXROUTE : IFA_F_NODAD,
+    protocol: BATON_ADDRESS_PROTOCOL,
+    validS,
+    preferredS: source ? validS : 0,
+  };
+}
+
+/**
+ * Returns whether a baton daemon added the address. Before Linux 5.18 the kernel stores no protocol tag (IFA_PROTO), so
+ * a finite lifetime is used instead, which manually added addresses do not have.
+ */
+export function isAddedByBaton({ protocol, validS }: Address): boolean {
+  return protocol === undefined ? validS !== undefined : protocol === BATON_ADDRESS_PROTOCOL;
+}
+
+/** Returns a key for an address on a NIC, which distinguishes addresses exactly as the kernel does. */
+export function nicAddressKey(nic: string, address: Address): string {
+  return `${nic} ${addressKey(address)}`;
+}
+
+export const FLOATING_LIFETIME_S = 30;

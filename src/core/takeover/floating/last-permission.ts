@@ -1,0 +1,40 @@
+/**
+ * Remembers which packages this node was allowed to serve, and until when, at the last evaluation of the floating
+ * addresses. While that stays the same, no new evaluation is needed.
+ */
+import type { Ms } from '../../input.js';
+import { compareVersions, type StateVersion } from '../../membership/cluster-state.js';
+import type { PermissionToServePackages } from '../context.js';
+import type { PermissionToServeSnapshot } from './state.js';
+
+export function snapshotPermissionToServe({
+  leaseEnd,
+  may,
+  document,
+}: PermissionToServePackages): PermissionToServeSnapshot {
+  return { leaseEnd, may, version: document?.version ?? null };
+}
+
+/** Returns whether the saved permission to serve packages is still valid, which it is until its lease ends. */
+export function isPermissionToServeUnexpired({ leaseEnd }: PermissionToServeSnapshot, now: Ms): boolean {
+  return leaseEnd === null || now < leaseEnd;
+}
+
+export function isSamePermissionToServe(
+  { leaseEnd, may, version }: PermissionToServeSnapshot,
+  now: PermissionToServePackages,
+): boolean {
+  if ((leaseEnd === null) !== (now.leaseEnd === null) || !isSame(version, now.document?.version ?? null)) return false;
+  let isIdle = true;
+  for (const name in may) {
+    isIdle = false;
+    if (!isSame(may[name]!, now.may[name] ?? null)) return false;
+  }
+  for (const name in now.may) if (may[name] === undefined) return false;
+  // Compare the lease ends only if a package may be served, because otherwise a lease extension changes nothing.
+  return isIdle || leaseEnd === now.leaseEnd;
+}
+
+function isSame(one: StateVersion | null, other: StateVersion | null): boolean {
+  return one === null || other === null ? one === other : compareVersions(one, other) === 0;
+}

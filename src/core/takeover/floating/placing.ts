@@ -1,0 +1,392 @@
+/**
+ * Reconciles the floating addresses in the kernel: where each should be, where it is or is about to be, and the steps
+ * in between.
+ *
+ *   desired ───┐
+ *   requested ─┼──difference──▶ change-host ──▶ counts as requested until the NIC is observed after the result
+ *   observed ──┘
+ *
+ * A requested change counts as done when computing the next difference, because the netlink worker applies changes in
+ * order. A requested removal does not count as done when asking whether the kernel may have the address (rule N5).
+ */
+import type { ErrorCode } from '../../cause.js';
+import type { KernelNetworkChange } from '../../action.js';
+import { memoizeByObject } from '../../computed-once.js';
+import { samePrefix } from '../../wire/ip.js';
+import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
+import { backOffDelayMs } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import {
+  type FloatingAddress,
+  floatingAddresses,
+  findFloatingAddress,
+  nicAddressKey,
+  floatingKernelAddress,
+} from '../floating-address.js';
+import {
+  detachRoutesFromLeavingSources,
+  enablePromoteSecondaries,
+  markSecondariesRemoved,
+} from '../dependent-addresses.js';
+import { hasFailedDad } from '../identity.js';
+import { targetInterfaceFor } from '../mac/target-interface.js';
+import { requestKernelChange } from '../pending-changes.js';
+import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { countDroppedInput } from '../state.js';
+import { isWaitingForHostScripts } from '../switch/host-scripts.js';
+import { hasAddressExpired, addressLifetimeS, mustRenewAddress } from './lifetime.js';
+import { withPrefixLengthForReplies } from './reply-route.js';
+import type { RequestedAddressChange } from './state.js';
+import { isRepairDelayed, recordTampering, wasLostWithLink } from './tampering.js';
+
+const RETRY_FIRST: Ms = 50;
+const RETRY_LONGEST: Ms = 10_000;
+/** If the kernel's state of a changed NIC has not been reported within this time, it is read explicitly. */
+const OBSERVATION_TIMEOUT_MS: Ms = 1000;
+
+/** Returns the key of the alarm about the kernel refusing a change to that address. */
+function refusalKey(address: string): string {
+  return `floating refused ${address}`;
+}
+
+export interface AddressLocation {
+  nic: string;
+  address: Address;
+}
+
+/** Returns where each floating address will be once all requested changes are done. */
+function expectedLocations({ world, state }: TakeoverContext): Map<string, AddressLocation[]> {
+  const found = new Map<string, AddressLocation[]>();
+  const put = (location: AddressLocation): void => {
+    const known = found.get(location.address.local);
+    if (known) known.push(location);
+    else found.set(location.address.local, [location]);
+  };
+  const { ordered } = state.floating;
+  for (const nic of floatingInterfaceNames(world)) {
+    for (const address of world.host[nic]?.addresses ?? []) {
+      if (findFloatingAddress(world.cluster, address.local) && !(nicAddressKey(nic, address) in ordered))
+        put({ nic, address });
+    }
+  }
+  for (const { nic, address, does } of Object.values(ordered)) if (does === 'add') put({ nic, address });
+  return found;
+}
+
+/**
+ * Puts each of the `served` addresses on its interface and removes all others, except the addresses of the `spared`
+ * packages.
+ */
+export function reconcileAddresses(
+  context: TakeoverContext,
+  served: ReadonlySet<FloatingAddress>,
+  spared: ReadonlySet<string>,
+): void {
+  const there = expectedLocations(context);
+  const adds: KernelNetworkChange[] = [];
+  const first: KernelNetworkChange[] = [];
+  const deletes: KernelNetworkChange[] = [];
+  const used = new Set<string>();
+  const leaving = new Set<string>();
+  for (const floating of floatingAddresses(context.world.cluster)) {
+    if (spared.has(floating.package)) continue;
+    const found = there.get(floating.prefix.address) ?? [];
+    const isServed = served.has(floating);
+    const isPlaced = isServed && !waitsForHost(context, floating, found);
+    const nic = isPlaced ? targetInterfaceFor(context, floating) : null;
+    const intendedNic = isPlaced ? targetInterfaceFor(context, floating, true) : null;
+    const kept = found.find((location) => intendedNic !== null && isAt(location, intendedNic, floating));
+    for (const location of found) {
+      enablePromoteSecondaries(context, location.nic, location.address);
+      if (location === kept && !hasFailedDad(location.address)) continue;
+      if (!mayRemove(context, floating, location)) continue;
+      if (!isServed) leaving.add(location.address.local);
+      (location === kept ? first : deletes).push({
+        do: 'delete-address',
+        nic: location.nic,
+        address: location.address,
+      });
+    }
+    if (nic === null) {
+      if (found.length === 0) clearTakeoverAlarm(context, refusalKey(floating.prefix.address));
+      continue;
+    }
+    used.add(nic);
+    const step =
+      kept && !hasFailedDad(kept.address) ? renewal(context, floating, kept) : addition(context, floating, nic);
+    if (step !== null) adds.push(step);
+  }
+  detachRoutesFromLeavingSources(context, leaving);
+  requestSteps(context, [...first, ...macvlanUpSteps(context, used), ...adds, ...deletes]);
+}
+
+/**
+ * Returns whether the address must wait while a network script reconfigures the NIC. An address that the script flushed
+ * stays off, and that does not count as tampering. An IPv4 address that came back before the node's own would become
+ * the primary address of their subnet, which would then have no route.
+ */
+function waitsForHost(context: TakeoverContext, floating: FloatingAddress, found: readonly AddressLocation[]): boolean {
+  const { world, state, now } = context;
+  const net = state.nets[floating.net];
+  if (net === undefined || !isWaitingForHostScripts(net, now) || targetInterfaceFor(context, floating) !== net.active)
+    return false;
+  const { family, address, prefixLength } = floating.prefix;
+  const sharesSubnet = net.portfolio.addresses.some(
+    (own) => family === 4 && own.prefixLength === prefixLength && samePrefix(own.local, address, prefixLength),
+  );
+  if (found.some(({ nic }) => nic === net.active)) return sharesSubnet && !world.host[net.active]!.admin;
+  delete state.floating.until[nicAddressKey(net.active, { family, local: address, prefixLength, scope: 0, flags: 0 })];
+  return sharesSubnet || world.jobs[floating.package]?.state === 'running';
+}
+
+/** Returns the steps that bring up the macvlans in use. Macvlans stay down until they are needed. */
+function macvlanUpSteps({ world }: TakeoverContext, used: ReadonlySet<string>): KernelNetworkChange[] {
+  return [...used]
+    .filter((nic) => world.host[nic]?.below !== undefined && !world.host[nic].admin && !(nic in world.moving))
+    .map((nic) => ({ do: 'set-link', nic, up: true }));
+}
+
+function isAt({ nic, address }: AddressLocation, wanted: string, { prefix }: FloatingAddress): boolean {
+  if (nic !== wanted || address.local !== prefix.address) return false;
+  return address.family === 6 || address.prefixLength === prefix.prefixLength;
+}
+
+/**
+ * Returns whether the address may be removed from the interface now. One that another program added is recorded as
+ * tampering.
+ */
+function mayRemove(context: TakeoverContext, floating: FloatingAddress, { nic, address }: AddressLocation): boolean {
+  const { state, now } = context;
+  const key = nicAddressKey(nic, address);
+  const refusal = state.floating.refusals[key];
+  if (refusal !== undefined) return now >= refusal.until;
+  if (key in state.floating.until || key in state.floating.ordered) return true;
+  if (isRepairDelayed(context, floating)) return false;
+  recordTampering(context, floating, nic, 'put-by-other');
+  return true;
+}
+
+function stationaryOn({ state }: TakeoverContext, { net }: FloatingAddress): readonly Address[] {
+  return state.nets[net]?.portfolio.addresses ?? [];
+}
+
+function addition(context: TakeoverContext, floating: FloatingAddress, nic: string): KernelNetworkChange | null {
+  const { state, now } = context;
+  const validS = addressLifetimeS(context);
+  if (validS <= 0) return null;
+  const address = floatingKernelAddress(
+    withPrefixLengthForReplies(context, floating),
+    validS,
+    stationaryOn(context, floating),
+  );
+  const key = nicAddressKey(nic, address);
+  if ((state.floating.refusals[key]?.until ?? 0) > now) return null;
+  const until = state.floating.until[key];
+  // baton added the address, did not remove it, and it has not expired, so another program must have removed it.
+  if (until !== undefined && !hasAddressExpired(until, now)) {
+    if (isRepairDelayed(context, floating)) return null;
+    recordTampering(context, floating, nic, 'removed-by-other');
+  }
+  delete state.floating.until[key];
+  return { do: 'add-address', nic, address };
+}
+
+function renewal(
+  context: TakeoverContext,
+  floating: FloatingAddress,
+  { nic, address }: AddressLocation,
+): KernelNetworkChange | null {
+  const key = nicAddressKey(nic, address);
+  const { refusals, ordered } = context.state.floating;
+  // Do not renew an address whose change is still pending or has failed, because it may not be there.
+  if ((ordered[key] !== undefined && ordered[key].outcome !== 'done') || (refusals[key]?.until ?? 0) > context.now)
+    return null;
+  if (!mustRenewAddress(context, key, nic, address)) return null;
+  const renewed = floatingKernelAddress(floating, addressLifetimeS(context), stationaryOn(context, floating));
+  // Keep the existing prefix length, because IPv6 identifies an address without it and does not change it on renewal.
+  return { do: 'add-address', nic, address: { ...renewed, prefixLength: address.prefixLength }, renew: true };
+}
+
+function requestSteps(context: TakeoverContext, steps: KernelNetworkChange[]): void {
+  if (steps.length === 0) return;
+  const { state, now } = context;
+  const { floating } = state;
+  const id = requestKernelChange(
+    context,
+    { for: 'floating' },
+    { steps },
+    steps.every((step) => isOffDeadMacvlan(context, step)),
+  );
+  steps.forEach((step, i) => {
+    if (step.do !== 'add-address' && step.do !== 'delete-address') return;
+    const { nic, address } = step;
+    const key = nicAddressKey(nic, address);
+    const does = step.do === 'add-address' ? 'add' : 'delete';
+    const renew = step.do === 'add-address' && step.renew === true;
+    floating.ordered[key] = { change: id, step: i, nic, address, does, renew, outcome: null, at: now };
+    if (does === 'delete') delete floating.until[key];
+  });
+}
+
+/**
+ * Returns whether the step removes an address from a macvlan whose NIC has no carrier. Such a step runs ahead of the
+ * interface failover, because the address is useless there, and its MAC can be tested on another NIC only after the
+ * removal.
+ */
+function isOffDeadMacvlan({ world, verdict }: TakeoverContext, step: KernelNetworkChange): boolean {
+  const below = step.do === 'delete-address' ? world.host[step.nic]?.below : undefined;
+  return below !== undefined && verdict(below).reason === 'carrier';
+}
+
+/** Records the kernel's response to an address change. Returns the addresses that it newly added. */
+export function recordAddressChangeResult(
+  context: TakeoverContext,
+  id: number,
+  failed: KernelStepFailure | undefined,
+): AddressLocation[] {
+  const { state, now } = context;
+  const { floating } = state;
+  const added: AddressLocation[] = [];
+  for (const [key, ordered] of Object.entries(floating.ordered)) {
+    if (ordered.change !== id) continue;
+    const isDone = failed === undefined || ordered.step < failed.step;
+    if (isDone && ordered.does === 'add') {
+      floating.until[key] = ordered.at + (ordered.address.validS ?? 0) * 1000;
+      if (!ordered.renew) added.push(ordered);
+    } else if (!isDone && ordered.does === 'delete') floating.until[key] = ordered.at;
+    if (isDone && ordered.does === 'delete') markSecondariesRemoved(context, ordered.nic, ordered.address);
+    ordered.outcome = isDone ? 'done' : 'failed';
+    ordered.at = now;
+    if (!isDone) continue;
+    delete floating.refusals[key];
+    clearTakeoverAlarm(context, refusalKey(ordered.address.local));
+  }
+  if (failed !== undefined) refuse(context, id, failed);
+  return added;
+}
+
+/** Schedules a retry of the refused step with increasing delay. The steps after it are retried immediately. */
+function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure): void {
+  const { state, now, world } = context;
+  const left = Object.entries(state.floating.ordered).filter(([, x]) => x.change === id && x.outcome === 'failed');
+  const refused = left.filter(([, { step }]) => step === failed.step);
+  for (const [key, { nic, address, does }] of refused.length > 0 ? refused : left) {
+    const times = (state.floating.refusals[key]?.times ?? 0) + 1;
+    state.floating.refusals[key] = { times, until: now + backOffDelayMs(times - 1, RETRY_FIRST, RETRY_LONGEST) };
+    const owner = findFloatingAddress(world.cluster, address.local)?.package ?? '';
+    const evidence = { does, text: failed.text, times };
+    logEvent(context, {
+      event: 'switch-failed',
+      nic,
+      address: address.local,
+      package: owner,
+      cause: failed.code as ErrorCode,
+      evidence,
+    });
+    const text =
+      `the kernel refused to ${does} the virtual IP ${address.local} on ${nic}: ${failed.code} ${failed.text}`.trim();
+    raiseTakeoverAlarm(context, refusalKey(address.local), 'switch-failed', text);
+  }
+}
+
+/**
+ * Handles new observations of these interfaces. Completed changes are now visible and no longer tracked, and addresses
+ * that expired or were lost with the link are forgotten.
+ */
+export function handleInterfacesObserved(context: TakeoverContext, nics: readonly string[]): void {
+  const { world, state, now } = context;
+  const { ordered, until, unlit } = state.floating;
+  const observedNics = new Set(nics);
+  for (const [key, { nic, outcome }] of Object.entries(ordered)) {
+    if (outcome !== null && observedNics.has(nic)) delete ordered[key];
+  }
+  for (const nic of nics) {
+    const observed = world.host[nic];
+    const ended = Object.keys(until).filter(
+      (key) =>
+        key.startsWith(`${nic} `) &&
+        !(key in ordered) &&
+        (hasAddressExpired(until[key]!, now) || wasLostWithLink(context, observed, key)),
+    );
+    const kept = new Set(ended.length === 0 ? [] : observed?.addresses.map((address) => nicAddressKey(nic, address)));
+    for (const key of ended) if (!kept.has(key)) delete until[key];
+    if (unlit?.includes(nic) && (observed === undefined || (observed.admin && observed.carrier)))
+      state.floating.unlit = state.floating.unlit!.filter((other) => other !== nic);
+  }
+}
+
+export function requestOverdueNicObservations({ state, now, out }: TakeoverContext): void {
+  const late = new Set<string>();
+  for (const ordered of Object.values(state.floating.ordered)) {
+    if (ordered.outcome === null || now - ordered.at < OBSERVATION_TIMEOUT_MS) continue;
+    ordered.at = now;
+    late.add(ordered.nic);
+  }
+  if (late.size === 0) return;
+  out.push({ kind: 'observe', nics: [...late] });
+  countDroppedInput(state, 'look-late');
+}
+
+/**
+ * Returns whether the kernel has, or may have, any of these addresses. An address counts as gone once the kernel
+ * acknowledges its deletion (rule N5), because the last reading of that NIC is older. If another program adds the
+ * address back afterwards, that is detected as usual, and baton's nftables rules block it.
+ */
+export function mayKernelHaveAnyAddress(
+  { world, state }: Pick<TakeoverContext, 'world' | 'state'>,
+  addresses: readonly FloatingAddress[],
+): boolean {
+  const mine = new Set(addresses.map(({ prefix }) => prefix.address));
+  const { ordered } = state.floating;
+  const isGone = (known: RequestedAddressChange | undefined): boolean =>
+    known?.does === 'delete' && known.outcome === 'done';
+  if (Object.values(ordered).some((known) => mine.has(known.address.local) && !isGone(known))) return true;
+  return floatingInterfaceNames(world).some((nic) =>
+    world.host[nic]?.addresses.some(
+      (address) => mine.has(address.local) && !isGone(ordered[nicAddressKey(nic, address)]),
+    ),
+  );
+}
+
+/** Returns whether each address is on the interface where it belongs. */
+export function areAddressesInPlace(context: TakeoverContext, addresses: readonly FloatingAddress[]): boolean {
+  return addresses.every((floating) => {
+    const location = targetInterfaceFor(context, floating);
+    return location !== null && isAddressOnNic(context, location, floating);
+  });
+}
+
+/**
+ * Returns whether the address is on that NIC, by the latest information. Until the NIC is observed again, that is the
+ * result of the last change.
+ */
+export function isAddressOnNic({ world, state }: TakeoverContext, nic: string, floating: FloatingAddress): boolean {
+  const { address, prefixLength, family } = floating.prefix;
+  const key = nicAddressKey(nic, { family, local: address, prefixLength, scope: 0, flags: 0 });
+  const ordered = state.floating.ordered[key];
+  if (ordered !== undefined) {
+    return ordered.does === 'add' && (ordered.outcome === 'done' || ordered.renew);
+  }
+  const observed = world.host[nic];
+  return observed !== undefined && usableAddressKeys(observed).has(key);
+}
+
+/**
+ * Caches the keys of a NIC's usable addresses, because they are queried for every address of a package and before every
+ * announcement.
+ */
+const usableAddressKeys = memoizeByObject(
+  ({ nic, addresses }: NicObservation): ReadonlySet<string> =>
+    new Set(addresses.filter((address) => !hasFailedDad(address)).map((address) => nicAddressKey(nic, address))),
+);
+
+/** Returns the next time at which a retry or an observation is due, or Infinity if none is. */
+export function addressChangeDeadline({ state, now }: TakeoverContext): Ms {
+  const { refusals, ordered } = state.floating;
+  let at = Infinity;
+  for (const { until } of Object.values(refusals)) if (until > now) at = Math.min(at, until);
+  for (const each of Object.values(ordered))
+    if (each.outcome !== null) at = Math.min(at, each.at + OBSERVATION_TIMEOUT_MS);
+  return at;
+}

@@ -1,0 +1,153 @@
+/** Defines the state of this node's floating addresses, as plain data. */
+import type { DecisionInputs } from '../../equality.js';
+import type { Address, Ms } from '../../input.js';
+import type { StateVersion } from '../../membership/cluster-state.js';
+import type {
+  AddressProbesForPeersState,
+  PeriodicAnnouncementSchedule,
+  AddressConflict,
+  AnnouncementVerificationState,
+} from '../announce/state.js';
+import { type MacvlanState, initialMacTestState, type MacReachabilityTestsState } from '../mac/state.js';
+
+/**
+ * The addresses that the gate (baton's nftables rules) lets through, and until when. It blocks all floating addresses
+ * if `leaseEnd` is null.
+ */
+export interface DesiredGateState {
+  held: string[];
+  leaseEnd: Ms | null;
+}
+
+export interface GateState {
+  /**
+   * The last nftables write that the kernel acknowledged. It is null if there has been no write since the daemon
+   * started.
+   */
+  known: DesiredGateState | null;
+  /** The nftables writes that are not answered yet. The answer to a later write also covers the earlier ones. */
+  pending: (DesiredGateState & { id: number })[];
+  /** The addresses that a failed nftables write may have unblocked anyway, since the last acknowledged write. */
+  doubtful: string[];
+  /** The number of consecutive nftables writes that were refused. */
+  refusals: number;
+  retryAt: Ms;
+  /** The addresses of the refused nftables write. A write with different addresses need not wait for the retry delay. */
+  refused: string;
+  /** Whether the rules were flushed while a write was in flight, so that its effect is unknown and it must be repeated. */
+  again: boolean;
+  lostAt: Ms | null;
+}
+
+/** The latest requested change of one address on one NIC, kept until its effect has been observed. */
+export interface RequestedAddressChange {
+  change: number;
+  /** The index of this address's step in the batch of kernel changes that was requested. */
+  step: number;
+  nic: string;
+  address: Address;
+  does: 'add' | 'delete';
+  /** Whether the address was already there and only its lifetime is renewed. */
+  renew: boolean;
+  /** The result of the change. It is null until the kernel has answered. */
+  outcome: 'done' | 'failed' | null;
+  /** The time of the request, and later the time of the answer. */
+  at: Ms;
+}
+
+export interface RefusedAddressChangeBackOff {
+  times: number;
+  until: Ms;
+}
+
+export interface AddressTamperingRecord {
+  times: number;
+  holdUntil: Ms;
+}
+
+export interface FloatingAddressesState {
+  /**
+   * Maps each floating address that could not answer clients on this node, for example for lack of a route, to the time
+   * at which that began.
+   */
+  unanswerable?: Record<string, Ms>;
+  startedAt: Ms;
+  /**
+   * The packages whose addresses an earlier daemon left. They stay until there is a lease, or until that daemon's lease
+   * must have expired.
+   */
+  adopting: string[];
+  /** The last reported end of the lease, which is needed to compute the deadline. */
+  leaseEnd: Ms | null;
+  gate: GateState;
+  /** The requested address changes, keyed by NIC and address. */
+  ordered: Record<string, RequestedAddressChange>;
+  /** The expiry time that baton has set for each address, keyed by NIC and address. */
+  until: Record<string, Ms>;
+  /** The addresses that a new configuration has added to a package, until they have been announced. */
+  newcomers?: string[];
+  /** The NICs that have lost their link, until they are observed with a link again. */
+  unlit?: string[];
+  /** The changes that the kernel has refused, keyed by NIC and address. */
+  refusals: Record<string, RefusedAddressChangeBackOff>;
+  /** The addresses that another program keeps adding or removing, keyed by address. */
+  tampering: Record<string, AddressTamperingRecord>;
+  /** The schedule of periodic announcements for each network. */
+  refresh: Record<string, PeriodicAnnouncementSchedule>;
+  /** The schedule of conflict probes for each network. It is absent in recordings from older versions. */
+  seeking?: Record<string, PeriodicAnnouncementSchedule>;
+  verification: AnnouncementVerificationState;
+  peerProbes: AddressProbesForPeersState;
+  /** The current address conflicts, keyed by address. */
+  rivals: Record<string, AddressConflict>;
+  /** The packages that run on this node and that another node may have been serving at the same time (split brain). */
+  shared: string[];
+  /** The MAC addresses that each node has reported for its NICs. */
+  macs: Record<string, string[]>;
+  /** The state of each macvlan, by name. */
+  macvlans: Record<string, MacvlanState>;
+  macTests: MacReachabilityTestsState;
+  /**
+   * The values on which the last evaluation of the floating addresses was based. They are compared to skip needless
+   * evaluations.
+   */
+  facts: DecisionInputs;
+  /**
+   * The packages and lease that this node was allowed to serve under when that was last checked. It is null if the
+   * permission has changed since.
+   */
+  lastPermission: PermissionToServeSnapshot | null;
+  /** The time at which the next evaluation is due without any input, or null if none is. */
+  lookAt: Ms | null;
+}
+
+export function initialFloatingState(now: Ms): FloatingAddressesState {
+  return {
+    startedAt: now,
+    adopting: [],
+    leaseEnd: null,
+    gate: { known: null, pending: [], doubtful: [], refusals: 0, retryAt: 0, refused: '', again: false, lostAt: null },
+    ordered: {},
+    until: {},
+    refusals: {},
+    tampering: {},
+    refresh: {},
+    verification: { unconfirmed: {}, rounds: {}, token: 0 },
+    peerProbes: { open: [], probedAt: {} },
+    rivals: {},
+    shared: [],
+    macs: {},
+    macvlans: {},
+    macTests: initialMacTestState(),
+    facts: [],
+    lastPermission: null,
+    lookAt: null,
+  };
+}
+
+export interface PermissionToServeSnapshot {
+  leaseEnd: Ms | null;
+  may: Readonly<Record<string, StateVersion>>;
+  /** The version of the cluster state, or null if there was none. */
+  version: StateVersion | null;
+}

@@ -1,0 +1,45 @@
+/**
+ * Tracks the kernel changes that have been requested but not yet answered. Each entry names its requester, so that the
+ * result is delivered to that requester only.
+ *
+ *   requestKernelChange ──change-host──▶ netlink worker ──host-changed──▶ popPendingChange ──▶ requester
+ */
+import type { Action } from '../action.js';
+import type { TakeoverContext } from './context.js';
+import type { KernelChangeRequester, TakeoverState } from './state.js';
+
+type HostChange = Pick<Action & { kind: 'change-host' }, 'steps' | 'undo' | 'record'>;
+
+/**
+ * Requests a kernel change and returns its ID. The netlink worker applies changes in request order, and `first` puts
+ * this one ahead of the interface failovers of the same step.
+ */
+export function requestKernelChange(
+  { state, out }: TakeoverContext,
+  requester: KernelChangeRequester,
+  change: HostChange,
+  first = false,
+): number {
+  const id = state.nextId++;
+  const next = first
+    ? out.findIndex((known) => known.kind === 'change-host' && state.pending[known.id]?.for === 'net')
+    : -1;
+  state.pending[id] = requester;
+  out.splice(next < 0 ? out.length : next, 0, { kind: 'change-host', id, ...change });
+  return id;
+}
+
+/** Removes a pending change and returns its requester. Returns undefined if this run of the daemon did not request it. */
+export function popPendingChange({ pending }: TakeoverState, id: number): KernelChangeRequester | undefined {
+  const requester = pending[id];
+  delete pending[id];
+  return requester;
+}
+
+/** Returns whether a requester that matches the predicate is still waiting for the kernel. */
+export function hasPendingChange(
+  { pending }: TakeoverState,
+  matches: (requester: KernelChangeRequester) => boolean,
+): boolean {
+  return Object.values(pending).some(matches);
+}

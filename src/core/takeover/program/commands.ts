@@ -1,0 +1,242 @@
+/** Sends requests to run, terminate and forget commands to the keeper, the separate process that supervises programs. */
+import type { Cause } from '../../cause.js';
+import type { PackageProgram } from '../../../config/cluster.js';
+import type { ProgramRun } from '../../input.js';
+import { formatStateVersion } from '../../membership/cluster-state.js';
+import { placementReasons } from '../../membership/reasons.js';
+import { ocfEnvironment } from '../../placement/ocf.js';
+import { programTimeoutMs, type ProgramTimeouts } from '../../placement/programs.js';
+import type { ProgramStatus } from '../../status.js';
+import { clearTakeoverAlarm, logEvent } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage } from '../floating-address.js';
+import {
+  hasProgramFailedOrExited,
+  findPackage,
+  findProgramOfRun,
+  findRunForProgram,
+  programStartRunsOldestFirst,
+} from './stack.js';
+import { addRun, removeRun, type PackageProgramState, type TrackedProgramRun } from './state.js';
+
+type Subject = Pick<
+  TrackedProgramRun,
+  'package' | 'program' | 'name' | 'kind' | 'rank' | 'isCleanUp' | 'exclusive' | 'isProbe'
+> &
+  ProgramTimeouts;
+
+function subjectOf(owner: string, programState: PackageProgramState, program: PackageProgram): Subject {
+  const { id, name, kind } = program;
+  const rank = programStartRunsOldestFirst(programState).length;
+  return { package: owner, program: id, name, kind, rank, ...timeoutsOf(program), isCleanUp: false };
+}
+
+/**
+ * Returns the program's timeouts, which are stored with each command that is run, because the program may have been
+ * removed from the configuration by the time it is stopped.
+ */
+function timeoutsOf({ timeoutMs, startTimeoutMs, stopTimeoutMs, monitorTimeoutMs }: ProgramTimeouts): ProgramTimeouts {
+  return {
+    timeoutMs,
+    ...(startTimeoutMs && { startTimeoutMs }),
+    ...(stopTimeoutMs && { stopTimeoutMs }),
+    ...(monitorTimeoutMs && { monitorTimeoutMs }),
+  };
+}
+
+export function startProgram(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: PackageProgram,
+): void {
+  const { cluster, jobs } = context.world;
+  const subject = subjectOf(name, programState, program);
+  if (findPackage(cluster, name)!.exclusive && !program.warm)
+    subject.exclusive = { epoch: jobs[name]!.epoch!, hasMonitor: program.commands.monitor !== undefined };
+  clearTakeoverAlarm(context, `halt ${name}`);
+  requestRun(context, programState, subject, 'start');
+}
+
+/** Runs the monitor command of a program that baton has not started, to check whether it is running. */
+export function probeUnstartedProgram(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: PackageProgram,
+): void {
+  requestRun(context, programState, subjectOf(name, programState, program), 'look');
+}
+
+export function probeStandbyProgram(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: PackageProgram,
+): void {
+  requestRun(context, programState, { ...subjectOf(name, programState, program), isProbe: true }, 'look');
+}
+
+/** Stops a program that baton did not start. It is probed again as soon as the command has ended. */
+export function stopStrayProgram(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: PackageProgram,
+  does: 'halt' | 'kill',
+): void {
+  requestRun(context, programState, { ...subjectOf(name, programState, program), isCleanUp: true }, does);
+  programState.looks[program.id]!.isOutdated = true;
+}
+
+/** Runs a command for a program that baton has started. For a monitor command, `depth` is the OCF check level. */
+export function runProgramCommand(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  start: TrackedProgramRun,
+  does: Exclude<TrackedProgramRun['does'], 'start'>,
+  depth?: number,
+): void {
+  const { package: owner, program, name, kind, rank } = start;
+  const isCleanUp = start.hasFailed ?? start.isDoomed ?? hasProgramFailedOrExited(start);
+  const subject = { package: owner, program, name, kind, rank, ...currentTimeouts(context, start), isCleanUp };
+  requestRun(context, programState, subject, does, depth);
+}
+
+function requestRun(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  subject: Subject,
+  does: TrackedProgramRun['does'],
+  depth?: number,
+): void {
+  const { world, state, servingPermission, out } = context;
+  const id = `${world.incarnation}-${state.nextId++}`;
+  const run: ProgramRun = { id, ...subject, does, isBegun: false, outcome: null, isGone: false };
+  if (does === 'halt' && !run.isCleanUp && isHealthyStop(context, programState, run.package))
+    run.decidesIn = formatStateVersion(world.jobs[run.package]!.epoch!);
+  const program = findProgramOfRun(world.cluster, run);
+  const device = program?.ocf?.parameters['device'];
+  const isService = run.kind === 'service';
+  const isReadOnly = does === 'monitor' || does === 'look';
+  addRun(programState, { ...run });
+  const start = findRunForProgram(programState, run, 'start');
+  out.push({
+    kind: 'run-program',
+    run,
+    command: program?.commands[isReadOnly ? 'monitor' : does] ?? null,
+    environment: {
+      ...environmentOf(context, programState, run),
+      ...(program && ocfEnvironment(run.package, program, does, depth)),
+    },
+    withinMs: isService ? null : programTimeoutMs(subject, does),
+    leaves: does === 'start' && !isService,
+    ...(start?.exclusive && !isReadOnly && { awaitsStuck: true }),
+    ...(run.exclusive && servingPermission.leaseEnd !== null && { until: servingPermission.leaseEnd }),
+    ...(does === 'start' && program && { undo: program.commands }),
+    ...(program?.user !== undefined && does !== 'force' && { user: program.user }),
+    ...(program?.mountPoint !== undefined && { mount: { point: program.mountPoint, ...(device && { device }) } }),
+  });
+  if (isReadOnly || start === undefined) return;
+  if (does !== 'force') delete programState.looks[run.program];
+  logProgramState(
+    context,
+    start,
+    does === 'start' ? 'starting' : 'halting',
+    causeOf(context, programState, run.package),
+  );
+}
+
+/**
+ * Returns whether a healthy package is being stopped in an orderly way. Many stop commands exit with 1 if their program
+ * is already dead or its address is gone, and that must not disable the package.
+ */
+function isHealthyStop(context: TakeoverContext, programState: PackageProgramState, name: string): boolean {
+  const job = context.world.jobs[name];
+  return (
+    job?.draining !== undefined && job.failure === undefined && causeOf(context, programState, name) !== 'check-failed'
+  );
+}
+
+function currentTimeouts({ world }: TakeoverContext, run: TrackedProgramRun): ProgramTimeouts {
+  return timeoutsOf(findProgramOfRun(world.cluster, run) ?? run);
+}
+
+/** Returns the cause of the current start or stop. It is the coordinator's reason, unless this node has its own. */
+function causeOf(
+  { servingPermission: { document } }: TakeoverContext,
+  programState: PackageProgramState,
+  name: string,
+): Cause {
+  const [reason] = document === null ? [] : placementReasons(document, name);
+  return programState.cause ?? (reason?.cause as Cause | undefined) ?? 'placed';
+}
+
+function environmentOf(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  run: ProgramRun,
+): Record<string, string> {
+  const { world, servingPermission } = context;
+  const epoch = world.jobs[run.package]?.epoch ?? null;
+  const arrivalReason =
+    servingPermission.document === null ? undefined : placementReasons(servingPermission.document, run.package).at(-1);
+  const addresses = floatingAddressesOfPackage(world.cluster, run.package).map(({ prefix }) => prefix.address);
+  return {
+    BATON_PACKAGE: run.package,
+    BATON_PROGRAM: run.name,
+    BATON_ACTION: run.does === 'look' ? 'monitor' : run.does,
+    BATON_NODE: world.self.name,
+    BATON_EPOCH: epoch === null ? '' : formatStateVersion(epoch),
+    BATON_ADDRESSES: addresses.join(' '),
+    BATON_REASON: programState.strays?.[run.program] ? 'unclean' : causeOf(context, programState, run.package),
+    BATON_PREVIOUS_NODE: arrivalReason?.from ?? '',
+    BATON_LAST_FAILURE: programState.lastFailure,
+  };
+}
+
+/** Terminates all processes of a run. With `gently`, they get SIGTERM now and SIGKILL at the program's stop timeout. */
+export function terminateRun(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  run: TrackedProgramRun,
+  how: NonNullable<TrackedProgramRun['ending']>,
+): void {
+  if (run.isGone || run.ending === how || run.ending === 'at-once') return;
+  run.ending = how;
+  const graceMs = how === 'gently' ? programTimeoutMs(currentTimeouts(context, run), 'halt') : 0;
+  context.out.push({ kind: 'end-program', id: run.id, graceMs });
+  if (run.does === 'start') logProgramState(context, run, 'halting', causeOf(context, programState, run.package));
+}
+
+export function discardProgramRunRecord(
+  { out }: TakeoverContext,
+  programState: PackageProgramState,
+  run: TrackedProgramRun,
+): void {
+  removeRun(programState, run.id);
+  out.push({ kind: 'forget-program', id: run.id });
+}
+
+/**
+ * Logs a state change of a program, with the time since its previous change. `start` is the record of the program's
+ * start command.
+ */
+export function logProgramState(
+  context: TakeoverContext,
+  start: TrackedProgramRun,
+  to: ProgramStatus['state'],
+  cause: Cause,
+  text?: string,
+): void {
+  const { told } = start;
+  if (told?.state === to) return;
+  start.told = { state: to, at: context.now };
+  const from = told?.state ?? (to === 'starting' ? 'halted' : undefined);
+  const evidence = {
+    program: start.name,
+    ...(told && { afterMs: Math.round(context.now - told.at) }),
+    ...(text !== undefined && { text }),
+  };
+  logEvent(context, { event: 'program', package: start.package, ...(from && { from }), to, cause, evidence });
+}

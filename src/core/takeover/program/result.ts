@@ -1,0 +1,65 @@
+/** Interprets how a program's command ended (see the table in docs/configuring/services.md). */
+import type { ProgramRun } from '../../input.js';
+import { lastOutputLineAsErrorSuffix, describeAgentOutcome } from '../../journal.js';
+import { OCF_EXIT_CODE, OCF_DEGRADED_CODES, OCF_EXIT_CODE_TEXTS } from '../../placement/ocf.js';
+import type { ProgramProbeResult } from './state.js';
+
+/** The exit codes with which LSB init scripts and OCF agents report "not running". */
+const NOT_RUNNING: readonly number[] = [3, OCF_EXIT_CODE.notRunning];
+/**
+ * The exit code of a unit's monitor that got no answer from systemd and found no sign of a failure
+ * (drivers/keeper/systemd-unit.sh).
+ */
+const SYSTEMD_UNREACHABLE = 75;
+/** Exit codes from this one up come from the shell, which could not run the command or saw it killed. */
+const FIRST_SHELL_EXIT_CODE = 126;
+
+/**
+ * The result of a start or stop command. After the failure `everywhere`, no other node may try the package. After
+ * `here`, another node may.
+ */
+export type CommandResult = 'done' | 'everywhere' | 'here';
+
+/**
+ * Interprets a finished start or stop command. systemctl exits with 1 for any failure, so its exit code says nothing
+ * about other nodes.
+ */
+export function commandResult({ kind, outcome }: ProgramRun): CommandResult {
+  if (outcome?.how !== 'exited') return 'here';
+  if (outcome.code === 0) return 'done';
+  if (kind === 'ocf') return outcome.code === OCF_EXIT_CODE.notConfigured ? 'everywhere' : 'here';
+  return outcome.code === 1 && (kind === 'exec' || kind === 'script') ? 'everywhere' : 'here';
+}
+
+/** Interprets a finished monitor command. One that hung or was killed says nothing about the program. */
+export function monitorResult({ kind, outcome }: ProgramRun): 'well' | 'degraded' | 'ill' | 'silent' {
+  if (outcome?.how !== 'exited') return 'silent';
+  if (kind === 'ocf' && OCF_DEGRADED_CODES.includes(outcome.code)) return 'degraded';
+  if (kind === 'systemd' && outcome.code === SYSTEMD_UNREACHABLE) return 'degraded';
+  return outcome.code === 0 || (kind === 'ocf' && outcome.code === OCF_EXIT_CODE.promoted) ? 'well' : 'ill';
+}
+
+/**
+ * Interprets a finished probe of whether a program is still running. The monitor command may be missing because it is
+ * on a file system that is not mounted here.
+ */
+export function interpretProgramProbe(run: ProgramRun): ProgramProbeResult {
+  const { kind, outcome, lastLine: output = '' } = run;
+  if (outcome?.how === 'refused' && outcome.text.endsWith('ENOENT')) return 'unwell';
+  if (outcome?.how !== 'exited') return 'unknown';
+  if (monitorResult(run) !== 'ill') return 'there';
+  const { code } = outcome;
+  // Any other output is an error message of systemctl, which proves nothing.
+  if (kind === 'systemd') return output === 'inactive' || output === 'failed' ? 'gone' : 'unknown';
+  if (kind !== 'ocf') return NOT_RUNNING.includes(code) ? 'gone' : code < FIRST_SHELL_EXIT_CODE ? 'unwell' : 'unknown';
+  if (code === OCF_EXIT_CODE.notRunning) return 'gone';
+  return code === OCF_EXIT_CODE.notInstalled || code === OCF_EXIT_CODE.wrongArguments ? 'unwell' : 'unknown';
+}
+
+/** Describes how a run ended, such as `the start command of nginx exited with code 2: no such file`. */
+export function describeRunEnd({ name, kind, does, outcome, endedBy, lastLine: output = '' }: ProgramRun): string {
+  if (endedBy === 'loss') return `${name} was terminated because the keeper process died`;
+  const what = kind === 'service' ? name : `the ${does === 'look' ? 'monitor' : does} command of ${name}`;
+  const meaning = kind === 'ocf' && outcome?.how === 'exited' ? OCF_EXIT_CODE_TEXTS[outcome.code] : undefined;
+  return `${what} ${outcome === null ? 'runs' : describeAgentOutcome(outcome)}${meaning ? ` (${meaning})` : ''}${lastOutputLineAsErrorSuffix(output)}`;
+}

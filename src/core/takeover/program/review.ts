@@ -1,0 +1,207 @@
+/**
+ * Evaluates the commands that have ended. A failed program is restarted on this node, or the node gives up its package
+ * (rule R6).
+ */
+import type { Ms } from '../../input.js';
+import { compareVersions, formatStateVersion } from '../../membership/cluster-state.js';
+import type { LocalPackageState } from '../../world.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
+import { backOffDelayMs } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import { packageEpochIfAllowedToServe, isMonitoringSuspended } from '../serving-permission.js';
+import { discardProgramRunRecord, logProgramState } from './commands.js';
+import { programStopDeferredUntil } from './lifecycle.js';
+import { markProgramsOfMovedAwayPackage, handleFinishedStopProbes } from './stop-verification.js';
+import { isConfirmedStopped } from './leftovers.js';
+import { describeRunEnd, commandResult } from './result.js';
+import {
+  hasStartedSuccessfully,
+  hasProgramFailedOrExited,
+  hasStopCompleted,
+  isProgramStopping,
+  startRunsOfMovingPrograms,
+  findPackage,
+  findProgramOfRun,
+  findRunForProgram,
+  programStartRunsOldestFirst,
+} from './stack.js';
+import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import { detectProgramFailure, clearProgramHealthReportState } from './monitoring.js';
+import { packageLabelByName } from '../../placement/wording.js';
+
+/**
+ * The back-off between restarts. The first restart is immediate, and each further one within the window is delayed
+ * more.
+ */
+const PAUSE_FIRST: Ms = 100;
+const PAUSE_LONGEST: Ms = 5000;
+
+export function handleFinishedProgramCommands(context: TakeoverContext): void {
+  for (const [name, programState] of Object.entries(context.state.programs)) {
+    endFailure(context, name, programState);
+    handleFinishedStopProbes(context, programState);
+    markProgramsOfMovedAwayPackage(context, name, programState);
+    for (const start of programStartRunsOldestFirst(programState)) reviewProgram(context, programState, start);
+  }
+}
+
+function reviewProgram(context: TakeoverContext, programState: PackageProgramState, start: TrackedProgramRun): void {
+  const monitor = findRunForProgram(programState, start, 'monitor');
+  if (monitor?.isGone) discardProgramRunRecord(context, programState, monitor);
+  if (start.hasFailed || isProgramStopping(programState, start)) return;
+  if (isMonitoringSuspended(context, start.package)) return clearProgramHealthReportState(start);
+  const isHere = packageEpochIfAllowedToServe(context, start.package) !== null;
+  // Do not evaluate a program's failure while this node may not serve the package, unless the program also runs on
+  // standby nodes. It is evaluated once the node may serve again, if the program is still there.
+  if (!isHere && !isKeptWarm(context, start)) return;
+  const text = hasProgramFailedOrExited(start) ? describeRunEnd(start) : detectProgramFailure(context, start, monitor);
+  if (text === null) return;
+  start.hasFailed = true;
+  if (!isHere) retryWarmProgram(context, programState, start, text);
+  else if (hasStartedSuccessfully(start)) restartOrGiveUp(context, programState, start, text);
+  else giveUp(context, programState, start, commandResult(start) === 'everywhere' ? 'everywhere' : 'here', text);
+}
+
+function isKeptWarm({ world }: TakeoverContext, start: TrackedProgramRun): boolean {
+  return (
+    findProgramOfRun(world.cluster, start)?.warm === true &&
+    !['starting', 'running'].includes(world.jobs[start.package]!.state)
+  );
+}
+
+/**
+ * Schedules a restart of a failed warm program (one that also runs on standby nodes). It serves no client on this node,
+ * so it is retried indefinitely at a slow pace.
+ */
+function retryWarmProgram(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  start: TrackedProgramRun,
+  text: string,
+): void {
+  logProgramState(context, start, 'failed', 'failed', text);
+  programState.startAt = context.now + PAUSE_LONGEST;
+  programState.lastFailure = text;
+}
+
+function restartOrGiveUp(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  start: TrackedProgramRun,
+  text: string,
+): void {
+  const { world, now } = context;
+  logProgramState(context, start, 'failed', 'failed', text);
+  const program = findProgramOfRun(world.cluster, start);
+  if (program === undefined) return;
+  const recentRestarts = (programState.restarts[program.id] ?? []).filter((at) => now - at < program.restartWindowMs);
+  if (recentRestarts.length >= program.restarts) {
+    if (findPackage(world.cluster, start.package)?.onFailure === 'kill')
+      for (const each of startRunsOfMovingPrograms(world.cluster, programState)) each.isDoomed = true;
+    return giveUp(context, programState, start, 'here', text);
+  }
+  programState.restarts[program.id] = [...recentRestarts, now];
+  programState.startAt =
+    recentRestarts.length === 0 ? now : now + backOffDelayMs(recentRestarts.length - 1, PAUSE_FIRST, PAUSE_LONGEST);
+  programState.cause = 'restart';
+  programState.lastFailure = text;
+  const evidence = { restart: `${recentRestarts.length + 1} of ${program.restarts}` };
+  recordDecision(context, start.package, `${text}. baton restarts the program on this node`, 'restart', evidence);
+}
+
+/**
+ * Marks the package as failed. This node no longer serves it until the coordinator places it here again, and reports
+ * the failure in every heartbeat.
+ */
+function giveUp(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  run: TrackedProgramRun,
+  failure: NonNullable<LocalPackageState['failure']>,
+  text: string,
+): void {
+  const { world, servingPermission, now } = context;
+  const name = run.package;
+  const job = world.jobs[name];
+  const placement = servingPermission.document?.placements[name];
+  if (job === undefined || placement?.node !== world.self.name) return;
+  job.epoch = placement.epoch;
+  job.failure = failure;
+  programState.cause = 'program-failed';
+  programState.lastFailure = text;
+  programState.barredUntil = now + findPackage(world.cluster, name)!.movesWindowMs;
+  programState.resetsAtFailure = servingPermission.document?.orders.packages[name]?.resets ?? 0;
+  recordDecision(context, name, text, 'program-failed', {});
+  raiseTakeoverAlarm(
+    context,
+    `program ${name}`,
+    'program-failed',
+    `${packageLabelByName(world.cluster, name)} has failed on ${world.self.name}: ${text}`,
+  );
+}
+
+/**
+ * Clears a package's failure when it is placed on this node again. The package's ban from this node also ends when its
+ * time is up, or with `package reset-failed`.
+ */
+function endFailure(context: TakeoverContext, name: string, programState: PackageProgramState): void {
+  const { world, servingPermission, now } = context;
+  const job = world.jobs[name];
+  if (job?.failure === undefined) return;
+  const placement = servingPermission.document?.placements[name];
+  const hasNewPlacement = placement !== undefined && compareVersions(placement.epoch, job.epoch!) !== 0;
+  const isBackHere = hasNewPlacement && placement.node === world.self.name;
+  const isReset =
+    (servingPermission.document?.orders.packages[name]?.resets ?? 0) !== (programState.resetsAtFailure ?? 0);
+  if (job.failure === 'here' ? !isBackHere && !isReset && now < programState.barredUntil : !hasNewPlacement) return;
+  delete job.failure;
+  programState.restarts = {};
+  clearTakeoverAlarm(context, `program ${name}`);
+}
+
+/** Discards the command records of the programs that have stopped. */
+export function forgetStoppedPrograms(context: TakeoverContext): void {
+  for (const [name, programState] of Object.entries(context.state.programs)) {
+    // Forget a stop command that was cut short because the process supervisor (keeper) died, so that it is run again.
+    for (const run of programState.runs)
+      if (run.does !== 'start' && run.isGone && run.endedBy === 'loss')
+        discardProgramRunRecord(context, programState, run);
+    for (const start of programStartRunsOldestFirst(programState).reverse()) {
+      const awaitsVerdict =
+        !isProgramStopping(programState, start) &&
+        (context.now < programStopDeferredUntil(context, name) || isMonitoringSuspended(context, name));
+      if (awaitsVerdict || !hasStopCompleted(programState, start) || !isConfirmedStopped(programState, start)) break;
+      reviewHalt(context, programState, start);
+      discardProgramRunRecord(context, programState, start);
+    }
+    // Discard the records of a program's other commands only after that of its start command. If the daemon died in
+    // between, a start record alone would make the program look as if it were running.
+    for (const run of programState.runs)
+      if (run.isGone && !findRunForProgram(programState, run, 'start'))
+        discardProgramRunRecord(context, programState, run);
+  }
+}
+
+function reviewHalt(context: TakeoverContext, programState: PackageProgramState, start: TrackedProgramRun): void {
+  const halt = findRunForProgram(programState, start, 'halt');
+  if (halt === undefined || commandResult(halt) === 'done') return logProgramState(context, start, 'halted', 'done');
+  const text = describeRunEnd(halt);
+  logProgramState(context, start, 'halted', 'failed', text);
+  if (start.isBegun && !halt.isBegun)
+    raiseTakeoverAlarm(
+      context,
+      `halt ${start.package}`,
+      'program-failed',
+      `${packageLabelByName(context.world.cluster, start.package)} may not have stopped completely on this node: ${text}`,
+    );
+  // Ignore the failed stop command of a program that was killed or died with the process supervisor (keeper), because
+  // the command found nothing to stop.
+  if (start.isDoomed || start.endedBy === 'loss') return;
+  const placement = context.servingPermission.document?.placements[start.package];
+  if (
+    commandResult(halt) === 'everywhere' &&
+    placement !== undefined &&
+    halt.decidesIn === formatStateVersion(placement.epoch)
+  )
+    giveUp(context, programState, halt, 'everywhere', text);
+}

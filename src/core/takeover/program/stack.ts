@@ -1,0 +1,135 @@
+/**
+ * Derives the stack of a package's started programs from the records of their commands. The next program goes on top,
+ * and only the top one is stopped. No plan is stored, so a restarted daemon sees the same stack.
+ */
+import { memoizeByObject } from '../../computed-once.js';
+import type { Cluster, Package, PackageProgram } from '../../../config/cluster.js';
+import type { ProgramRun } from '../../input.js';
+import { programsInStartOrder } from '../../placement/programs.js';
+import { commandResult } from './result.js';
+import type { PackageProgramState, ProgramStatesByPackage, TrackedProgramRun } from './state.js';
+
+const packagesIn = memoizeByObject(({ packages }: Cluster) => new Map(packages.map((one) => [one.name, one])));
+
+/** Returns the named package, or undefined if it has been removed from the configuration. */
+export function findPackage(cluster: Cluster, name: string): Package | undefined {
+  return packagesIn(cluster).get(name);
+}
+
+export function programsOfPackage(cluster: Cluster, name: string): readonly PackageProgram[] {
+  const one = findPackage(cluster, name);
+  return one === undefined ? [] : programsInStartOrder(one);
+}
+
+/** Returns the program that a run belongs to, or undefined if it has been removed from the configuration. */
+export function findProgramOfRun(cluster: Cluster, run: ProgramRun): PackageProgram | undefined {
+  return programsOfPackage(cluster, run.package).find(({ id }) => id === run.program);
+}
+
+/** Returns the runs of programs that have been removed from the configuration. */
+export function runsOfRemovedPrograms(cluster: Cluster, programStates: ProgramStatesByPackage): TrackedProgramRun[] {
+  return Object.values(programStates).flatMap(({ runs }) =>
+    runs.filter((run) => findProgramOfRun(cluster, run) === undefined),
+  );
+}
+
+/**
+ * Returns the start records of the programs that move with the package. These are all but the warm programs, which also
+ * run on standby nodes.
+ */
+export function startRunsOfMovingPrograms(cluster: Cluster, programState: PackageProgramState): TrackedProgramRun[] {
+  return programStartRunsOldestFirst(programState).filter((start) => !findProgramOfRun(cluster, start)?.warm);
+}
+
+/** Returns the records of the package's start commands, oldest first. */
+export function programStartRunsOldestFirst({ runs }: PackageProgramState): TrackedProgramRun[] {
+  return runs.filter(({ does }) => does === 'start').sort((a, b) => a.rank - b.rank);
+}
+
+/** Returns the record of the given command (such as start or stop) for the same program, if there is one. */
+export function findRunForProgram(
+  { runs }: PackageProgramState,
+  { program }: TrackedProgramRun,
+  does: TrackedProgramRun['does'],
+): TrackedProgramRun | undefined {
+  return runs.find((run) => run.program === program && run.does === does);
+}
+
+/**
+ * Returns whether the run is a command that has yet to end. The start of a service counts only until its process is
+ * running.
+ */
+export function isRunInProgress({ does, kind, outcome, isBegun, isGone }: TrackedProgramRun): boolean {
+  if (does !== 'start') return !isGone;
+  return outcome === null && !(kind === 'service' && isBegun);
+}
+
+export function isProgramStopping(programState: PackageProgramState, start: TrackedProgramRun): boolean {
+  if (start.ending !== undefined || start.endedBy === 'order' || start.isStale) return true;
+  return (
+    findRunForProgram(programState, start, 'halt') !== undefined ||
+    findRunForProgram(programState, start, 'kill') !== undefined
+  );
+}
+
+/** Returns whether the program started successfully, whatever has happened to it since. */
+export function hasStartedSuccessfully(start: TrackedProgramRun): boolean {
+  return start.kind === 'service' ? start.isBegun : commandResult(start) === 'done';
+}
+
+/**
+ * Returns whether the start command failed, the service exited, or its processes died with the process supervisor
+ * (keeper).
+ */
+export function hasProgramFailedOrExited(start: TrackedProgramRun): boolean {
+  if (start.outcome === null) return false;
+  return start.kind === 'service' || start.endedBy === 'loss' || commandResult(start) !== 'done';
+}
+
+/**
+ * Returns how many programs, counted from the first one started, match the configuration and are starting or running
+ * correctly. All later ones must be stopped.
+ */
+export function healthyProgramCount(programState: PackageProgramState, programs: readonly PackageProgram[]): number {
+  const stack = programStartRunsOldestFirst(programState);
+  const isHealthy = (start: TrackedProgramRun, i: number): boolean =>
+    start.program === programs[i]?.id &&
+    !(start.hasFailed || start.isDoomed || hasProgramFailedOrExited(start) || isProgramStopping(programState, start));
+  const first = stack.findIndex((start, i) => !isHealthy(start, i));
+  return first < 0 ? stack.length : first;
+}
+
+/** Returns how many programs, counted from the first one started, are running correctly. */
+export function runningProgramCount(programState: PackageProgramState, programs: readonly PackageProgram[]): number {
+  return programStartRunsOldestFirst(programState)
+    .slice(0, healthyProgramCount(programState, programs))
+    .filter((start) => !isRunInProgress(start)).length;
+}
+
+/** Returns whether systemd must be asked to kill a unit's processes, because they are to be killed or did not stop. */
+export function mustKillSystemdUnit(programState: PackageProgramState, start: TrackedProgramRun): boolean {
+  if (start.kind !== 'systemd') return false;
+  const halt = findRunForProgram(programState, start, 'halt');
+  return start.isDoomed === true || (halt?.isGone === true && commandResult(halt) !== 'done');
+}
+
+/** Returns whether all known processes of the program are gone. */
+export function areProcessesGone(programState: PackageProgramState, start: TrackedProgramRun): boolean {
+  return (
+    start.isGone &&
+    (!mustKillSystemdUnit(programState, start) || findRunForProgram(programState, start, 'kill')?.isGone === true)
+  );
+}
+
+/**
+ * Returns whether every step of stopping the program has run. A supervised service has no stop command, and none is run
+ * if the package has already moved to another node.
+ */
+export function hasStopCompleted(programState: PackageProgramState, start: TrackedProgramRun): boolean {
+  if (!areProcessesGone(programState, start)) return false;
+  return (
+    start.kind === 'service' ||
+    start.isStale === true ||
+    findRunForProgram(programState, start, 'halt')?.isGone === true
+  );
+}

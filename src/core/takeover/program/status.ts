@@ -1,0 +1,36 @@
+/** Builds the status of this node's programs for `baton status` and `baton why`. */
+import type { Ms } from '../../input.js';
+import { packagesWithPrograms, programsInStartOrder } from '../../placement/programs.js';
+import type { ProgramStatus } from '../../status.js';
+import type { NodeContext } from '../../world.js';
+import { findLeftoverProgram } from './leftovers.js';
+import { hasProgramFailedOrExited, isProgramStopping, isRunInProgress, programStartRunsOldestFirst } from './stack.js';
+import type { PackageProgramState, ProgramStatesByPackage, TrackedProgramRun } from './state.js';
+import { degradedReason } from './monitoring.js';
+
+/** Returns the status of each package's programs, in start order. */
+export function buildProgramStatuses(
+  { cluster }: NodeContext,
+  programStates: ProgramStatesByPackage,
+  now: Ms,
+): Record<string, ProgramStatus[]> {
+  const status: Record<string, ProgramStatus[]> = {};
+  for (const one of packagesWithPrograms(cluster)) {
+    const programState = programStates[one.name]!;
+    const leftover = findLeftoverProgram(cluster, one.name, programState);
+    status[one.name] = programsInStartOrder(one).map(({ id, name, kind, restartWindowMs }) => {
+      const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
+      const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
+      return { name, kind, state: leftover?.program === id ? 'unclean' : stateOf(programState, start), restarts };
+    });
+  }
+  return status;
+}
+
+function stateOf(programState: PackageProgramState, start: TrackedProgramRun | undefined): ProgramStatus['state'] {
+  if (start === undefined) return 'halted';
+  if (isProgramStopping(programState, start)) return 'halting';
+  if (start.hasFailed || hasProgramFailedOrExited(start)) return 'failed';
+  if (isRunInProgress(start)) return 'starting';
+  return degradedReason(start) === undefined ? 'running' : 'degraded';
+}

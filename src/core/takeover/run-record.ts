@@ -1,0 +1,80 @@
+/**
+ * Builds the interface failover state that outlives the daemon, in `switch.json` and `ledger.json` of the run
+ * directory. The files are written before every kernel change, so that the next daemon finds what a killed one was
+ * about to do. `earlier-run.ts` reads them back.
+ */
+import type { RunDirectoryRecord } from '../action.js';
+import type { TakeoverContext } from './context.js';
+import type { SavedFloatingAddresses, SavedNetState, SavedNicFailoverState } from './earlier-run.js';
+import { floatingAddresses } from './floating-address.js';
+import { ownedResourcesAfterSteps, type OwnedResources } from './owned-resources.js';
+import { primaryNicNames } from './own-nets.js';
+import { floatingInterfaceNames } from './floating-interfaces.js';
+
+/**
+ * Builds the state that is saved for the next daemon. Its list of objects that baton added already includes what
+ * pending kernel changes will add, and still includes what they will remove.
+ */
+export function buildRunDirectoryRecord({ world, state, now }: TakeoverContext): RunDirectoryRecord {
+  const nets: Record<string, SavedNetState> = {};
+  for (const each of Object.values(state.nets)) {
+    const { net, active, portfolio, change, manual, macs, residents, refusedRoutes } = each;
+    const unfinished = each.unfinished ?? (each.linkLost === null ? null : active);
+    const waiting = unfinished === null ? null : { from: active, to: unfinished, cause: 'unfinished' };
+    const plan = change ? { from: change.from, to: change.to, cause: change.cause } : waiting;
+    nets[net] = {
+      ...{ carrier: active, portfolio, plan, manual },
+      ...(Object.values(residents).some((keys) => keys.length > 0) && { residents }),
+      ...(Object.keys(macs).length > 0 && { macs: { ...macs } }),
+      ...(refusedRoutes.length > 0 && { refusedRoutes }),
+    };
+  }
+  const locks: SavedNicFailoverState['locks'] = {};
+  for (const [nic, { owner, reason, until }] of Object.entries(state.locks)) {
+    locks[nic] = until === undefined ? { owner, reason } : { owner, reason, leftMs: Math.max(0, until - now) };
+  }
+  const floating = buildSavedFloatingAddresses(world, state.former);
+  const record: SavedNicFailoverState = {
+    ...{ version: 1, cluster: world.cluster.name, node: world.self.name, nets, locks },
+    ...(floating.addresses.length > 0 && { floating }),
+    ...(state.linksUp && { linksUp: { ...state.linksUp } }),
+  };
+  return { switch: record, ledger: ownedResourcesIncludingPending(world, state) };
+}
+
+export function ownedResourcesIncludingPending(
+  { self }: Pick<TakeoverContext['world'], 'self'>,
+  { ledger, nets }: TakeoverContext['state'],
+): OwnedResources {
+  const steps = Object.values(nets).flatMap(({ change }) => change?.steps.filter(adds) ?? []);
+  return steps.length === 0 ? ledger : ownedResourcesAfterSteps(ledger, steps, primaryNicNames(self));
+}
+
+/**
+ * Lists the floating addresses and their interfaces, including the leftovers of an earlier configuration until they are
+ * gone.
+ */
+export function buildSavedFloatingAddresses(
+  { cluster, self }: Pick<TakeoverContext['world'], 'cluster' | 'self'>,
+  former: SavedFloatingAddresses,
+): SavedFloatingAddresses {
+  const mine = floatingAddresses(cluster).map(({ prefix }) => `${prefix.address}/${prefix.prefixLength}`);
+  const places = mine.length === 0 ? [] : floatingInterfaceNames({ cluster, self });
+  if (former.places.length === 0) return { places: [...places], addresses: mine };
+  return {
+    places: [...new Set([...places, ...former.places])],
+    addresses: [...new Set([...mine, ...former.addresses])],
+  };
+}
+
+/**
+ * Saves the failover state in the run directory. Nothing is saved before the NICs have first been read, because the
+ * files would then contain less than the earlier daemon saved.
+ */
+export function saveRunDirectoryRecord(context: TakeoverContext): void {
+  if (context.state.ready) context.out.push({ kind: 'persist', record: buildRunDirectoryRecord(context) });
+}
+
+function adds(step: { do: string }): boolean {
+  return !step.do.startsWith('delete-') && step.do !== 'leave-group';
+}

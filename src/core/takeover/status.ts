@@ -1,0 +1,73 @@
+/**
+ * Builds the takeover stage's part of the node status: each network's active NIC, the addresses on each NIC, and the
+ * state of the gate.
+ */
+import { configuredNicNames } from '../health/nic-index.js';
+import type { Ms } from '../input.js';
+import type { Alarm, DecisionExplanation, NetStatus, NicStatus, NodeStatus, ProgramStatus } from '../status.js';
+import type { NodeContext } from '../world.js';
+import { floatingAddressesOnNic } from './floating/floating.js';
+import { gateStatus } from './floating/gate-request.js';
+import { addressKey } from './identity.js';
+import { primaryAndStandbyNics } from './own-nets.js';
+import { buildProgramStatuses } from './program/status.js';
+import type { TakeoverState } from './state.js';
+
+type MovedNic = Pick<NicStatus, 'carrying' | 'locked' | 'macs'>;
+
+export interface TakeoverStatus {
+  alarms: Alarm[];
+  decisions: DecisionExplanation[];
+  nics: Record<string, MovedNic>;
+  nets: Record<string, Pick<NetStatus, 'carrier' | 'switching' | 'switches'>>;
+  dropped: Record<string, number>;
+  gate: NodeStatus['gate'];
+  programs: Record<string, ProgramStatus[]>;
+}
+
+export function status(world: NodeContext, state: TakeoverState, now: Ms): TakeoverStatus {
+  return {
+    alarms: Object.values(state.alarms),
+    decisions: state.decisions,
+    nics: Object.fromEntries(configuredNicNames(world.self).map((nic) => [nic, nicStatus(world, state, nic)])),
+    nets: Object.fromEntries(
+      Object.values(state.nets).map(({ net, active, change, switches }) => [
+        net,
+        { carrier: active, switching: change?.kind === 'switch', switches },
+      ]),
+    ),
+    dropped: { ...state.dropped, ...state.announcer.dropped },
+    programs: buildProgramStatuses(world, state.programs, now),
+    gate: gateStatus({ world, state }, now),
+  };
+}
+
+function nicStatus(world: NodeContext, state: TakeoverState, nic: string): MovedNic {
+  const nets = world.self.nets.filter((own) => primaryAndStandbyNics(own).includes(nic));
+  const keys = new Set(nets.flatMap((own) => state.nets[own.net]?.portfolio.addresses.map(addressKey) ?? []));
+  const there = world.host[nic]?.addresses.filter((address) => keys.has(addressKey(address))) ?? [];
+  const own = there.map(({ local, prefixLength }) => `${local}/${prefixLength}`);
+  const floating = floatingAddressesOnNic(
+    { world },
+    nic,
+    nets.map(({ net }) => net),
+  );
+  const carrying = [...own, ...floating];
+  const locked = state.locks[nic];
+  const macs = macsOn(world, state, nic);
+  return { carrying, ...(locked && { locked }), ...(macs.length > 0 && { macs }) };
+}
+
+/** Returns the movable MAC addresses that are on this NIC or belong there. */
+function macsOn(world: NodeContext, state: TakeoverState, nic: string): NonNullable<NicStatus['macs']> {
+  const tests = Object.values(state.floating.macTests.own).filter((test) => test.nic === nic);
+  const floating = tests
+    .filter(({ of }) => of === 'floating')
+    .map(({ mac, use }) => ({ mac, of: 'floating', use }) as const);
+  const observed = world.host[nic];
+  const nets = Object.entries(state.nets).filter(([, net]) => nic in net.macs && net.macs[nic]?.mac !== observed?.mac);
+  const moved = nets.flatMap(([name]) =>
+    observed ? ({ mac: observed.mac, of: 'net', net: name, use: 'mac' } as const) : [],
+  );
+  return [...floating, ...moved];
+}

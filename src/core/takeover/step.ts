@@ -1,0 +1,325 @@
+/**
+ * Passes one input through all modules of the takeover stage. Each first records what the input reports. Then every
+ * affected network is evaluated, and then the floating addresses, which follow their networks' active NICs.
+ * Announcements are sent last.
+ */
+import { hasConfiguredNic, configuredNicNames } from '../health/nic-index.js';
+import { type Input, type Ms, isNicTrafficInput } from '../input.js';
+import type { NodeContext } from '../world.js';
+import { logEvent } from './alarms.js';
+import { announceDeadline, sendDueAnnouncements } from './announce/announce.js';
+import type { TakeoverContext } from './context.js';
+import { parseOwnedResources, parseSavedNicFailoverState } from './earlier-run.js';
+import { findFloatingAddress } from './floating-address.js';
+import {
+  applyInputToFloatingAddresses,
+  adoptLeftoverFloatingAddresses,
+  handleFloatingChangeResult,
+  nextFloatingAddressWorkAt,
+  forgetFloatingAddressesOnNic,
+  stopServingIfLeaseExpired,
+  advanceFloatingAddresses,
+  mayAnnounce,
+} from './floating/floating.js';
+import { removeFormerFloatingAddresses, handleFormerAddressesRemoved } from './floating/former-config.js';
+import { withoutNicResources } from './owned-resources.js';
+import { nextLinkUpAt, logLinkUpResult, trackLinkStates, setLinksUp } from './link-up.js';
+import { removeStaleMacvlans, handleMacvlanChangeResult } from './mac/macvlan.js';
+import { targetInterfaceFor } from './mac/target-interface.js';
+import { applyInputToMacTests } from './mac/mac-test.js';
+import { netsAffectedByInput, primaryAndStandbyNics } from './own-nets.js';
+import { popPendingChange, hasPendingChange } from './pending-changes.js';
+import { floatingInterfaceNames } from './floating-interfaces.js';
+import { applyInputToPrograms } from './program/inputs.js';
+import { saveRunDirectoryRecord } from './run-record.js';
+import { handleSysctlResult, applyNicSysctls } from './apply-sysctls.js';
+import { countDroppedInput, type TakeoverState } from './state.js';
+import {
+  handleStopRequest,
+  handleStopCleanupResult,
+  endHandoverIfDue,
+  advanceDaemonShutdown,
+  nextShutdownStepAt,
+} from './stopping.js';
+import { adoptNetAtStartup, cleanUpUnconfiguredNics } from './switch/adoption.js';
+import { finishNetChange } from './switch/net-change.js';
+import { learnOriginalMacs, handleMacMoveResult } from './switch/mac-follow.js';
+import { canSkipNetEvaluation, failOverOrRepairNetIfNeeded } from './switch/interface-failover.js';
+import { expireNicLocks, handleNicOperatorRequest } from './switch/operator.js';
+import { recordCarrierLoss } from './switch/link-loss.js';
+
+export function runTakeoverStep(context: TakeoverContext, input: Input): void {
+  const { world, state, now, out } = context;
+  if (hasExited(context)) return;
+  applyInputToPrograms(context, input);
+  stopServingIfLeaseExpired(context);
+  applyInput(context, input);
+  if (hasExited(context)) return;
+  applyInputToMacTests(context, input);
+  applyInputToFloatingAddresses(context, input);
+  expireNicLocks(context);
+  setLinksUp(context);
+  const looked = state.ready && evaluateNets(context, input);
+  endHandoverIfDue(context);
+  // Skip the floating addresses for inputs that only report NIC traffic, which most inputs do, unless a network was
+  // just evaluated or other work is due.
+  if (looked || !isNicTrafficInput(input) || nextFloatingAddressWorkAt(world, state.floating) <= now)
+    advanceFloatingAddresses(context, input);
+  advanceDaemonShutdown(context);
+  sendDueAnnouncements(
+    world,
+    state.announcer,
+    now,
+    (nic, address) => isOurs(context, nic, address),
+    out,
+    (nic, address) => announcedMac(context, nic, address),
+  );
+}
+
+/** Returns the next time at which this stage has work without any input, or Infinity if there is none. */
+export function nextTakeoverStepAt(world: NodeContext, state: TakeoverState): Ms {
+  if (state.stopping?.phase === 'done') return Infinity;
+  if (state.stalledAt !== null) return state.stalledAt;
+  const stopAt = Math.min(nextShutdownStepAt(world, state.stopping), state.restartBy ?? Infinity);
+  // Networks and floating addresses have no deadlines before the first observation.
+  if (!state.ready) return Math.min(stopAt, announceDeadline(world, state.announcer));
+  let unlockAt = Infinity;
+  for (const nic in state.locks) unlockAt = Math.min(unlockAt, state.locks[nic]!.until ?? Infinity);
+  return Math.min(
+    state.lookAt ?? Infinity,
+    unlockAt,
+    nextLinkUpAt(state.linksDue),
+    stopAt,
+    announceDeadline(world, state.announcer),
+    nextFloatingAddressWorkAt(world, state.floating),
+  );
+}
+
+function hasExited({ state }: TakeoverContext): boolean {
+  return state.stopping?.phase === 'done';
+}
+
+/** Evaluates the networks that the input may affect. Returns false if none needed an evaluation. */
+function evaluateNets(context: TakeoverContext, input: Input): boolean {
+  const { world, state } = context;
+  // After the daemon was stalled, make no decision based on the NIC states from before. The NICs are read again next,
+  // one after another, and the input `woke` marks the end of that.
+  if (input.kind === 'stalled') state.stalledAt = context.now;
+  if (input.kind === 'woke') state.stalledAt = null;
+  if (state.stalledAt !== null) return false;
+  let looked = false;
+  for (const own of netsAffectedByInput(world.self, input)) {
+    const net = state.nets[own.net];
+    if (!net || canSkipNetEvaluation(context.now, own, net, context.verdict(net.active))) continue;
+    failOverOrRepairNetIfNeeded(context, own, net);
+    looked = true;
+  }
+  if (!looked) return false;
+  state.lookAt = null;
+  for (const { lookAt } of Object.values(state.nets)) {
+    if (lookAt !== null && (state.lookAt === null || lookAt < state.lookAt)) state.lookAt = lookAt;
+  }
+  return true;
+}
+
+function applyInput(context: TakeoverContext, input: Input): void {
+  switch (input.kind) {
+    case 'started':
+      return loadSavedState(context, input.run);
+    case 'host-observed':
+      return handleHostObserved(context, input);
+    case 'host-changed':
+      return handleHostChanged(context, input);
+    case 'operator-asked':
+      return handleNicOperatorRequest(context, input.id, input.request);
+    case 'stop-asked':
+      return handleStopRequest(context, input.how);
+    case 'carrier-changed':
+      return recordCarrierLoss(context, input);
+    case 'counters-read':
+    case 'frame-received':
+    case 'echo-answered':
+    case 'stalled':
+    case 'datagram-received':
+    case 'persisted':
+    case 'arbiter-answered':
+    case 'gate-written':
+    case 'gate-lost':
+    case 'agent-exited':
+    case 'agents-described':
+    case 'check-answered':
+    case 'program-changed':
+    case 'program-unsent':
+    case 'watchdog-changed':
+    case 'equipment-seen':
+    case 'listeners-changed':
+    case 'listeners-ready':
+    case 'keys-read':
+    case 'file-read':
+    case 'file-taken':
+    case 'serial-changed':
+    case 'serial-received':
+    case 'woke':
+      return;
+  }
+}
+
+function loadSavedState(context: TakeoverContext, run: (Input & { kind: 'started' })['run']): void {
+  const { world, state, now } = context;
+  if (run === null) return;
+  const left = parseSavedNicFailoverState(run.switch, now);
+  const ledger = parseOwnedResources(run.ledger);
+  const damaged = (run.switch != null && left === null) || (run.ledger != null && ledger === null);
+  if (damaged)
+    logEvent(context, {
+      event: 'adopted',
+      cause: 'record-damaged',
+      evidence: { switch: left !== null, ledger: ledger !== null },
+    });
+  if (left?.floating) state.former = left.floating;
+  if (left && (left.cluster !== world.cluster.name || left.node !== world.self.name)) {
+    logEvent(context, {
+      event: 'adopted',
+      cause: 'record-of-other-node',
+      evidence: { cluster: left.cluster, node: left.node },
+    });
+    return;
+  }
+  if (ledger) state.ledger = ledger;
+  if (!left) return;
+  state.run = left;
+  if (left.linksUp) state.linksUp = { ...left.linksUp };
+  for (const [nic, { owner, reason, leftMs }] of Object.entries(left.locks)) {
+    if (!hasConfiguredNic(world.self, nic)) continue;
+    state.locks[nic] = leftMs === undefined ? { owner, reason } : { owner, reason, until: now + leftMs };
+  }
+}
+
+function handleHostObserved(context: TakeoverContext, { nics, missing }: Input & { kind: 'host-observed' }): void {
+  const { world, state, now } = context;
+  const looked = [...nics.map((observed) => observed.nic), ...missing];
+  for (const nic of looked) state.seenAt[nic] = now;
+  if (state.ready) for (const nic of missing) state.ledger = withoutNicResources(state.ledger, nic);
+  for (const own of world.self.nets) {
+    const net = state.nets[own.net];
+    if (!net || !primaryAndStandbyNics(own).some((nic) => looked.includes(nic))) continue;
+    net.dirty = true;
+    net.unseen = net.unseen.filter((nic) => !looked.includes(nic));
+  }
+  if (state.ready) {
+    learnOriginalMacs(context);
+    markReplacedNics(context, nics);
+    applyNicSysctls(context, nics);
+    if (trackLinkStates(context, nics)) saveRunDirectoryRecord(context);
+  } else if (configuredNicNames(world.self).every((nic) => nic in state.seenAt)) {
+    // Wait for the previous configuration's pending kernel changes, or an address that is still being added would be
+    // left behind.
+    if (hasPendingChange(state, () => true)) return;
+    handleFirstObservation(context);
+  }
+}
+
+/**
+ * Handles the first observation of all NICs under this configuration. Whatever an earlier daemon or configuration left
+ * behind is adopted or removed.
+ */
+function handleFirstObservation(context: TakeoverContext): void {
+  const { world, state } = context;
+  const { newNets } = state;
+  state.ready = true;
+  delete state.newNets;
+  for (const own of world.self.nets) {
+    const net = state.nets[own.net];
+    if (net && (newNets?.includes(own.net) ?? true)) adoptNetAtStartup(context, own, net);
+  }
+  if (newNets === undefined) adoptLeftoverFloatingAddresses(context);
+  cleanUpUnconfiguredNics(context);
+  removeStaleMacvlans(context);
+  learnOriginalMacs(context);
+  applyNicSysctls(context, Object.values(world.host));
+  trackLinkStates(context, Object.values(world.host));
+  removeFormerFloatingAddresses(context);
+  saveRunDirectoryRecord(context);
+}
+
+/**
+ * Detects a new device under the name of an active NIC. It has none of the interface configuration, which must be
+ * restored because nobody removed it on purpose.
+ */
+function markReplacedNics(context: TakeoverContext, nics: (Input & { kind: 'host-observed' })['nics']): void {
+  const { state } = context;
+  for (const { nic, ifindex } of nics) {
+    const known = state.settingsDone.find((key) => key.startsWith(`${nic} `));
+    if (known === undefined || known === `${nic} ${ifindex}`) continue;
+    forgetFloatingAddressesOnNic(context, nic);
+    for (const net of Object.values(state.nets)) {
+      if (net.active !== nic || net.change) continue;
+      net.unfinished = nic;
+      net.retries = 0;
+    }
+  }
+}
+
+/** Passes the result of a kernel change to its requester. */
+function handleHostChanged(context: TakeoverContext, input: Input & { kind: 'host-changed' }): void {
+  const { world, state } = context;
+  const { id, failed, undone } = input;
+  const requester = popPendingChange(state, id);
+  if (requester === undefined) return countDroppedInput(state, 'host-changed-unknown');
+  // During a configuration change, ask explicitly for the NICs to be read. The changed NICs may no longer be
+  // configured, in which case no reading would follow automatically.
+  if (state.newNets !== undefined) context.out.push({ kind: 'observe', nics: [...floatingInterfaceNames(world)] });
+  const failure = failed ? `${failed.code} ${failed.text}`.trim() : null;
+  switch (requester.for) {
+    case 'net':
+    case 'mac': {
+      const own = world.self.nets.find(({ net }) => net === requester.net);
+      const net = state.nets[requester.net];
+      if (!own || !net) return;
+      if (requester.for === 'net') return finishNetChange(context, own, net, failed, undone);
+      return handleMacMoveResult(context, own, net, failure);
+    }
+    case 'settings':
+      return handleSysctlResult(context, requester.records, failure);
+    case 'link':
+      return logLinkUpResult(context, requester.nic, failure);
+    case 'macvlan':
+      return handleMacvlanChangeResult(context, requester.name, failure);
+    case 'floating':
+      return handleFloatingChangeResult(context, input);
+    case 'leftovers':
+      // If removing an earlier daemon's leftovers failed, log that once and do not retry, because anything that is not
+      // marked as baton's is left alone.
+      if (failure !== null) logEvent(context, { event: 'mended', cause: 'refused', evidence: { failure } });
+      return requester.of === 'former-file' ? handleFormerAddressesRemoved(context) : undefined;
+    case 'stop':
+      return handleStopCleanupResult(context, requester, failure);
+  }
+}
+
+/**
+ * Returns the MAC with which to announce an address, if it is not the NIC's observed one. A floating address on a
+ * macvlan uses that macvlan's MAC.
+ */
+function announcedMac(context: TakeoverContext, nic: string, address: string): string | undefined {
+  const floating = findFloatingAddress(context.world.cluster, address);
+  if (floating?.mac !== undefined && targetInterfaceFor(context, floating) !== nic) return floating.mac;
+  // Use the MAC that an interface failover has just set, because the last reading of the NIC does not show it yet.
+  const fresh = Object.values(context.state.nets).find((net) => net.active === nic && net.unseen.includes(nic));
+  return fresh?.macSet ?? undefined;
+}
+
+/**
+ * Returns whether this node may announce the address on that NIC or, for a floating address, until when. After a
+ * change, its result is trusted until the NICs have been observed again.
+ */
+function isOurs(context: TakeoverContext, nic: string, address: string): boolean | Ms {
+  const { world, state } = context;
+  if (findFloatingAddress(world.cluster, address))
+    return mayAnnounce(context, nic, address) && (context.servingPermission.leaseEnd ?? false);
+  const net = Object.values(state.nets).find(
+    (x) => x.active === nic && x.portfolio.addresses.some(({ local }) => local === address),
+  );
+  if (!net || (net.change?.kind === 'switch' && net.change.from === nic)) return false;
+  return net.unseen.length > 0 || (world.host[nic]?.addresses.some(({ local }) => local === address) ?? false);
+}

@@ -1,0 +1,17 @@
+/** Defines how long an orderly stop of the daemon may take. */
+import type { Cluster } from '../../config/cluster.js';
+import type { Ms } from '../input.js';
+import { totalMoveDelayFromProgramsMs } from '../placement/programs.js';
+
+/** Returns the longest time to wait for other nodes to take over the packages. */
+export function handoverTimeoutMs(cluster: Cluster): Ms {
+  return 6000 + totalMoveDelayFromProgramsMs(cluster);
+}
+
+/**
+ * Returns the total time limit of a stop. It includes stopping the packages that no node took, and ensures that an
+ * unresponsive kernel cannot keep the daemon alive.
+ */
+export function stopTimeoutMs(cluster: Cluster): Ms {
+  return handoverTimeoutMs(cluster) + totalMoveDelayFromProgramsMs(cluster) + 2000;
+}

@@ -1,0 +1,103 @@
+/**
+ * Decides after startup which interface is active for a network, from the state that the previous daemon saved and from
+ * the kernel's state. A plan that a crash interrupted is completed. After a restart, all addresses stay where they
+ * were. On a first start, baton adopts what is configured on the primary interface.
+ */
+import type { KernelNetworkChange } from '../../action.js';
+import type { NodeNet } from '../../../config/cluster.js';
+import { hasConfiguredNic } from '../../health/nic-index.js';
+import { logEvent } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import type { SavedNetState } from '../earlier-run.js';
+import { withoutFloatingAddresses } from '../former-address.js';
+import { ownedResourcesAfterSteps } from '../owned-resources.js';
+import { primaryNicNames, primaryAndStandbyNics } from '../own-nets.js';
+import { requestKernelChange } from '../pending-changes.js';
+import { emptyNicConfig } from '../nic-config.js';
+import { ARP_IGNORE_SYSCTL, sysctlStep } from '../settings.js';
+import { nicOfStep } from './net-change.js';
+import { readNetConfigFromNic, withConfiguredAddresses } from './learning.js';
+import { type NetState, NO_PREEXISTING_NIC_CONFIG } from './state.js';
+
+export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  const { world, state, now } = context;
+  const saved = state.run?.nets[own.net];
+  const known = saved && matchesConfiguration(saved, own) ? saved : undefined;
+  net.active = known ? (known.plan?.from ?? known.carrier) : nicWithMostAddresses(context, own);
+  net.unfinished = known?.plan ? (known.plan.to in world.host ? known.plan.to : known.plan.from) : null;
+  net.manual = known?.manual ?? false;
+  net.macs = { ...known?.macs };
+  net.refusedRoutes = (known?.refusedRoutes ?? []).map((refused) => ({ ...refused, until: now }));
+  net.residents = (known?.carrier === net.active ? known.residents : undefined) ?? NO_PREEXISTING_NIC_CONFIG;
+  const observed = world.host[net.active];
+  const found = observed ? readNetConfigFromNic(context, own, net, observed) : emptyNicConfig(now);
+  // The kernel's state is trusted if the primary interface is active and has carrier. A primary without a link may have
+  // had its addresses removed.
+  const trustsKernel = observed?.carrier === true && net.active === own.primary && net.unfinished === null;
+  net.portfolio = withConfiguredAddresses(
+    known && !trustsKernel ? withoutFloatingAddresses(context, known.portfolio) : found,
+    own,
+  );
+  const addresses = net.portfolio.addresses.map((x) => x.local);
+  if (known) {
+    const cause = known.plan ? 'unfinished' : 'left-by-earlier-run';
+    logEvent(context, {
+      event: 'adopted',
+      net: net.net,
+      nic: net.active,
+      cause,
+      evidence: { addresses, plan: known.plan },
+    });
+  } else {
+    const cause = saved ? 'record-of-other-file' : 'found';
+    logEvent(context, { event: 'adopted', net: net.net, nic: net.active, cause, evidence: { addresses } });
+  }
+}
+
+/**
+ * Removes what a previous daemon put on interfaces that the configuration file no longer lists, because they would also
+ * answer for the addresses. These interfaces are not observed, so only the netlink worker finds out if an item is
+ * already gone. Only `arp_ignore` stays set until the daemon stops: the interface may still be cabled, and would
+ * attract heartbeats to a place where no socket listens.
+ */
+export function cleanUpUnconfiguredNics(context: TakeoverContext): void {
+  const { world, state } = context;
+  const { addresses, routes, neighbours, groups, settings } = state.ledger;
+  const isUnconfigured = ({ nic }: { nic: string }): boolean => !hasConfiguredNic(world.self, nic);
+  const putBack = settings.filter((record) => isUnconfigured(record) && record.name !== ARP_IGNORE_SYSCTL);
+  const steps: KernelNetworkChange[] = [
+    ...routes.filter(isUnconfigured).map((route): KernelNetworkChange => ({ do: 'delete-route', route })),
+    ...addresses
+      .filter(isUnconfigured)
+      .map(({ nic, address }): KernelNetworkChange => ({ do: 'delete-address', nic, address })),
+    ...neighbours
+      .filter(isUnconfigured)
+      .map(({ nic, neighbour }): KernelNetworkChange => ({ do: 'delete-neighbour', nic, neighbour })),
+    ...groups.filter(isUnconfigured).map(({ nic, group }): KernelNetworkChange => ({ do: 'leave-group', nic, group })),
+    ...putBack.map((record) => sysctlStep(record, record.original)),
+  ];
+  if (steps.length === 0) return;
+  const nics = [...new Set(steps.map(nicOfStep))];
+  state.ledger = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(world.self));
+  state.ledger.settings = settings.filter((record) => !putBack.includes(record));
+  logEvent(context, { event: 'mended', cause: 'left-by-earlier-run', evidence: { nics, steps: steps.length } });
+  requestKernelChange(context, { for: 'leftovers', of: 'unnamed-nics' }, { steps });
+}
+
+/**
+ * Returns whether the network state that the previous daemon saved uses only interfaces in the current configuration
+ * file. Otherwise it is meaningless.
+ */
+function matchesConfiguration(saved: SavedNetState, own: NodeNet): boolean {
+  const nics = primaryAndStandbyNics(own);
+  const named = [saved.carrier, ...(saved.plan ? [saved.plan.from, saved.plan.to] : [])];
+  const expressed = saved.portfolio.routes.every((route) => route.nextHops !== undefined || route.nic === own.primary);
+  return named.every((nic) => nics.includes(nic)) && expressed;
+}
+
+/** Returns the interface that has the most of the configured addresses. The primary interface wins a tie. */
+function nicWithMostAddresses({ world }: TakeoverContext, own: NodeNet): string {
+  const wanted = own.addresses.map((prefix) => prefix.address);
+  const count = (nic: string): number => world.host[nic]?.addresses.filter((x) => wanted.includes(x.local)).length ?? 0;
+  return primaryAndStandbyNics(own).reduce((best, nic) => (count(nic) > count(best) ? nic : best), own.primary);
+}

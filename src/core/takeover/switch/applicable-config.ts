@@ -1,0 +1,61 @@
+/**
+ * Computes the part of an interface configuration that a target interface can accept. The rest is not moved, so that it
+ * cannot make the whole move fail.
+ */
+import { ipFamily, samePrefix } from '../../wire/ip.js';
+import type { NicObservation, Route } from '../../input.js';
+import type { NicConfig } from '../nic-config.js';
+
+/**
+ * The flag `RTNH_F_ONLINK` (linux/rtnetlink.h), with which the creator of a route asserts that its gateway is directly
+ * reachable.
+ */
+const ONLINK = 4;
+
+export function nicConfigApplicableToTarget(portfolio: NicConfig, target: NicObservation): NicConfig {
+  // A kernel without IPv6 does not have the setting.
+  const takesIpv6 = (target.settings['ipv6/conf/{nic}/disable_ipv6'] ?? '1') !== '1';
+  return withoutUnreachableRoutes(takesIpv6 ? portfolio : withoutIpv6(portfolio), target);
+}
+
+function withoutIpv6(portfolio: NicConfig): NicConfig {
+  return {
+    ...portfolio,
+    addresses: portfolio.addresses.filter((x) => x.family === 4),
+    routes: portfolio.routes.filter((x) => x.family === 4),
+    neighbours: portfolio.neighbours.filter((x) => x.family === 4),
+    groups: portfolio.groups.filter((group) => !group.includes(':')),
+  };
+}
+
+/**
+ * Removes the routes whose gateway is unreachable. The kernel keeps an existing route whose gateway has become
+ * unreachable, for example after an address was removed, but it refuses to add such a route (ENETUNREACH).
+ */
+function withoutUnreachableRoutes(portfolio: NicConfig, target: NicObservation): NicConfig {
+  const links = [...portfolio.routes, ...target.routes]
+    .filter(isOnLinkRoute)
+    .map(({ destination }) => destination.split('/'));
+  const near = portfolio.addresses.map(({ local, peer, prefixLength }) => [peer ?? local, prefixLength] as const);
+  const known = new Map<string, boolean>();
+  const isReached = (gateway: string): boolean => {
+    let reached = known.get(gateway);
+    if (reached === undefined) {
+      reached =
+        /^fe[89ab]/i.test(gateway) ||
+        near.some(([base, length]) => samePrefix(base, gateway, length)) ||
+        links.some(([base = '', length]) => samePrefix(base, gateway, Number(length)));
+      known.set(gateway, reached);
+    }
+    return reached;
+  };
+  const routes = portfolio.routes.filter(
+    ({ family, flags, gateway }) =>
+      gateway === undefined || (flags & ONLINK) !== 0 || ipFamily(gateway) !== family || isReached(gateway),
+  );
+  return routes.length === portfolio.routes.length ? portfolio : { ...portfolio, routes };
+}
+
+function isOnLinkRoute({ gateway, nextHops, nextHopId }: Route): boolean {
+  return gateway === undefined && nextHops === undefined && nextHopId === undefined;
+}

@@ -1,0 +1,272 @@
+/**
+ * Implements interface failover: on this node, the addresses of each network are kept on one interface, and that
+ * interface works.
+ *
+ *   host-observed ──learn──▶ configuration ─┐
+ *   verdicts ──choose──▶ interface ─────────┴─plan──▶ change-host ──▶ host-changed ──▶ announce
+ *                                             ▲
+ *                  repair outside changes ────┘
+ *
+ * A network is evaluated after every input that may affect it, and each evaluation compares the desired state with the
+ * observed state. The most urgent action comes first, and each action ends the evaluation: complete a move that a crash
+ * interrupted, leave a failed interface, repair, learn.
+ */
+import type { Cause } from '../../cause.js';
+import type { NodeNet } from '../../../config/cluster.js';
+import type { NicHealthVerdict } from '../../health/nic-state.js';
+import type { Ms } from '../../input.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import { addressKey } from '../identity.js';
+import { describePortMembership, primaryAndStandbyNics } from '../own-nets.js';
+import {
+  beginNetChange,
+  NET_CHANGE_TIMEOUT_MS,
+  NIC_OBSERVATION_TIMEOUT_MS,
+  checkNetChangeTimeouts,
+} from './net-change.js';
+import {
+  type ActiveNicDecision,
+  chooseActiveNic,
+  earliestFailbackAt,
+  FAILED_NIC_RETRY_DELAY_MS,
+  startupGraceMs,
+  healthWithReason,
+} from './nic-selection.js';
+import { hostScriptsWaitUntil, detectIfdownOnPrimaryNic } from './host-scripts.js';
+import { hostConfigurationEndsAt } from './late-config.js';
+import { dhcpAddressOn, learnNicConfig, learnNextHopsViaOtherNets, nextNicConfigRemovalSettlesAt } from './learning.js';
+import {
+  popFailoverRequestAfterMacTest,
+  hasMisplacedMac,
+  standbyCarrierDeadline,
+  cancelFailoverIfStandbyFailed,
+} from './mac-follow.js';
+import { repairNicConfigIfNeeded } from './repair.js';
+import { routesRefusedOn } from './refused-routes.js';
+import { markLinkLost, restoreAfterLinkLoss, linkLossRestoreAt, removeRestoredAddresses } from './link-loss.js';
+import type { NetState } from './state.js';
+
+const FAILURE_ALARM_DURATION_MS: Ms = 600_000;
+
+/**
+ * Returns whether nothing about the network has changed since its last evaluation, which is true of most networks for
+ * most inputs. Evaluating them anyway costs a seventh more CPU time (measured with `scenario explore`, 12 seeds).
+ */
+export function canSkipNetEvaluation(
+  now: Ms,
+  own: NodeNet,
+  net: NetState,
+  { health, reason }: NicHealthVerdict,
+): boolean {
+  if (net.dirty || net.change !== null || net.following !== null || net.unseen.length > 0 || net.active !== own.primary)
+    return false;
+  if (net.lookAt !== null && net.lookAt <= now) return false;
+  return health !== 'down' && health === net.health && (reason ?? '') === net.reason;
+}
+
+export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  checkNetChangeTimeouts(context, net);
+  cancelFailoverIfStandbyFailed(context, own, net);
+  if (net.following) {
+    const request = popFailoverRequestAfterMacTest(context, own, net);
+    if (request) beginNetChange(context, own, net, request);
+  }
+  if (!net.change && !net.following && net.unseen.length === 0) {
+    checkSuitability(context, own, net);
+    if (net.dirty) learnNextHopsViaOtherNets(context, own, net);
+    const { health, reason } = context.verdict(net.active);
+    if (health !== 'down' && context.world.host[net.active]?.carrier) net.wasUp = true;
+    if (net.unsuitable === null) act(context, own, net);
+    else net.dirty = false;
+    net.health = health;
+    net.reason = reason ?? '';
+  }
+  net.lookAt = nextEvaluationAt(context, own, net);
+}
+
+function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  const { world, state, now } = context;
+  const verdict = context.verdict(net.active);
+  detectIfdownOnPrimaryNic(context, own, net);
+  // The retry delay after a failed repair must not keep the network on an interface that has failed since then.
+  const hasDied = verdict.health === 'down' && net.health !== 'down';
+  if (now < net.retryAt && !hasDied) return;
+  const active = world.host[net.active];
+  if (active?.admin === false) markLinkLost(context, net);
+  // Postpone configuring the active interface while it is set down, because it accepts no routes then, and while `ifup`
+  // may still be configuring it.
+  const isAwaited = active?.admin === false || (net.active === own.primary && net.expectsIfup && net.linkLost !== null);
+  const isSetDown = net.unfinished === net.active && isAwaited;
+  const inGrace = verdict.health === 'down' && now < graceUntil(context, net);
+  const choice: ActiveNicDecision = state.stopping || inGrace ? { do: 'stay' } : chooseActiveNic(context, own, net);
+  // Allow a failover away from an active interface that has failed, even if baton has not finished configuring it.
+  const isLeaving = net.unfinished === net.active && verdict.health === 'down' && choice.do === 'switch';
+  if (net.unfinished !== null && !isSetDown && !isLeaving)
+    return completeUnfinishedMove(context, own, net, net.unfinished);
+  if (inGrace) return;
+  if (choice.do === 'switch') return switchTo(context, own, net, choice.to, choice.cause, choice.evidence);
+  reportRefusal(context, net, choice);
+  const hasLink = active?.carrier === true && active.admin;
+  if (!hasLink) markLinkLost(context, net);
+  if (active?.admin === false) removeRestoredAddresses(context, own, net, active);
+  if (!hasLink || verdict.health === 'down') {
+    net.missingSince = {};
+    return;
+  }
+  if (hasMisplacedMac(context, own, net)) return completeUnfinishedMove(context, own, net, net.active);
+  if (restoreAfterLinkLoss(context, own, net, active)) return;
+  if (repairNicConfigIfNeeded(context, own, net, active)) return;
+  if ((failureAlarmExpiresAt(context, net) ?? Infinity) <= now) clearTakeoverAlarm(context, `switch-failed ${net.net}`);
+  if (verdict.health === 'up') {
+    if (net.dirty || (nextNicConfigRemovalSettlesAt(net) ?? now) <= now) learnNicConfig(context, own, net, active);
+    net.dirty = false;
+  } else {
+    net.missingSince = {};
+  }
+}
+
+function switchTo(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  to: string,
+  cause: Cause,
+  evidence: Record<string, unknown>,
+): void {
+  const target = context.world.host[to];
+  if (!target) return;
+  clearTakeoverAlarm(context, `refused ${net.net}`);
+  beginNetChange(context, own, net, {
+    kind: 'switch',
+    to: target,
+    cause,
+    portfolio: net.portfolio,
+    evidence,
+    operator: null,
+  });
+}
+
+/**
+ * Applies the network's whole configuration to the interface `to`. That includes addresses that baton does not manage,
+ * because baton itself removed them or they were lost with the interface.
+ */
+function completeUnfinishedMove(context: TakeoverContext, own: NodeNet, net: NetState, to: string): void {
+  const target = context.world.host[to];
+  if (!target) {
+    net.unfinished = null;
+    net.dirty = true;
+    return;
+  }
+  const kind = to === net.active ? 'mend' : 'switch';
+  // If the kernel rejected the whole configuration, the addresses that baton manages are restored first.
+  const isAlive = target.carrier && context.verdict(to).health !== 'down';
+  if (kind === 'mend' && net.retries > 0 && isAlive && repairNicConfigIfNeeded(context, own, net, target)) return;
+  const request = {
+    kind,
+    to: target,
+    cause: 'unfinished',
+    portfolio: net.portfolio,
+    evidence: {},
+    operator: null,
+  } as const;
+  if (!beginNetChange(context, own, net, request)) net.unfinished = null;
+}
+
+function reportRefusal(context: TakeoverContext, net: NetState, choice: ActiveNicDecision): void {
+  if (choice.do !== 'refuse') {
+    net.refused = null;
+    clearTakeoverAlarm(context, `refused ${net.net}`);
+    return;
+  }
+  const text = `network ${net.net} cannot fail over from ${net.active} to another interface: ${choice.why.join('; ')}`;
+  raiseTakeoverAlarm(context, `refused ${net.net}`, choice.cause === 'locked' ? 'locked' : 'standby-unfit', text);
+  if (net.refused === choice.cause) return;
+  net.refused = choice.cause;
+  const evidence = { health: healthWithReason(context.verdict(net.active)), why: choice.why };
+  logEvent(context, { event: 'switch-refused', net: net.net, nic: net.active, cause: choice.cause, evidence });
+  recordDecision(context, net.net, `the addresses stay on ${net.active}`, choice.cause, evidence);
+}
+
+function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  const { world, state } = context;
+  const reasons = primaryAndStandbyNics(own).flatMap((nic) => {
+    const observed = world.host[nic];
+    if (!observed || (nic !== own.primary && nic !== net.active)) return [];
+    const slave = describePortMembership(observed);
+    if (slave !== null) return [`${nic} ${slave}`];
+    // A DHCP address is a problem only if the network has a standby interface, because otherwise no address ever moves.
+    const lease = own.standby.length > 0 ? dhcpAddressOn(context, observed) : undefined;
+    const ours =
+      lease && state.ledger.addresses.some((x) => x.nic === nic && addressKey(x.address) === addressKey(lease));
+    return lease && !ours ? [`${lease.local} on ${nic} was assigned by DHCP`] : [];
+  });
+  const unsuitable = reasons.length > 0 ? reasons.join('; ') : null;
+  if (unsuitable === net.unsuitable) return;
+  net.unsuitable = unsuitable;
+  net.dirty = true;
+  if (unsuitable === null) return clearTakeoverAlarm(context, `unsuitable ${net.net}`);
+  raiseTakeoverAlarm(
+    context,
+    `unsuitable ${net.net}`,
+    'unsuitable',
+    `baton cannot manage network ${net.net}: ${unsuitable}`,
+  );
+  logEvent(context, {
+    event: 'switch-refused',
+    net: net.net,
+    nic: net.active,
+    cause: 'unsuitable',
+    evidence: { why: reasons },
+  });
+}
+
+/**
+ * Returns the time until which an active interface that is down does not cause a failover. An interface that has been
+ * down since startup may only be slow to come up. One that was up before is known to have failed and gets no grace
+ * period.
+ */
+function graceUntil({ world, state }: TakeoverContext, net: NetState): Ms {
+  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(world);
+}
+
+/**
+ * Returns the time at which the alarm for a failed interface failover is cleared, or null if there is no such time. The
+ * alarm stays for a while even though the network works, so that an operator sees it: the next failover may fail in the
+ * same way.
+ */
+function failureAlarmExpiresAt({ state }: TakeoverContext, net: NetState): Ms | null {
+  const alarm = state.alarms[`switch-failed ${net.net}`];
+  return alarm === undefined || routesRefusedOn(net, net.active).length > 0
+    ? null
+    : alarm.since + FAILURE_ALARM_DURATION_MS;
+}
+
+/** Returns the next time at which the network must be evaluated even without new input, or null if there is none. */
+function nextEvaluationAt(context: TakeoverContext, own: NodeNet, net: NetState): Ms | null {
+  const { state, now, verdict } = context;
+  const { change, repairs } = net;
+  const times = [
+    change && !change.late ? change.at + NET_CHANGE_TIMEOUT_MS : null,
+    !change && net.unseen.length > 0 ? net.unseenSince + NIC_OBSERVATION_TIMEOUT_MS : null,
+    standbyCarrierDeadline(net),
+    nextNicConfigRemovalSettlesAt(net),
+    linkLossRestoreAt(net),
+    hostScriptsWaitUntil(net),
+    hostConfigurationEndsAt(net),
+    net.retryAt,
+    net.askAgainAt,
+    graceUntil(context, net),
+    failureAlarmExpiresAt(context, net),
+    ...routesRefusedOn(net, net.active).map(({ until }) => until),
+    ...(repairs.times > 0 ? [repairs.holdUntil, repairs.holdUntil + REPAIR_BACK_OFF_RESET_MS] : []),
+    ...primaryAndStandbyNics(own).flatMap((nic) => {
+      const unfit = state.unfit[nic];
+      return unfit ? [unfit.since + FAILED_NIC_RETRY_DELAY_MS, unfit.until] : [];
+    }),
+    ...(net.active === own.primary ? [] : [verdict(own.primary).holdUntil, earliestFailbackAt(context, own)]),
+  ];
+  const ahead = times.filter((at): at is Ms => at !== null && at > now && at < Infinity);
+  return ahead.length === 0 ? null : Math.min(...ahead);
+}

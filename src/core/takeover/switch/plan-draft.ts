@@ -1,0 +1,43 @@
+/**
+ * Defines the input for planning an address move, and the plan under construction: its steps so far, each with the step
+ * that undoes it.
+ */
+import type { KernelNetworkChange } from '../../action.js';
+import type { NicObservation } from '../../input.js';
+import type { OwnedResources } from '../owned-resources.js';
+import type { NicConfig } from '../nic-config.js';
+
+export interface AddressMovePlanInput {
+  /** The interface configuration to apply, with address and route lifetimes as of now. */
+  portfolio: NicConfig;
+  /** The primary interface. The routes and labels in `portfolio` are written as they would be on this interface. */
+  home: string;
+  target: NicObservation;
+  /** The network's other interfaces on this node that currently exist. */
+  others: readonly NicObservation[];
+  /**
+   * The network's interfaces that have disappeared, or were perhaps only renamed. The netlink worker deletes their
+   * remaining addresses if it can still find them.
+   */
+  gone: readonly string[];
+  /** All other observed interfaces, of any network. The plan must not affect their routes. */
+  beside: readonly NicObservation[];
+  ledger: OwnedResources;
+  /** Whether the kernel should repeat duplicate address detection for IPv6 addresses that another host also used. */
+  asksAgain: boolean;
+  /**
+   * Whether `ifup` may run on the primary. A standby then gets its routes with a higher metric, so that the script's
+   * `ip route add` does not fail.
+   */
+  expectsIfup?: boolean;
+}
+
+export class KernelChangePlan {
+  readonly steps: KernelNetworkChange[] = [];
+  readonly undo: KernelNetworkChange[] = [];
+
+  push(step: KernelNetworkChange, undo: KernelNetworkChange): void {
+    this.steps.push(step);
+    this.undo.push(undo);
+  }
+}

@@ -1,0 +1,231 @@
+/**
+ * The entry point of the takeover stage, which `node.ts` calls. The stage moves addresses between this node's NICs
+ * (interface failover) and between nodes (package failover).
+ */
+import * as member from '../membership/member.js';
+import type { Action } from '../action.js';
+import { MAC_LENGTH, readMac } from '../wire/mac.js';
+import { PART_KIND } from '../wire/part.js';
+import {
+  packagesWithChecks,
+  checkResultOnNode,
+  passesRequiredChecks,
+  isNetUp,
+  nodeOfMac,
+  peerInfo,
+  sendToPeer,
+  nicVerdict,
+} from '../health/monitor.js';
+import type { HealthState } from '../health/state.js';
+import { type Input, type Ms, isNicTrafficInput } from '../input.js';
+import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/maintenance.js';
+import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
+import type { NodeContext } from '../world.js';
+import { isRelevantFrame } from './frame-filter.js';
+import type { PermissionToServePackages, PeerLookupAndMessaging } from './context.js';
+import { initializePackageJobs } from './floating/job.js';
+import { isSamePermissionToServe, isPermissionToServeUnexpired } from './floating/last-permission.js';
+import { netsAffectedByInput } from './own-nets.js';
+import { initialTakeoverState, type TakeoverState } from './state.js';
+import { canSkipNetEvaluation } from './switch/interface-failover.js';
+import { nextTakeoverStepAt, runTakeoverStep } from './step.js';
+
+export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
+export { status } from './status.js';
+export type { TakeoverState } from './state.js';
+
+export function initialState(world: NodeContext, now: Ms): TakeoverState {
+  initializePackageJobs(world, now);
+  return initialTakeoverState(world, now);
+}
+
+/** Handles one input. `membershipEvaluated` is whether the membership stage processed this input. */
+export function handleInput(
+  world: NodeContext,
+  state: TakeoverState,
+  now: Ms,
+  health: HealthState,
+  membership: member.MembershipState,
+  packages: PackagesState,
+  input: Input,
+  out: Action[],
+  membershipEvaluated: boolean,
+): void {
+  const isIdle = mayBeIgnored(world, state, input) && hasNothingDue(world, state, now, health, input);
+  if (isIdle && !membershipEvaluated && (isNicTrafficInput(input) || isPermissionUnchanged(world, state, now))) return;
+  const servingPermission = currentPermission(
+    world,
+    now,
+    health,
+    membership,
+    packages,
+    state.stopping !== null || input.kind === 'stop-asked',
+  );
+  if (isIdle && membershipEvaluated && isPermissionUnchanged(world, state, now, servingPermission))
+    return noteLeaseEnd(state, servingPermission);
+  const peers = buildPeerAccess(world, health, membership, now, out);
+  runTakeoverStep(
+    { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out },
+    input,
+  );
+  const dueAt = nextTakeoverStepAt(world, state);
+  state.dueAt = dueAt === Infinity ? null : dueAt;
+  // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
+  // floating addresses.
+  if (!isPermissionUnchanged(world, state, now, currentPermission(world, now, health, membership, packages, false)))
+    state.floating.lastPermission = null;
+}
+
+/**
+ * Returns whether this stage may be able to skip the input. Counters, echo replies, polls and most heartbeats matter
+ * only if they change the health of an active NIC, or which packages the node may serve. Everything else changes only
+ * through the stage's own actions, for which `deadline` gives the time. Handling every input gives the same decisions
+ * but takes a tenth more CPU (measured with `scenario explore` over 12 seeds).
+ */
+function mayBeIgnored(world: NodeContext, state: TakeoverState, input: Input): boolean {
+  switch (input.kind) {
+    case 'counters-read':
+    case 'echo-answered':
+    case 'woke':
+    case 'persisted':
+    case 'arbiter-answered':
+      return true;
+    case 'datagram-received':
+    case 'serial-received':
+      return !hasTakeoverParts(world);
+    case 'frame-received':
+      return !isRelevantFrame(world, state, input.nic, input.bytes);
+    default:
+      return false;
+  }
+}
+
+/** Returns whether the received heartbeats contain a part for this stage. */
+function hasTakeoverParts({ heard }: NodeContext): boolean {
+  for (const { parts } of heard) for (const { kind } of parts) if (kind >= PART_KIND.inquiry) return true;
+  return false;
+}
+
+/**
+ * Returns whether the node may serve the same packages as in the last evaluation of the floating addresses. If
+ * `permission` is absent, it checks only that the lease has not run out.
+ */
+function isPermissionUnchanged(
+  world: NodeContext,
+  { floating }: TakeoverState,
+  now: Ms,
+  servingPermission?: PermissionToServePackages,
+): boolean {
+  const { lastPermission } = floating;
+  if (world.cluster.packages.length === 0) return true;
+  return (
+    lastPermission !== null &&
+    isPermissionToServeUnexpired(lastPermission, now) &&
+    (servingPermission === undefined || isSamePermissionToServe(lastPermission, servingPermission))
+  );
+}
+
+/** Records a new lease end, which is all that changes when a node that serves nothing renews its lease. */
+function noteLeaseEnd({ floating }: TakeoverState, { leaseEnd }: PermissionToServePackages): void {
+  floating.leaseEnd = leaseEnd;
+  if (floating.lastPermission !== null) floating.lastPermission.leaseEnd = leaseEnd;
+}
+
+/** Returns whether nothing is due, and every network that the input may affect is unchanged since its last evaluation. */
+function hasNothingDue(world: NodeContext, state: TakeoverState, now: Ms, health: HealthState, input: Input): boolean {
+  if (!state.ready || state.stopping !== null || state.restartBy !== undefined || now >= deadline(world, state))
+    return false;
+  for (const own of netsAffectedByInput(world.self, input)) {
+    const net = state.nets[own.net];
+    if (net && !canSkipNetEvaluation(now, own, net, nicVerdict(health, net.active))) return false;
+  }
+  return true;
+}
+
+/** The serving permission for a configuration without packages: nothing is served, and a stop waits for nothing. */
+const NO_PERMISSION: PermissionToServePackages = {
+  may: {},
+  leaseEnd: null,
+  document: null,
+  mayGo: true,
+  passesRequiredChecks: () => true,
+};
+
+function currentPermission(
+  world: NodeContext,
+  now: Ms,
+  health: HealthState,
+  membership: member.MembershipState,
+  packages: PackagesState,
+  stops: boolean,
+): PermissionToServePackages {
+  if (world.cluster.packages.length === 0) return NO_PERMISSION;
+  return new CurrentPermission(world, now, health, membership, stops && mayDaemonExit(world, packages, now));
+}
+
+class CurrentPermission implements PermissionToServePackages {
+  readonly leaseEnd: PermissionToServePackages['leaseEnd'];
+  readonly document: PermissionToServePackages['document'];
+  readonly mayGo: boolean;
+  readonly isKept: boolean;
+  readonly restart: PermissionToServePackages['restart'];
+  readonly passesRequiredChecks: PermissionToServePackages['passesRequiredChecks'];
+  readonly #computeMay: () => PermissionToServePackages['may'];
+  #may: PermissionToServePackages['may'] | null = null;
+
+  constructor(world: NodeContext, now: Ms, health: HealthState, membership: member.MembershipState, mayGo: boolean) {
+    this.isKept = isInMaintenance(world, membership);
+    this.leaseEnd = this.isKept ? maintenanceLeaseEnd(now) : member.leaseEnd(world, membership, now);
+    this.document = member.clusterState(membership);
+    this.mayGo = mayGo;
+    this.restart = membership.restart;
+    this.passesRequiredChecks = (name) => {
+      const checked = packagesWithChecks(world.cluster).find((one) => one.name === name);
+      return (
+        checked === undefined || passesRequiredChecks(checked, checkResultOnNode(world, health, world.self.name, name))
+      );
+    };
+    this.#computeMay = () =>
+      this.isKept
+        ? packagesServedInMaintenance(world, membership)
+        : member.packagesAllowedToServe(world, membership, now);
+  }
+
+  /** The packages that may be served. They are computed lazily, because most inputs do not need them. */
+  get may(): PermissionToServePackages['may'] {
+    return (this.#may ??= this.#computeMay());
+  }
+}
+
+function buildPeerAccess(
+  world: NodeContext,
+  health: HealthState,
+  membership: member.MembershipState,
+  now: Ms,
+  out: Action[],
+): PeerLookupAndMessaging {
+  return {
+    askable: (net) =>
+      world.cluster.nodes
+        .filter(({ name }) => name !== world.self.name)
+        .filter(({ name, nets }) => nets.some((x) => x.net === net) && peerInfo(health, name).health === 'alive')
+        .filter(({ name }) => isNetUp(world, health, name, net) === true)
+        .map(({ name }) => name),
+    tell: (node, part) => sendToPeer(world, health, now, node, [part], out),
+    nodeOf: (mac) => nodeOfMac(health, mac),
+    mayShare: (one) => member.mayBeServedElsewhere(world, membership, one),
+  };
+}
+
+/** Returns whether the frame's source is a MAC address that its NIC is in the process of giving up. */
+export function usesOutdatedMac(
+  world: NodeContext,
+  state: TakeoverState,
+  { nic, bytes }: Action & { kind: 'send-frame' },
+): boolean {
+  return state.remade.includes(nic) && readMac(bytes, MAC_LENGTH) === world.host[nic]?.mac;
+}
+
+export function deadline(_world: NodeContext, state: TakeoverState): Ms {
+  return state.dueAt ?? Infinity;
+}

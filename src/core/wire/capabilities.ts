@@ -1,0 +1,52 @@
+/**
+ * Encodes the features that the sender supports and older daemons do not. This part is sent alongside the heartbeat
+ * header, and a node that omits it runs version 0.1.0. Later versions may add flags and append bytes.
+ *
+ *   flags 1 · baton version: major 1, minor 1, patch 1
+ */
+import { PART_KIND, type HeartbeatPart } from './part.js';
+
+const HANDS_OVER = 1;
+const OBEYS_LOCKS = 2;
+const AWAITS_RESTARTS = 4;
+
+export interface NodeCapabilities {
+  /**
+   * Whether the node supports prepared moves, in which the old node serves a package until the new one is ready (rule
+   * C7).
+   */
+  handsOver: boolean;
+  /** Whether the node obeys package locks, node locks and maintenance mode (rule K1). */
+  obeysLocks: boolean;
+  /** Whether the node, as coordinator, waits for a node that has announced a restart (rule U2). */
+  awaitsRestarts: boolean;
+  version: string;
+}
+
+export const NO_CAPABILITIES: NodeCapabilities = {
+  handsOver: false,
+  obeysLocks: false,
+  awaitsRestarts: false,
+  version: '0.1.0',
+};
+
+/** Encodes the capabilities of this build, together with its version. */
+export function encodeCapabilities(version: string): HeartbeatPart {
+  const [major = 0, minor = 0, patch = 0] = version.split('.').map((number) => parseInt(number));
+  return {
+    kind: PART_KIND.abilities,
+    bytes: Uint8Array.of(HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS, major, minor, patch),
+  };
+}
+
+export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabilities {
+  const bytes = parts.find(({ kind }) => kind === PART_KIND.abilities)?.bytes;
+  if (bytes === undefined) return NO_CAPABILITIES;
+  const flags = bytes[0] ?? 0;
+  return {
+    handsOver: (flags & HANDS_OVER) !== 0,
+    obeysLocks: (flags & OBEYS_LOCKS) !== 0,
+    awaitsRestarts: (flags & AWAITS_RESTARTS) !== 0,
+    version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
+  };
+}

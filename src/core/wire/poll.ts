@@ -1,0 +1,353 @@
+/**
+ * Encodes and decodes the poll frame, which the NICs on a layer 2 network exchange to test connectivity. The columns
+ * are offset, field and length in bytes. All numbers are big-endian.
+ *
+ *    0  destination, source, EtherType 0x88B5                        14
+ *   14  version 1 · kind 1 · flags 1 · first byte of the key ID       4
+ *   18  length of everything from offset 14 to the end of the HMAC    2
+ *   20  cluster tag (FNV-1a of the cluster's name)                    4
+ *   24  incarnation of the sender's daemon                            8
+ *   32  sequence of the sending NIC, higher in every frame            6
+ *   38  round of the sending NIC, incremented per multicast frame     4
+ *   42  sender: node, NIC, network                                    3 strings
+ *    .  keys, if the sender has several: count 1, each ID 4
+ *    .  sessions: count 1, each node string · incarnation 8 · highest sequence received from it 6
+ *    .  rows: count 1, each NIC string · target 1 · loss 2 · count 1, each node index 1 · NIC string · agoMs 2
+ *    .  HMAC over everything before it                               16
+ *
+ * A string is a length byte followed by that many bytes of Latin-1. Node index 0 is the sender's own node, and index i
+ * is its i-th session. Padding follows the HMAC and carries no data. It is either Ethernet padding or belongs to a
+ * frame that tests whether large frames get through. Such a frame exceeds `POLL_LENGTH_MAX`, so older daemons drop it.
+ */
+import type { KeyId, HmacFunction } from './crypto.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from './ethernet.js';
+import { keyHintByte, KEY_ID_LENGTH } from './key-report.js';
+import { allocateFromSlab, hexDigitValue, putNumber } from './octet.js';
+import {
+  POLL_KINDS,
+  PING_TARGET_STATES,
+  type ConnectivityRow,
+  type PollFrame,
+  type PollSession,
+} from './poll-content.js';
+import { selectSessionsForFrame } from './poll-rotation.js';
+
+/**
+ * The destination of poll frames: a locally administered multicast address (IEEE 802 section 8.4) whose last five bytes
+ * are "baton" in ASCII. Bridges forward it.
+ */
+export const POLL_MULTICAST_MAC = '03:62:61:74:6f:6e';
+export const POLL_VERSION = 1;
+export const POLL_LENGTH_MAX = 1400;
+export const POLL_HMAC_LENGTH = 16;
+
+/** The `agoMs` value for a NIC from which no frame was ever received, or none within the range of the field. */
+export const AGE_NO_FRAME_RECEIVED = 0xffff;
+
+const FIXED_LENGTH = 42;
+/** The length of the shortest valid frame, which has three empty strings, three counts and the HMAC. */
+const LENGTH_MIN = FIXED_LENGTH + 3 + 3 + POLL_HMAC_LENGTH;
+const FLAG_ASKS = 1;
+const FLAG_POLLER = 2;
+const FLAG_SETTLED = 4;
+
+export type PollDropReason =
+  | 'poll-short'
+  | 'poll-type'
+  | 'poll-version'
+  | 'poll-length'
+  | 'poll-cluster'
+  | 'poll-key'
+  | 'poll-seal'
+  | 'poll-malformed';
+
+/**
+ * Returns the 32-bit FNV-1a hash of the cluster's name. It lets a receiver drop other clusters' frames before computing
+ * the HMAC.
+ */
+export function clusterNameHash(cluster: string): number {
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < cluster.length; i++) hash = Math.imul(hash ^ (cluster.charCodeAt(i) & 0xff), 0x01000193);
+  return hash >>> 0;
+}
+
+/**
+ * A shared buffer in which one frame at a time is encoded and then copied out. A new buffer per frame would burden the
+ * garbage collector.
+ */
+const scratchBuffer = new Uint8Array(POLL_LENGTH_MAX);
+
+/** Appends fields to a buffer of `POLL_LENGTH_MAX` bytes. `room` is the space that remains after reserving the HMAC. */
+class Writer {
+  readonly bytes = scratchBuffer;
+  at = 0;
+
+  get room(): number {
+    return POLL_LENGTH_MAX - POLL_HMAC_LENGTH - this.at;
+  }
+
+  number(value: number, length: number): void {
+    this.at = putNumber(this.bytes, this.at, value, length);
+  }
+
+  text(value: string): void {
+    const length = Math.min(value.length, 255);
+    this.bytes[this.at++] = length;
+    for (let i = 0; i < length; i++) this.bytes[this.at++] = value.charCodeAt(i);
+  }
+
+  /** Writes pairs of hex digits as bytes. Each pair starts `step` characters after the previous one. */
+  hex(digits: string, length: number, step: number): void {
+    for (let i = 0; i < length; i++) {
+      const at = i * step;
+      this.bytes[this.at++] = (hexDigitValue(digits.charCodeAt(at)) << 4) | hexDigitValue(digits.charCodeAt(at + 1));
+    }
+  }
+
+  incarnation(digits: string): void {
+    this.hex(digits, 8, 2);
+  }
+}
+
+/**
+ * Encodes a complete poll frame, including its Ethernet header. Connectivity entries that do not fit are dropped from
+ * the end of the last row, so the sending NIC's own row is truncated last. If the list of peers and that row alone are
+ * too large, successive frames list different peers. `poll.keys` must be the key report for `key`.
+ */
+export function encodePoll(
+  poll: PollFrame,
+  cluster: string,
+  destination: string,
+  source: string,
+  seal: HmacFunction,
+  key: KeyId,
+): Uint8Array {
+  const writer = new Writer();
+  writer.hex(destination, 6, 3);
+  writer.hex(source, 6, 3);
+  writer.number(ETHERTYPE_POLL, 2);
+  writer.number(POLL_VERSION, 1);
+  writer.number(POLL_KINDS.indexOf(poll.kind), 1);
+  const { keys } = poll;
+  const flags = (poll.asks ? FLAG_ASKS : 0) | (poll.poller ? FLAG_POLLER : 0) | (keys.settled ? FLAG_SETTLED : 0);
+  writer.number(flags, 1);
+  writer.number(keyHintByte(key), 1);
+  writer.number(0, 2);
+  writer.number(clusterNameHash(cluster), 4);
+  writer.incarnation(poll.incarnation);
+  writer.number(poll.sequence, 6);
+  writer.number(poll.round, 4);
+  writer.text(poll.node);
+  writer.text(poll.nic);
+  writer.text(poll.net);
+  const known = keys.known.length > 1 ? keys.known : [];
+  writer.number(known.length, 1);
+  for (const key of known) writer.hex(key, KEY_ID_LENGTH, 2);
+  const sessions = selectSessionsForFrame(poll, writer.room);
+  writer.number(sessions.length, 1);
+  for (const session of sessions) {
+    writer.text(session.node);
+    writer.incarnation(session.incarnation);
+    writer.number(session.heard, 6);
+  }
+  writeRows(writer, poll, sessions);
+  const length = writer.at + POLL_HMAC_LENGTH - ETHERNET_HEADER_LENGTH;
+  writer.bytes[18] = length >> 8;
+  writer.bytes[19] = length & 0xff;
+  writer.bytes.set(seal(writer.bytes.subarray(0, writer.at), key), writer.at);
+  const bytes = allocateFromSlab(writer.at + POLL_HMAC_LENGTH);
+  bytes.set(writer.bytes.subarray(0, bytes.length));
+  return bytes;
+}
+
+function writeRows(writer: Writer, poll: PollFrame, sessions: PollSession[]): void {
+  const countAt = writer.at++;
+  let rows = 0;
+  for (const row of poll.rows) {
+    if (writer.room < row.nic.length + 5 || rows === 255) break;
+    rows++;
+    writer.text(row.nic);
+    writer.number(PING_TARGET_STATES.indexOf(row.target), 1);
+    writer.number(row.lossPermille, 2);
+    const entriesAt = writer.at++;
+    let entries = 0;
+    for (const entry of row.heard) {
+      const node = entry.node === poll.node ? 0 : sessionIndex(sessions, entry.node) + 1;
+      if (node === 0 && entry.node !== poll.node) continue;
+      if (writer.room < entry.nic.length + 4 || entries === 255) break;
+      entries++;
+      writer.number(node, 1);
+      writer.text(entry.nic);
+      writer.number(entry.agoMs, 2);
+    }
+    writer.bytes[entriesAt] = entries;
+  }
+  writer.bytes[countAt] = rows;
+}
+
+/**
+ * Returns the node's index in the frame's list of peers, or -1. The list is short, so a linear search is cheaper than
+ * building an index.
+ */
+function sessionIndex(sessions: readonly PollSession[], node: string): number {
+  for (let i = 0; i < sessions.length; i++) if (sessions[i]!.node === node) return i;
+  return -1;
+}
+
+/**
+ * Reads fields up to `end`. After the first read past the end, `broken` stays true and all further reads return empty
+ * values.
+ */
+class Reader {
+  broken = false;
+
+  constructor(
+    private readonly bytes: Uint8Array,
+    public at: number,
+    private readonly end: number,
+  ) {}
+
+  private canRead(length: number): boolean {
+    if (this.broken || this.at + length > this.end) {
+      this.broken = true;
+      return false;
+    }
+    return true;
+  }
+
+  number(length: number): number {
+    if (!this.canRead(length)) return 0;
+    let value = 0;
+    for (let i = 0; i < length; i++) value = value * 256 + this.bytes[this.at + i]!;
+    this.at += length;
+    return value;
+  }
+
+  text(): string {
+    const length = this.number(1);
+    if (!this.canRead(length)) return '';
+    let value = '';
+    for (let i = 0; i < length; i++) value += String.fromCharCode(this.bytes[this.at + i]!);
+    this.at += length;
+    return value;
+  }
+
+  incarnation(): string {
+    const high = this.number(4);
+    const low = this.number(4);
+    return high.toString(16).padStart(8, '0') + low.toString(16).padStart(8, '0');
+  }
+
+  keyId(): KeyId {
+    return this.number(KEY_ID_LENGTH)
+      .toString(16)
+      .padStart(2 * KEY_ID_LENGTH, '0');
+  }
+
+  word<T>(words: readonly T[]): T {
+    const word = words[this.number(1)];
+    if (word === undefined) this.broken = true;
+    return word ?? words[0]!;
+  }
+}
+
+/**
+ * Decodes a poll frame that is authenticated by one of `keys`, or returns the reason to drop it. The cheap checks run
+ * before the HMAC.
+ */
+export function decodePoll(
+  bytes: Uint8Array,
+  tag: number,
+  seal: HmacFunction,
+  keys: readonly KeyId[],
+): PollFrame | PollDropReason {
+  if (bytes.length < LENGTH_MIN) return 'poll-short';
+  const word = (at: number): number => (bytes[at]! << 8) | bytes[at + 1]!;
+  if (word(12) !== ETHERTYPE_POLL) return 'poll-type';
+  if (bytes[14] !== POLL_VERSION) return 'poll-version';
+  const end = ETHERNET_HEADER_LENGTH + word(18) - POLL_HMAC_LENGTH;
+  if (end + POLL_HMAC_LENGTH > Math.min(bytes.length, POLL_LENGTH_MAX) || end + POLL_HMAC_LENGTH < LENGTH_MIN)
+    return 'poll-length';
+  if (((word(20) << 16) | word(22)) >>> 0 !== tag) return 'poll-cluster';
+  if (bytes.length > POLL_LENGTH_MAX && !isAllZero(bytes, end + POLL_HMAC_LENGTH)) return 'poll-malformed';
+  const named = keys.filter((key) => keyHintByte(key) === bytes[17]);
+  if (named.length === 0) return 'poll-key';
+  const sealed = bytes.subarray(0, end);
+  const key = named.find((key) => constantTimeEqual(seal(sealed, key), bytes.subarray(end, end + POLL_HMAC_LENGTH)));
+  return key === undefined ? 'poll-seal' : readPoll(new Reader(bytes, 15, end), end, key);
+}
+
+/**
+ * Returns whether all bytes from `from` on are zero. The HMAC does not cover the padding, so this verifies that a large
+ * test frame arrived intact.
+ */
+function isAllZero(bytes: Uint8Array, from: number): boolean {
+  for (let i = from; i < bytes.length; i++) if (bytes[i] !== 0) return false;
+  return true;
+}
+
+/** Returns a copy of the frame that is padded with zeros to `length`. */
+export function padPoll(bytes: Uint8Array, length: number): Uint8Array {
+  const padded = new Uint8Array(Math.max(length, bytes.length));
+  padded.set(bytes);
+  return padded;
+}
+
+/**
+ * Returns the NIC that the frame names as its sender, or null if it names a different node. The frame is not
+ * authenticated.
+ */
+export function readClaimedSenderNic(bytes: Uint8Array, node: string): string | null {
+  if (bytes[FIXED_LENGTH] !== node.length) return null;
+  for (let i = 0; i < node.length; i++) if (bytes[FIXED_LENGTH + 1 + i] !== node.charCodeAt(i)) return null;
+  return new Reader(bytes, FIXED_LENGTH + 1 + node.length, bytes.length).text();
+}
+
+function readPoll(reader: Reader, end: number, key: KeyId): PollFrame | PollDropReason {
+  const kind = reader.word(POLL_KINDS);
+  const flags = reader.number(1);
+  reader.at = 24;
+  const poll: PollFrame = {
+    kind,
+    asks: (flags & FLAG_ASKS) !== 0,
+    poller: (flags & FLAG_POLLER) !== 0,
+    incarnation: reader.incarnation(),
+    sequence: reader.number(6),
+    round: reader.number(4),
+    node: reader.text(),
+    nic: reader.text(),
+    net: reader.text(),
+    keys: { sealedWith: key, known: [], settled: (flags & FLAG_SETTLED) !== 0 },
+    sessions: [],
+    rows: [],
+  };
+  for (let left = reader.number(1); left > 0 && !reader.broken; left--) poll.keys.known.push(reader.keyId());
+  if (poll.keys.known.length === 0) poll.keys.known.push(key);
+  for (let left = reader.number(1); left > 0 && !reader.broken; left--)
+    poll.sessions.push({ node: reader.text(), incarnation: reader.incarnation(), heard: reader.number(6) });
+  for (let left = reader.number(1); left > 0 && !reader.broken; left--) poll.rows.push(readRow(reader, poll));
+  return reader.broken || reader.at !== end ? 'poll-malformed' : poll;
+}
+
+function readRow(reader: Reader, poll: PollFrame): ConnectivityRow {
+  const row: ConnectivityRow = {
+    nic: reader.text(),
+    target: reader.word(PING_TARGET_STATES),
+    lossPermille: reader.number(2),
+    heard: [],
+  };
+  for (let left = reader.number(1); left > 0 && !reader.broken; left--) {
+    const index = reader.number(1);
+    const node = index === 0 ? poll.node : poll.sessions[index - 1]?.node;
+    if (node === undefined) reader.broken = true;
+    row.heard.push({ node: node ?? '', nic: reader.text(), agoMs: reader.number(2) });
+  }
+  return row;
+}
+
+/** Compares two byte arrays in constant time. */
+function constantTimeEqual(a: Uint8Array, b: Uint8Array): boolean {
+  let difference = a.length ^ b.length;
+  for (let i = 0; i < b.length; i++) difference |= (a[i] ?? 0) ^ b[i]!;
+  return difference === 0;
+}

@@ -1,0 +1,110 @@
+/**
+ * Defines what every stage may read besides its own state: the active configuration, the host's NICs and the received
+ * heartbeats.
+ */
+import type { Cluster, ClusterNode } from '../config/cluster.js';
+import type { HeartbeatPart } from './wire/part.js';
+import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
+import type { Ms, NicObservation } from './input.js';
+import type { StateVersion } from './membership/cluster-state.js';
+import type { RunningConfig } from './revision.js';
+
+/**
+ * A peer's heartbeat that passed all checks: it is authentic, belongs to the current session, matches this
+ * configuration and is not a duplicate.
+ */
+export interface AcceptedHeartbeat {
+  node: string;
+  /** The ID of the peer's daemon run, as 16 hex digits. */
+  incarnation: string;
+  sequence: number;
+  /** The parts of the heartbeat that the health stage does not consume itself. */
+  parts: HeartbeatPart[];
+}
+
+/** The state of one package on this node. */
+export interface LocalPackageState {
+  /**
+   * The package's state on this node. `suspended` means that the lease has expired and the addresses are removed; the
+   * package resumes if the node may serve the same placement again.
+   */
+  state: 'halted' | 'starting' | 'running' | 'halting' | 'suspended';
+  /**
+   * The cluster state version of the placement under which this node serves or last served the package. It is null if
+   * it has not served the package since the daemon started.
+   */
+  epoch: StateVersion | null;
+  since: Ms;
+  /**
+   * Whether the node may still hold something of the package: the kernel has or may have one of its floating addresses,
+   * baton's nftables rules may allow one, or one of its programs is not stopped. It becomes false only when all of
+   * these are confirmed gone (rules N5, R5).
+   */
+  held: boolean;
+  /** Whether only programs of the package remain on this node, and none of its addresses. */
+  isUnreachable?: true;
+  /**
+   * Set while the package stops and its addresses stay until the programs behind them have stopped. `mute` means that
+   * the addresses never answered clients.
+   */
+  draining?: 'answering' | 'mute';
+  /** Whether the package's addresses were announced on a NIC that was down, so that no host received the announcement. */
+  isUntold?: true;
+  /** Whether one of the package's programs is being started or stopped. */
+  isBusy?: true;
+  /** Whether part of an exclusive package is not confirmed stopped, and baton has nothing left to try (rule X5). */
+  isUnclean?: true;
+  /**
+   * Whether this node's nftables rules and watchdog depend on its lease again, although the cluster state still lists
+   * it as exempt because of maintenance mode (rule K3).
+   */
+  isLeased?: true;
+  /**
+   * Set if the package's programs failed under the placement `epoch`. With `here`, another node may try to run it. With
+   * `everywhere`, the package must be disabled.
+   */
+  failure?: 'here' | 'everywhere';
+}
+
+export interface NodeContext {
+  readonly cluster: Cluster;
+  /** This node's section of the configuration file. */
+  readonly self: ClusterNode;
+  /** The text ID and revision number of the configuration that this node runs. The `reconfig` stage updates it. */
+  file: RunningConfig;
+  /** The version of baton, such as `0.2.0`. */
+  readonly version: string;
+  /** The ID of this daemon run: 16 hex digits, chosen at random on each start. */
+  readonly incarnation: string;
+  /** The IDs of the keys that were in the key file at startup, newest last. Later changes arrive as `keys-read` inputs. */
+  readonly keys: readonly KeyId[];
+  readonly seal: HmacFunction;
+  readonly cipher: Cipher;
+  /** Returns a uniform random number in [0, 1), from a seeded generator whose state is part of the node's state. */
+  readonly random: () => number;
+  /**
+   * The latest observation of each configured NIC and of each macvlan of a floating address. A NIC that is not listed
+   * either does not exist or has not been observed yet.
+   */
+  readonly host: Readonly<Record<string, NicObservation>>;
+  /**
+   * Maps each NIC that the netlink worker is reconfiguring to the ID of the change, or to 0 if the change is done but
+   * the NIC has not been observed since. The `host` entries of these NICs may be stale.
+   */
+  readonly moving: Readonly<Record<string, number>>;
+  /**
+   * The heartbeats that arrived with the current input. The health stage writes them, later stages read them, and they
+   * are discarded after the step.
+   */
+  readonly heard: AcceptedHeartbeat[];
+  /**
+   * The configuration transfer messages that arrived with the current input. They are discarded after the step like
+   * other received heartbeats, but are accepted whichever configuration the sender runs.
+   */
+  readonly mail: { node: string; part: HeartbeatPart }[];
+  /**
+   * The local state of each package. The takeover stage writes it, so earlier stages see the values from the previous
+   * step.
+   */
+  readonly jobs: Record<string, LocalPackageState>;
+}

@@ -1,0 +1,134 @@
+/** The main thread's interface to the engine thread. It sends numbered requests, and receives replies and notifications. */
+import type bunyan from 'bunyan';
+import type { Worker } from 'node:worker_threads';
+import type { AgentAction } from '../../../drivers/agent/agent-port.js';
+import type { ArbiterAction } from '../../../drivers/arbiter/arbiter-port.js';
+import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import type { ConfigFileAction } from '../../core/action.js';
+import type { DaemonStatus } from '../../client/document.js';
+import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
+import type { JournalEntry } from '../../core/status.js';
+import type { EngineSettings, MessageFromEngine, MessageToEngine } from './engine-port.js';
+import { notifySystemd } from '../startup/systemd-notify.js';
+import type { DaemonThreads } from './threads.js';
+
+export class EngineHandle {
+  readonly exited: Promise<number>;
+  wasReady = false;
+  onReady: () => void = () => {};
+  beforeAnswer: () => void = () => {};
+  onRecording: (start: string) => void = () => {};
+  onRecorded: (lines: string) => void = () => {};
+  onAgent: (action: AgentAction) => void = () => {};
+  onArbiter: (action: ArbiterAction) => void = () => {};
+  onFile: (action: ConfigFileAction) => void = () => {};
+  onListeners: (name: string, news: PlannedMoveNotice) => void = () => {};
+  onPortTaken: (addresses: string[]) => void = () => {};
+  readonly #worker: Worker;
+  readonly #settings: EngineSettings;
+  readonly #waiting = new Map<number, (message: MessageFromEngine) => void>();
+  readonly #startedAt = monotonicMs();
+  #nextId = 1;
+  #end: (code: number) => void = () => {};
+
+  constructor(
+    threads: DaemonThreads,
+    settings: EngineSettings,
+    logEvent: (entry: JournalEntry) => void,
+    log: () => bunyan,
+  ) {
+    this.#settings = settings;
+    this.#worker = threads.engine;
+    this.#worker.postMessage(settings);
+    this.exited = new Promise((resolve) => (this.#end = resolve));
+    this.#worker.on('message', (message: MessageFromEngine) => this.#handleMessage(message, logEvent, log()));
+    // If any thread fails, the whole daemon exits. The next daemon adopts whatever is left on the host.
+    void threads.failure.then(({ thread, error }) => {
+      log().fatal({ err: error }, `the ${thread} failed`);
+      this.#end(1);
+    });
+    this.#worker.on('exit', (code) => this.#end(code));
+  }
+
+  send(message: MessageToEngine): void {
+    this.#worker.postMessage(message);
+  }
+
+  end(code: number): void {
+    this.#end(code);
+  }
+
+  async status(shadow: boolean): Promise<DaemonStatus> {
+    const answer = await this.#request((id) => ({ ask: 'status', id }));
+    if (answer.say !== 'status') throw new Error('batond is shutting down');
+    return {
+      version: this.#settings.version,
+      pid: process.pid,
+      uptimeMs: Math.round(monotonicMs() - this.#startedAt),
+      lateness: answer.lateness,
+      shadow,
+      inputs: answer.inputs,
+      status: answer.status,
+    };
+  }
+
+  async ask(request: OperatorRequest): Promise<OperatorAnswer> {
+    const answer = await this.#request((id) => ({ ask: 'operator', id, request }));
+    return answer.say === 'operator' ? answer.answer : { ok: false, text: 'batond is shutting down' };
+  }
+
+  #request(make: (id: number) => MessageToEngine): Promise<MessageFromEngine> {
+    const id = this.#nextId++;
+    return new Promise((resolve) => {
+      this.#waiting.set(id, resolve);
+      this.send(make(id));
+    });
+  }
+
+  #handleMessage(message: MessageFromEngine, logEvent: (entry: JournalEntry) => void, log: bunyan): void {
+    switch (message.say) {
+      case 'journal':
+        for (const entry of message.entries) logEvent(entry);
+        break;
+      case 'status':
+      case 'operator':
+        this.beforeAnswer();
+        this.#waiting.get(message.id)?.(message);
+        this.#waiting.delete(message.id);
+        break;
+      case 'recording':
+        this.onRecording(message.start);
+        break;
+      case 'recorded':
+        this.onRecorded(message.lines);
+        break;
+      case 'port-taken':
+        this.onPortTaken(message.addresses);
+        break;
+      case 'note':
+        log.warn(message.text);
+        break;
+      case 'ready':
+        log.info('ready');
+        this.wasReady = true;
+        notifySystemd('READY=1');
+        this.onReady();
+        break;
+      case 'agent':
+        this.onAgent(message.action);
+        break;
+      case 'arbiter':
+        this.onArbiter(message.action);
+        break;
+      case 'file':
+        this.onFile(message.action);
+        break;
+      case 'listeners':
+        this.onListeners(message.package, message.news);
+        break;
+      case 'exit':
+        this.#end(message.code);
+        break;
+    }
+  }
+}

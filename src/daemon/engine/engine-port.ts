@@ -1,0 +1,77 @@
+/** The messages between the main thread and the engine thread. They contain only bytes and plain data. */
+import type { AgentAction, AgentChannelInput } from '../../../drivers/agent/agent-port.js';
+import type { ArbiterAction, ArbiterInput } from '../../../drivers/arbiter/arbiter-port.js';
+import type { ConfigFileAction } from '../../core/action.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { WakeUpLatency } from '../../client/document.js';
+import type { KeyId } from '../../core/wire/crypto.js';
+import type { Input, MoveListenerInput, ProgramRun } from '../../core/input.js';
+import type { JournalEntry, NodeStatus } from '../../core/status.js';
+import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
+import type { RunningConfig } from '../../core/revision.js';
+
+/** The keys of the key file by ID, with the newest last. */
+export type ClusterKeysById = ReadonlyMap<KeyId, Uint8Array>;
+
+/** The first message to the engine thread, which configures it. */
+export interface EngineSettings {
+  cluster: Cluster;
+  file: RunningConfig;
+  node: string;
+  keys: ClusterKeysById;
+  incarnation: string;
+  seed: number;
+  runDir: string;
+  stateDir: string;
+  /**
+   * Whether to run in shadow mode, which only observes and reports what it would do, without changing or sending
+   * anything.
+   */
+  shadow: boolean;
+  /**
+   * The commands that earlier daemon processes ran for the packages' programs, as recorded by the process supervisor
+   * (keeper), which outlives them.
+   */
+  runs: ProgramRun[];
+  version: string;
+  /** The kernel's boot ID, which is stored in recordings. */
+  boot?: string;
+}
+
+export type MessageToEngine =
+  | { ask: 'status'; id: number }
+  | { ask: 'operator'; id: number; request: OperatorRequest }
+  /** The key file has changed. */
+  | { ask: 'keys'; keys: ClusterKeysById; trouble?: string }
+  | { ask: 'stop'; how: 'stop' | 'restart'; asksForTime?: true }
+  /**
+   * Delivers the result of the main thread's work on a configuration file, which the state machine requested with a
+   * `read-file` or `take-file` action.
+   */
+  | { ask: 'file'; input: Input & { kind: 'file-read' | 'file-taken' } }
+  | { ask: 'listeners'; input: MoveListenerInput }
+  | { ask: 'take'; input: AgentChannelInput }
+  | { ask: 'take-answer'; input: ArbiterInput }
+  /** Requests a state snapshot, so that the recording can continue in a new file. */
+  | { ask: 'snapshot' };
+
+export type MessageFromEngine =
+  | { say: 'ready' }
+  | { say: 'status'; id: number; status: NodeStatus; lateness: WakeUpLatency; inputs: number }
+  | { say: 'operator'; id: number; answer: OperatorAnswer }
+  | { say: 'listeners'; package: string; news: PlannedMoveNotice }
+  | { say: 'agent'; action: AgentAction }
+  | { say: 'arbiter'; action: ArbiterAction }
+  | { say: 'file'; action: ConfigFileAction }
+  | { say: 'journal'; entries: JournalEntry[] }
+  /** Delivers the first line of a new recording file. */
+  | { say: 'recording'; start: string }
+  | { say: 'recorded'; lines: string }
+  /**
+   * Lists the addresses on which another program uses the heartbeat port. An empty list means that baton has the port
+   * again.
+   */
+  | { say: 'port-taken'; addresses: string[] }
+  /** Delivers a one-time message for the daemon's log. */
+  | { say: 'note'; text: string }
+  | { say: 'exit'; code: number };

@@ -1,0 +1,61 @@
+/**
+ * Copies the few event log entries that `baton report` needs to a separate file. They must be kept for years, whereas
+ * program output can push everything out of the event log's files within hours.
+ */
+import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import type { JournalLine } from '../../client/document.js';
+import {
+  UPTIME_FILE_NAME,
+  UPTIME_FILES_KEPT,
+  UPTIME_LOG_FORMAT,
+  belongsInUptimeLog,
+} from '../../uptime/uptime-file.js';
+import { ResilientLogFile } from './resilient-log-file.js';
+
+const FILE_SIZE = '5M';
+/**
+ * The interval between `alive` entries, which record that the daemon is still running. They are needed because a killed
+ * daemon writes no final entry, and the report counts all time after the newest entry as unknown.
+ */
+const ALIVE_EACH_MS = 15 * 60_000;
+
+export class UptimeLog {
+  readonly #file: ResilientLogFile;
+  readonly #timer = setInterval(() => this.#markAlive(), ALIVE_EACH_MS).unref();
+  /** The newest entry, and its arrival time on this thread's clock. */
+  #newest: { line: JournalLine; seenAt: number } | null = null;
+
+  constructor(stateDir: string) {
+    // Write errors are ignored here, because the event log is in the same directory and already raises an alarm for
+    // them.
+    this.#file = new ResilientLogFile(
+      UPTIME_FILE_NAME,
+      { path: stateDir, size: FILE_SIZE, rotate: UPTIME_FILES_KEPT },
+      () => undefined,
+    );
+  }
+
+  /** Receives every event log entry, and writes the ones that the report needs. */
+  add(line: JournalLine): void {
+    if (!belongsInUptimeLog(line)) return;
+    this.#newest = { line, seenAt: monotonicMs() };
+    this.#write(line);
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#markAlive();
+    await this.#file.close();
+  }
+
+  #markAlive(): void {
+    if (this.#newest === null) return;
+    const { line, seenAt } = this.#newest;
+    const at = Math.round(line.at + monotonicMs() - seenAt);
+    this.#write({ time: new Date().toISOString(), node: line.node, at, event: 'alive' });
+  }
+
+  #write(line: object): void {
+    this.#file.write(JSON.stringify({ format: UPTIME_LOG_FORMAT, ...line }) + '\n');
+  }
+}

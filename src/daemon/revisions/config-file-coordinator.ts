@@ -1,0 +1,241 @@
+/**
+ * The main thread's part in a configuration change. It stores the configuration texts, has them validated, and keeps
+ * the file on disk in sync with the running configuration.
+ */
+import { readFile, stat } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  shouldOverwriteConfigFile,
+  classifyConfigFileOnDisk,
+  configTextId,
+  selectStartupConfig,
+  withLocalClusterKeySetting,
+  withRunningConfig,
+  type RevisionRecord,
+} from '../../core/revision-record.js';
+import { RevisionStore } from './revision-store.js';
+import type { ConfigFileAction } from '../../core/action.js';
+import type { DiskConfigStatus } from '../../client/document.js';
+import { replaceFile } from '../../config/replace-file.js';
+import { decodeTextFile } from '../../config/reading/text-file.js';
+import { CONFIG_PAYLOAD_MAX_BYTES } from '../../core/wire/transfer-message.js';
+import type { Input } from '../../core/input.js';
+import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../core/revision.js';
+import { cacheParsedConfig } from '../startup/config-cache.js';
+import type { PreflightResult } from '../startup/preflight.js';
+import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
+
+/**
+ * The number of configuration texts kept in memory. It is enough for a planned change, a revision on probation (applied
+ * but not yet final), the text to roll back to, and a change by a second operator.
+ */
+const CACHED_TEXTS_MAX = 6;
+const DISK_READ_TIMEOUT_MS = 500;
+
+export interface ConfigFileCoordinatorOptions {
+  config: string;
+  runDir: string;
+  stateDir: string;
+  ready: PreflightResult;
+  keys: () => readonly Uint8Array[];
+  take: (input: Input & { kind: 'file-read' | 'file-taken' }) => void;
+  /** Applies the new configuration to the main thread's own components. */
+  follow: (reading: ParsedConfigFile) => void;
+  /** Restarts the daemon. */
+  restart: () => void;
+  /** Receives a write error, or null once everything has been written again. */
+  trouble: (error: Error | null) => void;
+}
+
+export class ConfigFileCoordinator {
+  /** The running configuration. */
+  reading: ParsedConfigFile;
+  readonly #options: ConfigFileCoordinatorOptions;
+  readonly #revisionStore: RevisionStore;
+  #record: RevisionRecord;
+  /**
+   * The configuration texts in memory, with the newest last. They are cached so that a full disk cannot keep a node
+   * from applying a committed revision.
+   */
+  readonly #cachedTexts = new Map<ConfigTextId, Pick<ParsedConfigFile, 'text'> & Partial<ParsedConfigFile>>();
+  /** The queue that serializes writes. */
+  #writing: Promise<unknown> = Promise.resolve();
+
+  constructor(options: ConfigFileCoordinatorOptions) {
+    const { cluster, text, shown, record } = options.ready;
+    this.#options = options;
+    this.#revisionStore = new RevisionStore(options.stateDir);
+    this.#record = record;
+    this.reading = { cluster, text, shown };
+    // The previous daemon may have exited before it wrote the running revision to disk.
+    if (record.running.revision !== null && shouldOverwriteConfigFile(record.running)) void this.#write();
+  }
+
+  /** Caches a configuration text, such as one that an operator submitted to this node, and returns its ID. */
+  cacheText(text: string, read?: Omit<ParsedConfigFile, 'text'>): ConfigTextId {
+    const id = configTextId(text);
+    const known = this.#cachedTexts.get(id);
+    this.#cachedTexts.delete(id);
+    this.#cachedTexts.set(id, { ...known, text, ...read });
+    if (this.#cachedTexts.size > CACHED_TEXTS_MAX) this.#cachedTexts.delete(this.#cachedTexts.keys().next().value!);
+    return id;
+  }
+
+  perform(action: ConfigFileAction): void {
+    if (action.kind === 'read-file') {
+      const { id, parcel } = action;
+      void this.#read(id, parcel).then((reading) => this.#options.take({ kind: 'file-read', id, reading }));
+    } else if (action.kind === 'take-file') void this.#activate(action.file, action.restarts);
+    else void this.#recordRunning(action.file);
+  }
+
+  /**
+   * Compares the file on disk with the running configuration. Returns null if the file cannot be read or its disk
+   * hangs.
+   */
+  async onDisk(): Promise<DiskConfigStatus | null> {
+    const text = await Promise.race([this.#diskText(), sleep(DISK_READ_TIMEOUT_MS, null, { ref: false })]);
+    if (text === null) return null;
+    const record = this.#record;
+    const state = classifyConfigFileOnDisk(record, configTextId(text));
+    const isNext = selectStartupConfig(record, configTextId(text)).id !== record.running.id;
+    return {
+      state,
+      ...(state === 'edited' && { isOfOlder: record.onDisk !== record.running.id, runsAtRestart: isNext }),
+    };
+  }
+
+  /** Retries any failed writes. Returns the reason why the file on disk is still out of sync, or null if it is in sync. */
+  async rewrite(): Promise<string | null> {
+    const { config } = this.#options;
+    const { revision } = this.#record.running;
+    const error = revision === null ? null : await this.#write();
+    if (error !== null)
+      return `revision ${revision?.number} is active, but could not be saved to ${config} or the state directory: ${error.message}`;
+    return (await this.#diskText()) === null ? `the configuration file ${config} is missing or cannot be read` : null;
+  }
+
+  /** Resolves once all pending writes have finished. */
+  async close(): Promise<void> {
+    await this.#writing;
+  }
+
+  async #diskText(): Promise<string | null> {
+    const { config } = this.#options;
+    // Only a regular file is read, because a pipe can be read only once.
+    const read = stat(config).then((found) => (found.isFile() ? readFile(config).then(decodeTextFile) : null));
+    return read.catch(() => null);
+  }
+
+  async #textById(id: ConfigTextId): Promise<string | null> {
+    if (id === this.#record.running.id) return this.reading.text;
+    return this.#cachedTexts.get(id)?.text ?? this.#revisionStore.text(id);
+  }
+
+  async #read(id: ConfigTextId, received: string | undefined): Promise<ConfigReadResult | null> {
+    const { encryptConfigText: pack, decryptConfigText: unpack } = await import('../../../drivers/config-payload.js');
+    const keys = this.#options.keys();
+    const text = received === undefined ? await this.#textById(id) : unpack(received, keys);
+    if (text === null || configTextId(text) !== id) return null;
+    const parcel = pack(text, keys);
+    const question = {
+      ask: 'check',
+      text,
+      running: this.reading.cluster,
+      node: this.#options.ready.node,
+      looksAtHost: true,
+    } as const;
+    const failed = (error: Error): { problems: string[]; warnings: string[]; read: null } => ({
+      problems: [`the configuration file could not be checked: ${error.message.split('\n')[0]}`],
+      warnings: [],
+      read: null,
+    });
+    const { problems, warnings, read } = await runConfigReaderProcess(question).catch(failed);
+    this.cacheText(text, read ?? undefined);
+    if (parcel.length > CONFIG_PAYLOAD_MAX_BYTES)
+      problems.push(
+        `the configuration file is too large to send to other nodes: ${parcel.length} bytes compressed, and the limit is ${CONFIG_PAYLOAD_MAX_BYTES}`,
+      );
+    // The text of the running configuration is stored too, because a rollback needs it.
+    if (read !== null)
+      await this.#enqueueWrite(() => this.#putAll([text, this.reading.text])).catch((error: Error) =>
+        problems.push(`cannot write to the state directory: ${error.message}`),
+      );
+    return { parcel, problems, warnings, change: read?.change ?? null };
+  }
+
+  async #putAll(texts: readonly string[]): Promise<void> {
+    for (const text of texts) await this.#revisionStore.writeText(text);
+  }
+
+  /**
+   * Activates a configuration. The engine does not wait until the file is on disk. That is safe, because a daemon that
+   * restarts with the previous file gets no lease (permission to serve) and applies the new configuration again.
+   */
+  async #activate(file: RunningConfig, restarts: boolean): Promise<void> {
+    const { take, follow, restart } = this.#options;
+    const { text, cluster, shown } = this.#cachedTexts.get(file.id) ?? {};
+    const reading = text !== undefined && cluster && shown !== undefined ? { text, cluster, shown } : null;
+    if (reading !== null) {
+      this.cacheText(this.reading.text);
+      this.reading = reading;
+    }
+    if (reading === null || restarts) {
+      if (reading !== null) await this.#recordRunning(file);
+      return restart();
+    }
+    follow(reading);
+    take({ kind: 'file-taken', cluster: reading.cluster, file });
+    await this.#recordRunning(file);
+  }
+
+  async #recordRunning(file: RunningConfig): Promise<void> {
+    this.#record = withRunningConfig(this.#record, file, new Date().toISOString());
+    await this.#write();
+  }
+
+  /** Writes the running configuration to disk, and returns the error if that fails. */
+  async #write(): Promise<Error | null> {
+    const error = await this.#enqueueWrite(() => this.#writeAll()).then(
+      () => null,
+      (failure: Error) => failure,
+    );
+    this.#options.trouble(error);
+    return error;
+  }
+
+  /**
+   * The revision record, which names the active configuration, is written before the configuration file. A restarted
+   * daemon then runs the right configuration whatever happens to the file.
+   */
+  async #writeAll(): Promise<void> {
+    const { reading } = this;
+    const { running } = this.#record;
+    await this.#revisionStore.writeText(reading.text);
+    await this.#revisionStore.writeRecord(this.#record);
+    const found = await this.#diskText();
+    if (found === null || !shouldOverwriteConfigFile(running) || this.#record.onDisk === running.id) return;
+    const state = classifyConfigFileOnDisk({ ...this.#record, running }, configTextId(found));
+    if (state === 'edited') return;
+    if (state === 'old') await replaceFile(this.#options.config, withLocalClusterKeySetting(found, reading.text));
+    this.#record = { ...this.#record, onDisk: running.id };
+    await this.#revisionStore.writeRecord(this.#record);
+    await this.#readAhead();
+  }
+
+  /**
+   * Caches the parsed configuration to speed up the next daemon start, which may have to finish before the node's lease
+   * expires. If caching fails, the next start parses the file itself.
+   */
+  async #readAhead(): Promise<void> {
+    const { config, runDir } = this.#options;
+    const reading = await runConfigReaderProcess({ ask: 'file', path: config }).catch(() => null);
+    if (reading !== null) cacheParsedConfig(runDir, reading);
+  }
+
+  #enqueueWrite<T>(write: () => Promise<T>): Promise<T> {
+    const done = this.#writing.then(write);
+    this.#writing = done.catch(() => undefined);
+    return done;
+  }
+}

@@ -1,0 +1,29 @@
+/**
+ * A short-lived process that reads the configuration file for batond, validates one that is to be applied, or reads
+ * fence agents' metadata. It handles one request and exits, so that the YAML, schema and XML libraries do not stay in
+ * the daemon's memory.
+ */
+import { readClusterFile } from '../../config/parse.js';
+import { ClusterFileError } from '../../config/problem.js';
+import type { ConfigReaderResults, ConfigReaderRequest, ConfigReaderReply } from './reader.js';
+import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
+
+async function handleRequest(request: ConfigReaderRequest): Promise<ConfigReaderResults[ConfigReaderRequest['ask']]> {
+  if (request.ask === 'agents')
+    return (await import('../../host/quorum/fence-readiness.js')).checkFenceAgents(request.cluster);
+  if (request.ask === 'check') return (await import('./config-text-check.js')).checkConfigText(request);
+  const { cluster, text } = readClusterFile(request.path);
+  return { cluster, text, shown: textWithoutSecrets(text) };
+}
+
+function errorReply(error: unknown): ConfigReaderReply {
+  return error instanceof ClusterFileError
+    ? { refused: error.message }
+    : { failed: (error as Error).stack ?? String(error) };
+}
+
+process.once('message', (request: ConfigReaderRequest) => {
+  void handleRequest(request)
+    .then((answer): ConfigReaderReply => ({ answer }), errorReply)
+    .then((reply) => process.send!(reply, undefined, undefined, () => process.exit()));
+});

@@ -1,0 +1,41 @@
+/** Checks the configuration against this host, for `baton check --host` and before a configuration is applied. */
+import type { Cluster } from '../config/cluster.js';
+import { readClusterKeys } from '../config/key.js';
+import { checkArbiterEndpoints } from './quorum/arbiter-readiness.js';
+import { checkConfiguredCommands } from './programs/command-readiness.js';
+import { checkArbiterDisksWithTimeout } from './quorum/disk-readiness.js';
+import { checkSerialLine } from './network/serial-readiness.js';
+import { checkFenceAgents } from './quorum/fence-readiness.js';
+import { checkSocketGroup } from './group.js';
+import { checkHostInterfaces } from './host-findings.js';
+import { checkMacChangeSupport } from './network/mac-readiness.js';
+import { checkDnsNames } from './network/name-readiness.js';
+import { checkHeartbeatPort } from './network/port-holder.js';
+import { checkNetworkConfigFiles } from './network/network-files.js';
+import type { HostCheckResult } from './host-check-result.js';
+import { checkPrivilegesIfRoot } from './privileges.js';
+import { listHostNics } from './host.js';
+import { findOwnNode } from './own-node.js';
+import { checkPackagePrograms } from './programs/program-readiness.js';
+
+export async function checkHost(cluster: Cluster, node: string | undefined): Promise<HostCheckResult> {
+  const self = findOwnNode(cluster, node);
+  const arbiter = await checkArbiterEndpoints(cluster);
+  const disks = await checkArbiterDisksWithTimeout(cluster, readClusterKeys(cluster.key));
+  const nics = await listHostNics();
+  return {
+    arbiter,
+    disks,
+    line: checkSerialLine(self),
+    group: await checkSocketGroup(cluster),
+    privileges: checkPrivilegesIfRoot(self),
+    port: checkHeartbeatPort(cluster, self),
+    host: checkHostInterfaces(cluster, self, nics),
+    networkFiles: checkNetworkConfigFiles(cluster, nics),
+    macs: await checkMacChangeSupport(cluster, self, nics),
+    names: await checkDnsNames(cluster),
+    programs: await checkPackagePrograms(cluster, self),
+    commands: await checkConfiguredCommands(cluster, self),
+    fencing: await checkFenceAgents(cluster),
+  };
+}

@@ -1,0 +1,65 @@
+/**
+ * Checks that this host can run the programs and health checks of the packages that may move to it, so that problems
+ * show up before a failover.
+ */
+import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
+import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
+import { programsInStartOrder } from '../../core/placement/programs.js';
+import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../prerequisites.js';
+import { checkOcfResource } from './ocf-readiness.js';
+import type { ProgramFinding } from './program-finding.js';
+import { checkBootMounts, checkWatchdogDevice } from './storage-readiness.js';
+import { checkSystemdUnits } from './unit-readiness.js';
+
+export type { ProgramFinding };
+
+export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode): Promise<ProgramFinding[]> {
+  const found: ProgramFinding[] = [];
+  const mine = cluster.packages.filter(({ nodes }) => nodes.includes(self.name));
+  for (const one of mine) {
+    found.push(...checkCommandPermissions(one), ...(await checkMissingPrerequisites(one)), ...checkBootMounts(one));
+    for (const program of programsInStartOrder(one)) {
+      if (program.kind === 'ocf') found.push(...(await checkOcfResource(one, program)));
+    }
+  }
+  found.push(...(await checkSystemdUnits(mine)));
+  if (mine.some(({ onLeaseLoss }) => onLeaseLoss === 'reboot'))
+    found.push(...checkWatchdogDevice(cluster.watchdog!.device));
+  return found;
+}
+
+/**
+ * Checks the permissions of the commands that run as root. command-readiness.ts verifies the commands that run as
+ * another user.
+ */
+function checkCommandPermissions(one: Package): ProgramFinding[] {
+  const paths = [
+    ...packagePrerequisites(one).flatMap(({ kind, name, user }) =>
+      kind === 'command' && user === undefined ? name : [],
+    ),
+    ...(one.checks ?? []).flatMap(({ target }) =>
+      target.kind === 'command' && target.user === undefined ? target.command[0]! : [],
+    ),
+  ];
+  return [...new Set(paths)].flatMap((path): ProgramFinding[] => {
+    const reason = whyProgramIsUnsafeToRun(path);
+    if (reason === null) return [];
+    const fix = `${path} must be an executable file that only root can change`;
+    return [{ severity: 'error', text: `a command of package ${one.name} cannot be run: ${reason}`, fix }];
+  });
+}
+
+async function checkMissingPrerequisites(one: Package): Promise<ProgramFinding[]> {
+  const found: ProgramFinding[] = [];
+  for (const need of packagePrerequisites(one)) {
+    if (need.kind === 'command' || need.kind === 'unit' || (await prerequisiteDigest(need)) !== null) continue;
+    const fix =
+      need.kind === 'user' ? 'create the user with the same UID and GID on all nodes' : `run: mkdir -p ${need.name}`;
+    found.push({
+      severity: 'error',
+      text: `${describePrerequisite(need)}, which package ${one.name} needs, does not exist on this host`,
+      fix,
+    });
+  }
+  return found;
+}

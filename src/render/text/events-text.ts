@@ -1,0 +1,88 @@
+/** Formats event log entries as single lines, and formats the decisions that `baton why` shows. */
+import type { JournalLine } from '../../client/document.js';
+import { decisionCauseText, decisionHeadline, formatEvidenceItem } from '../events/decision.js';
+import { eventSentence } from '../events/sentence.js';
+import type { DecisionExplanation, JournalEntry, JournalEvent } from '../../core/status.js';
+import type { Colorizer } from './colors.js';
+import { formatTimeSpan } from './words.js';
+
+const SEVERE_EVENTS: readonly JournalEvent[] = [
+  'alarm-raised',
+  'switch-failed',
+  'switch-refused',
+  'clash',
+  'cabling',
+  'stalled',
+  'address-conflict',
+  'rival',
+  'state-lost',
+];
+const RECOVERY_EVENTS: readonly JournalEvent[] = [
+  'alarm-cleared',
+  'switch-done',
+  'adopted',
+  'mended',
+  'announce-confirmed',
+];
+/**
+ * Maps the events of background services, such as drills, to the causes that make them severe. These events carry their
+ * result in `cause`.
+ */
+const SEVERE_CAUSES: Readonly<Partial<Record<JournalEvent, readonly string[]>>> = {
+  drill: ['failed'],
+  copy: ['failed', 'refused', 'drift'],
+  notify: ['rejected', 'begun-anew'],
+};
+
+/** Returns whether the event is shown in red by `baton events` and the web console. */
+export function isSevereEvent({ event, cause, to }: Pick<JournalEntry, 'event' | 'cause' | 'to'>): boolean {
+  // Check the cause before `to`, because in the event of a drill (a test failover) `to` is a node name and not a state.
+  const causes = SEVERE_CAUSES[event];
+  if (causes !== undefined) return causes.includes(cause);
+  return SEVERE_EVENTS.includes(event) || to === 'failed' || (event === 'service' && to === 'down');
+}
+
+function paintEvent(line: JournalLine, paint: Colorizer): string {
+  const text = line.event.padEnd(15);
+  if (isSevereEvent(line)) return paint.bad(text);
+  return RECOVERY_EVENTS.includes(line.event) ? paint.good(text) : text;
+}
+
+/**
+ * Formats a value for display. Numbers are rounded to three decimals and brackets are omitted, because neither helps
+ * the reader.
+ */
+function valueText(value: unknown): string {
+  if (typeof value === 'string') return value;
+  if (typeof value === 'number') return String(Math.round(value * 1000) / 1000);
+  if (Array.isArray(value)) return value.length === 0 ? 'none' : value.map(valueText).join(' ');
+  if (value === null) return 'none';
+  return typeof value === 'object' ? evidenceText(value as Record<string, unknown>) || 'none' : JSON.stringify(value);
+}
+
+/** Formats evidence as a list: `{ a: 1, b: "x", c: ["y", "z"] }` becomes `a 1, b x, c y z`. */
+export function evidenceText(evidence: Record<string, unknown>): string {
+  return Object.entries(evidence)
+    .map(([key, value]) => `${key} ${valueText(value)}`)
+    .join(', ');
+}
+
+/** Returns `time node event sentence [cause]`. With `hasEvidence`, the brackets also hold the previous state and the evidence. */
+export function eventText(line: JournalLine, paint: Colorizer, hasEvidence = false): string {
+  const evidence = evidenceText({ ...(line.from !== undefined && { from: line.from }), ...line.evidence });
+  const codes = hasEvidence && evidence !== '' ? `${line.cause}; ${evidence}` : line.cause;
+  return `${paint.dim(line.time)} ${line.node} ${paintEvent(line, paint)} ${eventSentence(line)} ${paint.dim(`[${codes}]`)}`;
+}
+
+/** Formats one decision: what was decided, when, and on what evidence. */
+export function decisionText(decision: DecisionExplanation, now: number, paint: Colorizer): string[] {
+  const evidence = Object.entries(decision.evidence)
+    .map(([key, value]) => formatEvidenceItem(key, value))
+    .map(([label, value]) => `    ${label}: ${valueText(value)}`);
+  const about = decisionHeadline(decision.subject, decision.text);
+  return [
+    `${paint.bold(about)} ${paint.dim(`(${formatTimeSpan(now - decision.at)} ago)`)}`,
+    `  cause: ${decisionCauseText(decision.cause)}`,
+    ...(evidence.length > 0 ? ['  evidence:', ...evidence] : []),
+  ];
+}

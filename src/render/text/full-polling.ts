@@ -1,0 +1,54 @@
+/**
+ * Makes every NIC send poll frames for a moment, and returns the connectivity matrix that shows which NIC received from
+ * which.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Control } from '../../client/control.js';
+import type { DaemonStatus } from '../../client/document.js';
+import type { Cluster, Timing } from '../../config/cluster.js';
+import { TIMING_PROFILES } from '../../config/timing.js';
+import type { Ms } from '../../core/input.js';
+import type { OperatorRequest } from '../../core/request.js';
+import { connectivityByNetwork, type NetworkConnectivity } from './links-text.js';
+
+/**
+ * Returns how long to wait for a complete connectivity matrix: the time for `pollMisses` polls at four times the normal
+ * rate, plus one interval for frames in transit.
+ */
+export function fullPollWindowMs({ pollMs, pollMisses }: Timing): Ms {
+  return ((pollMisses + 1) * pollMs) / 4;
+}
+
+export function nicsByNetwork(cluster: Cluster | null): Record<string, string[]> {
+  const known: Record<string, string[]> = {};
+  for (const node of cluster?.nodes ?? []) {
+    for (const { net, primary, standby } of node.nets) {
+      (known[net] ??= []).push(...[primary, ...standby].map((nic) => `${node.name}/${nic}`));
+    }
+  }
+  return known;
+}
+
+export function nicsBySwitch(cluster: Cluster | null): Record<string, string[]> {
+  const switches = Object.entries(cluster?.switches ?? {});
+  return Object.fromEntries(switches.map(([name, ports]) => [name, ports.map((port) => port.replace('.', '/'))]));
+}
+
+/**
+ * Polls `net`, or all networks if it is absent, and returns the connectivity matrices. Without the configuration, a NIC
+ * from which no frame was ever received has no row.
+ */
+export async function measureConnectivity(
+  control: Control,
+  cluster: Cluster | null,
+  net?: string,
+): Promise<{ daemon: DaemonStatus; matrices: NetworkConnectivity[] }> {
+  const request: OperatorRequest = { ask: 'poll-now', ...(net === undefined ? {} : { net }) };
+  await control.ask(request);
+  await sleep(fullPollWindowMs(cluster?.timing ?? TIMING_PROFILES.default));
+  // Repeat the request, so that all NICs are still sending poll frames while the status is read.
+  await control.ask(request);
+  const daemon = await control.status();
+  const all = connectivityByNetwork(daemon, nicsByNetwork(cluster), nicsBySwitch(cluster));
+  return { daemon, matrices: all.filter((matrix) => net === undefined || matrix.net === net) };
+}

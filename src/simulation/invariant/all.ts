@@ -1,0 +1,102 @@
+/** Lists all invariants. The explorer, simulated scenario runs and replays all use this list. */
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { packagesWithPrograms } from '../../core/placement/programs.js';
+import { HealthCheckFailoverInvariant } from './checked-move.js';
+import { MatchingConfigInvariant } from './config-guard.js';
+import { FailoverBackOffInvariant } from './damped-failover.js';
+import { MonotonicEpochInvariant } from './epochs-rise.js';
+import { HealthyTargetInvariant } from './healthy-target.js';
+import { UnownedStateUntouchedInvariant } from './foreign-state.js';
+import { HitlessRestartInvariant } from './hitless-restart.js';
+import { InvalidInputIgnoredInvariant } from './inert-input.js';
+import { NoQuorumNoServiceInvariant } from './no-quorum-no-service.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import { OwnerAnnouncesLastInvariant } from './last-announcement.js';
+import { MonitorsRunInvariant } from './monitors-run.js';
+import { NoFalseFailoverInvariant } from './no-false-move.js';
+import { NoFlappingInvariant } from './no-flapping.js';
+import { SingleOwnerInvariant } from './single-owner.js';
+import { MacOnOnePortInvariant } from './one-port.js';
+import { SingleMountInvariant } from './single-mount.js';
+import { PlannedMoveInvariant } from './planned-move.js';
+import { ProgramOrderInvariant } from './programs-in-order.js';
+import { hasRequiredCheck, RequiredCheckInvariant } from './required-check.js';
+import { BootRoutesIntactAtEndInvariant, RoutesPreservedInvariant } from './routes-kept.js';
+import { OneScriptAtATimeInvariant } from './scripts-exclusive.js';
+import { AvailabilityInvariant } from './availability.js';
+import { SplitBrainResolvesInvariant } from './sign-of-life.js';
+import { StationaryAddressInvariant } from './stationary-stays.js';
+import { RevisionStoredByQuorumInvariant } from './stored-revision.js';
+import { ConflictDetectedInvariant } from './conflict-detected.js';
+import { StrayProgramHandledInvariant } from './stray-instance.js';
+import { TimelyNicFailoverInvariant } from './timely-nic-failover.js';
+import { HitlessReconfigurationInvariant } from './hitless-reconfiguration.js';
+
+export interface InvariantOptions {
+  /**
+   * Whether to check that network noise causes no failover (rule S10). It is for runs with nothing worse than noise,
+   * and the caller activates the check when that period begins.
+   */
+  mild?: boolean;
+  /**
+   * Whether the clock that the nodes share is only estimated. The rules that depend on the order of events across nodes
+   * cannot be checked then: S1 (one owner per address), S9 (only the owner announces it) and S11 (a package starts only
+   * after its release).
+   */
+  isEstimated?: boolean;
+}
+
+export function allInvariants(
+  facts: ClusterViewForInvariants,
+  { mild = false, isEstimated = false }: InvariantOptions,
+): Invariant[] {
+  return [
+    ...(isEstimated
+      ? []
+      : [
+          new SingleOwnerInvariant(facts),
+          new OwnerAnnouncesLastInvariant(facts),
+          new OneScriptAtATimeInvariant(facts),
+        ]),
+    new StationaryAddressInvariant(facts),
+    new MonotonicEpochInvariant(facts),
+    new InvalidInputIgnoredInvariant(facts),
+    new UnownedStateUntouchedInvariant(facts),
+    new RoutesPreservedInvariant(facts),
+    new MatchingConfigInvariant(facts),
+    new HitlessRestartInvariant(facts),
+    new HealthyTargetInvariant(facts),
+    ...(facts.lab === null ? [] : simulatorOnlyInvariants(facts, facts.lab)),
+    new NoFlappingInvariant(facts),
+    ...(mild ? [new NoFalseFailoverInvariant(facts)] : []),
+  ];
+}
+
+/**
+ * Returns the invariants that need facts that only the simulator has: cables, disks, switch ports and whether any fault
+ * is active.
+ */
+function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: SimulatorLab): Invariant[] {
+  const hasVoters = facts.cluster.quorum !== 'none' && facts.cluster.packages.length > 0;
+  return [
+    new NoQuorumNoServiceInvariant(facts, lab),
+    ...(facts.cluster.quorum === 'none' ? [new SplitBrainResolvesInvariant(facts)] : []),
+    new MacOnOnePortInvariant(facts),
+    new TimelyNicFailoverInvariant(facts, lab),
+    new PlannedMoveInvariant(facts),
+    new HealthCheckFailoverInvariant(facts, lab),
+    new FailoverBackOffInvariant(facts),
+    ...(facts.cluster.packages.some(hasRequiredCheck) ? [new RequiredCheckInvariant(facts, lab)] : []),
+    ...(packagesWithPrograms(facts.cluster).length > 0
+      ? [new ProgramOrderInvariant(facts, lab), new MonitorsRunInvariant(facts)]
+      : []),
+    ...(facts.cluster.packages.some(({ exclusive }) => exclusive)
+      ? [new SingleMountInvariant(facts, lab), new StrayProgramHandledInvariant(facts, lab)]
+      : []),
+    new ConflictDetectedInvariant(facts, lab),
+    new AvailabilityInvariant(facts, lab),
+    new BootRoutesIntactAtEndInvariant(facts, lab),
+    ...(lab.appliesFiles ? [new HitlessReconfigurationInvariant(facts)] : []),
+    ...(lab.appliesFiles && hasVoters ? [new RevisionStoredByQuorumInvariant(facts)] : []),
+  ];
+}

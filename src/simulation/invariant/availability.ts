@@ -1,0 +1,275 @@
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Package } from '../../config/cluster.js';
+import type { Ms } from '../../core/input.js';
+import type { ClusterState, OperatorOverrides } from '../../core/membership/cluster-state.js';
+import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
+import { canServeAlone } from '../explorer/losses.js';
+import type { Fault } from '../../../drivers/scenario/fault.js';
+import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { FailoverCounts, isFailover } from './back-off.js';
+import { maxCheckDetectionMs } from './bounds.js';
+import { actualServiceState } from './checked-service.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+
+/**
+ * The time within which a package must be up again, in units of `nodeTimeout`. It covers one or two failed elections,
+ * the expiry of all old leases, and the package's start. An operator's request may stay pending for longer, but must
+ * not delay the recovery.
+ */
+const WITHIN_TIMEOUTS = 7;
+/**
+ * The number of consecutive checks that must find a package down (then or since the previous check) before that is a
+ * violation, so that the brief downtime of a planned move does not count.
+ */
+const FAILED_CHECKS_MAX = 4;
+const CHECK_INTERVAL_MS: Ms = 500;
+
+/** The parts of the cluster that the active faults have taken out. */
+interface FaultImpact {
+  nodes: ReadonlySet<string>;
+  /** The nodes that have no power, or whose daemon is dead or frozen. */
+  dead: ReadonlySet<string>;
+  /** The nodes and packages, such as `alpha web`, for which the package's programs fail to start on that node. */
+  failingStarts: ReadonlySet<string>;
+  /** The NICs, such as `alpha.eth0`, that pass no frames, regardless of their carrier. */
+  deaf: ReadonlySet<string>;
+}
+
+/**
+ * Rule L1: a package is up within the time limit whenever the unaffected nodes could serve it, with the arbiter's vote
+ * if needed, regardless of what the other nodes can reach and whose votes they have. A package that keeps flapping is
+ * not up. The rule is checked once the world has been stable for that long, and only for faults that take out whole
+ * nodes, their cables, a checked service or the start of a program. Partial faults such as packet loss have no defined
+ * outcome.
+ *
+ * Earlier moves excuse nothing except the back-off that applies to the next failover, and `stopAfterMoves`. While a
+ * healthy node exists, a package that stays on a node whose check fails is not up.
+ */
+export class AvailabilityInvariant implements Invariant {
+  readonly name = 'L1';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+  readonly #withinMs: Ms;
+  #disturbances = -1;
+  #disturbedAt: Ms = 0;
+  readonly #failovers = new FailoverCounts();
+  /** Maps each package to the times of its failovers since the last disturbance. */
+  readonly #attempts = new Map<string, Ms[]>();
+  /** Maps each address to the time since which some node has answered for it, or to Infinity if none does. */
+  readonly #upSince = new Map<string, Ms>();
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+    this.#facts = facts;
+    this.#lab = lab;
+    const { quorum, timing } = facts.cluster;
+    const startWaitMs = typeof quorum === 'object' ? quorum.startWaitMs : 0;
+    this.#withinMs = WITHIN_TIMEOUTS * timing.nodeTimeoutMs + startWaitMs + totalMoveDelayFromProgramsMs(facts.cluster);
+  }
+
+  changed(): void {
+    for (const address of this.#facts.floating) {
+      const isUp = this.#facts.answering(address).length > 0;
+      if (isUp !== (this.#upSince.get(address) ?? Infinity) < Infinity)
+        this.#upSince.set(address, isUp ? this.#facts.now() : Infinity);
+    }
+    if (this.#lab.disturbances === this.#disturbances) return;
+    this.#disturbances = this.#lab.disturbances;
+    this.#disturbedAt = this.#facts.now();
+    this.#attempts.clear();
+    this.#wait(this.#withinMs, new Map());
+  }
+
+  journalled(entry: NodeEvent): void {
+    const one = isFailover(entry) ? this.#facts.cluster.packages.find(({ name }) => name === entry.package) : undefined;
+    if (one === undefined) return;
+    this.#failovers.add(one, entry.cause);
+    this.#attempts.set(one.name, [...(this.#attempts.get(one.name) ?? []), entry.at]);
+  }
+
+  /** Schedules the next check. `downCounts` maps each package to the number of consecutive checks that found it down. */
+  #wait(forMs: Ms, downCounts: Map<string, number>): void {
+    const { disturbances } = this.#lab;
+    this.#facts.after(forMs, () => {
+      if (this.#lab.disturbances === disturbances) this.#check(downCounts);
+    });
+  }
+
+  #check(before: ReadonlyMap<string, number>): void {
+    const impact = classifyFaults(this.#lab.activeFaults, this.#facts);
+    const core = impact === null ? [] : this.#facts.nodes.filter((name) => !impact.nodes.has(name));
+    const downCounts = new Map<string, number>();
+    if (impact !== null && core.length > 0 && this.#areHealthy(core) && canServeAlone(this.#lab.network, core))
+      for (const one of this.#facts.cluster.packages) {
+        if (!this.#mustRun(one, core, impact) || this.#isServed(one, core, impact)) continue;
+        const isOverdue = this.#facts.now() >= this.#dueAt(one, core, impact);
+        downCounts.set(one.name, isOverdue ? (before.get(one.name) ?? 0) + 1 : 0);
+      }
+    for (const [name, count] of downCounts)
+      if (count === FAILED_CHECKS_MAX)
+        this.#facts.violated(
+          'L1',
+          `package ${name} has been down or unstable for ${(this.#facts.now() - this.#disturbedAt).toFixed(0)} ms, although ${core.join(', ')} could run it`,
+        );
+    this.#wait(downCounts.size > 0 ? CHECK_INTERVAL_MS : this.#withinMs, downCounts);
+  }
+
+  /**
+   * Returns the time by which the package has to be up. Each of its nodes may be tried once, and each attempt may wait
+   * for the back-off (the growing delay between repeated failovers). A package that has only addresses leaves a dead
+   * node without a back-off.
+   */
+  #dueAt(one: Package, core: readonly string[], { dead, failingStarts }: FaultImpact): Ms {
+    const isNodeDead = dead.has(this.#documentOf(core)?.placements[one.name]?.node ?? '');
+    const backOffMs = this.#failovers.longestBackOffMs(one, isNodeDead);
+    const attempts = this.#attempts.get(one.name)?.slice(0, one.nodes.length) ?? [];
+    const from = backOffMs > 0 ? (attempts.at(-1) ?? this.#disturbedAt) : this.#disturbedAt;
+    // Allow time for restarts, because a program that exits at once is restarted up to `restarts` times before the
+    // package fails.
+    const restartsMs = failingStarts.size > 0 ? maxMoveDelayFromProgramsMs(one) : 0;
+    return from + backOffMs + this.#withinMs + maxCheckDetectionMs(one.checks) + restartsMs;
+  }
+
+  #documentOf(core: readonly string[]): ClusterState | null {
+    return this.#lab.network.daemons.get(core[0]!)!.node!.state.membership.record.document;
+  }
+
+  /**
+   * Returns whether the nodes have been running for long enough, with the same configuration and keys and no blocking
+   * operator order.
+   */
+  #areHealthy(core: readonly string[]): boolean {
+    const since = this.#facts.now() - this.#withinMs;
+    const { daemons } = this.#lab.network;
+    const keys = daemons.get(core[0]!)!.node?.keys.join();
+    return core.every((name) => {
+      const node = daemons.get(name)!.node;
+      const isAwake = this.#facts.host(name).awakeSince <= since && node !== null && node !== undefined;
+      if (!isAwake || node.cluster.digest !== this.#facts.cluster.digest) return false;
+      const { document } = node.state.membership.record;
+      return node.keys.join() === keys && document?.restarts === undefined && hasNoBlockingOrders(document?.orders);
+    });
+  }
+
+  /**
+   * Returns whether the package must be running. One with dependencies or exclusions may have no valid placement, and
+   * an exclusive one waits for its old owner.
+   */
+  #mustRun(one: Package, core: readonly string[], impact: FaultImpact): boolean {
+    const { name, enabled, failover, dependsOn, excludes, exclusive, stopAfterMoves = Infinity } = one;
+    const { packages, nodes: all, fenceAgents, quorum } = this.#facts.cluster;
+    const isFree =
+      dependsOn.length === 0 && excludes.length === 0 && !packages.some((one) => one.excludes.includes(name));
+    const hasRoom = all.every(({ capacity }) => capacity === undefined);
+    const failovers = this.#documentOf(core)?.orders.packages[name]?.failovers?.count ?? 0;
+    const goes = enabled && failover !== 'manual' && failover !== 'never' && failovers < stopAfterMoves;
+    return (
+      !exclusive &&
+      isFree &&
+      hasRoom &&
+      goes &&
+      fenceAgents.length === 0 &&
+      quorum !== 'none' &&
+      core.some((node) => this.#canRun(one, node, impact, 'required'))
+    );
+  }
+
+  #canRun(one: Package, node: string, { failingStarts }: FaultImpact, checks: 'all' | 'required'): boolean {
+    if (!one.nodes.includes(node) || failingStarts.has(`${node} ${one.name}`)) return false;
+    return actualServiceState(this.#lab, node, one, checks).isOn;
+  }
+
+  #isServed(one: Package, core: readonly string[], impact: FaultImpact): boolean {
+    const { deaf } = impact;
+    const hasHealthyNode = core.some((node) => this.#canRun(one, node, impact, 'all'));
+    const lastCheckAt = this.#facts.now() - CHECK_INTERVAL_MS;
+    return floatingAddressesOfPackage(this.#facts.cluster, one.name).every(
+      ({ prefix: { address } }) =>
+        this.#upSince.get(address)! <= lastCheckAt &&
+        this.#facts.answering(address).some((node) => {
+          if (hasHealthyNode && !actualServiceState(this.#lab, node, one, 'all').isOn) return false;
+          for (const { name: nic, addresses } of this.#facts.host(node).nics())
+            if (deaf.has(`${node}.${nic}`) && addresses.some(({ local }) => local === address)) return false;
+          return true;
+        }),
+    );
+  }
+}
+
+function hasNoBlockingOrders(orders: OperatorOverrides | undefined): boolean {
+  if (orders === undefined || orders.locks || orders.kept) return false;
+  const { clusterHalted, haltedNodes, removedNodes, packages } = orders;
+  // Only stopped or disabled packages are excused. An operator's request for a particular node is ignored, because it
+  // is no reason for a package to be down.
+  const mayRun = Object.values(packages).every(({ enabled, halted }) => enabled !== false && halted !== true);
+  return !clusterHalted && haltedNodes.length + removedNodes.length === 0 && mayRun;
+}
+
+/** Determines what the faults have taken out. Returns null if any fault is of a kind that this rule does not cover. */
+function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInvariants): FaultImpact | null {
+  const nodes = new Set<string>();
+  const dead = new Set<string>();
+  const failingStarts = new Set<string>();
+  const deaf = new Set<string>();
+  // If a port drops frames but keeps its carrier, only a ping target can show which side has failed.
+  const hasTargets = cluster.packages.every((one) =>
+    one.resources.every(
+      (it) => it.kind !== 'address' || cluster.nets.find(({ name }) => name === it.net)!.targets.length > 0,
+    ),
+  );
+  const markNicDown = ({ node, nic }: NicRef): void => {
+    nodes.add(node);
+    deaf.add(`${node}.${nic}`);
+  };
+  for (const injected of faults) {
+    switch (injected.fault) {
+      case 'power-off':
+      case 'kill':
+      case 'freeze':
+      case 'stop':
+        nodes.add(injected.node);
+        dead.add(injected.node);
+        break;
+      // This fault needs no handling here, because `actualServiceState` already accounts for the failing health checks.
+      case 'service-off':
+        break;
+      case 'program-fail':
+      case 'program-hang':
+        if (injected.command !== 'start') return null;
+        failingStarts.add(`${injected.node} ${injected.package}`);
+        break;
+      // A node with a read-only disk still sends heartbeats and may or may not keep serving, but the other nodes are
+      // able to serve.
+      case 'disk-read-only':
+      case 'disk-full':
+        nodes.add(injected.node);
+        break;
+      case 'delay':
+        if (injected.at === undefined) return null;
+        nodes.add(injected.at.node);
+        break;
+      case 'cut':
+      case 'admin-down':
+        markNicDown(injected.at);
+        break;
+      case 'drop':
+        if (injected.direction !== 'both' || !hasTargets) return null;
+        markNicDown(injected.at);
+        break;
+      default:
+        return null;
+    }
+  }
+  const isUsed = (net: string): boolean =>
+    cluster.nets.find(({ name }) => name === net)!.heartbeat !== undefined ||
+    cluster.packages.some(({ resources }) => resources.some((it) => it.kind === 'address' && it.net === net));
+  // The rule applies only if each node has lost all of its NICs or none, because a partly reachable node influences
+  // which side the cluster considers failed.
+  const isWhole = [...nodes].every((name) => {
+    const nets = cluster.nodes.find((node) => node.name === name)!.nets.filter(({ net }) => isUsed(net));
+    const nics = nets.flatMap(({ primary, standby }) => [primary, ...standby]);
+    const lost = nics.filter((nic) => deaf.has(`${name}.${nic}`)).length;
+    return lost === 0 || lost === nics.length;
+  });
+  return isWhole ? { nodes, dead, failingStarts, deaf } : null;
+}

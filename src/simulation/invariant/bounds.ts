@@ -1,0 +1,26 @@
+/** Computes upper time limits from the configured timing and from measurements of real kernels. */
+import type { HealthCheck, Timing } from '../../config/cluster.js';
+import type { Ms } from '../../core/input.js';
+
+/** The longest time for which the kernel may block one call. */
+const KERNEL_HOLDS_MS: Ms = 250;
+/** An allowance for rounding errors, timer jitter and the few hundred short calls of a large change. */
+const SLACK_MS: Ms = 50;
+
+/** Returns the longest time from the first call of a kernel change to the last, assuming that a single call is blocked. */
+export function maxKernelChangeMs(): Ms {
+  return KERNEL_HOLDS_MS + SLACK_MS;
+}
+
+/**
+ * Returns the longest time from a carrier loss until the addresses are on a healthy standby NIC. It covers detection,
+ * evaluation by the next poll, and the change itself.
+ */
+export function maxNicFailoverMs({ carrierPollMs, pollMs }: Timing): Ms {
+  return carrierPollMs + pollMs + 2 * maxKernelChangeMs();
+}
+
+/** Returns the time from a change of a service until all of these checks have noticed it, in either direction. */
+export function maxCheckDetectionMs(checks: readonly HealthCheck[] = []): Ms {
+  return Math.max(0, ...checks.map((it) => (Math.max(it.fall, it.rise) + 1) * (it.everyMs + it.timeoutMs)));
+}

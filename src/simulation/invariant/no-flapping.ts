@@ -1,0 +1,73 @@
+import type { Ms } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import { isFailover } from './back-off.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+
+/** The tolerance factor for clocks, which may run fast by 0.1%. */
+const SLACK = 0.99;
+
+/**
+ * Returns a key that changes whenever the count of a package's moves starts over: with each new coordinator term, and
+ * when an operator runs `package reset-failed` for the package.
+ */
+export function failoverCountResetKey({ node, package: name = '' }: NodeEvent, { state }: Node): string {
+  const { document } = state.membership.record;
+  return `${node} ${document?.version.term} ${document?.orders.packages[name]?.resets ?? 0}`;
+}
+
+/**
+ * Rule L6: a network fails back at most `flapMax` times within `flapWindow`, and no package fails back after `movesMax`
+ * automatic moves within `movesWindow`. Each coordinator counts the moves that it has decided. Rule L2 checks that
+ * nothing is left on a dead NIC.
+ */
+export class NoFlappingInvariant implements Invariant {
+  readonly name = 'L6';
+  readonly #facts: ClusterViewForInvariants;
+  /** The times of the failbacks of a node's network, or of the automatic moves of a package under one coordinator. */
+  readonly #times = new Map<string, Ms[]>();
+
+  constructor(facts: ClusterViewForInvariants) {
+    this.#facts = facts;
+  }
+
+  journalled(entry: NodeEvent, machine: Node): void {
+    const { event, node, net = '', cause } = entry;
+    if (event === 'placed') this.#placed(entry, machine);
+    if (event !== 'switch-started' || cause !== 'switch-back') return;
+    const limits = this.#facts.cluster.nets.find((candidate) => candidate.name === net);
+    if (limits === undefined) return;
+    const { flapMax, flapWindowMs } = limits;
+    const times = this.#count(`${node} ${net}`, flapWindowMs);
+    if (times > flapMax)
+      this.#facts.violated(
+        'L6',
+        `network ${net} on ${node} failed back ${times} times within ${seconds(flapWindowMs)} s, but flapMax is ${flapMax}`,
+      );
+  }
+
+  #placed(entry: NodeEvent, machine: Node): void {
+    const { package: name = '', from, to, cause } = entry;
+    const limits = machine.cluster.packages.find((candidate) => candidate.name === name);
+    if (limits === undefined || to === 'halt') return;
+    const key = `${name} ${failoverCountResetKey(entry, machine)}`;
+    if (cause === 'operator') this.#times.delete(key);
+    if (from === to || (cause !== 'failback' && !isFailover(entry))) return;
+    const { movesMax, movesWindowMs } = limits;
+    const before = this.#count(key, SLACK * movesWindowMs) - 1;
+    if (cause === 'failback' && before >= movesMax)
+      this.#facts.violated(
+        'L6',
+        `package ${name} failed back after ${before} moves within ${seconds(movesWindowMs)} s, but movesMax is ${movesMax}`,
+      );
+  }
+
+  /** Records an occurrence, and returns how many there were within that time. */
+  #count(key: string, withinMs: Ms): number {
+    const now = this.#facts.now();
+    const times = [...(this.#times.get(key) ?? []).filter((at) => now - at < withinMs), now];
+    this.#times.set(key, times);
+    return times.length;
+  }
+}
+
+const seconds = (ms: Ms): string => (ms / 1000).toFixed(0);

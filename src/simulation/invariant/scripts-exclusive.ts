@@ -1,0 +1,145 @@
+import type { Action } from '../../core/action.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { Input } from '../../core/input.js';
+import { floatingAddressesOfPackage, findFloatingAddress } from '../../core/takeover/floating-address.js';
+import type { LocalPackageState } from '../../core/world.js';
+import type { Node } from '../../core/node.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import { FencedNodeTracker, fenceTarget } from './fenced-nodes.js';
+
+type JobState = LocalPackageState['state'];
+
+/**
+ * The permitted state transitions of a package on one node. From `halting` it must go to `halted`, because a start
+ * during a stop would run two commands at once.
+ */
+const NEXT: Readonly<Record<JobState, readonly JobState[]>> = {
+  halted: ['starting'],
+  starting: ['running', 'halting', 'suspended', 'starting'],
+  running: ['halting', 'suspended', 'running'],
+  suspended: ['starting', 'halting'],
+  halting: ['halted'],
+};
+
+/**
+ * Rule S11: a package runs one script at a time, and starts only after its stop or the end of the lease, and after
+ * fencing if that is configured. `programs-in-order.ts` checks program commands, and this class checks package states
+ * and fence agents. On each node a package goes through its states in order. It does not start while another node with
+ * intact nftables rules answers for one of its addresses, or reports the package while it holds a lease. A node is
+ * never fenced and unfenced at once, or by two agents of one daemon. The lease of a node that was fenced after it
+ * started the package does not count (rule C6c), but the node must still have stopped answering, or it violates rule S1
+ * (one owner per address). `fenced-nodes.ts` covers what such a node may start itself.
+ */
+export class OneScriptAtATimeInvariant implements Invariant {
+  readonly name = 'S11';
+  readonly #facts: ClusterViewForInvariants;
+  /**
+   * Maps a node and package, such as `alpha web`, to the package's last logged state on that node. It is absent if a
+   * recording begins mid-run and nothing was logged yet.
+   */
+  readonly #jobs = new Map<string, JobState>();
+  /** Maps each node to its running fence agents, and each agent's ID to the node that it fences or unfences. */
+  readonly #agents = new Map<string, Map<string, string>>();
+  readonly #fenced: FencedNodeTracker;
+  /**
+   * Maps each node to its number of power losses when its daemon started. The next power loss ends all packages that it
+   * runs.
+   */
+  readonly #powerLosses = new Map<string, number>();
+  /** Maps each node to the configuration that its daemon runs, or ran last. */
+  readonly #clusters = new Map<string, Cluster>();
+
+  constructor(facts: ClusterViewForInvariants) {
+    this.#facts = facts;
+    this.#fenced = new FencedNodeTracker(facts);
+  }
+
+  /** Resets the tracked state of each package that a new configuration adds or removes. */
+  stepping(node: string, input: Input, machine: Node): void {
+    if (input.kind !== 'file-taken') return;
+    for (const { name } of [...machine.cluster.packages, ...input.cluster.packages])
+      if (![machine, input].every(({ cluster }) => cluster.packages.some((one) => one.name === name)))
+        this.#jobs.set(`${node} ${name}`, 'halted');
+  }
+
+  stepped(node: string, input: Input, actions: readonly Action[], machine: Node): void {
+    if (input.kind === 'started' || input.kind === 'file-taken') this.#clusters.set(node, machine.cluster);
+    if (input.kind === 'started') {
+      this.#agents.set(node, new Map());
+      this.#powerLosses.set(node, this.#facts.host(node).powerLosses);
+      for (const { name } of [...this.#facts.cluster.packages, ...machine.cluster.packages])
+        this.#jobs.set(`${node} ${name}`, 'halted');
+    }
+    if (input.kind === 'agent-exited') this.#agents.get(node)?.delete(input.id);
+    for (const action of actions) if (action.kind === 'run-agent') this.#run(node, action);
+    this.#fenced.stepped(node, input, actions);
+  }
+
+  #run(node: string, action: Extract<Action, { kind: 'run-agent' }>): void {
+    const target = fenceTarget(action);
+    if (target === null) return;
+    const running = this.#agents.get(node) ?? new Map<string, string>();
+    this.#agents.set(node, running);
+    for (const [other, busy] of running)
+      if (busy === target)
+        this.#facts.violated(
+          'S11',
+          `${node} ran the agent "${action.id}" on ${target} while "${other}" was still running`,
+        );
+    running.set(action.id, target);
+  }
+
+  journalled({ event, node, package: name = '', from, to, cause }: NodeEvent, machine: Node): void {
+    if (event !== 'package' || to === undefined) return;
+    const key = `${node} ${name}`;
+    const was = this.#jobs.get(key) ?? (from as JobState | undefined) ?? 'halted';
+    const is = to as JobState;
+    if (from !== undefined && from !== was)
+      this.#facts.violated('S11', `${node} logged that package ${name} had been ${from}, but it had been ${was}`);
+    if (was !== is && !NEXT[was].includes(is))
+      this.#facts.violated(
+        'S11',
+        `package ${name} on ${node} made a forbidden transition from ${was} to ${is} (${cause})`,
+      );
+    this.#jobs.set(key, is);
+    if (is !== 'starting' || was === 'starting') return;
+    if (this.#fenced.mayHoldOldLease(node)) return;
+    this.#fenced.forget(node);
+    this.#mayStart(node, name, machine);
+  }
+
+  #knows(node: string, address: string): boolean {
+    return findFloatingAddress(this.#clusters.get(node) ?? this.#facts.cluster, address) !== undefined;
+  }
+
+  /**
+   * Checks that the node may start the package. It skips an address that a configuration change has put on hold until
+   * its previous owner releases it (rule F4). If such an address is served too early, the check for two owners (rule
+   * S1) reports it.
+   */
+  #mayStart(node: string, name: string, { cluster, state }: Node): void {
+    const { nodes } = this.#facts;
+    const barred = state.membership.record.document?.file?.barred ?? [];
+    if (cluster.quorum === 'none' || cluster.fence !== 'gate') return;
+    const addresses = floatingAddressesOfPackage(cluster, name)
+      .map(({ prefix }) => prefix.address)
+      .filter((address) => !barred.includes(address));
+    for (const other of nodes) {
+      const host = this.#facts.host(other);
+      if (other === node || !host.gateStands) continue;
+      const answered = addresses.find((address) => this.#facts.answering(address).includes(other));
+      if (answered !== undefined)
+        this.#facts.violated('S11', `${node} started package ${name} while ${other} was answering for ${answered}`);
+      if (this.#fenced.has(other) || host.powerLosses > (this.#powerLosses.get(other) ?? Infinity)) continue;
+      const job = this.#jobs.get(`${other} ${name}`) ?? 'halted';
+      // Ignore addresses that are not in the other node's configuration, because its nftables rules let unknown
+      // addresses pass.
+      const isGateOpen = addresses.some((address) => host.lets(address) && this.#knows(other, address));
+      if (isGateOpen && (job === 'starting' || job === 'running' || job === 'halting'))
+        this.#facts.violated(
+          'S11',
+          `${node} started package ${name} while it was ${job} on ${other} with a valid lease`,
+        );
+    }
+  }
+}

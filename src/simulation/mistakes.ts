@@ -1,0 +1,56 @@
+/** Finds errors in a scenario that is syntactically valid but would pass without testing anything. */
+import { unknownNameMessage } from '../config/problem.js';
+import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
+
+export interface ScenarioMistake {
+  /** The path of keys to the error in the scenario file. */
+  at: (string | number)[];
+  text: string;
+}
+
+export function findScenarioMistakes({ topology, before, steps, until }: Scenario): ScenarioMistake[] {
+  const injections = [
+    ...before.map((fault, i) => ({ at: ['before', i], fault })),
+    ...steps.flatMap(({ fault, heal }, i) => [
+      ...(fault === undefined ? [] : [{ at: ['steps', i, 'fault'], fault }]),
+      ...(heal === undefined ? [] : [{ at: ['steps', i, 'heal'], fault: heal }]),
+    ]),
+  ];
+  return [
+    ...injections.flatMap(({ at, fault }) => validateFault(topology, fault).map((text) => ({ at, text }))),
+    ...steps.flatMap((step, i) =>
+      step.at > until
+        ? [{ at: ['steps', i, 'at'], text: 'this step comes after the end of the scenario. Increase "until".' }]
+        : [],
+    ),
+  ];
+}
+
+function validateFault(topology: Scenario['topology'], text: string): string[] {
+  try {
+    return findUnknownNames(topology, parseFault(text)).map((what) => `${text}: ${what}`);
+  } catch (error) {
+    return [`${text}: ${(error as Error).message}`];
+  }
+}
+
+/**
+ * Reports the names in the fault that the topology does not define. NICs can be renamed, so the lab checks them
+ * instead.
+ */
+function findUnknownNames(topology: Scenario['topology'], fault: Fault): string[] {
+  const { switches, trunks, nodes, clients, fences } = topology;
+  const members = [...Object.keys(nodes), 'arbiter'];
+  const named: [what: string, name: string, known: string[]][] = [];
+  if ('at' in fault && fault.at) named.push(['node', fault.at.node, Object.keys(nodes)]);
+  if ('node' in fault) named.push(['node', fault.node, Object.keys(nodes)]);
+  if ('switch' in fault) named.push(['switch', fault.switch, switches]);
+  // A one-way fault names a trunk in its direction of travel, so accept both orders.
+  if ('trunk' in fault)
+    named.push(['trunk', fault.trunk, [...trunks, ...trunks.map((one) => one.split('-').reverse().join('-'))]]);
+  if ('client' in fault) named.push(['client', fault.client, Object.keys(clients)]);
+  if ('device' in fault) named.push(['fence device', fault.device, Object.keys(fences)]);
+  if ('groups' in fault) for (const name of fault.groups.flat()) named.push(['node', name, members]);
+  if ('from' in fault) for (const name of [fault.from, fault.to]) named.push(['node', name, members]);
+  return named.filter(([, name, known]) => !known.includes(name)).map((one) => unknownNameMessage(...one));
+}

@@ -1,0 +1,207 @@
+/**
+ * Renders the HTML report of an audit: the cluster with its single points of failure, their fixes, and every simulated
+ * fault.
+ */
+import { parseFault } from '../../../drivers/scenario/fault.js';
+import type { AuditResult } from '../what-if/audit.js';
+import { revealsSinglePointOfFailure } from '../what-if/finding.js';
+import { physicalNicName } from '../what-if/components.js';
+import type { FailureEffect, AuditCaseResult } from '../what-if/audit-case.js';
+import type { ScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
+import { renderPage, renderSection, renderTable } from '../../render/html/page.js';
+import { colorNameForNode } from '../../render/html/palette.js';
+import {
+  diagramElementKey,
+  diagramElementsAffectedBy,
+  type TopologyDiagramElement,
+  type DiagramElementMark,
+} from './part.js';
+import { formatDurationLabel } from './format-time.js';
+import { renderTopology } from './topology.js';
+
+/** Returns the audit report as one self-contained HTML page. */
+export function renderAuditReport(audit: AuditResult): string {
+  const { cluster, from, node, setting, findings, singles, doubles, cautions, assumed, trouble, tried, unjudged } =
+    audit;
+  const names = setting.nodes.map(({ name }) => name);
+  const survived = singles
+    .filter((trial) => !revealsSinglePointOfFailure(trial))
+    .flatMap(({ effects }) => effects.map(({ ms }) => ms));
+  const longest = Math.max(0, ...survived);
+  const drawing = renderTopology({
+    title: `Topology of cluster ${cluster}, with its single points of failure`,
+    setting,
+    marks: auditTopologyDiagramMarks(audit),
+    toneOf: (name) => colorNameForNode(names, name),
+    notes: {},
+  });
+  const source = from === 'live' ? `the current state reported by ${node ?? 'batond'}` : 'the configuration file';
+  return renderPage({
+    title: `Audit of cluster ${cluster}`,
+    lead: `Each fault below was simulated, starting from ${source}. The real cluster was not affected.`,
+    facts: [
+      {
+        name: 'single points of failure',
+        value: findings.length + unjudged.length === 0 ? 'none' : String(findings.length),
+        tone: findings.length + unjudged.length === 0 ? 'good' : 'bad',
+      },
+      { name: 'faults simulated', value: String(tried) },
+      {
+        name: 'longest outage with automatic recovery',
+        value: longest === 0 ? 'below 5 ms' : formatDurationLabel(longest),
+      },
+    ],
+    failures: [
+      ...unjudged.map(
+        (name) =>
+          `Package ${name} could not be audited, because it does not run in the simulator even without a fault.`,
+      ),
+      ...trouble,
+    ],
+    body: [
+      renderSection('Topology', markup`<figure>${drawing}${LEGEND}</figure>`),
+      findings.length === 0 ? null : renderSection('Single points of failure', findingTable(audit)),
+      cautions.length === 0 ? null : renderSection('Other warnings', listOf(cautions)),
+      renderSection('Effect of each fault', trialTable(singles)),
+      doubles === null
+        ? null
+        : renderSection('Pairs of faults that cause damage only in combination', doublesTable(doubles)),
+      assumed.length === 0 ? null : renderSection('Assumptions', listOf(assumed)),
+    ],
+  });
+}
+
+const LEGEND = markup`<figcaption>A red component with a square badge is a single point of failure, and its number refers to the table below. If an amber component fails, the cluster recovers after the downtime shown on its badge. Components that are down now are labeled "down". An unmarked component can fail without affecting clients. Standby interfaces have a dashed frame.</figcaption>`;
+
+/** Returns the marks for the topology diagram, keyed by `diagramElementKey`. */
+export function auditTopologyDiagramMarks({
+  setting,
+  findings,
+  singles,
+  down,
+}: Pick<AuditResult, 'setting' | 'findings' | 'singles' | 'down'>): Map<string, DiagramElementMark> {
+  const marks = new Map<string, DiagramElementMark>();
+  for (const key of down.flatMap((fault) => diagramElementsAffectedBy(parseFault(fault))).map(diagramElementKey))
+    marks.set(key, { state: 'broken', badges: ['down'], text: 'this component is down now' });
+  findings.forEach(({ kind, name, text, faults }, i) => {
+    const shown = singles.filter((trial) => faults.includes(trial.faults.join(', '))).flatMap(({ parts }) => parts);
+    const itself = shown.find((one) => one.kind === kind && one.name === name);
+    // A finding about the cluster as a whole is marked on every component whose failure reveals it.
+    const drawn = (itself ? [itself] : shown).flatMap((part) => toDiagramParts(setting, part));
+    for (const key of new Set(drawn.map(diagramElementKey))) {
+      const before = marks.get(key);
+      const description = `${i + 1}: ${text}`;
+      marks.set(key, {
+        state: 'single',
+        badges: [...(before?.badges ?? []), String(i + 1)],
+        text: before ? `${before.text}; ${description}` : description,
+      });
+    }
+  });
+  const downtimes = new Map<string, number>();
+  for (const { parts, effects } of singles)
+    for (const key of parts.flatMap((part) => toDiagramParts(setting, part)).map(diagramElementKey))
+      downtimes.set(key, Math.max(downtimes.get(key) ?? 0, ...effects.map(({ ms }) => ms)));
+  for (const [key, ms] of downtimes)
+    if (ms > 0 && !marks.has(key))
+      marks.set(key, {
+        state: 'mended',
+        badges: [formatDurationLabel(ms)],
+        text: `a failure causes ${formatDurationLabel(ms)} of downtime`,
+      });
+  return marks;
+}
+
+/**
+ * Maps a component to parts of the diagram. A switch with several networks is drawn once per network, a daemon as its
+ * node, and a network as its switches.
+ */
+function toDiagramParts(
+  setting: ScenarioLayout,
+  { kind, name, node }: AuditCaseResult['parts'][number],
+): TopologyDiagramElement[] {
+  switch (kind) {
+    case 'NIC':
+      return [{ kind: 'nic', node: node ?? '', nic: name.slice((node ?? '').length + 1) }];
+    case 'card':
+      return setting.nodes
+        .filter((one) => one.name === node)
+        .flatMap(({ nics }) => nics.filter((nic) => `${node}.${physicalNicName(nic.name)}` === name))
+        .map((nic) => ({ kind: 'nic', node: node!, nic: nic.name }));
+    case 'node':
+    case 'daemon':
+      return [{ kind: 'node', name }];
+    case 'switch':
+      return setting.switches.filter((one) => one.name.split('/')[0] === name).map((one) => ({ kind, name: one.name }));
+    case 'trunk':
+      return setting.trunks
+        .filter((one) => one.ends.map((end) => end.split('/')[0]).join('-') === name)
+        .map((one) => ({ kind, name: one.name }));
+    case 'net':
+      return switchesOfNet(setting, name).map((one) => ({ kind: 'switch', name: one }));
+    case 'target':
+      return setting.clients
+        .filter(({ addresses }) => addresses.includes(name))
+        .map((one) => ({ kind: 'client', name: one.name }));
+    case 'arbiter':
+      return [{ kind: 'arbiter' }];
+    case 'serial line':
+      return [{ kind: 'serial' }];
+  }
+}
+
+function switchesOfNet({ nodes }: ScenarioLayout, net: string): string[] {
+  const nics = nodes.flatMap((node) => node.nics.filter((nic) => nic.net === net));
+  return [...new Set(nics.flatMap(({ cables }) => cables.map((cable) => cable.switch)))];
+}
+
+function findingTable({ findings }: AuditResult): Markup {
+  const columns = [{ title: 'no.' }, { title: 'problem' }, { title: 'simulated faults' }, { title: 'fix' }];
+  const rows = findings.map(
+    ({ text, faults, cure }, i) =>
+      markup`<tr><td><span class="tag bad">${i + 1}</span></td><td>${text}</td><td class="faults">${faults.map((fault) => markup`<div><code>${fault}</code></div>`)}</td><td>${cure}</td></tr>`,
+  );
+  return renderTable('Single points of failure', columns, rows);
+}
+
+function trialTable(trials: readonly AuditCaseResult[]): Markup {
+  const columns = [
+    { title: 'fault' },
+    { title: 'affected' },
+    { title: 'downtime', number: true },
+    { title: 'active node afterwards' },
+  ];
+  return renderTable('Faults', columns, trials.map(trialRow));
+}
+
+function doublesTable(doubles: readonly AuditCaseResult[]): Markup {
+  return doubles.length === 0 ? markup`<p>None.</p>` : trialTable(doubles);
+}
+
+function trialRow(trial: AuditCaseResult): Markup {
+  const { faults, effects, twoHolders } = trial;
+  const downtimes = effects.filter(({ ms, before, after }) => ms > 0 || before !== after);
+  const lines = (content: (effect: FailureEffect) => MarkupContent): MarkupContent =>
+    downtimes.map((one) => markup`<div>${content(one)}</div>`);
+  const nothing = downtimes.length + twoHolders.length === 0 ? markup`<span class="muted">nothing</span>` : null;
+  const twice = twoHolders.map(
+    ({ nodes, address, ms }) =>
+      markup`<div class="unmet">Split brain: ${nodes.join(' and ')} both answer for ${address} for ${formatDurationLabel(ms)}</div>`,
+  );
+  return markup`<tr><td class="faults">${faults.map((fault) => markup`<div><code>${fault}</code></div>`)}</td><td>${nothing}${lines(({ subject }) => subject)}${twice}</td><td class="number">${lines(longText)}</td><td>${lines(heldText)}</td></tr>`;
+}
+
+function longText({ ms, forGood }: FailureEffect): MarkupContent {
+  if (forGood) return markup`<span class="unmet">until repaired</span>`;
+  return ms === 0 ? '< 5 ms' : formatDurationLabel(ms);
+}
+
+function heldText({ before, after }: FailureEffect): string {
+  if (after === null) return 'none';
+  return before === null || before === after ? after : `${after} (was ${before})`;
+}
+
+function listOf(texts: readonly string[]): Markup {
+  return markup`<ul>${texts.map((text) => markup`<li>${text}</li>`)}</ul>`;
+}

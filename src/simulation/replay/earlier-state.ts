@@ -1,0 +1,121 @@
+/**
+ * Migrates the state snapshot of a recording that begins mid-run and was written by an earlier version. Fields that
+ * were added since get their initial values, and fields whose form has changed are converted.
+ */
+import { newSession } from '../../core/health/session.js';
+import { initialMembershipPeer } from '../../core/membership/heartbeat-header.js';
+import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
+import type { SysctlChange } from '../../core/takeover/settings.js';
+import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';
+
+/** Migrates `state` in place and returns it. */
+export function migrateRecordedState(state: NodeState, options: NodeOptions): NodeState {
+  renameFieldsOf020(state);
+  if (!('pending' in state.takeover)) {
+    renameFields(state);
+    gatherPending(state.takeover);
+  }
+  fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
+  for (const session of Object.values(state.health.sessions)) fillMissing(session, newSession());
+  for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
+  if (state.membership.election.role === 'coordinator')
+    fillMissing(state.membership.election, { prepared: [], given: [], withheld: [] });
+  return state;
+}
+
+/**
+ * The number of nesting levels to which missing state fields are filled in: a stage of the state machine, its tables,
+ * and their entries per NIC, network or node. Deeper fields are absent on purpose.
+ */
+const LEVELS = 3;
+
+/** Copies the fields that `stored` lacks from `fresh`. */
+function fillMissing(stored: object, fresh: object, levels = 0): void {
+  const known = stored as Record<string, unknown>;
+  for (const [key, value] of Object.entries(fresh)) {
+    const old = known[key];
+    if (old === undefined) known[key] = value;
+    else if (levels > 0 && isRecord(old) && isRecord(value)) fillMissing(old, value, levels - 1);
+  }
+}
+
+function isRecord(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value);
+}
+
+/** Renames the fields that versions up to 0.2.0 recorded under other names. */
+function renameFieldsOf020({ membership, packages, takeover, change, jobs }: NodeState): void {
+  move(membership, 'post', 'election');
+  for (const peer of Object.values(membership.peers)) move(peer, 'ailments', 'healthFlags');
+  move(packages, 'wishes', 'requestedNodes');
+  move(packages, 'equipment', 'prerequisites');
+  move(takeover.floating, 'inquests', 'peerProbes');
+  move(takeover.floating, 'lastMandate', 'lastPermission');
+  for (const net of Object.values(takeover.nets)) {
+    move(net, 'mending', 'repairs');
+    if (net.following) move(net.following, 'wish', 'request');
+  }
+  // A recording of 0.1.0 lacks the reconfig stage.
+  if (change !== undefined) move(change, 'errands', 'pendingRequests');
+  for (const job of Object.values(jobs)) move(job, 'isDark', 'isUnreachable');
+}
+
+/** Renames the fields that only 0.1.0 recorded under other names. */
+function renameFields({ takeover, packages, membership }: NodeState): void {
+  for (const net of Object.values(takeover.nets)) move(net, 'carrier', 'active');
+  move(takeover.floating, 'trials', 'macTests');
+  move(takeover.floating, 'stand', 'lastPermission');
+  move(takeover.floating, 'posted', 'ordered');
+  if ((takeover.stopping?.phase as string) === 'departing') takeover.stopping!.phase = 'leaving';
+  if (packages.leaving) move(packages.leaving, 'departed', 'mayGo');
+  move(membership.election, 'beatAt', 'roundAt');
+  move(membership.election, 'beatWanted', 'roundWanted');
+}
+
+function move(record: object, from: string, to: string): void {
+  const known = record as Record<string, unknown>;
+  if (!(from in known)) return;
+  known[to] = known[from];
+  delete known[from];
+}
+
+/**
+ * The state format of earlier versions, in which each component that waited for a kernel change stored that change's ID
+ * itself instead of in one shared table.
+ */
+interface OldPendingChanges {
+  settings: Record<number, SysctlChange[]>;
+  nets: Record<string, { change: { id: number } | null; following: Waiting | null }>;
+  floating: { changes: number[]; clearing?: number[]; macvlans: Record<string, Waiting> };
+  stopping: { id: number | null; cleaned: DaemonShutdownCleanup | null } | null;
+}
+
+interface Waiting {
+  change: number | null;
+}
+
+function gatherPending(takeover: object): void {
+  const { settings, nets, floating, stopping } = takeover as OldPendingChanges;
+  const pending: Record<number, KernelChangeRequester> = {};
+  const wait = (id: number | null | undefined, asker: KernelChangeRequester): void => {
+    if (id != null) pending[id] = asker;
+  };
+  for (const [id, records] of Object.entries(settings)) wait(Number(id), { for: 'settings', records });
+  for (const [net, { change, following }] of Object.entries(nets)) {
+    wait(change?.id, { for: 'net', net });
+    wait(following?.change, { for: 'mac', net });
+    if (following) Object.assign(following, { isMoving: following.change !== null });
+  }
+  const { changes, clearing = [], macvlans } = floating;
+  for (const id of changes) wait(id, { for: 'floating' });
+  for (const id of clearing) wait(id, { for: 'leftovers', of: 'former-file' });
+  for (const [name, known] of Object.entries(macvlans)) {
+    // Earlier versions used an empty name for the pending change that cleans up macvlans left over from a previous
+    // configuration.
+    wait(known.change, name === '' ? { for: 'leftovers', of: 'macvlans' } : { for: 'macvlan', name });
+    Object.assign(known, { isChanging: known.change !== null });
+  }
+  delete macvlans[''];
+  if (stopping?.cleaned) wait(stopping.id, { for: 'stop', ...stopping.cleaned });
+  Object.assign(takeover, { pending });
+}

@@ -1,0 +1,146 @@
+/** Exposes a cluster's recordings to the invariants as facts: what its nodes observed of the world, on a common clock. */
+import type { Cluster } from '../../config/cluster.js';
+import type { RecordedInput } from '../../core/recording.js';
+import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
+import type { Ms } from '../../core/input.js';
+import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { usesGate } from '../../core/takeover/floating/gate-request.js';
+import { allInvariants, type InvariantOptions } from '../invariant/all.js';
+import { InvariantSet, type ClusterViewForInvariants, type InvariantName } from '../invariant/invariant.js';
+import type { RecordingPlayer } from './player.js';
+import { RecordedAddressOwnership } from './recorded-owners.js';
+import { RecordedHost } from './recorded-host.js';
+
+interface Timer {
+  at: Ms;
+  run: () => void;
+}
+
+export class RecordedClusterView implements ClusterViewForInvariants {
+  readonly lab = null;
+  isUnopened = false;
+  readonly cluster: Cluster;
+  readonly nodes: readonly string[];
+  readonly floating: readonly string[];
+  readonly invariants: InvariantSet;
+  readonly holds: RecordedAddressOwnership;
+  /** The nodes whose recording has ended. */
+  readonly ended = new Set<string>();
+  readonly #hosts = new Map<string, RecordedHost>();
+  readonly #violated: ClusterViewForInvariants['violated'];
+  readonly #timers: Timer[] = [];
+  #now: Ms;
+
+  constructor(
+    clusters: readonly Cluster[],
+    from: Ms,
+    violated: (name: InvariantName, text: string) => void,
+    options: InvariantOptions = {},
+  ) {
+    this.cluster = clusters[0]!;
+    this.#now = from;
+    this.#violated = violated;
+    this.nodes = this.cluster.nodes.map(({ name }) => name);
+    this.floating = [...new Set(clusters.flatMap(floatingAddressStrings))];
+    for (const name of this.nodes) this.#hosts.set(name, new RecordedHost(usesGate(this.cluster), () => this.#now));
+    this.invariants = new InvariantSet(this, allInvariants(this, options));
+    this.holds = new RecordedAddressOwnership(this, from);
+  }
+
+  now(): Ms {
+    return this.#now;
+  }
+
+  after(ms: Ms, run: () => void): void {
+    const at = this.#now + ms;
+    const place = this.#timers.findIndex((timer) => timer.at > at);
+    this.#timers.splice(place < 0 ? this.#timers.length : place, 0, { at, run });
+  }
+
+  host(node: string): RecordedHost {
+    return this.#hosts.get(node)!;
+  }
+
+  answering(address: string): readonly string[] {
+    return this.nodes.filter((name) => this.host(name).has(address) && this.host(name).lets(address));
+  }
+
+  calmSince(): Ms {
+    return Infinity;
+  }
+
+  violated(name: InvariantName, text: string): void {
+    this.#violated(name, text);
+  }
+
+  /** Advances the clock to the given time and runs all timers that are due. */
+  advance(to: Ms): void {
+    for (let next = this.#timers[0]; next !== undefined && next.at <= to; next = this.#timers[0]) {
+      this.#timers.shift();
+      this.#now = Math.max(this.#now, next.at);
+      next.run();
+    }
+    this.#now = Math.max(this.#now, to);
+  }
+
+  /** Restores a node's state for a recording that begins now, in the middle of a daemon run. */
+  restore({ tape, machine }: RecordingPlayer): void {
+    const { node, at } = tape.start;
+    const { host, takeover } = machine.state;
+    this.host(node).restore(Object.values(host), takeover.floating.gate, this.#now - at);
+    this.#watchGate(node);
+    this.#changed(node);
+  }
+
+  /**
+   * Plays one input of one node at the current time. Actions that disagree with the recording never happened, and are
+   * ignored.
+   */
+  play(player: RecordingPlayer, entry: RecordedInput): void {
+    const { node } = player.tape.start;
+    const { invariants } = this;
+    const host = this.host(node);
+    const closesAt = host.closesAt;
+    this.ended.delete(node);
+    this.isUnopened = entry.opened !== undefined && entry.opened.every((plain) => plain === null);
+    invariants.stepping(node, entry.input, player.machine, entry.at);
+    const made = host.handleInput(entry.input);
+    const actions = player.step(entry);
+    if (player.differs !== null) {
+      // Although the replay has diverged, this input was really recorded, so the kernel changes that it shows are still
+      // passed to the invariants.
+      for (const step of made) invariants.made(node, step);
+      this.#changed(node);
+      return;
+    }
+    host.recordActions(actions, this.#now - entry.at);
+    invariants.stepped(node, entry.input, actions, player.machine);
+    for (const step of made) invariants.made(node, step);
+    for (const action of actions)
+      if (action.kind === 'send-frame' && isArpOrNdp(action.bytes)) invariants.spoken(node, action.bytes);
+    if (host.closesAt !== closesAt) this.#watchGate(node);
+    this.#changed(node);
+  }
+
+  /** Handles the end of the node's recorded run. */
+  end(node: string): void {
+    this.host(node).end();
+    this.ended.add(node);
+    this.#changed(node);
+  }
+
+  #watchGate(node: string): void {
+    const { closesAt } = this.host(node);
+    if (closesAt > this.#now) this.after(closesAt - this.#now, () => this.#changed(node));
+  }
+
+  #changed(node: string): void {
+    this.invariants.changed(new Set([node]));
+    this.holds.update();
+  }
+}
+
+function isArpOrNdp(bytes: Uint8Array): boolean {
+  const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
+  return etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6;
+}

@@ -1,0 +1,380 @@
+/**
+ * Runs one scenario in the simulator or on the real kernel, and reports the result. It executes each step at its time,
+ * checks expectations within their deadlines, and at the end checks the conditions that must hold throughout
+ * (`always`).
+ */
+import { setImmediate } from 'node:timers/promises';
+import type { OwnershipInterval, ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
+import type { SimulatorLab } from '../../drivers/simulator/lab.js';
+import type { Ms } from '../core/input.js';
+import { floatingAddresses } from '../../drivers/scenario/floating.js';
+import {
+  checkAlwaysConditions,
+  describeEventLogEntry,
+  longestOutageMs,
+  withoutStartupDowntime,
+  checkExpectation,
+  type ScenarioBaseline,
+  type PendingExpectation,
+} from './expectations.js';
+import { describeSplitBrain } from './invariant/single-owner.js';
+import { SimulatedClusterView } from './invariant/scene.js';
+import {
+  currentPackageOwners,
+  type ScenarioReport,
+  type ExpectationResult,
+  type TimelineLine,
+  type Violation,
+} from './report.js';
+import { parseFault, type Fault, type Scenario, type ScenarioStep } from '../../drivers/scenario/scenario.js';
+import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import { StartupPingLossTracker } from './startup-pings.js';
+
+export interface ScenarioRunOptions {
+  /** The folder for the flight recordings of all daemons. If it is absent, no recordings are written. */
+  record?: string;
+  /** Called once all daemons are running, before the scenario's clock starts. */
+  arrange?: (lab: ScenarioTestEnvironment) => Promise<void>;
+  /** Called with each line of the timeline as it happens. */
+  onLine?: (line: TimelineLine) => void;
+  /** Called when an invariant is violated. An exception from this callback ends the run. */
+  onViolated?: (violation: Violation) => void;
+  signal?: AbortSignal;
+}
+
+/** The maximum number of invariant violations that are reported for one run. */
+const VIOLATIONS_MAX = 10;
+/** The interval at which pending expectations are checked, in scenario time. */
+const CHECK_INTERVAL_MS = { simulator: 10, kernel: 40 };
+/**
+ * The longest uninterrupted wait, so that a cancellation is noticed promptly. The simulator needs no limit because it
+ * uses virtual time.
+ */
+const WAIT_MAX_MS = { simulator: Infinity, kernel: 200 };
+
+export async function runScenario(
+  scenario: Scenario,
+  lab: ScenarioTestEnvironment,
+  options: ScenarioRunOptions = {},
+): Promise<ScenarioReport> {
+  const startedAt = performance.now();
+  const run = new ScenarioRun(scenario, lab, options);
+  try {
+    await run.prepare();
+    await run.play();
+    await run.conclude();
+  } catch (error) {
+    // After a cancellation, report its reason, because the error may only say that the lab's processes were terminated.
+    const cause: unknown = options.signal?.aborted ? options.signal.reason : error;
+    run.broken = cause instanceof Error ? cause.message : String(cause);
+    run.failures.push(run.broken);
+  } finally {
+    await lab.destroy();
+  }
+  return run.report(performance.now() - startedAt);
+}
+
+/** Returns whether the fault keeps the node's daemon from starting until it is healed. */
+function isOff(fault: Fault): fault is Extract<Fault, { fault: 'power-off' | 'stop' | 'kill' }> {
+  return fault.fault === 'power-off' || fault.fault === 'stop' || fault.fault === 'kill';
+}
+
+function describeStepAction({
+  fault,
+  heal,
+  do: done,
+  ask,
+}: ScenarioStep): Pick<ScenarioReport['acts'][number], 'kind' | 'what' | 'label'> | null {
+  if (fault !== undefined) return { kind: 'fault', what: fault, label: fault };
+  if (heal !== undefined) return { kind: 'heal', what: heal, label: `heal: ${heal}` };
+  const command = done ?? ask;
+  return command === undefined ? null : { kind: 'do', what: command, label: command };
+}
+
+/** Parses `NODE: COMMAND` into the node name and the command's arguments. */
+function parseNodeCommand(text: string): [string, string[]] {
+  const match = /^([a-z0-9]+): *(.+)$/.exec(text);
+  if (!match)
+    throw new Error(
+      `"${text}" is not a valid command. Use the form NODE: COMMAND, such as "alpha: link switch --net public".`,
+    );
+  return [match[1]!, match[2]!.split(/\s+/)];
+}
+
+class ScenarioRun {
+  readonly failures: string[] = [];
+  broken: string | null = null;
+  readonly #scenario: Scenario;
+  readonly #lab: ScenarioTestEnvironment;
+  readonly #options: ScenarioRunOptions;
+  readonly #startupPings: StartupPingLossTracker;
+  readonly #timeline: TimelineLine[] = [];
+  readonly #baseline: ScenarioBaseline = { routes: {} };
+  #pending: PendingExpectation[] = [];
+  readonly #reportedEventCounts: Record<string, number> = {};
+  #outages: ScenarioReport['outages'] = [];
+  #holders: ScenarioReport['holders'] = {};
+  #connections: ScenarioReport['connections'] = [];
+  #twoHolders: ScenarioReport['twoHolders'] = null;
+  #acts: ScenarioReport['acts'] = [];
+  readonly #judged: ExpectationResult[] = [];
+  #holds: OwnershipInterval[] = [];
+  #endedAt: Ms = 0;
+  /** The view of the simulated world for the invariant checkers. It is null in the kernel lab. */
+  #scene: SimulatedClusterView | null = null;
+  #violated = 0;
+
+  constructor(scenario: Scenario, lab: ScenarioTestEnvironment, options: ScenarioRunOptions) {
+    this.#scenario = scenario;
+    this.#lab = lab;
+    this.#options = options;
+    this.#startupPings = new StartupPingLossTracker(
+      lab,
+      floatingAddresses(scenario).map(({ address }) => address),
+    );
+  }
+
+  async prepare(): Promise<void> {
+    if (this.#options.record !== undefined) this.#lab.record(this.#options.record);
+    await this.#lab.build(this.#scenario);
+    for (const node of Object.keys(this.#scenario.topology.nodes))
+      this.#baseline.routes[node] = (await this.#lab.kernelState(node)).routes;
+    this.#startInvariantChecks();
+    const before = this.#scenario.before.map(parseFault);
+    for (const fault of before) await this.#lab.injectFault(fault);
+    const off = before.flatMap((fault) => (isOff(fault) ? [fault.node] : []));
+    for (const node of Object.keys(this.#scenario.topology.nodes)) {
+      if (off.includes(node)) continue;
+      this.#options.signal?.throwIfAborted();
+      await this.#lab.startDaemon(node);
+    }
+    await this.#options.arrange?.(this.#lab);
+    this.#lab.begin();
+  }
+
+  /** Starts the invariant checkers, which inspect the simulated world directly. */
+  #startInvariantChecks(): void {
+    if (this.#lab.name !== 'simulator') return;
+    const mild = this.#scenario.always.mildFrom !== undefined;
+    const reported = (invariant: string, text: string): void => this.#recordViolation(invariant, text);
+    this.#scene = new SimulatedClusterView(this.#lab as SimulatorLab, reported, { mild });
+  }
+
+  #recordViolation(invariant: string, text: string): void {
+    if (this.#scenario.always.excused.includes(invariant) || ++this.#violated > VIOLATIONS_MAX) return;
+    const at = this.#lab.now();
+    this.failures.push(`${invariant}: ${text}, at ${at.toFixed(0)} ms`);
+    this.#line({ at, what: 'unmet', text: `${invariant}: ${text}` });
+    this.#options.onViolated?.({ invariant, at, text });
+  }
+
+  async play(): Promise<void> {
+    const steps = [...this.#scenario.steps].sort((a, b) => a.at - b.at);
+    // A slow step, such as a daemon restart on a busy machine, delays all later steps, so that the intervals between
+    // steps are preserved.
+    let late = 0;
+    for (;;) {
+      // Yield to the event loop, because in virtual time nothing else lets a signal handler run.
+      if (this.#options.signal && this.#lab.name === 'simulator') await setImmediate();
+      this.#options.signal?.throwIfAborted();
+      const next = steps[0];
+      const nextAt = next ? next.at + late : Infinity;
+      const until = this.#scenario.until + late;
+      const now = this.#lab.now();
+      const { mildFrom = Infinity } = this.#scenario.always;
+      if (now >= mildFrom) this.#scene?.invariants.arm();
+      if (next && nextAt <= now) {
+        steps.shift();
+        await this.#checkExpectations(next.at);
+        await this.#runStep(next);
+        late += this.#lab.now() - now;
+      } else if (now >= until && this.#pending.length === 0) break;
+      else {
+        const wait = (this.#pending.length > 0 ? CHECK_INTERVAL_MS : WAIT_MAX_MS)[this.#lab.name];
+        const ahead = [until, mildFrom].filter((at) => at > now);
+        await this.#lab.runUntil(Math.min(nextAt, now + wait, ...ahead));
+      }
+      this.#startupPings.sample();
+      this.#reportNewEvents();
+      await this.#checkExpectations();
+    }
+  }
+
+  async conclude(): Promise<void> {
+    for (const pending of this.#pending)
+      this.#fail(pending, ['the scenario ended before this expectation was checked']);
+    this.#scene?.invariants.ended();
+    this.failures.push(...(await checkAlwaysConditions(this.#lab, this.#scenario)));
+    this.#reportNewEvents();
+    for (const probe of this.#probes()) {
+      const { client, address, answered, gaps } = probe;
+      const lostAtStartup = this.#startupPings.lostBy(probe);
+      const sent = probe.sent - lostAtStartup;
+      this.#outages.push({ client, address, longestMs: longestOutageMs(probe), sent, answered, lostAtStartup, gaps });
+      for (const gap of probe.gaps) {
+        this.#line({
+          at: gap.toMs,
+          what: 'outage',
+          text: `${client} could not reach ${address} for ${(gap.toMs - gap.fromMs).toFixed(1)} ms`,
+        });
+      }
+    }
+    this.#connections = this.#lab.connections();
+    this.#holders = currentPackageOwners(this.#lab, this.#scenario);
+    this.#holds = this.#lab.ownershipIntervals();
+    this.#endedAt = this.#lab.now();
+    if (floatingAddresses(this.#scenario).length > 0) {
+      const overlaps = this.#lab.overlaps();
+      const totalMs = overlaps.reduce((sum, overlap) => sum + overlap.toMs - overlap.fromMs, 0);
+      this.#twoHolders = { totalMs, overlaps };
+      for (const overlap of overlaps)
+        this.#line({ at: overlap.toMs, what: 'unmet', text: `S1: ${describeSplitBrain(overlap)}` });
+    }
+    this.#acts = this.#acts.map((act, i) => ({
+      ...act,
+      felt: this.#clientOutagesBetween(act.at, this.#acts[i + 1]?.at ?? Infinity),
+    }));
+  }
+
+  #clientOutagesBetween(from: Ms, to: Ms): ScenarioReport['acts'][number]['felt'] {
+    return this.#probes().map((probe) => {
+      const gaps = probe.gaps.filter((gap) => gap.toMs > from && gap.toMs <= to);
+      return { client: probe.client, address: probe.address, longestMs: longestOutageMs({ ...probe, gaps }) };
+    });
+  }
+
+  report(tookMs: Ms): ScenarioReport {
+    return {
+      scenario: this.#scenario.name,
+      title: this.#scenario.title,
+      lab: this.#lab.name,
+      verdict: this.failures.length === 0 ? 'passed' : 'failed',
+      failures: this.failures,
+      ...(this.broken !== null && { broken: this.broken }),
+      timeline: this.#timeline.sort((a, b) => a.at - b.at),
+      outages: this.#outages,
+      holders: this.#holders,
+      connections: this.#connections,
+      twoHolders: this.#twoHolders,
+      acts: this.#acts,
+      judged: this.#judged,
+      setting: describeScenarioLayout(this.#scenario),
+      before: this.#scenario.before,
+      holds: this.#holds,
+      endedAt: this.#endedAt,
+      tookMs,
+    };
+  }
+
+  /**
+   * Returns the clients' ping results without the time before a floating address first answered, which is not an
+   * outage.
+   */
+  #probes(): ClientProbeReport[] {
+    const floating = floatingAddresses(this.#scenario).map((one) => one.address);
+    return this.#lab
+      .probes()
+      .map((probe) => (floating.includes(probe.address) ? withoutStartupDowntime(probe) : probe));
+  }
+
+  async #runStep(step: ScenarioStep): Promise<void> {
+    const at = this.#lab.now();
+    const stepAction = describeStepAction(step);
+    if (stepAction) this.#acts.push({ at, ...stepAction, felt: [] });
+    if (step.say !== undefined) this.#line({ at, what: 'say', text: step.say });
+    if (step.fault !== undefined) {
+      this.#line({ at, what: 'fault', text: step.fault });
+      await this.#lab.injectFault(parseFault(step.fault));
+    }
+    if (step.heal !== undefined) {
+      this.#line({ at, what: 'heal', text: step.heal });
+      await this.#lab.clearFault(parseFault(step.heal));
+    }
+    if (step.do !== undefined) await this.#operate(step.do, step.exit);
+    if (step.ask !== undefined) {
+      const [node, command] = parseNodeCommand(step.ask);
+      this.#line({ at, what: 'do', text: step.ask });
+      this.#lab.startCommand(node, command);
+    }
+    if (step.expect) {
+      const label = step.fault ?? step.heal ?? step.do ?? step.ask ?? `at ${step.at} ms`;
+      const { expect: expected } = step;
+      const dueAt = step.at + expected.within;
+      this.#pending.push({ from: at, until: this.#lab.now() + expected.within, dueAt, expected, label });
+    }
+  }
+
+  async #operate(command: string, exit: number): Promise<void> {
+    const [node, words] = parseNodeCommand(command);
+    this.#line({ at: this.#lab.now(), what: 'do', text: command });
+    const result = await this.#lab.runCommand(node, words);
+    if (result.code !== exit)
+      this.failures.push(
+        `${command}: the exit code was ${result.code}, expected ${exit}: ${(result.stderr || result.stdout).trim()}`,
+      );
+  }
+
+  /**
+   * Checks the pending expectations. `nextAt` is the scheduled time of the step that is about to run, and expectations
+   * that are due by then get their final check now.
+   */
+  async #checkExpectations(nextAt = -Infinity): Promise<void> {
+    const still: PendingExpectation[] = [];
+    for (const pending of this.#pending) {
+      const waits = pending.expected.throughout || pending.expected.events !== undefined;
+      const over = this.#lab.now() >= pending.until || (waits && pending.dueAt <= nextAt);
+      const wrong = await checkExpectation(this.#lab, this.#scenario, pending, this.#baseline, over);
+      if (wrong.length > 0 && (over || pending.expected.throughout)) this.#fail(pending, wrong);
+      else if (wrong.length === 0 && (over || !waits)) {
+        const at = this.#lab.now();
+        this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
+        this.#line({
+          at,
+          what: 'met',
+          text: `${pending.label}: as expected${this.#outageSince(pending.from)}`,
+        });
+      } else still.push(pending);
+    }
+    this.#pending = still;
+  }
+
+  /** Describes the impact on clients: each address whose pings went unanswered since `from`. */
+  #outageSince(from: Ms): string {
+    const felt = this.#probes().map((probe) => ({ ...probe, gaps: probe.gaps.filter((gap) => gap.toMs > from) }));
+    const texts = felt
+      .filter((probe) => probe.gaps.length > 0)
+      .map((probe) => `${probe.client} could not reach ${probe.address} for ${longestOutageMs(probe).toFixed(1)} ms`);
+    return texts.length > 0 ? `; ${texts.join(', ')}` : felt.length > 0 ? '; clients noticed nothing' : '';
+  }
+
+  #fail(pending: PendingExpectation, wrong: string[]): void {
+    const text = `${pending.label}: ${wrong.join('; ')}`;
+    const at = this.#lab.now();
+    this.failures.push(text);
+    this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
+    this.#line({ at, what: 'unmet', text });
+    for (const one of pending.expected.peace ? wrong : []) {
+      const [, invariant, reported] = /^(L\d+): (.*)$/.exec(one) ?? [];
+      if (invariant !== undefined) this.#options.onViolated?.({ invariant, at, text: reported! });
+    }
+  }
+
+  /**
+   * Adds new event log entries to the timeline. The entries of one node are in order, but entries of different nodes
+   * may not be.
+   */
+  #reportNewEvents(): void {
+    const seen: Record<string, number> = {};
+    for (const entry of this.#lab.journal()) {
+      const count = (seen[entry.node] = (seen[entry.node] ?? 0) + 1);
+      if (count <= (this.#reportedEventCounts[entry.node] ?? 0)) continue;
+      this.#reportedEventCounts[entry.node] = count;
+      this.#line({ at: entry.at, what: 'journal', text: describeEventLogEntry(entry), entry });
+    }
+  }
+
+  #line(line: TimelineLine): void {
+    this.#timeline.push(line);
+    this.#options.onLine?.(line);
+  }
+}

@@ -1,0 +1,101 @@
+/** Lists the components of a cluster that can fail, each with its failure modes. */
+import type { Cluster } from '../../config/cluster.js';
+import { arbiterKind } from './user-faults.js';
+import type { WhatIfClusterInput } from './situation.js';
+
+export interface FailableComponent {
+  /** The kind of component. A `card` is a physical NIC that several VLAN interfaces share. */
+  kind: 'NIC' | 'card' | 'switch' | 'trunk' | 'net' | 'node' | 'daemon' | 'arbiter' | 'target' | 'serial line';
+  /** The name of the component, such as `alpha.eth0`, `left` or `alpha`. */
+  name: string;
+  /** The node that the component belongs to. */
+  node?: string;
+  /** The failure modes, each a list of simultaneous faults. Double faults use only the first mode. */
+  ways: string[][];
+}
+
+/** Returns the components that can fail, leaving out any that are already down. */
+export function listComponents(situation: WhatIfClusterInput): FailableComponent[] {
+  const { cluster, wiring, standing } = situation;
+  const silent = [...standing.lost, ...standing.left];
+  const living = cluster.nodes.filter(({ name }) => !silent.includes(name));
+  const ofNodes = living.flatMap(({ name: node }): FailableComponent[] => [
+    { kind: 'node', name: node, ways: [[`power-off ${node}`]] },
+    { kind: 'daemon', name: node, node, ways: [[`kill ${node}`], [`freeze ${node}`], [`stop ${node}`]] },
+  ]);
+  const nics = living.map(({ name: node }) => ({
+    node,
+    well: nicsOf(cluster, node).filter((nic) => !(nic in standing.nics)),
+  }));
+  const trunks = Object.keys(wiring.trunks);
+  const targets = [...new Set(cluster.nets.flatMap((net) => net.targets.map(({ address }) => address)))];
+  const hasArbiter = arbiterKind(cluster) !== null && !standing.arbiterDead;
+  const parts: FailableComponent[] = [
+    ...Object.keys(wiring.switches).map((name): FailableComponent => ({
+      kind: 'switch',
+      name,
+      ways: [[`switch-off ${name}`], [`switch-mute ${name}`]],
+    })),
+    ...trunks.map((name): FailableComponent => ({ kind: 'trunk', name, ways: [[`trunk ${name}`]] })),
+    ...privateNetComponents(situation),
+    ...nics.flatMap(({ node, well }) => well.map((nic) => nicComponent(node, nic))),
+    ...nics.flatMap(({ node, well }) => sharedCardComponents(node, well)),
+    ...ofNodes,
+    ...targets.map((name): FailableComponent => ({ kind: 'target', name, ways: [[`client-off ${name}`]] })),
+  ];
+  if (hasArbiter)
+    parts.push({ kind: 'arbiter', name: arbiterKind(cluster)!, ways: [['arbiter-off'], ['arbiter-freeze']] });
+  if (cluster.nodes.some(({ serial }) => serial))
+    parts.push({ kind: 'serial line', name: 'serial line', ways: [['serial-cut']] });
+  return parts;
+}
+
+function nicComponent(node: string, nic: string): FailableComponent {
+  return {
+    kind: 'NIC',
+    name: nic,
+    node,
+    ways: [[`drop both ${nic}`], [`cut ${nic}`], [`drop in ${nic}`], [`drop out ${nic}`]],
+  };
+}
+
+/** Returns the physical NIC of an interface, such as `eth0` for the VLAN `eth0.20`. */
+export function physicalNicName(nic: string): string {
+  return nic.split('.')[0]!;
+}
+
+/** Returns the physical NICs that several of these interfaces share. `nics` has names such as `alpha.eth0.20`. */
+function sharedCardComponents(node: string, nics: readonly string[]): FailableComponent[] {
+  const cards = new Map<string, string[]>();
+  for (const nic of nics) {
+    const card = `${node}.${physicalNicName(nic.slice(node.length + 1))}`;
+    cards.set(card, [...(cards.get(card) ?? []), nic]);
+  }
+  return [...cards]
+    .filter(([, shared]) => shared.length > 1)
+    .map(([name, shared]) => ({
+      kind: 'card',
+      name,
+      node,
+      ways: [shared.map((nic) => `drop both ${nic}`), shared.map((nic) => `cut ${nic}`)],
+    }));
+}
+
+function nicsOf(cluster: Cluster, node: string): string[] {
+  const nets = cluster.nodes.find(({ name }) => name === node)?.nets ?? [];
+  return [...new Set(nets.flatMap(({ primary, standby }) => [primary, ...standby]))].map((nic) => `${node}.${nic}`);
+}
+
+/** Returns each private network as one component, unless it is equivalent to a single switch. */
+function privateNetComponents({ cluster, wiring }: WhatIfClusterInput): FailableComponent[] {
+  return cluster.nets.flatMap(({ name, heartbeat }): FailableComponent[] => {
+    const segment = wiring.segments.find(({ nets }) => nets.includes(name));
+    if (heartbeat !== 'private' || segment === undefined) return [];
+    const [only] = segment.bridges;
+    const isSwitch = segment.bridges.length === 1 && wiring.switches[only!.switch]!.bridges.length === 1;
+    if (isSwitch) return [];
+    return [
+      { kind: 'net', name, ways: [segment.bridges.flatMap(({ nics }) => nics).map((nic) => `drop both ${nic}`)] },
+    ];
+  });
+}

@@ -1,0 +1,124 @@
+/** Simulates a configuration change to predict which packages move and how long each floating address is unreachable. */
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { floatingAddressMap } from '../../config/change.js';
+import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
+import type { Ms } from '../../core/input.js';
+import { runScenario } from '../scenario-run.js';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import { reproduceClusterState } from './reproduce-state.js';
+import { buildSimulationModel } from './model.js';
+import { buildWhatIfScenario } from './simulation-run.js';
+import type { WhatIfClusterInput } from './situation.js';
+import { inferWiring } from './wiring.js';
+
+export interface AddressImpact {
+  address: string;
+  /**
+   * The address's package and node before and after the change. Each is null if the address is not in that file, and
+   * `node` is null if no node serves it.
+   */
+  from: { package: string; node: string | null } | null;
+  to: { package: string; node: string | null } | null;
+  /** The longest outage. It is null unless the address is served both before and after the change. */
+  outageMs: Ms | null;
+}
+
+/**
+ * Simulates the change after running the package move commands in `moves`. Throws an Error with the reason if the
+ * simulated cluster rejects the file.
+ */
+export async function simulateConfigChange(
+  now: WhatIfClusterInput,
+  next: WhatIfClusterInput,
+  moves: readonly string[][],
+): Promise<AddressImpact[]> {
+  const lab = new SimulatorLab();
+  const [before, after] = [floatingAddressMap(now.cluster), floatingAddressMap(next.cluster)];
+  const holders = new Map<string, string | null>();
+  const report = await runScenario(buildChangeScenario(now, next, moves), lab, {
+    arrange: async () => {
+      await reproduceClusterState(lab, now);
+      for (const address of before.keys()) holders.set(address, lab.currentOwner(address));
+    },
+  });
+  const refusal = report.broken ?? report.failures.find((text) => text.includes('apply next'));
+  if (refusal !== undefined) throw new Error(refusal);
+  const atTheEnd = report.holds.filter(({ toMs }) => toMs >= report.endedAt);
+  return [...new Set([...before.keys(), ...after.keys()])].map((address) => {
+    const [was, is] = [before.get(address), after.get(address)];
+    const from = was ? { package: was.package, node: holders.get(address) ?? null } : null;
+    const to = is ? { package: is.package, node: atTheEnd.find((it) => it.address === address)?.node ?? null } : null;
+    const outageMs = report.outages.find((it) => it.address === address)?.longestMs ?? null;
+    return { address, from, to, outageMs: from?.node && to?.node ? outageMs : null };
+  });
+}
+
+function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, moves: readonly string[][]): Scenario {
+  const both = union(now.cluster, next.cluster);
+  const wiring = inferWiring(both);
+  const hasEtcd = ({ cluster: { quorum } }: WhatIfClusterInput): boolean =>
+    typeof quorum === 'object' && quorum.arbiter?.kind === 'etcd';
+  const { quorum } = (hasEtcd(now) ? now : next).cluster;
+  // One simulated etcd serves as the arbiter for both configurations.
+  const [first, second] = [now, next].map((one) => {
+    const cluster: Cluster = { ...both, fenceAgents: one.cluster.fenceAgents, quorum: hasEtcd(one) ? quorum! : 'none' };
+    return buildSimulationModel({ ...one, cluster, wiring });
+  });
+  const { scenario, fromMs } = buildWhatIfScenario(now, []);
+  const gone = Object.fromEntries(Object.keys(first!.cluster).map((key) => [key, undefined]));
+  const file = { ...gone, ...second!.cluster };
+  const newNodes = next.cluster.nodes.filter(({ name }) => !now.cluster.nodes.some((node) => node.name === name));
+  const on = now.node ?? now.cluster.nodes[0]!.name;
+  const commands = [...moves.map((words) => words.join(' ')), 'apply next --cold'];
+  return {
+    ...scenario,
+    topology: {
+      ...first!.topology,
+      ...(hasEtcd(next) && !hasEtcd(now) && second!.topology),
+      fences: { ...first!.topology.fences, ...second!.topology.fences },
+    },
+    cluster: first!.cluster,
+    files: { next: file },
+    differs: Object.fromEntries(newNodes.map(({ name }) => [name, file])),
+    steps: commands.map((command) => ({ at: fromMs, do: `${on}: ${command}`, exit: 0 })),
+  };
+}
+
+/** Merges the nodes, NICs, ping targets and addresses of both configurations, all of which the simulated network needs. */
+function union(one: Cluster, other: Cluster): Cluster {
+  const joinNets = (a: NodeNet, b: NodeNet): NodeNet => ({
+    ...a,
+    standby: [...new Set([...a.standby, b.primary, ...b.standby])].filter((nic) => nic !== a.primary),
+    addresses: [
+      ...a.addresses,
+      ...b.addresses.filter((it) => !a.addresses.some(({ address }) => address === it.address)),
+    ],
+  });
+  const joinNodes = (a: ClusterNode, b: ClusterNode): ClusterNode => ({
+    ...a,
+    nets: joined(a.nets, b.nets, ({ net }) => net, joinNets),
+  });
+  const known = floatingAddressMap(one);
+  const added = other.packages.map((it) => ({
+    ...it,
+    name: `${it.name} next`,
+    resources: it.resources.filter((resource) => resource.kind === 'address' && !known.has(resource.address.address)),
+  }));
+  return {
+    ...one,
+    nets: joined(
+      one.nets,
+      other.nets,
+      ({ name }) => name,
+      (a, b) => ({ ...a, targets: [...a.targets, ...b.targets] }),
+    ),
+    nodes: joined(one.nodes, other.nodes, ({ name }) => name, joinNodes),
+    packages: [...one.packages, ...added],
+  };
+}
+
+function joined<T>(some: readonly T[], others: readonly T[], keyOf: (it: T) => string, join: (a: T, b: T) => T): T[] {
+  const all = new Map(some.map((it) => [keyOf(it), it]));
+  for (const it of others) all.set(keyOf(it), all.has(keyOf(it)) ? join(all.get(keyOf(it))!, it) : it);
+  return [...all.values()];
+}

@@ -1,0 +1,68 @@
+/** Simulates many audit cases, either one after another in this process or in parallel worker processes. */
+import { setImmediate } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { serveWorkerTasks, runWorkerPool } from '../worker-pool.js';
+import type { WhatIfClusterInput } from './situation.js';
+import { runAuditCase, type AuditCaseResult, type AuditCase } from './audit-case.js';
+
+export interface AuditRunOptions {
+  jobs: number;
+  onTrial?: (trial: AuditCaseResult) => void;
+  signal?: AbortSignal;
+}
+
+interface WorkerTask {
+  place: number;
+  situation: WhatIfClusterInput;
+  order: AuditCase;
+}
+
+interface Answer {
+  place: number;
+  trial: AuditCaseResult;
+}
+
+const JOB = 'baton-audit-job';
+
+/** Simulates all cases and returns their results in the same order. */
+export async function runAuditCases(
+  situation: WhatIfClusterInput,
+  orders: readonly AuditCase[],
+  options: AuditRunOptions,
+): Promise<AuditCaseResult[]> {
+  const { jobs, onTrial, signal } = options;
+  const trials: AuditCaseResult[] = [];
+  const recordResult = ({ place, trial }: Answer): void => {
+    trials[place] = trial;
+    onTrial?.(trial);
+  };
+  let place = 0;
+  const next = (): WorkerTask | null => {
+    const order = orders[place];
+    return order === undefined ? null : { place: place++, situation, order };
+  };
+  if (jobs > 1) {
+    const script = fileURLToPath(import.meta.url);
+    await runWorkerPool<WorkerTask, Answer>({
+      script,
+      name: JOB,
+      jobs,
+      next,
+      onAnswer: recordResult,
+      ...(signal && { signal }),
+    });
+  } else
+    for (let order = next(); order !== null && !signal?.aborted; order = next()) {
+      recordResult(await runTask(order));
+      // Yield to the event loop, because the simulator never waits and the process would otherwise not notice Ctrl+C.
+      await setImmediate();
+    }
+  signal?.throwIfAborted();
+  return trials;
+}
+
+async function runTask({ place, situation, order }: WorkerTask): Promise<Answer> {
+  return { place, trial: await runAuditCase(situation, order) };
+}
+
+serveWorkerTasks(JOB, runTask);

@@ -1,0 +1,153 @@
+/**
+ * Implements `baton what-if`, which predicts the effect of faults on this cluster from several simulation runs. It does
+ * not touch the real cluster.
+ */
+import type { Ms } from '../../core/input.js';
+import type { ScenarioReport, TimelineLine } from '../report.js';
+import { validateUserFault, type TimedFault } from './user-faults.js';
+import { SimulationError } from './fault-error.js';
+import { buildSimulationModel } from './model.js';
+import { computeOutcome, type SimulationOutcome } from './outcome.js';
+import { simulateFaults, type SimulationResult } from './simulation-run.js';
+import type { WhatIfClusterInput } from './situation.js';
+
+/** Matches the events that a prediction leaves out: how the daemons reach agreement, and what they poll meanwhile. */
+const ROUTINE_EVENT =
+  / (polling|readiness|settings|path|role|committed|adopted|formed|node-started|state-lost|alarm-raised|alarm-cleared|lease over|nic-health \S+ (up|suspect)) /;
+
+/** The range of an outage's length across all simulation runs. */
+export interface OutageRange {
+  /** The length in the first run, whose timeline is reported. */
+  ms: Ms;
+  leastMs: Ms;
+  mostMs: Ms;
+  /** The number of runs in which the outage lasted until the end. */
+  forGood: number;
+}
+
+export interface FaultImpactPrediction {
+  cluster: string;
+  /** The source of the cluster's state: `live` for the daemon on `node`, or `file` for the configuration file alone. */
+  from: 'live' | 'file';
+  node: string | null;
+  faults: TimedFault[];
+  rehearsals: number;
+  /** Descriptions of the assumptions that were made where information was missing. */
+  assumed: string[];
+  /** Descriptions of the parts of the current state that could not be reproduced. */
+  differs: string[];
+  /** The timeline of the first run, with times in milliseconds since the first fault. */
+  timeline: Pick<TimelineLine, 'at' | 'what' | 'text' | 'entry'>[];
+  /**
+   * The result for each package. `after` lists several nodes if the runs ended differently, and null means no node.
+   * With `needsElection`, the package stays down until other software elects a new leader, and `after` and `outage`
+   * assume that this happens at once.
+   */
+  packages: {
+    package: string;
+    before: string | null;
+    after: (string | null)[];
+    outage: OutageRange;
+    needsElection?: true;
+  }[];
+  /** The stationary addresses that became unreachable. */
+  addresses: { address: string; node: string; outage: OutageRange }[];
+  twoHolders: SimulationOutcome['twoHolders'];
+  /** The full report of the first simulation run. Its clock starts before the first fault. */
+  drill: ScenarioReport;
+}
+
+export interface PredictOptions {
+  rehearsals: number;
+  /** Called after each simulation run with the number of completed runs. */
+  onRehearsed?: (count: number) => void;
+  signal?: AbortSignal;
+}
+
+/**
+ * Simulates the faults. Throws a `FaultError` for a fault that does not apply to this cluster, and a `SimulationError`
+ * if the simulator fails.
+ */
+export async function predictFaultImpact(
+  situation: WhatIfClusterInput,
+  faults: readonly TimedFault[],
+  options: PredictOptions,
+): Promise<FaultImpactPrediction> {
+  for (const { fault } of faults) validateUserFault(situation, fault);
+  const sortedFaults = [...faults].sort((a, b) => a.at - b.at);
+  const runs: SimulationResult[] = [];
+  for (let seed = 1; seed <= options.rehearsals; seed++) {
+    const one = await simulateFaults(situation, sortedFaults, {
+      seed,
+      ...(options.signal && { signal: options.signal }),
+    });
+    options.signal?.throwIfAborted();
+    if (one.report.broken !== undefined)
+      throw new SimulationError(
+        sortedFaults.map(({ fault }) => fault),
+        one.report.broken,
+      );
+    runs.push(one);
+    options.onRehearsed?.(seed);
+  }
+  const outcomes = runs.map((one) => computeOutcome(situation, one));
+  const [first] = runs;
+  const { cluster, from, node } = situation;
+  return {
+    cluster: cluster.name,
+    from,
+    node,
+    faults: sortedFaults,
+    rehearsals: runs.length,
+    assumed: buildSimulationModel(situation).assumed,
+    differs: [...new Set(runs.flatMap(({ differs }) => differs))],
+    timeline: buildTimeline(first!, sortedFaults),
+    packages: outcomes[0]!.packages.map(({ package: name, before }, i) => ({
+      package: name,
+      before,
+      after: [...new Set(outcomes.map((outcome) => outcome.packages[i]!.after))],
+      outage: outageRange(outcomes.map((outcome) => outcome.packages[i]!)),
+      ...(runs.some(({ elections }) => elections?.includes(name)) && { needsElection: true as const }),
+    })),
+    addresses: outcomes[0]!.addresses
+      .map(({ address, node: owner }, i) => ({
+        address,
+        node: owner,
+        outage: outageRange(outcomes.map((outcome) => outcome.addresses[i]!)),
+      }))
+      .filter(({ outage }) => outage.mostMs > 0),
+    twoHolders: outcomes.flatMap(({ twoHolders }) => twoHolders),
+    drill: first!.report,
+  };
+}
+
+function outageRange(outages: readonly { ms: Ms; forGood: boolean }[]): OutageRange {
+  const lengths = outages.map(({ ms }) => ms);
+  return {
+    ms: lengths[0]!,
+    leastMs: Math.min(...lengths),
+    mostMs: Math.max(...lengths),
+    forGood: outages.filter(({ forGood }) => forGood).length,
+  };
+}
+
+/**
+ * Returns the timeline from the first fault on, without routine events and with faults in the user's wording. Outages
+ * that last until the end get no line.
+ */
+function buildTimeline(
+  { report, fromMs }: SimulationResult,
+  sortedFaults: readonly TimedFault[],
+): FaultImpactPrediction['timeline'] {
+  const relevant = report.timeline.filter(
+    ({ at, what, text }) =>
+      at >= fromMs &&
+      ((what === 'outage' && at < report.endedAt - 1) ||
+        what === 'unmet' ||
+        (what === 'journal' && !ROUTINE_EVENT.test(text))),
+  );
+  return [
+    ...sortedFaults.map(({ at, fault }) => ({ at, what: 'fault' as const, text: fault })),
+    ...relevant.map(({ at, what, text, entry }) => ({ at: at - fromMs, what, text, ...(entry && { entry }) })),
+  ].sort((a, b) => a.at - b.at);
+}

@@ -1,0 +1,70 @@
+/** Tests a firewall ruleset that is saved while the gate is installed, using this host's nft. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { diagnoseSavedGateTables } from '../../../src/cli/doctor/firewall.js';
+import { definesGateTables, stripGateTables } from '../../../src/cli/doctor/gate-tables.js';
+import type { HostFacts } from '../../../src/cli/doctor/host-facts.js';
+import { asRoot, Namespace } from '../../drivers/linux/inside.js';
+
+const GATE_ONLY = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
+const TIMEOUT_MS = 180_000;
+
+const CLUSTER = `cluster: shop
+key: /etc/baton/cluster.key
+nets: { public: {} }
+nodes: { alpha: { public: { primary: eth0, address: 10.77.0.1/24 } } }
+packages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.100, net: public }] } }
+`;
+
+const OWN = `table inet filter {
+	chain input {
+		type filter hook input priority filter; policy accept;
+		iifname "eth0" tcp dport 22 accept
+	}
+}
+`;
+
+describe.skipIf(!asRoot)('a saved firewall (needs root)', () => {
+  let ns: Namespace;
+  let folder: string;
+  let file: string;
+
+  beforeAll(async () => {
+    ns = new Namespace('savedgate', 'a');
+    folder = mkdtempSync(join(tmpdir(), 'baton-saved-gate-'));
+    file = join(folder, 'nftables.conf');
+    writeFileSync(join(folder, 'cluster.yaml'), CLUSTER);
+    writeFileSync(file, OWN);
+    ns.run('nft', '-f', file);
+    await ns.call<string>(GATE_ONLY, 'createClosedGate', join(folder, 'cluster.yaml'));
+  }, TIMEOUT_MS);
+  afterAll(() => {
+    ns.remove();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  it("removing the gate's tables from a saved ruleset leaves only the user's rules", () => {
+    const ruleset = ns.run('nft', 'list', 'ruleset');
+    expect(ruleset).toContain('table arp baton');
+    expect(stripGateTables(ruleset)).toBe(OWN);
+  });
+
+  it('saving the firewall with the command from the manual leaves out the gate', () => {
+    const manual = readFileSync(new URL('../../../docs/configuring/gate.md', import.meta.url), 'utf8');
+    const command = /^(\{ echo 'flush ruleset'.*) > \/etc\/nftables\.conf$/m.exec(manual)![1]!;
+    expect(ns.run('sh', '-c', command)).toBe(`flush ruleset\n${OWN}`);
+  });
+
+  it('baton doctor detects a saved ruleset that contains the gate, and after its fix the file loads without the gate', () => {
+    writeFileSync(file, `flush ruleset\n${ns.run('nft', 'list', 'ruleset')}`);
+    expect(definesGateTables(readFileSync(file, 'utf8'))).toBe(true);
+    const [found] = diagnoseSavedGateTables({ savedGates: [file] } as unknown as HostFacts);
+    ns.run('sh', '-c', found!.fix.split('Run: ')[1]!);
+    expect(readFileSync(file, 'utf8')).toBe(`flush ruleset\n${OWN}`);
+    ns.run('nft', '-f', file);
+    expect(ns.run('nft', 'list', 'table', 'inet', 'filter')).toBe(OWN);
+    expect(ns.run('nft', 'list', 'tables')).toBe('table inet filter\n');
+  });
+});

@@ -1,0 +1,193 @@
+/**
+ * Starts a simulated cluster. This file runs the web console service on loopback, with a real control socket backed by
+ * a simulated node.
+ */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { Control } from '../../../src/client/control.js';
+import type { JournalLine } from '../../../src/client/document.js';
+import type { Cluster } from '../../../src/config/cluster.js';
+import { readClusterKeys, writeNewKeyFile } from '../../../src/config/key.js';
+import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';
+import type { CompanionContext } from '../../../src/companion/service.js';
+import { runCompanionService } from '../../../src/companion/console/service.js';
+import { servePeerRequests } from '../../../src/companion/console/peer-server.js';
+import { EventHistory } from '../../../src/companion/console/event-history.js';
+import { deriveConsoleToken } from '../../../src/companion/console/token.js';
+import { ConsoleErrorAlarmAggregator } from '../../../src/companion/console/combined-alarm.js';
+import type { AccessLevel } from '../../../src/companion/console/protocol.js';
+import { ControlServer } from '../../../src/daemon/control/control-server.js';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import type { OperatorRequest } from '../../../src/core/request.js';
+import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
+
+export async function startSimulatedCluster(
+  scenario: Scenario,
+  lab: SimulatorLab = new SimulatorLab(),
+): Promise<SimulatorLab> {
+  await lab.build(scenario);
+  for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
+  lab.begin();
+  return lab;
+}
+
+export async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
+}
+
+/** Maps addresses such as 10.77.0.2 to 127.77.0.2, so that the companion processes can connect over loopback. */
+function onLoopback({ nodes }: Cluster): Cluster['nodes'] {
+  return nodes.map((node) => ({
+    ...node,
+    nets: node.nets.map((net) => ({
+      ...net,
+      addresses: net.addresses.map((one) => ({ ...one, address: one.address.replace(/^\d+/, '127') })),
+    })),
+  }));
+}
+
+/**
+ * Creates the part of another node's companion process that answers requests. `adds` holds overrides for the
+ * simulator's status.
+ */
+function otherNode(lab: SimulatorLab, cluster: Cluster, node: string) {
+  let ending = new AbortController();
+  const other = {
+    past: new EventHistory(),
+    adds: {} as Partial<NodeStatus>,
+    questions: 0,
+    stop: (): void => ending.abort(),
+    start(): Promise<void> {
+      ending = new AbortController();
+      const status = async () => (other.questions++, { status: { ...(await lab.status(node))!, ...other.adds } });
+      const charge = { cluster, node, control: { status }, signal: ending.signal } as unknown as CompanionContext;
+      return servePeerRequests(charge, other.past, new ConsoleErrorAlarmAggregator(() => undefined));
+    },
+  };
+  return other;
+}
+
+/**
+ * Starts the web console of a node while the simulator is paused. Commands are recorded in `asked` but not executed.
+ * `file` is the text of the configuration file.
+ */
+export async function startSimulatedConsole(
+  lab: SimulatorLab,
+  node: string,
+  page: Partial<WebConsoleConfig> = {},
+  file = '',
+  port?: number,
+) {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-page-'));
+  const key = join(folder, 'cluster.key');
+  writeNewKeyFile(key);
+  const { now } = (await lab.status(node))!;
+  const offsetMs = now - lab.now();
+  const readJournal = (): JournalLine[] =>
+    lab
+      .journal()
+      .filter((line) => line.node === node)
+      .map((line) => ({
+        ...line,
+        at: line.at + offsetMs,
+        time: new Date(Date.now() + line.at - lab.now()).toISOString(),
+      }));
+  const journal = readJournal();
+  const followers = new Set<(line: JournalLine) => void>();
+  const seen = {
+    asked: [] as OperatorRequest[],
+    notes: [] as object[],
+    alarms: [] as (string | null)[],
+    looks: 0,
+    hangs: false,
+    adds: {} as Partial<NodeStatus>,
+  };
+  const server = await ControlServer.open(folder, {
+    status: async () => {
+      seen.looks++;
+      while (seen.hangs) await new Promise((resolve) => setTimeout(resolve, 20));
+      const lateness = { p99Ms: 0, maxMs: 0 };
+      return {
+        version: '',
+        pid: 0,
+        uptimeMs: now,
+        lateness,
+        shadow: false,
+        inputs: 0,
+        status: { ...(await lab.status(node))!, ...seen.adds },
+      };
+    },
+    ask: async (request) => ({ ok: seen.asked.push(request) > 0, text: request.ask }),
+    listeners: () => undefined,
+    note: (note) => void seen.notes.push(note),
+    last: () => journal,
+    follow: (onLine) => {
+      followers.add(onLine);
+      return () => void followers.delete(onLine);
+    },
+    clusterFile: () => ({ path: 'cluster.yaml', text: file }),
+    file: () => Promise.reject(new Error('the page applies no file')),
+  });
+  const control = await Control.connect(folder);
+  const console = { listen: `127.0.0.1:${await freePort()}`, control: true, ...page };
+  const simulatedCluster = lab.clusterOf(node);
+  const cluster = {
+    ...simulatedCluster,
+    nodes: onLoopback(simulatedCluster),
+    port: port ?? (await freePort()),
+    key,
+    console,
+  };
+  const names = cluster.nodes.map(({ name }) => name).filter((name) => name !== node);
+  const others = Object.fromEntries(names.map((name) => [name, otherNode(lab, cluster, name)]));
+  await Promise.all(Object.values(others).map((other) => other.start()));
+  const ending = new AbortController();
+  let ended = Promise.resolve();
+  await new Promise<void>((resolve) => {
+    const alarm = (text: string | null): void => resolve(void seen.alarms.push(text));
+    ended = runCompanionService({
+      cluster,
+      node,
+      config: '',
+      runDir: folder,
+      stateDir: folder,
+      control,
+      alarm,
+      signal: ending.signal,
+    });
+  });
+  return {
+    seen,
+    others,
+    key,
+    url: `${page.cert === undefined ? 'http' : 'https'}://${console.listen}/`,
+    token: (right: AccessLevel): string => deriveConsoleToken(readClusterKeys(key).at(-1)!, cluster.name, right),
+    /** Sends the console the simulator's new events, and `others`, which only a real batond would have recorded. */
+    sendNewEvents(others: readonly JournalEntry[]): void {
+      const fresh = readJournal().slice(journal.length);
+      journal.push(...fresh);
+      const time = new Date().toISOString();
+      const lines = [...fresh, ...others.map((entry) => ({ ...entry, node, time }))].sort((a, b) => a.at - b.at);
+      for (const line of lines) for (const onLine of followers) onLine(line);
+    },
+    async close(): Promise<void> {
+      seen.hangs = false;
+      ending.abort();
+      for (const other of Object.values(others)) other.stop();
+      await ended;
+      control.close();
+      await server.close();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+export type SimulatedConsole = Awaited<ReturnType<typeof startSimulatedConsole>>;

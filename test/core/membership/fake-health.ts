@@ -1,0 +1,80 @@
+/**
+ * Replaces the health stage in membership tests. Heartbeats travel over the simulated network, and a peer's health
+ * depends only on how long it has been silent.
+ */
+import type { Action } from '../../../src/core/action.js';
+import type { HeartbeatPart } from '../../../src/core/wire/part.js';
+import type { ClientReachability } from '../../../src/core/health/reach.js';
+import type { Ms } from '../../../src/core/input.js';
+import type { PeerHealth } from '../../../src/core/status.js';
+import type { NodeContext } from '../../../src/core/world.js';
+
+export interface FakePeer {
+  health: PeerHealth | 'unheard';
+  since: Ms;
+  heardAt: Ms;
+  incarnation: string;
+  otherFileAt?: Ms;
+}
+
+export interface FakeHealth {
+  peers: Record<string, FakePeer>;
+  words: readonly HeartbeatPart[];
+  spokeAt: Record<string, Ms>;
+  reaches: boolean | null;
+  /** Whether poll frames from the other nodes arrive. */
+  frames?: boolean;
+  /** How well any node reaches the clients. The default is `'well'`. */
+  reach?: ClientReachability;
+  send(to: string, parts: readonly HeartbeatPart[]): void;
+}
+
+export function sendToPeer(
+  _world: NodeContext,
+  state: FakeHealth,
+  now: Ms,
+  node: string,
+  parts: readonly HeartbeatPart[],
+  _out: Action[],
+): void {
+  state.spokeAt[node] = now;
+  state.send(node, [...state.words, ...parts]);
+}
+
+export function reachesPingTarget(_world: NodeContext, state: FakeHealth): boolean | null {
+  return state.reaches;
+}
+
+/** Returns whether poll frames arrive from a peer whose heartbeats are missing. */
+export function isAliveWithoutHeartbeats(_world: NodeContext, state: FakeHealth, node: string): boolean {
+  return state.frames === true && state.peers[node]?.health !== 'alive';
+}
+
+export function peerReachesNoTarget(): boolean {
+  return false;
+}
+
+export function clientReachability(_world: NodeContext, state: FakeHealth): ClientReachability {
+  return state.reach ?? 'well';
+}
+
+export function setRecurringParts(state: FakeHealth, parts: readonly HeartbeatPart[]): void {
+  state.words = parts;
+}
+
+export function peerInfo(state: FakeHealth, node: string): Required<FakePeer> {
+  const unheard = {
+    health: 'unheard',
+    since: 0,
+    heardAt: -1e15,
+    otherFileAt: -1e15,
+    incarnation: '',
+    left: false,
+  } as const;
+  return { ...unheard, ...state.peers[node] };
+}
+
+/** Always returns false, because simulated machines are never cloned. */
+export function isLaterClone(): boolean {
+  return false;
+}

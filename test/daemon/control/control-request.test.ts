@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import { parseControlRequest } from '../../../src/daemon/control/control-request.js';
+
+const order = (request: unknown): unknown => ({ id: 1, ask: 'operator', request });
+const note = (more: object): unknown => ({ id: 1, ask: 'note', note: { event: 'drill', cause: 'passed', ...more } });
+const moves = (readyWithinMs: unknown): unknown => ({ id: 1, ask: 'moves', package: 'web', readyWithinMs });
+
+test.each([
+  [{ id: 1, ask: 'status' }],
+  [{ id: 1, ask: 'cluster-file' }],
+  [{ id: 1, ask: 'events', follow: true }],
+  [{ id: 1, ask: 'events', follow: false, last: 0 }],
+  [{ id: 1, ask: 'events', follow: true, after: { time: '2026-01-01T00:00:00.000Z' } }],
+  [moves(30_000)],
+  [{ id: 1, ask: 'ready', warning: 3 }],
+  [note({})],
+  [note({ package: 'web', peer: 'beta', from: 'alpha', to: 'beta', evidence: { tookMs: 12 } })],
+  [order({ ask: 'link-switch', net: 'public' })],
+  [order({ ask: 'link-switch', net: 'public', to: 'eth1', dryRun: true })],
+  [order({ ask: 'link-lock', nic: 'eth1', owner: 'ann', reason: 'cable', forMs: 5 })],
+  [order({ ask: 'cluster-run', force: true })],
+  [order({ ask: 'surrender' })],
+  [order({ ask: 'package-move', package: 'web', to: 'beta' })],
+])('the valid control request %j is accepted unchanged', (request) => {
+  expect(parseControlRequest(request)).toBe(request);
+});
+
+test.each([
+  [null, 'a request must be a JSON object'],
+  [[], 'a request must be a JSON object'],
+  [{ ask: 'status' }, 'id must be a number'],
+  [{ id: 1 }, 'ask must be one of status, cluster-file, events, moves, ready, operator, note, file'],
+  [
+    { id: 1, ask: 'constructor' },
+    'ask must be one of status, cluster-file, events, moves, ready, operator, note, file',
+  ],
+  [{ id: 1, ask: 'status', more: 1 }, 'status does not accept these fields: more'],
+  [{ id: 1, ask: 'status', request: {} }, 'status does not accept these fields: request'],
+  [{ id: 1, ask: 'events' }, 'follow must be true or false'],
+  [{ id: 1, ask: 'events', follow: true, last: -1 }, 'last must be a non-negative integer'],
+  [{ id: 1, ask: 'events', follow: true, after: 'noon' }, 'after must be an object'],
+  [moves(30_001), 'readyWithinMs must be a number above 0 and up to 30000'],
+  [moves(0), 'readyWithinMs must be a number above 0 and up to 30000'],
+  [moves(undefined), 'readyWithinMs must be a number above 0 and up to 30000'],
+  [{ id: 1, ask: 'ready' }, 'warning must be a non-negative integer'],
+  [{ id: 1, ask: 'note' }, 'note must be an object'],
+  [{ id: 1, ask: 'status', note: {} }, 'status does not accept these fields: note'],
+  [note({ event: 'placed' }), 'note: event must be one of console, notify, drill, copy'],
+  [note({ cause: undefined }), 'note: cause must be a string'],
+  [note({ node: 'beta', at: 1 }), 'note: a note does not accept these fields: node, at'],
+  [note({ evidence: [] }), 'note: evidence must be an object of at most 8192 characters'],
+  [{ id: 1, ask: 'operator' }, 'request must be an object'],
+  [order({ ask: 'node-run' }), 'request: node must be a string'],
+  [order({ ask: 'node-run', node: 7 }), 'request: node must be a string'],
+  [order({ ask: 'poll-now', dryRun: true }), 'request: poll-now does not accept these fields: dryRun'],
+  [
+    order({ ask: 'link-lock', nic: 'eth1', owner: 'a', reason: 'b', forMs: 0 }),
+    'request: forMs must be a number above 0',
+  ],
+])('the control request %j is rejected with: %s', (request, why) => {
+  expect(parseControlRequest(request)).toBe(why);
+});
+
+test('the details of a note that a client adds to the event log are limited to 8192 characters', () => {
+  const withLength = (length: number) => note({ evidence: { a: 'x'.repeat(length - '{"a":""}'.length) } });
+  expect(parseControlRequest(withLength(8192))).toBeTypeOf('object');
+  expect(parseControlRequest(withLength(8193))).toMatch(/at most 8192/);
+});

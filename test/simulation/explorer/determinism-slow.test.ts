@@ -1,0 +1,51 @@
+/**
+ * Checks that a seed produces a byte-identical trace under another major version of Node. test/slow-setup.ts downloads
+ * that version before the suite starts. If the download fails, the test is skipped.
+ */
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { MutantBuilder } from '../../mutants/build.js';
+import type { SeedResultLine, ExplorerRequest } from '../../mutants/subject.js';
+import { OTHER_NODE_VERSION, OTHER_NODE_BINARY } from '../../other-node.js';
+import { repetitions } from '../../repetitions.js';
+
+/** Each is a minute or so of virtual time, twice. All 200: `BATON_REPEAT=40`. */
+const SEEDS = repetitions(5);
+const HOUR_MS = 3_600_000;
+
+const builder = new MutantBuilder();
+const folder = mkdtempSync(join(tmpdir(), 'baton-determinism-'));
+const explorer = join(folder, 'explorer.mjs');
+
+beforeAll(async () => {
+  writeFileSync(explorer, await builder.build(null));
+}, 300_000);
+
+afterAll(async () => {
+  await builder.end();
+  rmSync(folder, { recursive: true });
+});
+
+async function hashesBy(node: string): Promise<string[]> {
+  const options = { timeout: HOUR_MS, maxBuffer: 1 << 28 };
+  const order: ExplorerRequest = { aim: null, from: 1, to: SEEDS, untilCaught: false };
+  const { stdout } = await promisify(execFile)(node, [explorer, JSON.stringify(order)], options);
+  const lines = stdout.trim().split('\n');
+  return lines.map((line) => (JSON.parse(line) as SeedResultLine).traceHash);
+}
+
+test(
+  `each seed produces the same trace on Node ${process.versions.node} and ${OTHER_NODE_VERSION}`,
+  { timeout: HOUR_MS },
+  async (context) => {
+    if (!existsSync(OTHER_NODE_BINARY)) return context.skip(`Node ${OTHER_NODE_VERSION} could not be downloaded`);
+    const here = await hashesBy(process.execPath);
+    expect(here).toHaveLength(SEEDS);
+    expect(new Set(here).size).toBe(SEEDS);
+    expect(await hashesBy(OTHER_NODE_BINARY)).toEqual(here);
+  },
+);

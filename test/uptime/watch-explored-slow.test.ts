@@ -1,0 +1,26 @@
+/** The watch runs in the engine's thread, where an error ends batond. So it meets the explorer's injections, too. `BATON_REPEAT` multiplies the number of seeds. */
+import { expect, onTestFinished, test } from 'vitest';
+import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
+import { Node } from '../../src/core/node.js';
+import { PackageAvailabilityLogger } from '../../src/uptime/watch.js';
+import { repetitions } from '../repetitions.js';
+
+const SEEDS = Array.from({ length: repetitions(4) }, (_, i) => i + 1);
+
+test.each(SEEDS)('seed %i: the uptime watcher never throws and does not change the simulation trace', async (seed) => {
+  const aim = seed % 4 === 0 ? 'apply' : undefined;
+  const alone = await exploreSeed(seed, aim);
+  const { step } = Object.getOwnPropertyDescriptors(Node.prototype);
+  onTestFinished(() => void Object.defineProperty(Node.prototype, 'step', step));
+  const watches = new WeakMap<Node, PackageAvailabilityLogger>();
+  let lines = 0;
+  Node.prototype.step = function (now, input) {
+    if (!watches.has(this)) watches.set(this, new PackageAvailabilityLogger(this));
+    const actions = step.value!.call(this, now, input);
+    lines += watches.get(this)!.observeStep(now, input, actions).length;
+    return actions;
+  };
+  const { violations, traceHash, text } = await exploreSeed(seed, aim);
+  expect({ violations, traceHash }).toEqual({ violations: [], traceHash: alone.traceHash });
+  expect(lines > 0).toBe(text.includes('"to":"running"'));
+});
