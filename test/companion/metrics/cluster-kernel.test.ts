@@ -10,6 +10,7 @@ import { readClusterFile } from '../../../src/config/parse.js';
 import { parseFault, scenarioSchema } from '../../../drivers/scenario/scenario.js';
 import { startPrometheusMetrics } from '../../../src/companion/metrics/metrics.js';
 import type { SupportArchiveManifest } from '../../../src/cli/support/archive.js';
+import { readFileOrNull } from '../../../src/host/host-files.js';
 import { waitUpToAMinute } from '../../daemon/systemd.js';
 import { readArchiveFiles } from '../../cli/support/unpacked.js';
 import { Prometheus } from './prometheus.js';
@@ -89,7 +90,12 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     await lab.build({ ...scenario, name: 'metrics' });
     await prometheus.start(onAlpha('prometheus'), NODES);
     await Promise.all(NODES.map(start));
-    await waitUpToAMinute('the program prints its secrets', () => JSON.stringify(lab.journal()).includes('planted-2'));
+    // batond writes both files in the background, so an event reaches them some time after the control socket.
+    for (const path of [onAlpha('state/journal.jsonl'), onAlpha('baton.log')])
+      await waitUpToAMinute(
+        `the program's output is in ${path}`,
+        () => !!readFileOrNull(path)?.includes('logs in with planted'),
+      );
   });
   afterAll(async () => {
     ending.abort();
