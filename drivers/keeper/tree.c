@@ -52,21 +52,54 @@ static bool read_process(pid_t pid, Process *process) {
   return true;
 }
 
-static size_t list_processes(Process **all) {
-  size_t count = 0, room = 0;
-  DIR *proc = opendir("/proc");
-  if (!proc) return 0;
-  for (struct dirent *entry; (entry = readdir(proc));) {
-    if (count == room) {
-      Process *larger = reallocarray(*all, room += 1024, sizeof **all);
-      if (!larger) break;
-      *all = larger;
-    }
-    pid_t pid = atoi(entry->d_name);
-    if (pid > 0 && read_process(pid, *all + count)) count++;
+typedef struct {
+  Process *items;
+  size_t count, room;
+} ProcessList;
+
+static void add_process(ProcessList *list, pid_t pid) {
+  if (list->count == list->room) {
+    Process *larger = reallocarray(list->items, list->room + 1024, sizeof *larger);
+    if (!larger) return;
+    list->items = larger;
+    list->room += 1024;
   }
+  if (pid > 0 && read_process(pid, list->items + list->count)) list->count++;
+}
+
+static void add_all_processes(ProcessList *list) {
+  DIR *proc = opendir("/proc");
+  if (!proc) return;
+  for (struct dirent *entry; (entry = readdir(proc));) add_process(list, atoi(entry->d_name));
   closedir(proc);
-  return count;
+}
+
+static void add_children(ProcessList *list, pid_t parent) {
+  char path[64];
+  snprintf(path, sizeof path, "/proc/%d/task", parent);
+  DIR *threads = opendir(path);
+  if (!threads) return;
+  for (struct dirent *entry; (entry = readdir(threads));) {
+    snprintf(path, sizeof path, "/proc/%d/task/%d/children", parent, atoi(entry->d_name));
+    FILE *children = fopen(path, "re");
+    if (!children) continue;
+    for (pid_t pid; fscanf(children, "%d", &pid) == 1;) add_process(list, pid);
+    fclose(children);
+  }
+  closedir(threads);
+}
+
+/*
+ * Lists the candidates for a signal. Reading all of /proc for each of hundreds of stopping programs takes quadratic time,
+ * so an orderly stop follows the kernel's lists of children, if it has them. Those lists can omit a process while another
+ * one exits (proc(5)), so SIGKILL does not rely on them.
+ */
+static ProcessList list_candidates(int signal) {
+  ProcessList list = {0};
+  if (signal != SIGKILL) add_children(&list, getpid());
+  for (size_t i = 0; i < list.count; i++) add_children(&list, list.items[i].pid);
+  if (list.count == 0) add_all_processes(&list);
+  return list;
 }
 
 /*
@@ -74,8 +107,9 @@ static size_t list_processes(Process **all) {
  * child that has just exited.
  */
 int signal_descendants(int signal, bool (*is_spared)(pid_t)) {
-  Process *all = NULL;
-  size_t count = list_processes(&all), found = 0;
+  ProcessList list = list_candidates(signal);
+  Process *all = list.items;
+  size_t count = list.count, found = 0;
   int alive = 0;
   /*
    * This is a breadth-first search. Each descendant is moved to the front of the list, which serves as the queue of
