@@ -1,5 +1,6 @@
 /** Runs one health check for each `run-check` action, and replies with exactly one `check-answered` input. */
 import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { CheckTarget } from '../../src/config/cluster.js';
 import type { AgentOutcome, Ms } from '../../src/core/input.js';
 import { lastOutputLineAsErrorSuffix } from '../../src/core/journal.js';
@@ -172,7 +173,39 @@ async function checkFile(
   signal.removeEventListener('abort', markHung);
   if (hungProbes.get(path) === probe) hungProbes.delete(path);
   if (outcome.how !== 'exited') return describeOutcome(outcome, withinMs);
-  if (outcome.code === PRESENT) return isThere ? null : 'the file exists';
-  if (outcome.code === ABSENT) return isThere ? 'the file does not exist' : null;
-  return output || describeOutcome(outcome, withinMs);
+  const result = judgeExistence(outcome.code, isThere);
+  return result === undefined ? output || describeOutcome(outcome, withinMs) : result;
+}
+
+function judgeExistence(code: number, isThere: boolean): Result | undefined {
+  if (code === PRESENT) return isThere ? null : 'the file exists';
+  if (code === ABSENT) return isThere ? 'the file does not exist' : null;
+  return undefined;
+}
+
+/**
+ * Runs many file checks in one process. A result is null if its check must run alone to get a clear answer, so that one
+ * hung file system cannot fail the checks of other paths.
+ */
+export async function runFileChecksTogether(
+  actions: readonly RunHealthCheckAction[],
+  ending: AbortController,
+): Promise<(HealthCheckResultInput | null)[]> {
+  const paths = actions.flatMap(({ check }) =>
+    check.kind === 'file' && !hungProbes.has(check.path) ? check.path : [],
+  );
+  const withinMs = Math.min(...actions.map((action) => action.withinMs));
+  const probe = runConfiguredCommand([keeperExecutablePath(), '--exists-each', ...paths], {
+    withinMs,
+    signal: ending.signal,
+  });
+  const answer = await Promise.race([probe, sleep(withinMs, null, { ref: false })]);
+  if (answer === null) ending.abort();
+  const codes = answer?.outcome.how === 'exited' && answer.outcome.code === 0 ? answer.output : '';
+  const byPath = new Map(paths.map((path, i) => [path, Number(codes[i])]));
+  return actions.map(({ id, check }) => {
+    const text = check.kind === 'file' ? judgeExistence(byPath.get(check.path) ?? NaN, check.isThere) : undefined;
+    if (text === undefined) return null;
+    return { kind: 'check-answered', id, result: text === null ? 'passes' : 'fails', text: text ?? '' };
+  });
 }

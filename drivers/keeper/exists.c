@@ -1,6 +1,8 @@
 /*
  * baton-keeper --exists PATH: implements the `file` and `noFile` health checks. It is a separate process so that it can
  * run outside batond's sandbox, and so that a hung file system does not block a batond thread.
+ *
+ * baton-keeper --exists-each PATH...: prints, as one digit for each path, the exit code that --exists would have.
  */
 #include "keeper.h"
 #include <errno.h>
@@ -12,7 +14,7 @@ enum { PRESENT = 0, ABSENT = 3, NO_ANSWER = 4 };
 
 static bool is_absence(int error) { return error == ENOENT || error == ENOTDIR; }
 
-int report_existence(char *path) {
+static int examine(char *path, bool explains) {
   struct stat found;
   /*
    * Shorten the path until it exists. A dangling symbolic link in the path is inconclusive, because its target may
@@ -21,15 +23,22 @@ int report_existence(char *path) {
   for (int answer = PRESENT;; answer = ABSENT) {
     if (stat(path, &found) == 0) return answer;
     if (!is_absence(errno)) {
-      printf("cannot examine %s: %s\n", path, strerror(errno));
+      if (explains) printf("cannot examine %s: %s\n", path, strerror(errno));
       return NO_ANSWER;
     }
     if (lstat(path, &found) == 0 && S_ISLNK(found.st_mode)) {
-      printf("%s is a dangling symbolic link\n", path);
+      if (explains) printf("%s is a dangling symbolic link\n", path);
       return NO_ANSWER;
     }
     char *slash = strrchr(path, '/');
     if (!slash || slash == path) return ABSENT;
     *slash = 0;
   }
+}
+
+int report_existence(char *path) { return examine(path, true); }
+
+int report_each_existence(char **paths) {
+  for (; *paths; paths++) putchar('0' + examine(*paths, false));
+  return 0;
 }

@@ -175,6 +175,7 @@ static void set_up_folder(const char *folder) {
 int main(int argc, char **argv) {
   if (argc == 3 && strcmp(argv[1], "--launcher") == 0) return run_launcher(argv[2]);
   if (argc == 3 && strcmp(argv[1], "--exists") == 0) return report_existence(argv[2]);
+  if (argc >= 2 && strcmp(argv[1], "--exists-each") == 0) return report_each_existence(argv + 2);
   if (argc == 4 && strcmp(argv[1], "--may-run") == 0) return run_as_user(argv[2], argv + 3, true);
   if (argc >= 4 && strcmp(argv[1], "--as") == 0) return run_as_user(argv[2], argv + 3, false);
   if (argc != 2) {

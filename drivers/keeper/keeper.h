@@ -48,6 +48,7 @@ void become_command(const Order *order, int output);
 int run_launcher(const char *folder);
 int run_as_user(const char *name, char **command, bool is_dry_run);
 int report_existence(char *path);
+int report_each_existence(char **paths);
 
 /*
  * tree.c: signals or kills the descendants of the calling process. A process for which `is_spared` (which may be NULL)

@@ -2,8 +2,8 @@
  * Runs everything that the main thread executes for the engine thread: fence agents, health checks, the watchdog and,
  * through the keeper (the process supervisor), the packages' programs.
  */
-import type { AgentAction, AgentChannelInput, RunHealthCheckAction } from '../../drivers/agent/agent-port.js';
-import { runCheck, UnknownCheckResultTimeout } from '../../drivers/agent/check-runner.js';
+import type { AgentAction, AgentChannelInput } from '../../drivers/agent/agent-port.js';
+import { UnknownCheckResultTimeout } from '../../drivers/agent/check-runner.js';
 import { getCommandLauncher, reserveLauncherOrDirectSpawn } from '../../drivers/agent/launcher.js';
 import { AgentRunner } from '../../drivers/agent/runner.js';
 import { KeeperClient, type KeeperOptions } from '../../drivers/keeper/keeper.js';
@@ -12,6 +12,7 @@ import { Watchdog } from '../../drivers/linux/watchdog.js';
 import type { Cluster } from '../config/cluster.js';
 import type { JournalEntry } from '../core/status.js';
 import { isSystemdService } from './startup/systemd-notify.js';
+import { CheckQueue } from '../../drivers/agent/check-queue.js';
 
 interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'trouble'> {
   watchdog: Cluster['watchdog'];
@@ -25,7 +26,9 @@ export class MainThreadActionRunner {
   readonly #agents: AgentRunner;
   readonly #watchdog: Watchdog | undefined;
   /** The abort controllers of the health checks in progress. */
-  readonly #checks = new Set<AbortController>();
+  readonly #checks = new CheckQueue((action, result) =>
+    this.#take(this.#unknownResults.limit(action, result, monotonicMs())),
+  );
   readonly #unknownResults = new UnknownCheckResultTimeout();
   #isKeeperOpen = false;
   readonly #take: RunnersOptions['take'];
@@ -65,7 +68,7 @@ export class MainThreadActionRunner {
   perform(action: AgentAction): void {
     if (action.kind === 'run-agent') this.#agents.run(action);
     else if (action.kind === 'end-agent') this.#agents.end(action.id);
-    else if (action.kind === 'run-check') void this.#check(action);
+    else if (action.kind === 'run-check') this.#checks.add(action);
     else if (action.kind === 'feed-watchdog' || action.kind === 'disarm-watchdog') this.#watchdog?.perform(action);
     else this.keeper.post(action);
   }
@@ -73,15 +76,7 @@ export class MainThreadActionRunner {
   /** Stops all fence agents and health checks. The packages' programs keep running. */
   close(): void {
     this.#agents.close();
-    for (const check of this.#checks) check.abort();
+    this.#checks.close();
     this.keeper.close();
-  }
-
-  async #check(action: RunHealthCheckAction): Promise<void> {
-    const ending = new AbortController();
-    this.#checks.add(ending);
-    const input = await runCheck(action, ending);
-    this.#checks.delete(ending);
-    this.#take(this.#unknownResults.limit(action, input, monotonicMs()));
   }
 }
