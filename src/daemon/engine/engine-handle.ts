@@ -11,6 +11,7 @@ import type { JournalEntry } from '../../core/status.js';
 import type { EngineSettings, MessageFromEngine, MessageToEngine } from './engine-port.js';
 import { notifySystemd } from '../startup/systemd-notify.js';
 import type { DaemonThreads } from './threads.js';
+import { pacedQuery } from './paced-query.js';
 
 export class EngineHandle {
   readonly exited: Promise<number>;
@@ -28,6 +29,7 @@ export class EngineHandle {
   readonly #settings: EngineSettings;
   readonly #waiting = new Map<number, (message: MessageFromEngine) => void>();
   readonly #startedAt = monotonicMs();
+  readonly #requestStatus = pacedQuery(() => this.#request((id) => ({ ask: 'status', id })));
   #nextId = 1;
   #end: (code: number) => void = () => {};
 
@@ -59,7 +61,7 @@ export class EngineHandle {
   }
 
   async status(shadow: boolean): Promise<DaemonStatus> {
-    const answer = await this.#request((id) => ({ ask: 'status', id }));
+    const answer = await this.#requestStatus();
     if (answer.say !== 'status') throw new Error('batond is shutting down');
     return {
       version: this.#settings.version,
