@@ -32,6 +32,8 @@ import type { Random } from './random.js';
 import type { Errno } from './routes.js';
 import type { SerialPort } from './serial-wire.js';
 import type { Datagram, PacketTrace } from './wire.js';
+import { ResultBatcher } from '../agent/result-batcher.js';
+import { batchIntervalMs } from '../../src/core/batching.js';
 
 /** The delay between a change in the kernel and the arrival of its netlink message in the engine. */
 const OBSERVE_MS = { from: 0.2, to: 1.5 };
@@ -121,6 +123,12 @@ export class SimulatorDriver implements Driver {
   /** Whether the wake-up deadline passed while the process was frozen. */
   #overdue = false;
 
+  readonly #results = new ResultBatcher({
+    intervalMs: () => batchIntervalMs({ packages: this.#options.packages ?? [] }),
+    after: (ms, run) => void this.#options.host.world.clock.after(ms, run),
+    deliver: (inputs) => inputs.forEach((input) => this.#deliver(input)),
+  });
+
   constructor(options: DriverOptions) {
     this.#options = options;
     this.#watched = [...options.nics, ...options.macvlans];
@@ -208,7 +216,7 @@ export class SimulatorDriver implements Driver {
     };
     this.#options.agents?.onInput((input) => this.#deliver(input));
     this.#options.line?.onInput((input) => this.#deliver(input));
-    host.keeper.onInput = (input) => this.#deliver(input);
+    host.keeper.onInput = (input) => this.#results.add(input);
     const runs = host.keeper.open();
     this.#deliver({
       kind: 'started',
@@ -515,7 +523,7 @@ export class SimulatorDriver implements Driver {
     const nth = checks.findIndex(({ target }) => target === check) + 1;
     host.world.clock.after(CHECK_MS, () => {
       const isOff = !host.services.stateForCheck(name, nth).isOn;
-      this.#deliver({
+      this.#results.add({
         kind: 'check-answered',
         id,
         result: isOff ? 'fails' : 'passes',

@@ -274,13 +274,19 @@ export interface ProgramRun {
  */
 export type PackagePrerequisites = Record<string, string | null>;
 
+/** A result that the driver may deliver as part of a batch (`batching.ts`). */
+interface Batchable {
+  /** Whether another input follows immediately, so that this one only needs to be recorded. */
+  hasMore?: true;
+}
+
 export type KeeperInput =
-  | { kind: 'program-changed'; run: ProgramRun }
+  | ({ kind: 'program-changed'; run: ProgramRun } & Batchable)
   /**
    * Reports that the request to run a command never reached the process supervisor (the keeper), so nothing was run and
    * the request is forgotten.
    */
-  | { kind: 'program-unsent'; id: string };
+  | ({ kind: 'program-unsent'; id: string } & Batchable);
 
 export type Input =
   /**
@@ -350,7 +356,7 @@ export type Input =
   /** The result of `run-agent`. `output` is the tail of the combined stdout and stderr, with secrets masked. */
   | { kind: 'agent-exited'; id: string; outcome: AgentOutcome; output: string; tookMs: Ms }
   /** The result of `run-check`. `unknown` means that the checker itself was stalled. `text` explains a failure. */
-  | { kind: 'check-answered'; id: number; result: 'passes' | 'fails' | 'unknown'; text: string }
+  | ({ kind: 'check-answered'; id: number; result: 'passes' | 'fails' | 'unknown'; text: string } & Batchable)
   | KeeperInput
   | MoveListenerInput
   /**

@@ -25,6 +25,8 @@ import * as packages from './placement/packages.js';
 import * as takeover from './takeover/takeover.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
 import type { LocalPackageState, NodeContext } from './world.js';
+import { usesBatching } from './batching.js';
+import { PART_KIND } from './wire/part.js';
 
 export interface NodeOptions {
   cluster: Cluster;
@@ -62,6 +64,7 @@ export class Node {
   /** The options that the node was created with. */
   readonly options: NodeOptions;
   #world: NodeContext;
+  #wasOnlyRecorded = false;
 
   /** Creates a node. If `restored` is given, the node resumes from that snapshot of its state. */
   constructor(options: NodeOptions, now: Ms, restored?: NodeState) {
@@ -109,6 +112,11 @@ export class Node {
     return health.acceptedKeys(this.state.health);
   }
 
+  /** Whether the last step only recorded its input, and left the evaluation of the packages to a later step. */
+  get wasOnlyRecorded(): boolean {
+    return this.#wasOnlyRecorded;
+  }
+
   step(now: Ms, input: Input): Action[] {
     const actions: Action[] = [];
     this.#trackMovingNics(input);
@@ -136,6 +144,8 @@ export class Node {
     if (this.#world.heard.length > 0) this.#world.heard.length = 0;
     if (this.#world.mail.length > 0) this.#world.mail.length = 0;
     health.handleInput(this.#world, state.health, now, input, actions);
+    this.#wasOnlyRecorded = this.#recordWithoutEvaluating(now, input, actions);
+    if (this.#wasOnlyRecorded) return this.#dropUnsafeSends(actions);
     const membershipEvaluated = membership.handleInput(
       this.#world,
       state.membership,
@@ -172,6 +182,32 @@ export class Node {
     if (actions.length === 0) return actions;
     this.#announceDeparture(now, actions);
     return this.#dropUnsafeSends(actions);
+  }
+
+  /**
+   * Records an input that is part of a batch (`batching.ts`), or returns false for any other input. The evaluation
+   * follows with the end of the batch or with the next heartbeat. No deadline is postponed, so a lease still ends on time.
+   */
+  #recordWithoutEvaluating(now: Ms, input: Input, out: Action[]): boolean {
+    const { state } = this;
+    const world = this.#world;
+    if ('hasMore' in input) {
+      if (input.kind !== 'check-answered')
+        takeover.recordProgramReport(world, state.takeover, now, state.health, state.membership, input, out);
+      return true;
+    }
+    if (input.kind !== 'datagram-received' || !usesBatching(world.cluster) || world.mail.length > 0) return false;
+    // A duplicate, or a heartbeat that has only check results, leaves no parts for the later stages.
+    const { node = '', parts = [] } = world.heard[0] ?? {};
+    if (parts.every(({ kind }) => kind === PART_KIND.prerequisites)) {
+      const stages = { health: state.health, membership: state.membership };
+      packages.exchangePackagePrerequisites({ world, state: state.packages, now, ...stages, out }, input);
+      return true;
+    }
+    return (
+      parts.length === 1 &&
+      membership.recordInnerStateChunk({ world, state: state.membership, now, out }, node, parts[0]!)
+    );
   }
 
   /**

@@ -210,3 +210,37 @@ export function plainNetwork(nodes: readonly string[], probes: string[], file: o
     },
   );
 }
+
+/** Returns the configuration of `manyPackagesNetwork`, with `count` packages. Each has an address, a check and a program. */
+export function manyPackagesConfig(count: number): object {
+  const nodes = ['alpha', 'beta', 'gamma'];
+  const packages = floatingAddresses(count).map((address, i): [string, object] => [
+    `p${i}`,
+    {
+      nodes: ['alpha', 'beta'],
+      exclusive: false,
+      checks: [{ file: '/bin/sh' }],
+      resources: [{ address, net: 'public' }, { service: ['/bin/sleep', '86400'] }],
+    },
+  ]);
+  return {
+    nets: { public: { heartbeat: 'public', targets: [GATEWAY] } },
+    nodes: Object.fromEntries(
+      nodes.map((name, n) => [name, { public: { primary: 'eth0', address: `10.77.0.${n + 1}/16` } }]),
+    ),
+    packages: Object.fromEntries(packages),
+  };
+}
+
+/** Builds three nodes with default timing. The packages prefer alpha, and fail over to beta. */
+export function manyPackagesNetwork(count: number, probes: string[] = []): Scenario {
+  return scenario(
+    'packages',
+    {
+      switches: ['left'],
+      nodes: { alpha: { eth0: 'left' }, beta: { eth0: 'left' }, gamma: { eth0: 'left' } },
+      clients: { client: { switch: 'left', addresses: [`${GATEWAY}/16`], probes } },
+    },
+    manyPackagesConfig(count),
+  );
+}

@@ -279,7 +279,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/handover.ts',
-        find: '    if (node === receiver && !election.given.includes(key)) stopBefore(epoch);\n',
+        find: '    if (node === receiver && !isListed(election.given, key)) stopBefore(epoch);\n',
         replace: '    if (node === receiver && receiver === null) stopBefore(epoch);\n',
       },
     ],

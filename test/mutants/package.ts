@@ -36,8 +36,8 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/proposal.ts',
-        find: 'return hasStoredCommittedState(election, node) && !election.answered',
-        replace: 'return false && !election.answered',
+        find: 'return hasStoredCommittedState(election, node) && !isListed(election.answered',
+        replace: 'return false && !isListed(election.answered',
       },
     ],
     caughtBy: ['L1', 'L3', 'L4', 'L5'],

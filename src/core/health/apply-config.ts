@@ -14,6 +14,7 @@ import { configuredNicNames } from './nic-index.js';
 import { raiseNicSequenceNumbersToMax } from './session.js';
 import { initialState } from './initial-state.js';
 import { nicKey, type HealthContext, type HealthState } from './state.js';
+import { findPackage } from '../lookup.js';
 
 /** Migrates the health state from the configuration `before` to the new one, which is already in `context.world`. */
 export function applyConfig(context: HealthContext, before: Cluster): void {
@@ -107,8 +108,7 @@ function migrateChecks({ world, state }: HealthContext, { checks }: HealthState,
   const known = state.checks;
   checks.asked = known.asked;
   for (const { name, checks: wanted, nodes } of world.cluster.packages) {
-    if (wanted === undefined || !isDeepEqual(wanted, before.packages.find((one) => one.name === name)?.checks))
-      continue;
+    if (wanted === undefined || !isDeepEqual(wanted, findPackage(before, name)?.checks)) continue;
     checks.failures[name] = known.failures[name]!;
     if (name in checks.own && name in known.own) checks.own[name] = known.own[name]!;
     for (const key of nodes.map((node) => nicKey(node, name)))

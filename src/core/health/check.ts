@@ -30,6 +30,7 @@ import {
   type HealthState,
   type HealthContextWithoutActions,
 } from './state.js';
+import { findPackage } from '../lookup.js';
 
 type Checked = Package & { checks: HealthCheck[] };
 type Answered = Extract<Input, { kind: 'check-answered' }>;
@@ -86,16 +87,36 @@ function scheduleChecks(all: AllChecksState): void {
 
 export function handleCheckResult(context: HealthContext, { id, result, text }: Answered): void {
   const { world, state } = context;
-  for (const { name, checks } of packagesWithChecks(world.cluster)) {
-    const i = state.checks.own[name]?.findIndex(({ asked }) => asked === id) ?? -1;
-    if (i < 0) continue;
-    const one = state.checks.own[name]![i]!;
-    one.asked = null;
-    delete one.discarded;
-    if (result !== 'unknown') countResult(context, name, checks[i]!, one, result === 'passes', text);
-    return scheduleChecks(state.checks);
+  const found = findRunningCheck(state.checks, id);
+  if (found === undefined) return countDroppedInput(state, 'check-unasked');
+  const { name, index, one } = found;
+  one.asked = null;
+  delete one.discarded;
+  if (result !== 'unknown')
+    countResult(context, name, findPackage(world.cluster, name)!.checks![index]!, one, result === 'passes', text);
+  state.checks.dueAt = Math.min(state.checks.dueAt, one.dueAt);
+}
+
+interface RunningCheck {
+  name: string;
+  index: number;
+  one: HealthCheckState;
+}
+
+const runningChecks = memoizeByObject((_: AllChecksState) => ({ lastId: -1, byId: new Map<number, RunningCheck>() }));
+
+/** Finds a running check by its ID. The index is rebuilt for an ID that was issued after it was built. */
+function findRunningCheck(all: AllChecksState, id: number): RunningCheck | undefined {
+  const cache = runningChecks(all);
+  if (id > cache.lastId) {
+    cache.lastId = all.asked;
+    cache.byId.clear();
+    for (const name in all.own)
+      for (const [index, one] of all.own[name]!.entries())
+        if (one.asked !== null) cache.byId.set(one.asked, { name, index, one });
   }
-  countDroppedInput(state, 'check-unasked');
+  const found = cache.byId.get(id);
+  return found?.one.asked === id ? found : undefined;
 }
 
 function countResult(
@@ -192,24 +213,22 @@ export function checkResultOnNode(
   node: string,
   name: string,
 ): PackageCheckResult | null {
-  const checks = packagesWithChecks(cluster).find((one) => one.name === name)?.checks;
+  const checks = findPackage(cluster, name)?.checks;
   if (checks === undefined) return null;
   if (node !== self.name) return state.checks.told[nicKey(node, name)] ?? NOT_KNOWN;
   const own = state.checks.own[name];
   return own === undefined ? NOT_KNOWN : ownVerdict(checks, own);
 }
 
-/**
- * Builds the check report for the heartbeat with that sequence number. In a large cluster, the packages are spread over
- * successive heartbeats.
- */
-export function buildCheckReport({ world, state }: HealthContextWithoutActions, sequence: number): HeartbeatPart[] {
-  const packages = packagesWithChecks(world.cluster);
-  if (packages.length === 0) return [];
-  const first = (sequence % Math.ceil(packages.length / MAX_PACKAGES_PER_REPORT)) * MAX_PACKAGES_PER_REPORT;
-  const included = packages.slice(first, first + MAX_PACKAGES_PER_REPORT);
-  const verdicts = included.map(({ name }) => checkResultOnNode(world, state, world.self.name, name)!);
-  return [encodeCheckReport({ first, packages: verdicts })];
+/** Builds the heartbeat parts that report this node's check results for all packages. */
+export function buildCheckReports({ world, state }: HealthContextWithoutActions): HeartbeatPart[] {
+  const verdicts = packagesWithChecks(world.cluster).map(({ name }) =>
+    checkResultOnNode(world, state, world.self.name, name)!,
+  );
+  const parts: HeartbeatPart[] = [];
+  for (let first = 0; first < verdicts.length; first += MAX_PACKAGES_PER_REPORT)
+    parts.push(encodeCheckReport({ first, packages: verdicts.slice(first, first + MAX_PACKAGES_PER_REPORT) }));
+  return parts;
 }
 
 /**
@@ -246,6 +265,8 @@ function recordPeerFailure(all: AllChecksState, name: string, failure: number, i
 }
 
 function runChecksNow(all: AllChecksState, name: string, now: Ms): void {
-  for (const one of all.own[name] ?? []) one.dueAt = now;
-  scheduleChecks(all);
+  for (const one of all.own[name] ?? []) {
+    one.dueAt = now;
+    if (one.asked === null) all.dueAt = Math.min(all.dueAt, now);
+  }
 }

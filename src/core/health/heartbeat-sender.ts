@@ -26,6 +26,8 @@ import { sendSerialHeartbeat } from './serial.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import { buildLinkReports } from './link-report.js';
+import { usesBatching } from '../batching.js';
+import { buildCheckReports } from './check.js';
 
 /**
  * Selects the paths on which a heartbeat is sent. `carrying` means the paths that currently carry all heartbeats, and
@@ -74,9 +76,10 @@ export function sendHeartbeat(
           ({ kind }) => selection !== 'nets' || kind !== 'serial',
         );
   if (chosen.length === 0) return;
-  for (const batch of batches(context, peer, chosen, parts)) {
+  for (const [i, batch] of batches(context, peer, chosen, parts, typeof selection === 'object').entries()) {
     peer.sequence++;
-    const heartbeat = buildHeartbeat(context, peer, asks, batch);
+    // A large message takes dozens of heartbeats, and a peer that is slow already must not have to answer each one.
+    const heartbeat = buildHeartbeat(context, peer, asks && (i === 0 || !usesBatching(world.cluster)), batch);
     const plain = encodeHeartbeatBody(heartbeat);
     const key = typeof selection === 'object' ? keyForReply(state, peer) : keyForPeer(state, peer);
     for (const path of chosen)
@@ -110,6 +113,7 @@ function batches(
   peer: PeerState,
   chosen: HeartbeatPathState[],
   parts: readonly HeartbeatPart[],
+  isReply: boolean,
 ): HeartbeatPart[][] {
   const { world, state, now } = context;
   let room = Infinity;
@@ -134,6 +138,13 @@ function batches(
   if (clock !== null && encodedPartLength(clock) <= left) add(clock);
   for (const part of buildLinkReports(context, peer.sequence + all.length))
     if (encodedPartLength(part) <= left) add(part);
+  // The check results of a large cluster would never fit into the remaining space. They get additional heartbeats, but
+  // only about once per interval, and not in a reply on a single path, which may be broken.
+  const isReportDue = now - (peer.checksSentAt ?? NEVER) >= 0.75 * world.cluster.timing.heartbeatMs;
+  if (usesBatching(world.cluster) && isReportDue && !isReply) {
+    peer.checksSentAt = now;
+    for (const part of buildCheckReports(context)) add(part);
+  }
   return all;
 }
 

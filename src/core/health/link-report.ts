@@ -27,12 +27,13 @@ import {
 } from '../wire/link-report.js';
 import type { Ms } from '../input.js';
 import { bridgedNetName } from './bridged.js';
-import { buildCheckReport } from './check.js';
+import { buildCheckReports } from './check.js';
 import { storePeerConnectivityRows, buildConnectivityRows } from './connectivity.js';
 import { configuredNicNames } from './nic-index.js';
 import { countDroppedInput, nicKey, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState } from './peer-state.js';
 import type { NetState } from './nic-state.js';
+import { usesBatching } from '../batching.js';
 
 const TARGET_STATES: readonly PingTargetState[] = ['not-asked', 'answers', 'silent'];
 
@@ -44,7 +45,7 @@ export function buildLinkReports(context: HealthContextWithoutActions, sequence:
   const { world, state } = context;
   const parts = [nicReport(context, sequence)];
   if (world.cluster.nets.some(({ targets }) => targets.length > 0)) parts.push(targetReport(context, sequence));
-  parts.push(...buildCheckReport(context, sequence));
+  if (!usesBatching(world.cluster)) parts.push(...buildCheckReports(context));
   const inFull: NetState[] = [];
   for (const name in state.nets) if (state.nets[name]!.polling === 'full') inFull.push(state.nets[name]!);
   // Report every network on which a fault is being investigated (full polling), as far as space allows, so that

@@ -58,6 +58,7 @@ import {
 import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
 import { recordTargetReply, pingTargetThatSentReply, capPingTargetMissCounts } from './target.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
+import { usesBatching } from '../batching.js';
 
 export type { NicHealthVerdict } from './nic-state.js';
 export type { HealthState } from './state.js';
@@ -183,7 +184,9 @@ export function handleInput(world: NodeContext, state: HealthState, now: Ms, inp
       return;
     case 'stalled':
       handleStall(context);
-      discardChecksAfterDaemonStall(context);
+      // Repeating hundreds of checks after every short stall would add to the load that caused it.
+      if (!usesBatching(world.cluster) || input.forMs >= world.cluster.timing.nodeTimeoutMs)
+        discardChecksAfterDaemonStall(context);
       extendPeerTimeoutsAfterStall(context, input.forMs);
       scheduleHeartbeats(context);
       return;

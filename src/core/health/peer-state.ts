@@ -157,6 +157,8 @@ export interface PeerState {
   asksReroute: boolean;
   /** The last time at which a new daemon instance of the peer was challenged to prove that it is live. */
   challengedAt: Ms;
+  /** When a large cluster last sent its check results to this peer. */
+  checksSentAt?: Ms;
   /** For each network, the indexes in `nics` of the peer's NICs on that network. */
   nets: Record<string, number[]>;
   /**

@@ -13,6 +13,7 @@ import type { MembershipStatus } from '../status.js';
 import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
 import type { CoordinatorState, MembershipState, MembershipContextWithoutActions } from './state.js';
 import type { FenceOperation } from './fence-state.js';
+import { findPackage } from '../lookup.js';
 
 /**
  * Returns the time until which heartbeats from a fenced node may predate the fencing. Trusting them would make the node
@@ -97,7 +98,7 @@ export function needsFence(world: NodeContext, state: MembershipState, candidate
  * them without a lease, they wait only until each fence agent has been tried once.
  */
 export function waitsForFence(world: NodeContext, state: MembershipState, name: string, node: string): boolean {
-  const candidate = world.cluster.packages.find((one) => one.name === name);
+  const candidate = findPackage(world.cluster, name);
   if (candidate === undefined || state.peers[node]?.health === 'left') return false;
   if (fenceAgentsForNode(world.cluster, node).length === 0 || !needsFence(world, state, candidate)) return false;
   const fence = state.fencing.nodes[node];

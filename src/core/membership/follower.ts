@@ -1,9 +1,10 @@
 /** Implements the follower's side of a coordinator round: it receives an append, stores the cluster state and replies. */
-import type {
-  AppendMessage,
-  ClusterStateAttachment,
-  MembershipMessage,
-  StateChunkMessage,
+import {
+  type AppendMessage,
+  type ClusterStateAttachment,
+  type MembershipMessage,
+  type StateChunkMessage,
+  decodeMembershipMessage,
 } from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
 import type { NodeContext } from '../world.js';
@@ -24,6 +25,7 @@ import {
   type MembershipContextWithoutActions,
 } from './state.js';
 import { leaseMs } from './lease-duration.js';
+import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
 
 export function handleAppend(
   context: MembershipContext,
@@ -206,4 +208,14 @@ export function nextMessageSequence({ world, state, now }: MembershipContextWith
  */
 export function sentAtForSequence({ sent }: MembershipState, sequence: number): Ms | undefined {
   return sent.find((one) => one.sequence === sequence)?.at;
+}
+
+/** Stores the part if it is a chunk of the cluster state that cannot complete the state. Returns whether it was one. */
+export function recordInnerStateChunk(context: MembershipContext, node: string, part: HeartbeatPart): boolean {
+  const known = context.state.pieces[node];
+  if (part.kind !== PART_KIND.piece || known === undefined) return false;
+  const chunk = decodeMembershipMessage(part, []);
+  if (chunk?.kind !== 'piece' || Object.keys(known.texts).length + 1 >= chunk.count) return false;
+  handleStateChunk(context, node, chunk);
+  return true;
 }

@@ -21,6 +21,7 @@ import {
 import { isRecordOnDisk } from './durable.js';
 import { needsFence } from './fence.js';
 import { otherNodeNames, type CoordinatorState, type MembershipContextWithoutActions } from './state.js';
+import { findPackage, isListed } from '../lookup.js';
 
 interface Handover extends Required<Pick<Placement, 'epoch' | 'giver'>> {
   name: string;
@@ -58,7 +59,7 @@ function handovers({ state }: MembershipContextWithoutActions): readonly Handove
  * because either node may continue alone in the middle of the move.
  */
 export function canPrepareHandover({ world, state }: MembershipContextWithoutActions, name: string): boolean {
-  const candidate = world.cluster.packages.find((one) => one.name === name);
+  const candidate = findPackage(world.cluster, name);
   if (state.kind !== 'voting' || candidate === undefined || needsFence(world, state, candidate)) return false;
   if (candidate.resources.some(({ kind }) => kind !== 'address')) return false;
   return otherNodeNames(world).every((node) => {
@@ -90,8 +91,8 @@ export function commitVersionToReportToNode(
     if (compareVersions(known, epoch) >= 0) known = { term: epoch.term, revision: epoch.revision - 1 };
   };
   for (const { key, receiver, epoch, giver } of handovers(context)) {
-    if (node === giver.node && !election.prepared.includes(key)) stopBefore(epoch);
-    if (node === receiver && !election.given.includes(key)) stopBefore(epoch);
+    if (node === giver.node && !isListed(election.prepared, key)) stopBefore(epoch);
+    if (node === receiver && !isListed(election.given, key)) stopBefore(epoch);
   }
   for (const one of election.withheld) if (one.node === node) stopBefore(one.epoch);
   return known;
@@ -125,7 +126,7 @@ export function mayNewOwnerHaveStartedPackage(
   name: string,
 ): boolean {
   const { epoch, giver } = document.placements[name]!;
-  return giver === undefined || epoch.term !== document.version.term || election.given.includes(keyOf(name, epoch));
+  return giver === undefined || epoch.term !== document.version.term || isListed(election.given, keyOf(name, epoch));
 }
 
 /**
@@ -147,23 +148,29 @@ export function advanceHandovers(
     election.withheld = election.withheld.filter(({ node, until }) => !hasStored(node, until));
   const present = handovers(context);
   if (election.prepared.length + election.given.length > 0) {
-    const isPresent = (key: string): boolean => present.some((one) => one.key === key);
+    const keys = new Set(present.map(({ key }) => key));
+    const isPresent = (key: string): boolean => keys.has(key);
     election.prepared = election.prepared.filter(isPresent);
     election.given = election.given.filter(isPresent);
   }
+  const prepared: string[] = [];
+  const given: string[] = [];
   const due: (string | null)[] = [];
   for (const { name, key, receiver, epoch, giver } of present) {
     if (compareVersions(election.committed, epoch) < 0) continue;
-    if (hasStored(receiver, epoch) && !election.prepared.includes(key)) {
-      election.prepared.push(key);
+    if (hasStored(receiver, epoch) && !isListed(election.prepared, key)) {
+      prepared.push(key);
       due.push(giver.node);
     }
-    if (!election.given.includes(key) && hasReleased(name, giver.node)) {
-      election.given.push(key);
+    if (!isListed(election.given, key) && hasReleased(name, giver.node)) {
+      given.push(key);
       due.push(receiver);
     }
   }
-  return due.length === 0 ? [] : otherNodeNames(world).filter((node) => due.includes(node));
+  if (due.length === 0) return [];
+  election.prepared = [...election.prepared, ...prepared];
+  election.given = [...election.given, ...given];
+  return otherNodeNames(world).filter((node) => due.includes(node));
 }
 
 /**
@@ -178,7 +185,7 @@ export function placementRevertedToSourceNode(
 ): Placement | null {
   const { epoch, giver } = document.placements[name]!;
   if (giver === undefined || mayNewOwnerHaveStartedPackage(election, document, name)) return null;
-  const wasNotified = election.prepared.includes(keyOf(name, epoch));
+  const wasNotified = isListed(election.prepared, keyOf(name, epoch));
   return { node: giver.node, epoch: wasNotified ? next : giver.epoch, state: 'run' };
 }
 
@@ -194,7 +201,7 @@ export function withoutFinishedHandovers(
   const placements = { ...document.placements };
   let isChanged = false;
   for (const [name, { giver, ...placement }] of Object.entries(placements)) {
-    if (giver === undefined || placement.node === null || !election.given.includes(keyOf(name, placement.epoch)))
+    if (giver === undefined || placement.node === null || !isListed(election.given, keyOf(name, placement.epoch)))
       continue;
     if (!runs(name, placement.node)) continue;
     placements[name] = placement;

@@ -19,6 +19,7 @@ import {
   type MembershipState,
   type MembershipContextWithoutActions,
 } from './state.js';
+import { compareVersions, type ClusterState } from './cluster-state.js';
 
 /**
  * Updates the header that this node sends with every heartbeat. Rule P1: it is built only from the state that is on
@@ -115,5 +116,20 @@ export function handleHeartbeatHeader(
   peer.abilities = decodeCapabilities(heartbeat.parts);
   const standing = decodeHeaderCached(part, packageNames(world));
   if (standing === null) countDroppedInput(state, 'standing-malformed');
-  else peer.standing = standing;
+  else peer.standing = withOmittedEpochs(standing, heartbeat.node, state.record.document);
+}
+
+/**
+ * Fills in the epochs for which the header had no room. A node that has stored a placement reports on that placement,
+ * because it forgets the failure of an earlier one as soon as it learns of the new one.
+ */
+function withOmittedEpochs(header: HeartbeatHeader, node: string, document: ClusterState | null): HeartbeatHeader {
+  for (const name in header.jobs) {
+    const job = header.jobs[name]!;
+    if (job.epoch !== null || (job.state === 'halted' && !job.failure)) continue;
+    const placement = document?.placements[name];
+    const epoch = [placement, placement?.giver].find((one) => one?.node === node)?.epoch;
+    if (epoch !== undefined && compareVersions(epoch, header.version) <= 0) job.epoch = epoch;
+  }
+  return header;
 }

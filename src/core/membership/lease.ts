@@ -11,6 +11,7 @@ import { compareVersions, newerVersion, type ClusterState, type StateVersion } f
 import { commitVersionToReportToNode, desiredPackageStateOnNode } from './handover.js';
 import { updateCoordinatorLease } from './role.js';
 import { clusterStateVersionInRecord, type MembershipContext, type MembershipContextWithoutActions } from './state.js';
+import { memoizeByObject } from '../computed-once.js';
 
 /**
  * Handles a lease grant from the coordinator. Each grant answers a message from this node, and the lease is counted
@@ -70,7 +71,7 @@ export function servablePackages(context: MembershipContextWithoutActions): Reco
   if (!durable || !newest || currentLeaseEnd(context) === null) return {};
   const { lease } = state;
   const may: Record<string, StateVersion> = {};
-  for (const [name, placement] of Object.entries(durable.placements)) {
+  for (const [name, placement] of placementEntries(durable)) {
     const stored = desiredPackageStateOnNode(placement, world.self.name);
     const latest = desiredPackageStateOnNode(newest.placements[name], world.self.name);
     if (stored === null || latest === null || compareVersions(stored.epoch, latest.epoch) !== 0) continue;
@@ -85,6 +86,8 @@ export function servablePackages(context: MembershipContextWithoutActions): Reco
   }
   return may;
 }
+
+const placementEntries = memoizeByObject(({ placements }: ClusterState) => Object.entries(placements));
 
 /**
  * Returns whether this node knows that the cluster state is committed. An order to stop takes effect only once it is

@@ -20,7 +20,7 @@ import { decodeMembershipMessage, type MembershipMessage } from '../wire/members
 import { PART_KIND } from '../wire/part.js';
 import { isLaterClone, sendToPeer } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
-import type { Input, Ms } from '../input.js';
+import { type Input, type Ms, isNicTrafficInput } from '../input.js';
 import type { Alarm, DecisionExplanation, MembershipStatus } from '../status.js';
 import type { AcceptedHeartbeat, NodeContext } from '../world.js';
 import { buildMembershipStatus, logMembershipChanges, membershipStatusChangeTimes } from './status.js';
@@ -92,10 +92,12 @@ import {
   syncPeerHealthAndListLeaving,
   publishHeartbeatHeader,
 } from './heartbeat-header.js';
+import { usesBatching } from '../batching.js';
 
 export type { MembershipState } from './state.js';
 export { hasQuorum, isNeededForQuorum } from './status.js';
 export { maxLeaseExpiryMs } from './lease-config.js';
+export { recordInnerStateChunk } from './follower.js';
 export { applyConfig } from './apply-config.js';
 export {
   describeFenceWait,
@@ -178,6 +180,8 @@ export function handleInput(
   if (state.kind === 'off') return false;
   state.now = now;
   if (!state.started && input.kind !== 'started') return false;
+  // Every moved address causes several frames. A released package need not wait for one, because `deadline` reports it.
+  if (usesBatching(world.cluster) && isNicTrafficInput(input)) return false;
   let hasReleased = false;
   // The set of held packages rarely changes, so check before rebuilding it.
   if (!matchesPackagesHeldLocally(world, state.held)) {

@@ -11,6 +11,8 @@ import { sendToPeer } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { ClusterState } from './cluster-state.js';
 import { packageNames, type MembershipState, type MembershipContext } from './state.js';
+import type { HeartbeatPart } from '../wire/part.js';
+import { usesBatching } from '../batching.js';
 
 /**
  * The maximum number of messages that wait for the disk. The oldest are dropped, which is safe because any message can
@@ -61,6 +63,14 @@ export function flushOutbox({ world, state, now, out }: MembershipContext, healt
   if (outbox.length === 0) return;
   state.outbox = outbox.filter(({ after }) => after > storedId).slice(-WAITING_MAX);
   const packages = packageNames(world);
-  for (const { after, to, message, again } of outbox)
-    if (after <= storedId) sendToPeer(world, health, now, to, [encodeMembershipMessage(message, packages)], out, again);
+  const ready = outbox.filter(({ after }) => after <= storedId);
+  const parts: HeartbeatPart[] = [];
+  for (const [i, { to, message, again }] of ready.entries()) {
+    parts.push(encodeMembershipMessage(message, packages));
+    // The header of a large cluster needs a datagram of its own, so it is sent only once for all chunks of a state.
+    const next = ready[i + 1];
+    if (usesBatching(world.cluster) && message.kind === 'piece' && next?.message.kind === 'piece' && next.to === to)
+      continue;
+    sendToPeer(world, health, now, to, parts.splice(0), out, again);
+  }
 }

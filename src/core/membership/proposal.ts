@@ -37,6 +37,8 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
+import { isListed } from '../lookup.js';
+import { memoizeByObject } from '../computed-once.js';
 
 /**
  * A requested placement. With `giver`, the move is prepared (rule C7): that source node keeps serving until the new
@@ -108,7 +110,7 @@ function hasConfirmedRelease(
   name: string,
 ): boolean {
   if (node === world.self.name) return isRecordOnDisk(state) && world.jobs[name]?.held === false;
-  return hasStoredCommittedState(election, node) && !election.answered[node]!.held.includes(name);
+  return hasStoredCommittedState(election, node) && !isListed(election.answered[node]!.held, name);
 }
 
 /** Rule X1: returns whether a node that has not confirmed the release may still be using the package's storage. */
@@ -181,10 +183,9 @@ export function nodeLostAt(world: NodeContext, state: MembershipState, election:
 export function nextPackageReleaseAt({ world, state, now }: MembershipContextWithoutActions): Ms {
   const { election, record } = state;
   if (election.role !== 'coordinator' || record.document === null) return FAR_FUTURE;
-  const deadlines = Object.values(record.document.placements)
-    .flatMap(({ node, giver }) => [node, giver?.node ?? null])
-    .filter((node) => node !== null && node !== world.self.name)
-    .map((node) => Math.max(latestPossibleLeaseExpiry(election, node!), nodeLostAt(world, state, election, node!)));
+  const deadlines = nodesWithPlacements(record.document)
+    .filter((node) => node !== world.self.name)
+    .map((node) => Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node)));
   for (const name of exclusivePackages(world.cluster).keys()) {
     const placement = record.document.placements[name];
     if (placement?.node != null)
@@ -192,6 +193,10 @@ export function nextPackageReleaseAt({ world, state, now }: MembershipContextWit
   }
   return earliestFutureTime(now, deadlines);
 }
+
+const nodesWithPlacements = memoizeByObject(({ placements }: ClusterState): readonly string[] => [
+  ...new Set(Object.values(placements).flatMap(({ node, giver }) => [node ?? [], giver?.node ?? []].flat())),
+]);
 
 /**
  * Proposes a change to the cluster state and returns the new version. A package that is not yet free to move (rules C6,
@@ -249,7 +254,7 @@ function resolvePlacement(
 ): Placement | null {
   const { world } = context;
   const present = document.placements[name];
-  if (!packageNames(world).includes(name)) return null;
+  if (!isListed(packageNames(world), name)) return null;
   if (node !== null && !world.cluster.nodes.some((it) => it.name === node)) return null;
   if (present?.node === node && present.state === ordered) return present;
   // Rule C7: a stop keeps the epoch, so that the owner knows which placement it must release.

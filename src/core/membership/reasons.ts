@@ -7,6 +7,7 @@ import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { ClusterState, Placement, PlacementReason } from './cluster-state.js';
 import { clusterStateBytesMax } from './cluster-state-size.js';
+import { isListed } from '../lookup.js';
 
 const TEXT_MAX = 200;
 
@@ -30,6 +31,7 @@ export function withPlacementReasons(
   const changed = Object.keys(next.placements).filter((name) => next.placements[name] !== before.placements[name]);
   if (changed.length === 0) return next;
   const known = { ...before.reasons };
+  const keyOf = reasonKeys(known);
   const placements = { ...next.placements };
   for (const name of changed) {
     const placement: Placement = { ...placements[name]! };
@@ -41,13 +43,13 @@ export function withPlacementReasons(
     const why =
       reason === undefined
         ? arrivalReason
-        : [...new Set([keyOf(known, toStoredReason(reason, former, placement)), ...arrivalReason])];
+        : [...new Set([keyOf(toStoredReason(reason, former, placement)), ...arrivalReason])];
     placements[name] = why.length === 0 ? placement : { ...placement, why };
   }
   const whole = pruneUnusedReasons({ ...next, placements, reasons: known });
   if (fits(cluster, whole)) return whole;
   // If not all reasons fit, keep the newest, because operators ask about them most.
-  const newest = pruneUnusedReasons({ ...whole, placements: without(placements, (name) => !changed.includes(name)) });
+  const newest = pruneUnusedReasons({ ...whole, placements: without(placements, (name) => !isListed(changed, name)) });
   return fits(cluster, newest) ? newest : pruneUnusedReasons({ ...whole, placements: without(placements, () => true) });
 }
 
@@ -61,15 +63,19 @@ function toStoredReason(
   return { cause, text: short, ...(from !== null && from !== node && { from }) };
 }
 
-/** Returns the key of an identical stored reason, or else stores the reason under the lowest free number. */
-function keyOf(known: Record<string, PlacementReason>, reason: PlacementReason): string {
-  const text = JSON.stringify(reason);
-  const found = Object.keys(known).find((key) => JSON.stringify(known[key]) === text);
-  if (found !== undefined) return found;
+/** Returns a function that gives the key of a reason in `known`, and adds the reason under a free key if it is new. */
+function reasonKeys(known: Record<string, PlacementReason>): (reason: PlacementReason) => string {
+  const keys = new Map(Object.entries(known).map(([key, reason]) => [JSON.stringify(reason), key]));
   let free = 0;
-  while (String(free) in known) free++;
-  known[free] = reason;
-  return String(free);
+  return (reason) => {
+    const text = JSON.stringify(reason);
+    const found = keys.get(text);
+    if (found !== undefined) return found;
+    while (String(free) in known) free++;
+    known[free] = reason;
+    keys.set(text, String(free));
+    return String(free);
+  };
 }
 
 /** Returns the cluster state without the reasons that no placement refers to. */

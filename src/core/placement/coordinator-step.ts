@@ -18,6 +18,7 @@ import { answerFinishedOperatorTasks, planNewOperatorTasks, resetTasksForReplann
 import { countsTowardPackageMoveLimit, type PlacementVerdict } from './verdict.js';
 import { holdMovesForListeners } from './warning.js';
 import { explainPlacementCause } from './wording.js';
+import { findPackage } from '../lookup.js';
 
 /** Runs the coordinator's placement step. Returns null if the cluster state cannot be changed now. */
 export function coordinatePlacements(
@@ -119,7 +120,7 @@ function recordProposal(
       recordDecision(context, name, haltText(name, next.node, verdict), verdict.cause, evidence);
     }
     if (verdict.cause === 'not-started' && before?.node != null) {
-      const { movesWindowMs } = snapshot.packages.find((one) => one.name === name)!;
+      const { movesWindowMs } = findPackage(snapshot, name)!;
       context.state.failed[`${name}@${before.node}`] = context.now + movesWindowMs;
     }
   }
@@ -155,7 +156,7 @@ function recordStart(
   // stay.
   if (verdict.cause === 'operator') delete state.moves[name];
   if (from !== to && countsTowardPackageMoveLimit(verdict.cause)) {
-    const { movesWindowMs } = context.world.cluster.packages.find((one) => one.name === name)!;
+    const { movesWindowMs } = findPackage(context.world.cluster, name)!;
     const before = (state.moves[name] ?? []).filter((at) => now - at < movesWindowMs);
     state.moves[name] = [...before, now];
   }

@@ -9,6 +9,7 @@ import { chooseBestNode } from './choice.js';
 import { buildClusterSnapshot } from './snapshot.js';
 import { totalMoveDelayFromProgramsMs } from './programs.js';
 import type { PlacementStageContext } from './state.js';
+import { findPackage } from '../lookup.js';
 
 const DEPARTURE_TIMEOUT_MS: Ms = 5000;
 
@@ -47,7 +48,7 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
 function isAwaitingHandover(context: PlacementStageContext, name: string): boolean {
   const { world, membership: membershipState, now } = context;
   const document = membership.clusterState(membershipState);
-  const candidate = world.cluster.packages.find((one) => one.name === name);
+  const candidate = findPackage(world.cluster, name);
   if (document === null || candidate === undefined || membership.knownCoordinator(membershipState) === null)
     return false;
   const { orders, placements } = document;

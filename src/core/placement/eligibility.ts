@@ -175,7 +175,7 @@ export function conflictWithOtherPackages(
  * Maps each package to the packages that it cannot share a node with. It is precomputed because it is usually empty,
  * however many packages there are.
  */
-const exclusionMap = memoizeByObject((packages: readonly Package[]): ReadonlyMap<string, readonly Package[]> => {
+export const exclusionMap = memoizeByObject((packages: readonly Package[]): ReadonlyMap<string, readonly Package[]> => {
   const excluding = packages.filter(({ excludes }) => excludes.length > 0);
   const excluded = new Set(excluding.flatMap(({ name, excludes }) => [name, ...excludes]));
   const concerned = packages.filter(({ name }) => excluded.has(name));

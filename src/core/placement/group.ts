@@ -12,8 +12,10 @@ import {
   excludeEachOther,
   packageOccupiesNode,
   type Placements,
+  exclusionMap,
 } from './eligibility.js';
 import type { ClusterSnapshot } from './state.js';
+import { findPackage } from '../lookup.js';
 
 /** A move of one package from the node `from` to the node `to`, so that the package `for` can run there. */
 export interface Eviction {
@@ -28,22 +30,31 @@ export const inDependencyOrder = memoizeByObject((packages: readonly Package[]):
   const ordered = new Set<Package>();
   const visit = (one: Package): void => {
     if (ordered.has(one)) return;
-    for (const other of packages) if (one.dependsOn.includes(other.name)) visit(other);
+    if (one.dependsOn.length > 0) for (const other of packages) if (one.dependsOn.includes(other.name)) visit(other);
     ordered.add(one);
   };
   for (const one of [...packages].sort((a, b) => b.priority - a.priority)) visit(one);
   return [...ordered];
 });
 
+const dependentsByName = memoizeByObject((packages: readonly Package[]) => {
+  const dependents = new Map(packages.map(({ name }): [string, Package[]] => [name, []]));
+  for (const one of packages) for (const name of one.dependsOn) dependents.get(name)?.push(one);
+  return dependents;
+});
+
+/** Returns the packages that name this one in `dependsOn`. */
+export function directDependents(packages: readonly Package[], name: string): readonly Package[] {
+  return dependentsByName(packages).get(name) ?? [];
+}
+
 const groups = memoizeByObject((one: Package, packages: readonly Package[]): readonly Package[] => {
-  const names = new Set([one.name]);
-  for (let before = 0; before !== names.size;) {
-    before = names.size;
-    for (const { name, dependsOn } of packages)
-      if (names.has(name) || dependsOn.some((other) => names.has(other)))
-        for (const each of [name, ...dependsOn]) names.add(each);
+  const members = new Set([one]);
+  for (const { name, dependsOn } of members) {
+    for (const other of dependsOn) members.add(findPackage({ packages }, other)!);
+    for (const other of directDependents(packages, name)) members.add(other);
   }
-  return packages.filter(({ name }) => names.has(name));
+  return members.size === 1 ? [one] : packages.filter((other) => members.has(other));
 });
 
 /** Returns all packages that are connected to this one through `dependsOn`, including itself, in configuration order. */
@@ -74,12 +85,9 @@ function automaticStartNodes(snapshot: ClusterSnapshot, orders: OperatorOverride
 export function shouldRunAutomatically(snapshot: ClusterSnapshot, orders: OperatorOverrides, one: Package): boolean {
   if (orders.clusterHalted || orders.packages[one.name]?.halted === true) return false;
   if (automaticStartNodes(snapshot, orders, one).length === 0) return false;
-  return snapshot.packages.every(
-    (other) =>
-      !one.dependsOn.includes(other.name) ||
-      isStarted(snapshot, other) ||
-      shouldRunAutomatically(snapshot, orders, other),
-  );
+  return one.dependsOn
+    .map((name) => findPackage(snapshot, name)!)
+    .every((other) => isStarted(snapshot, other) || shouldRunAutomatically(snapshot, orders, other));
 }
 
 /**
@@ -141,8 +149,9 @@ function membersBlocker(
   node: string,
   byOperator: boolean,
 ): string | null {
-  const tentative = { ...placements };
-  for (const { name } of members) delete tentative[name];
+  // The placements are overlaid and not copied, because this runs for every package.
+  const tentative = Object.create(placements) as Placements;
+  for (const { name } of members) tentative[name] = { node: null, state: 'halt' };
   for (const member of members) {
     const blocker = whyPackageCannotRunOnNode(snapshot, orders, tentative, member, node, byOperator);
     if (blocker !== null) return member === one ? blocker : `${member.name} cannot run there: ${blocker}`;
@@ -307,8 +316,10 @@ export function isNodeWantedByConflictingPackage(
   const group = dependencyGroup(snapshot.packages, one);
   const waits = (other: Package): boolean =>
     other.nodes.includes(node) && !isUp(snapshot, other) && shouldRunAutomatically(snapshot, orders, other);
-  return snapshot.packages.some(
-    (other) => !group.includes(other) && group.some((member) => excludeEachOther(member, other)) && waits(other),
+  return group.some(({ name }) =>
+    exclusionMap(snapshot.packages)
+      .get(name)
+      ?.some((other) => !group.includes(other) && waits(other)),
   );
 }
 

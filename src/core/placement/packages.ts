@@ -43,6 +43,7 @@ import { coordinatePlacements } from './coordinator-step.js';
 import { dropUnansweredTasks, expireTasks } from './task.js';
 import { repeatOrEndMoveWarnings } from './warning.js';
 
+export { exchangePackagePrerequisites };
 export type { PackagesState } from './state.js';
 
 export interface PackageStageStatus {
@@ -125,7 +126,7 @@ export function handleInput(
   handleMoveListenerInput(context, input);
   if (world.cluster.packages.length === 0) return;
   exchangePackagePrerequisites(context, input);
-  if (mayCoordinatorSkipPlacement(context, membershipEvaluated)) return;
+  if (mayCoordinatorSkipPlacement(context, input, membershipEvaluated)) return;
   handleForwardedRequests(context);
   if (maySkipAsFollower(context, input)) return;
   state.lookedAt = now;

@@ -45,6 +45,8 @@ import {
   type PlacementVerdict,
 } from './verdict.js';
 import { nodeHealthText } from './wording.js';
+import { findPackage } from '../lookup.js';
+import { directDependents } from './group.js';
 
 export interface PlacementDecision {
   verdicts: Record<string, PlacementVerdict>;
@@ -298,11 +300,7 @@ export function whyPackageWillNotRun(snapshot: ClusterSnapshot, name: string, no
   // it failed gets the full start timeout again.
   const isPut = snapshot.document.placements[name]?.state === 'run';
   if (isPut && failureInCurrentPlacement(snapshot, name) !== undefined) return bannedNodeText(name, node);
-  const unmet = unmetRequiredCheck(
-    snapshot,
-    snapshot.packages.find((one) => one.name === name)!,
-    node,
-  );
+  const unmet = unmetRequiredCheck(snapshot, findPackage(snapshot, name)!, node);
   if (unmet !== null) return unmet;
   return isPut && didNotStart(snapshot, name, node) ? `the package did not start on ${node}` : null;
 }
@@ -354,7 +352,7 @@ function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boo
   if (giver && snapshot.nodes[giver]?.stores === false) return false;
   // Allow more time while a program is starting or stopping, because it has its own timeout.
   if (snapshot.nodes[node]?.jobs[name]?.isBusy) {
-    const candidate = snapshot.packages.find((one) => one.name === name)!;
+    const candidate = findPackage(snapshot, name)!;
     return snapshot.lasts(
       `busy ${name}@${node}`,
       packageStartTimeoutMs(snapshot) + maxMoveDelayFromProgramsMs(candidate),
@@ -413,7 +411,7 @@ function isPreparable(
 ): boolean {
   if (snapshot.nodes[from]?.health !== 'alive' || !canFollowOrders(snapshot, from) || !snapshot.mayPrepare(name))
     return false;
-  if (dependsOn.length > 0 || snapshot.packages.some((other) => other.dependsOn.includes(name))) return false;
+  if (dependsOn.length > 0 || directDependents(snapshot.packages, name).length > 0) return false;
   // A node must not give up one package and receive another by prepared moves at the same time, because the coordinator
   // delays its commit notices to a node that is giving one up.
   return !Object.values(placements).some(({ node, giver }) => giver && (giver.node === to || node === from));
@@ -455,7 +453,7 @@ function hasDependentsOnNode(
   node: string,
 ): boolean {
   if (!canFollowOrders(snapshot, node)) return false;
-  return snapshot.packages.some(
-    (other) => other.dependsOn.includes(name) && packageOccupiesNode(snapshot, placements, other.name, node),
+  return directDependents(snapshot.packages, name).some((other) =>
+    packageOccupiesNode(snapshot, placements, other.name, node),
   );
 }

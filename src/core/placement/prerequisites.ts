@@ -9,6 +9,7 @@ import { sendToPeer } from '../health/monitor.js';
 import { NEVER } from '../health/state.js';
 import type { PackagePrerequisites, Input, Ms } from '../input.js';
 import { countDroppedInput, type PlacementStageContext, type ClusterSnapshot } from './state.js';
+import { findPackage } from '../lookup.js';
 
 /** The interval at which the report is repeated, because it is not acknowledged and a restarted daemon has lost it. */
 const REPORT_INTERVAL_MS: Ms = 5000;
@@ -28,7 +29,7 @@ export function exchangePackagePrerequisites(context: PlacementStageContext, inp
 function handleReport(context: PlacementStageContext, node: string, bytes: Uint8Array): void {
   const { world } = context;
   const decoded = decodePrerequisites(bytes);
-  if (decoded !== null && world.cluster.packages.some(({ name }) => name === decoded[0]))
+  if (decoded !== null && findPackage(world.cluster, decoded[0]) !== undefined)
     storePrerequisites(context, node, ...decoded);
   else countDroppedInput(context, 'equipment-damaged');
 }

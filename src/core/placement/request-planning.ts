@@ -14,6 +14,7 @@ import { planMaintenance, planLock, lockOrMaintenanceRefusal, planUnlock } from 
 import { decidePlacements } from './placement.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from './state.js';
 import { nodeHealthText } from './wording.js';
+import { findPackage } from '../lookup.js';
 
 /**
  * Plans the request against the current cluster snapshot. The result is a plan, a refusal, or a message that there is
@@ -238,7 +239,7 @@ function resetFailed(snapshot: ClusterSnapshot, name: string): PlanningResult {
 }
 
 function packageOf(snapshot: ClusterSnapshot, name: string): Package {
-  return snapshot.packages.find((one) => one.name === name)!;
+  return findPackage(snapshot, name)!;
 }
 
 /** Returns why a stopped cluster or `failover: never` forbids running the package there, or null if neither does. */

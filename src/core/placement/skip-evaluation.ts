@@ -6,11 +6,13 @@ import { isDeepEqual, type DecisionInputs } from '../equality.js';
 import { PART_KIND } from '../wire/part.js';
 import { packagesWithChecks, checkResultOnNode, isNetUp } from '../health/monitor.js';
 import * as membership from '../membership/member.js';
+import type { Input } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { isCoordinator } from './request-forwarding.js';
 import { packageNetNames } from './snapshot.js';
 import type { PackagesState, PlacementStageContext, LastPlacementInputs } from './state.js';
 import { nextStoredTaskAnswerExpiry } from './task.js';
+import { usesBatching } from '../batching.js';
 
 /** Returns whether no request, warning or orderly stop is in progress. */
 export function hasNoPendingWork({ leaving, asked, tasks, warnings }: PackagesState): boolean {
@@ -24,14 +26,19 @@ export function hasNoPendingWork({ leaving, asked, tasks, warnings }: PackagesSt
  * Returns whether the coordinator may skip the evaluation. `membershipEvaluated` is whether the membership stage
  * processed this input.
  */
-export function mayCoordinatorSkipPlacement(context: PlacementStageContext, membershipEvaluated: boolean): boolean {
+export function mayCoordinatorSkipPlacement(
+  context: PlacementStageContext,
+  input: Input,
+  membershipEvaluated: boolean,
+): boolean {
   const { world, state, now } = context;
   const { rest } = state;
   if (rest === null || now >= state.dueAt || !hasNoPendingWork(state) || !isCoordinator(context)) return false;
   for (const { parts } of world.heard)
     for (const { kind } of parts) if (kind === PART_KIND.request || kind === PART_KIND.outcome) return false;
   if (!membershipEvaluated && world.heard.length === 0 && now < rest.steadyUntil && now < rest.until)
-    return isDeepEqual(rest.own, ownFacts(context));
+    // The timers of other stages fire often, and a large cluster leaves their effects to the next heartbeat.
+    return (input.kind === 'woke' && usesBatching(world.cluster)) || isDeepEqual(rest.own, ownFacts(context));
   return arePlacementInputsUnchanged(context);
 }
 

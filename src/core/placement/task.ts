@@ -23,6 +23,7 @@ import { planRequest } from './request-planning.js';
 import { whyPackageWillNotRun } from './placement.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
 import type { ClusterSnapshot, RequestPlan, OperatorRequestTask, PlacementStageContext } from './state.js';
+import { findPackage } from '../lookup.js';
 
 /** How long an answer is kept, so that a resent request gets the same answer. */
 const ANSWER_RETENTION_MS: Ms = 30_000;
@@ -208,7 +209,7 @@ function lockedMeanwhile(
 function lostTarget(snapshot: ClusterSnapshot, { targets }: OperatorRequestTask): string | null {
   const { placements, orders } = snapshot.document;
   for (const [name, { to }] of Object.entries(targets)) {
-    const candidate = snapshot.packages.find((one) => one.name === name);
+    const candidate = findPackage(snapshot, name);
     if (candidate === undefined) continue;
     if (mustDisableFailedPackage(snapshot, name)) return disabledPackageText(snapshot, name);
     if (placements[name]?.node === to) {

@@ -49,6 +49,9 @@ export function advanceValidation(context: ReconfigContext, survey: ValidationRo
   const { world, now } = context;
   const { token, id, afresh, verdicts } = survey;
   const own = loadConfigText(context, id, reachablePeers(context));
+  // The peers start only now, and a large file takes them about as long as it took this node.
+  if (own !== null && !(world.self.name in verdicts))
+    survey.until = Math.max(survey.until, now + 3 * (now - survey.askedAt));
   if (own !== null) verdicts[world.self.name] = localValidationResult(context, own);
   const silent = survey.nodes.filter((node) => !(node in verdicts) && isNodeReachable(context, node));
   // Do not wait for the other nodes if the text is not a configuration at all, because it is then invalid everywhere.

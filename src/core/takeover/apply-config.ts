@@ -18,7 +18,7 @@ import type { NodeContext } from '../world.js';
 import { findFloatingAddress, floatingAddressStrings } from './floating-address.js';
 import { usesGate, addressListsGateMayAllow, mayPassGate } from './floating/gate-request.js';
 import { initializePackageJobs } from './floating/job.js';
-import { mayKernelHaveAnyAddress } from './floating/placing.js';
+import { kernelAddressLookup } from './floating/placing.js';
 import { addressOnNic, routeOnNic } from './identity.js';
 import { ownedResourcesAfterSteps } from './owned-resources.js';
 import { macTestAlarmKey } from './mac/mac-test.js';
@@ -209,5 +209,5 @@ export function hasReleasedOldConfigResources(
   if (!state.ready || state.former.places.length > 0 || (usesGate(world.cluster) && gate.known === null)) return false;
   const barred = addressesBlockedByConfigChange(world, document);
   const addresses = barred.flatMap((address) => findFloatingAddress(world.cluster, address) ?? []);
-  return !mayKernelHaveAnyAddress({ world, state }, addresses) && !barred.some((address) => mayPassGate(gate, address));
+  return !kernelAddressLookup({ world, state })(addresses) && !barred.some((address) => mayPassGate(gate, address));
 }

@@ -8,7 +8,6 @@ import { ETHERTYPE_ARP, ETHERTYPE_POLL, readEtherType } from '../wire/ethernet.j
 import type { NodeContext } from '../world.js';
 import { parseAddressClaim, isOwnMac } from './claim.js';
 import { floatingAddresses, floatingMacs, findFloatingAddress } from './floating-address.js';
-import { hasMatchingPackageJob } from './floating/job.js';
 import { mayReceiveMacTests } from './mac/test-listener.js';
 import { activeNicForNet } from './own-nets.js';
 import type { TakeoverState } from './state.js';
@@ -20,10 +19,9 @@ export function isRelevantFrame(world: NodeContext, state: TakeoverState, nic: s
   if (mayReceiveMacTests(world, macTests, nic)) return true;
   if (etherType === ETHERTYPE_ARP && isArpProbeFrame(bytes)) return false;
   if (peerProbes.open.length > 0) return true;
-  if (!hasMatchingPackageJob(world, (job) => job.state === 'running')) return false;
   const claim = parseAddressClaim(bytes);
   const floating = claim === null ? undefined : findFloatingAddress(world.cluster, claim.address);
-  if (claim === null || floating === undefined) return false;
+  if (claim === null || floating === undefined || world.jobs[floating.package]?.state !== 'running') return false;
   // Ignore this node's own announcements on its other NICs, which receive hundreds at once after a failover.
   return nic === activeNicForNet({ world, state }, floating.net) || !isOwnMac(world, claim.mac);
 }

@@ -7,7 +7,6 @@ import type { Action } from '../action.js';
 import { MAC_LENGTH, readMac } from '../wire/mac.js';
 import { PART_KIND } from '../wire/part.js';
 import {
-  packagesWithChecks,
   checkResultOnNode,
   passesRequiredChecks,
   isNetUp,
@@ -17,7 +16,7 @@ import {
   nicVerdict,
 } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
-import { type Input, type Ms, isNicTrafficInput } from '../input.js';
+import { type Input, type Ms, isNicTrafficInput, type KeeperInput } from '../input.js';
 import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/maintenance.js';
 import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
 import type { NodeContext } from '../world.js';
@@ -29,6 +28,9 @@ import { netsAffectedByInput } from './own-nets.js';
 import { initialTakeoverState, type TakeoverState } from './state.js';
 import { canSkipNetEvaluation } from './switch/interface-failover.js';
 import { nextTakeoverStepAt, runTakeoverStep } from './step.js';
+import { findPackage } from '../lookup.js';
+import { applyInputToPrograms } from './program/inputs.js';
+import { usesBatching } from '../batching.js';
 
 export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
 export { status } from './status.js';
@@ -64,6 +66,7 @@ export function handleInput(
   if (isIdle && membershipEvaluated && isPermissionUnchanged(world, state, now, servingPermission))
     return noteLeaseEnd(state, servingPermission);
   const peers = buildPeerAccess(world, health, membership, now, out);
+  const { lastPermission } = state.floating;
   runTakeoverStep(
     { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out },
     input,
@@ -71,9 +74,31 @@ export function handleInput(
   const dueAt = nextTakeoverStepAt(world, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
   // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
-  // floating addresses.
+  // floating addresses. A frame that did not reach the floating addresses cannot have changed that.
+  if (isNicTrafficInput(input) && state.floating.lastPermission === lastPermission && usesBatching(world.cluster))
+    return;
   if (!isPermissionUnchanged(world, state, now, currentPermission(world, now, health, membership, packages, false)))
     state.floating.lastPermission = null;
+}
+
+/** Records a report about a program, and makes an evaluation due. The last input of the batch performs it. */
+export function recordProgramReport(
+  world: NodeContext,
+  state: TakeoverState,
+  now: Ms,
+  health: HealthState,
+  membership: member.MembershipState,
+  input: KeeperInput,
+  out: Action[],
+): void {
+  if (state.stopping?.phase === 'done') return;
+  const servingPermission = new CurrentPermission(world, now, health, membership, false);
+  const peers = buildPeerAccess(world, health, membership, now, out);
+  applyInputToPrograms(
+    { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out },
+    input,
+  );
+  if (world.cluster.packages.length > 0) state.floating.lookAt = now;
 }
 
 /**
@@ -180,9 +205,10 @@ class CurrentPermission implements PermissionToServePackages {
     this.mayGo = mayGo;
     this.restart = membership.restart;
     this.passesRequiredChecks = (name) => {
-      const checked = packagesWithChecks(world.cluster).find((one) => one.name === name);
+      const checked = findPackage(world.cluster, name);
       return (
-        checked === undefined || passesRequiredChecks(checked, checkResultOnNode(world, health, world.self.name, name))
+        !checked?.checks?.some(({ required }) => required) ||
+        passesRequiredChecks(checked, checkResultOnNode(world, health, world.self.name, name))
       );
     };
     this.#computeMay = () =>

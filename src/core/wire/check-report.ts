@@ -11,7 +11,7 @@ import type { HeartbeatPart } from './part.js';
 
 /** The heartbeat part kind of a health check report. */
 export const CHECK_REPORT_PART_KIND = 6;
-/** The maximum number of packages in one report. Further packages are reported in the following heartbeats. */
+/** The maximum number of packages in one report. More packages take several reports. */
 export const MAX_PACKAGES_PER_REPORT = 100;
 
 const ENTRY_LENGTH = 5;

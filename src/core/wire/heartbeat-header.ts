@@ -5,7 +5,10 @@
  *   storageId 16 · term 6 · role 1 · version: term + 1 (6), revision (6) · 1 if it is leaving
  *   packages: count 2, each state and flags in one byte · epochs: count 2, each package's index 2, term 6, revision 6
  *
- * Epochs that do not fit are omitted. The flags other than `HELD` apply only to packages with programs. Older versions
+ * If the epochs do not all fit, only those of failed packages are sent, and the receiver takes the others from the
+ * cluster state.
+ *
+ * The flags other than `HELD` apply only to packages with programs. Older versions
  * never see them, because they reject such a configuration and ignore heartbeats from nodes with a different one.
  */
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
@@ -72,7 +75,9 @@ export function encodeHeartbeatHeader(header: HeartbeatHeader, packages: readonl
     at = putNumber(bytes, at, state | flags, 1);
     if (job?.epoch && (job.state !== 'halted' || job.failure)) epochs.push([i, job.epoch]);
   }
-  const included = epochs.slice(0, Math.floor((PART_MAX_BYTES - at - 2) / EPOCH_LENGTH));
+  const room = Math.floor((PART_MAX_BYTES - at - 2) / EPOCH_LENGTH);
+  const included =
+    epochs.length <= room ? epochs : epochs.filter(([i]) => header.jobs[packages[i]!]!.failure).slice(0, room);
   at = putNumber(bytes, at, included.length, 2);
   for (const [index, epoch] of included) {
     at = putNumber(bytes, at, index, 2);

@@ -18,6 +18,7 @@
  */
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
 import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';
+import { isListed } from '../lookup.js';
 
 /** The version of a cluster state as it is sent. Versions are ordered by term, then by revision. */
 export interface WireStateVersion {
@@ -173,7 +174,7 @@ class Writer {
     for (let first = 0; first < names.length; first += 8) {
       let bits = 0;
       for (let i = first; i < Math.min(names.length, first + 8); i++)
-        if (chosen.includes(names[i]!)) bits |= 0x80 >> (i - first);
+        if (isListed(chosen, names[i]!)) bits |= 0x80 >> (i - first);
       this.number(bits, 1);
     }
     return this;

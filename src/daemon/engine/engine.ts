@@ -26,6 +26,8 @@ import { CryptoCallRecorder, RECORDING_FORMAT, formatRecordingLine } from '../..
 import { withoutSecrets } from '../../config/redaction/secrets.js';
 import { startSystemdWatchdog } from '../startup/systemd-notify.js';
 import { suppressActionsInShadowMode, type ReplyToSuppressedAction } from './shadow.js';
+import { ResultBatcher } from '../../../drivers/agent/result-batcher.js';
+import { batchIntervalMs } from '../../core/batching.js';
 
 class Engine {
   readonly #settings: EngineSettings;
@@ -37,6 +39,11 @@ class Engine {
   #journal: JournalEntry[] = [];
   #agentExited: (input: AgentChannelInput) => void = () => undefined;
   #arbiterAnswered: (input: ArbiterInput) => void = () => undefined;
+  readonly #results = new ResultBatcher({
+    intervalMs: () => batchIntervalMs(this.#node.cluster),
+    after: (ms, run) => void setTimeout(run, ms),
+    deliver: (inputs) => inputs.forEach((input) => this.#agentExited(input)),
+  });
   readonly #keyring = new Keyring();
   readonly #calls = new CryptoCallRecorder();
   #inputs = 0;
@@ -160,7 +167,7 @@ class Engine {
         this.#handleInput(message.input);
         break;
       case 'take':
-        this.#agentExited(message.input);
+        this.#results.add(message.input);
         break;
       case 'take-answer':
         this.#arbiterAnswered(message.input);
@@ -175,7 +182,7 @@ class Engine {
     this.#inputs++;
     const now = this.#driver.now();
     this.#perform(now, input, this.#node.step(now, input));
-    this.#driver.wakeAt(this.#node.deadline());
+    if (!('hasMore' in input)) this.#driver.wakeAt(this.#node.deadline());
   }
 
   #perform(now: Ms, input: Input, actions: Action[]): void {

@@ -14,12 +14,16 @@ import type { Ms } from '../../core/input.js';
 const TICK = '--interrupt-budget=5000 --max-bytecode-size-for-early-opt=0';
 const CONSERVATIVE = `${TICK} --ticks-before-optimization=800`;
 const EAGER = `${TICK} --ticks-before-optimization=1`;
+/** This is about V8's default. With many packages, a failover is itself hot code, and must not run unoptimized. */
+const NORMAL = `${TICK} --ticks-before-optimization=20`;
 
 const IDLE_AFTER_MS: Ms = 10_000;
 const EAGER_FOR_MS: Ms = 30_000;
 
 export class V8OptimizerScheduler {
   readonly #set: (flags: string) => void;
+  /** Tells whether the current configuration has many packages. */
+  isLargeCluster: () => boolean = () => false;
   #flags: string | null = null;
   #timer: NodeJS.Timeout | undefined;
 
@@ -44,7 +48,8 @@ export class V8OptimizerScheduler {
     if (this.#flags !== null) this.begin();
   }
 
-  #use(flags: string): void {
+  #use(wanted: string): void {
+    const flags = this.isLargeCluster() ? NORMAL : wanted;
     if (flags !== this.#flags) this.#set(flags);
     this.#flags = flags;
   }

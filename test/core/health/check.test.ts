@@ -3,7 +3,7 @@ import type { Action } from '../../../src/core/action.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { encodeCheckReport } from '../../../src/core/wire/check-report.js';
 import {
-  buildCheckReport,
+  buildCheckReports,
   checkResultOnNode,
   discardChecksAfterDaemonStall,
   runDueChecks,
@@ -72,7 +72,7 @@ class Host {
   }
 
   report() {
-    return buildCheckReport(this.#context, 0);
+    return buildCheckReports(this.#context);
   }
 }
 

@@ -47,7 +47,7 @@ import { packageEpochIfAllowedToServe, hasValidLease, isPlacedHere } from '../se
 import { activeNicForNet } from '../own-nets.js';
 import { hasPendingChange } from '../pending-changes.js';
 import { requiredMacvlans, floatingInterfaceNames } from '../floating-interfaces.js';
-import { advancePrograms, programDeadlines } from '../program/lifecycle.js';
+import { advancePrograms, forEachProgramDeadline } from '../program/lifecycle.js';
 import { handleFinishedProgramCommands, forgetStoppedPrograms } from '../program/review.js';
 import { areProgramsReadyForDaemonExit, mayAnswerClients, addressesAwaitingTheirTurn } from '../program/start-order.js';
 import { countDroppedInput } from '../state.js';
@@ -62,6 +62,7 @@ import {
   isGateAwaitingFirstWrite,
   addressListsGateMayAllow,
   requestGateState,
+  isGateOpenFor,
 } from './gate-request.js';
 import {
   areAddressesReady,
@@ -79,7 +80,7 @@ import { markPackagesStoppingAtLeaseEnd } from './leased.js';
 import { observedAddressExpiresAt, nextAddressRenewalAt } from './lifetime.js';
 import {
   isAddressOnNic,
-  mayKernelHaveAnyAddress,
+  kernelAddressLookup,
   type AddressLocation,
   reconcileAddresses,
   recordAddressChangeResult,
@@ -91,6 +92,8 @@ import { snapshotPermissionToServe } from './last-permission.js';
 import { nextReplyRouteAlarmAt, raiseMissingReplyRouteAlarms } from './reply-route.js';
 import type { FloatingAddressesState } from './state.js';
 import { expireAddressTamperingRecords, recordLinkLoss, addressRepairBackOffDeadline } from './tampering.js';
+import { isListed } from '../../lookup.js';
+import { usesBatching } from '../../batching.js';
 
 /** Stops serving all addresses if the lease has expired. It runs before any address is handled in a step. */
 export function stopServingIfLeaseExpired(context: TakeoverContext): void {
@@ -251,7 +254,10 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
   facts.push(gate.known === null, addressListsGateMayAllow(gate));
   // Include the end of the lease only if no gate (nftables rules) is used or a package is starting. Otherwise a lease
   // extension only updates the gate and needs no full evaluation.
-  if (!usesGate(world.cluster) || hasMatchingPackageJob(world, ({ state: is }) => is === 'starting'))
+  // In a large cluster, some package is starting for a long time. It needs to know only for what the gate is open.
+  if (usesGate(world.cluster) && usesBatching(world.cluster))
+    facts.push(isGateOpenFor(gate, context.now, []), gate.known?.held ?? null);
+  else if (!usesGate(world.cluster) || hasMatchingPackageJob(world, ({ state: is }) => is === 'starting'))
     facts.push(servingPermission.leaseEnd, gate.known?.leaseEnd ?? null);
   return facts;
 }
@@ -323,7 +329,7 @@ function reconcileAll(context: TakeoverContext): void {
   startOrStopPackagesAsPermitted(context);
   forgetStoppedPrograms(context);
   const served = Object.keys(world.jobs).filter((name) => jobNeedsAddresses(world.jobs[name]!));
-  const spared = floating.adopting.filter((name) => !served.includes(name));
+  const spared = floating.adopting.filter((name) => !isListed(served, name));
   const waits = isGateAwaitingFirstWrite(floating.gate);
   if (!waits) updateGate(context, served);
   startOrEndMacReachabilityTests(context, new Set(served));
@@ -347,7 +353,7 @@ function reconcileAll(context: TakeoverContext): void {
 function advanceAllPrograms(context: TakeoverContext): void {
   advancePrograms(context, {
     areReady: (name, addresses) => areAddressesReady(context, name, addresses),
-    mayBeThere: (addresses) => mayKernelHaveAnyAddress(context, addresses),
+    mayBeThere: kernelAddressLookup(context),
   });
 }
 
@@ -389,7 +395,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   if (servingPermission.leaseEnd !== null && hasMatchingPackageJob(world, jobNeedsAddresses))
     wait(servingPermission.leaseEnd);
   if (adopting.length > 0) wait(adoptionEnd(context));
-  for (const at of programDeadlines(context)) wait(at);
+  forEachProgramDeadline(context, wait);
   wait(addressChangeDeadline(context));
   wait(macvlansDeadline(context));
   wait(nextAddressRenewalAt(context));

@@ -6,7 +6,6 @@
  * Only one write is in flight at a time, so that a delayed thread finds one write to do rather than twenty. A write
  * that revokes a permission does not wait, however.
  */
-import { memoizeByObject } from '../../computed-once.js';
 import type { Cluster } from '../../../config/cluster.js';
 import { isDeepEqual } from '../../equality.js';
 import type { GateOutcome, Ms } from '../../input.js';
@@ -14,6 +13,7 @@ import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import type { GateState, DesiredGateState } from './state.js';
+import { isListed } from '../../lookup.js';
 
 const RETRY_FIRST: Ms = 5;
 const RETRY_LONGEST: Ms = 1000;
@@ -170,23 +170,19 @@ export function addressListsGateMayAllow({ known, pending, doubtful }: GateState
  * in effect. A gate whose state is not known yet allows nothing new.
  */
 export function mayPassGate(gate: GateState, address: string): boolean {
-  const allowedByGate = ({ held, leaseEnd }: DesiredGateState): boolean =>
-    leaseEnd !== null && setOf(held).has(address);
+  const allowedByGate = ({ held, leaseEnd }: DesiredGateState): boolean => leaseEnd !== null && isListed(held, address);
   return (
     (gate.known !== null && allowedByGate(gate.known)) ||
     gate.pending.some(allowedByGate) ||
-    setOf(gate.doubtful).has(address)
+    isListed(gate.doubtful, address)
   );
 }
-
-/** Caches each address list as a set, because it is queried for every address of every package. */
-const setOf = memoizeByObject((addresses: readonly string[]): ReadonlySet<string> => new Set(addresses));
 
 /** Returns whether the gate (baton's nftables rules) certainly lets all of these addresses through now. */
 export function isGateOpenFor(gate: GateState, now: Ms, addresses: readonly string[]): boolean {
   const { known } = gate;
   if (known === null || known.leaseEnd === null || known.leaseEnd <= now) return false;
-  return addresses.every((address) => setOf(known.held).has(address));
+  return addresses.every((address) => isListed(known.held, address));
 }
 
 export function gateStatus(context: Pick<TakeoverContext, 'world' | 'state'>, now: Ms): 'open' | 'closed' | 'off' {

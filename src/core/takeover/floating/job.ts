@@ -33,7 +33,7 @@ import {
   mayAnswerClients,
 } from '../program/start-order.js';
 import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
-import { areAddressesInPlace, mayKernelHaveAnyAddress } from './placing.js';
+import { areAddressesInPlace, kernelAddressLookup } from './placing.js';
 
 export function initializePackageJobs({ cluster, jobs }: TakeoverContext['world'], now: number): void {
   for (const { name } of cluster.packages) jobs[name] ??= { state: 'halted', epoch: null, since: now, held: true };
@@ -158,10 +158,11 @@ function setJobState(context: TakeoverContext, name: string, state: LocalPackage
  */
 export function updatePackageStatesFromKernel(context: TakeoverContext): void {
   const { world, state } = context;
+  const mayKernelHave = kernelAddressLookup(context);
   for (const [name, job] of Object.entries(world.jobs)) {
     // A package that is being served always counts as present on this node, because baton restores its missing
     // addresses, at the latest when their NIC returns.
-    const hasAny = isJobServing(job) || isHeld(context, name);
+    const hasAny = isJobServing(job) || isHeld(context, name, mayKernelHave);
     job.held = hasAny || mayPackageHaveProgramsRunning(context, name);
     if (job.held && !hasAny) job.isUnreachable = true;
     else if (job.isUnreachable) delete job.isUnreachable;
@@ -195,9 +196,13 @@ export function isBlockedByClosedGate(
  * Returns whether anything of the package may still be on this node. Rule N5 requires judging this from the kernel's
  * addresses and the nftables writes that were sent, rather than from what was intended.
  */
-function isHeld(context: TakeoverContext, name: string): boolean {
+function isHeld(
+  context: TakeoverContext,
+  name: string,
+  mayKernelHave: ReturnType<typeof kernelAddressLookup>,
+): boolean {
   const { world, state } = context;
-  if (!state.ready || mayKernelHaveAnyAddress(context, floatingAddressesOfPackage(world.cluster, name))) return true;
+  if (!state.ready || mayKernelHave(floatingAddressesOfPackage(world.cluster, name))) return true;
   return (
     usesGate(world.cluster) &&
     floatingAddressesOfPackage(world.cluster, name).some(({ prefix }) =>

@@ -329,24 +329,28 @@ export function requestOverdueNicObservations({ state, now, out }: TakeoverConte
 }
 
 /**
- * Returns whether the kernel has, or may have, any of these addresses. An address counts as gone once the kernel
- * acknowledges its deletion (rule N5), because the last reading of that NIC is older. If another program adds the
- * address back afterwards, that is detected as usual, and baton's nftables rules block it.
+ * Returns a function that tells whether the kernel has, or may have, any of the given addresses. It is valid until
+ * the next address change is requested. An address counts as gone once the kernel acknowledges its deletion (rule N5),
+ * because the last reading of that NIC is older. If another program adds the address back afterwards, that is detected
+ * as usual, and baton's nftables rules block it.
  */
-export function mayKernelHaveAnyAddress(
-  { world, state }: Pick<TakeoverContext, 'world' | 'state'>,
-  addresses: readonly FloatingAddress[],
-): boolean {
-  const mine = new Set(addresses.map(({ prefix }) => prefix.address));
-  const { ordered } = state.floating;
-  const isGone = (known: RequestedAddressChange | undefined): boolean =>
-    known?.does === 'delete' && known.outcome === 'done';
-  if (Object.values(ordered).some((known) => mine.has(known.address.local) && !isGone(known))) return true;
-  return floatingInterfaceNames(world).some((nic) =>
-    world.host[nic]?.addresses.some(
-      (address) => mine.has(address.local) && !isGone(ordered[nicAddressKey(nic, address)]),
-    ),
-  );
+export function kernelAddressLookup({
+  world,
+  state,
+}: Pick<TakeoverContext, 'world' | 'state'>): (addresses: readonly FloatingAddress[]) => boolean {
+  const collect = (): Set<string> => {
+    const { ordered } = state.floating;
+    const isGone = (known: RequestedAddressChange | undefined): boolean =>
+      known?.does === 'delete' && known.outcome === 'done';
+    const found = new Set<string>();
+    for (const known of Object.values(ordered)) if (!isGone(known)) found.add(known.address.local);
+    for (const nic of floatingInterfaceNames(world))
+      for (const address of world.host[nic]?.addresses ?? [])
+        if (!isGone(ordered[nicAddressKey(nic, address)])) found.add(address.local);
+    return found;
+  };
+  let present: Set<string> | undefined;
+  return (addresses) => addresses.some(({ prefix }) => (present ??= collect()).has(prefix.address));
 }
 
 /** Returns whether each address is on the interface where it belongs. */

@@ -10,14 +10,9 @@ import type { ProgramStatus } from '../../status.js';
 import { clearTakeoverAlarm, logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
-import {
-  hasProgramFailedOrExited,
-  findPackage,
-  findProgramOfRun,
-  findRunForProgram,
-  programStartRunsOldestFirst,
-} from './stack.js';
+import { hasProgramFailedOrExited, findProgramOfRun, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import { addRun, removeRun, type PackageProgramState, type TrackedProgramRun } from './state.js';
+import { findPackage } from '../../lookup.js';
 
 type Subject = Pick<
   TrackedProgramRun,

@@ -36,7 +36,6 @@ import {
   isRunInProgress,
   startRunsOfMovingPrograms,
   mustKillSystemdUnit,
-  findPackage,
   programsOfPackage,
   findRunForProgram,
   healthyProgramCount,
@@ -47,6 +46,7 @@ import { stopStrayProgramInstances } from './strays.js';
 import { addressesByStartPosition } from './start-order.js';
 import { feedWatchdog } from './watchdog.js';
 import { updateDegradedAlarm, runDueMonitor } from './monitoring.js';
+import { findPackage } from '../../lookup.js';
 
 /** The minimum time for which a restarted daemon leaves programs alone, unless a coordinator places them elsewhere. */
 const ADOPTION_MS: Ms = 10_000;
@@ -159,8 +159,8 @@ function mayStart(
  * Returns whether programs of an earlier configuration remain. One of them may be the same service as a current
  * program, under another package's name, so stopping it after the new start would stop the new instance.
  */
-function hasRemovedPrograms({ world, state }: TakeoverContext): boolean {
-  return runsOfRemovedPrograms(world.cluster, state.programs).length > 0;
+function hasRemovedPrograms(context: TakeoverContext): boolean {
+  return runsOfRemovedPrograms(context).length > 0;
 }
 
 function bringDown(
@@ -226,18 +226,22 @@ function haltStep(context: TakeoverContext, programState: PackageProgramState, s
   terminateRun(context, programState, start, isOrderly ? 'gently' : 'at-once');
 }
 
-/** Returns the times at which program work becomes due without any input. Some may be in the past. */
-export function programDeadlines(context: TakeoverContext): Ms[] {
+/** Calls `wait` with every time at which a program needs attention. Some of the times are in the past. */
+export function forEachProgramDeadline(context: TakeoverContext, wait: (at: Ms) => void): void {
   const { programs, watchdog } = context.state;
-  return Object.entries(programs).flatMap(([name, programState]) => [
-    watchdog.feedAt,
-    programState.startAt,
-    programState.barredUntil,
-    programState.monitorsWaitUntil ?? 0,
-    programState.probeAt ?? 0,
-    ...(programState.runs.length > 0 ? [programStopDeferredUntil(context, name)] : []),
-    ...programState.runs.flatMap(({ monitorAt = 0, reportBy = 0 }) => [monitorAt, reportBy]),
-    ...programState.runs.map(nextDeviceCheckAt),
-    ...Object.keys(programState.looks).map((program) => nextProbeAt(context, name, programState, program)),
-  ]);
+  for (const name in programs) {
+    const programState = programs[name]!;
+    wait(watchdog.feedAt);
+    wait(programState.startAt);
+    wait(programState.barredUntil);
+    wait(programState.monitorsWaitUntil ?? 0);
+    wait(programState.probeAt ?? 0);
+    if (programState.runs.length > 0) wait(programStopDeferredUntil(context, name));
+    for (const run of programState.runs) {
+      wait(run.monitorAt ?? 0);
+      wait(run.reportBy ?? 0);
+      wait(nextDeviceCheckAt(run));
+    }
+    for (const program in programState.looks) wait(nextProbeAt(context, name, programState, program));
+  }
 }

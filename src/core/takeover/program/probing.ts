@@ -37,13 +37,14 @@ export function probeForStrayProgramsOnStandby(
     if (needsProbe(context, programState, program)) probeStandbyProgram(context, name, programState, program);
 }
 
-function isStandby({ world, state }: TakeoverContext, name: string, programState: PackageProgramState): boolean {
+function isStandby(context: TakeoverContext, name: string, programState: PackageProgramState): boolean {
+  const { world, state } = context;
   const { cluster, self, jobs } = world;
   if (!exclusivePackages(cluster).get(name)?.nodes.includes(self.name) || state.stopping !== null) return false;
   if (jobs[name]!.state !== 'halted' || startRunsOfMovingPrograms(cluster, programState).length > 0) return false;
   // Do not probe while programs of an earlier configuration remain, because one may be the same service under another
   // name.
-  return runsOfRemovedPrograms(cluster, state.programs).length === 0;
+  return runsOfRemovedPrograms(context).length === 0;
 }
 
 function needsProbe(

@@ -20,7 +20,6 @@ import {
   hasStopCompleted,
   isProgramStopping,
   startRunsOfMovingPrograms,
-  findPackage,
   findProgramOfRun,
   findRunForProgram,
   programStartRunsOldestFirst,
@@ -28,6 +27,7 @@ import {
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
 import { detectProgramFailure, clearProgramHealthReportState } from './monitoring.js';
 import { packageLabelByName } from '../../placement/wording.js';
+import { findPackage } from '../../lookup.js';
 
 /**
  * The back-off between restarts. The first restart is immediate, and each further one within the window is delayed

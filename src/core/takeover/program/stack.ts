@@ -2,19 +2,14 @@
  * Derives the stack of a package's started programs from the records of their commands. The next program goes on top,
  * and only the top one is stopped. No plan is stored, so a restarted daemon sees the same stack.
  */
-import { memoizeByObject } from '../../computed-once.js';
-import type { Cluster, Package, PackageProgram } from '../../../config/cluster.js';
+import type { Cluster, PackageProgram } from '../../../config/cluster.js';
 import type { ProgramRun } from '../../input.js';
 import { programsInStartOrder } from '../../placement/programs.js';
 import { commandResult } from './result.js';
-import type { PackageProgramState, ProgramStatesByPackage, TrackedProgramRun } from './state.js';
-
-const packagesIn = memoizeByObject(({ packages }: Cluster) => new Map(packages.map((one) => [one.name, one])));
-
-/** Returns the named package, or undefined if it has been removed from the configuration. */
-export function findPackage(cluster: Cluster, name: string): Package | undefined {
-  return packagesIn(cluster).get(name);
-}
+import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import type { TakeoverContext } from '../context.js';
+import { findPackage } from '../../lookup.js';
+import { memoizeByObject } from '../../computed-once.js';
 
 export function programsOfPackage(cluster: Cluster, name: string): readonly PackageProgram[] {
   const one = findPackage(cluster, name);
@@ -27,11 +22,18 @@ export function findProgramOfRun(cluster: Cluster, run: ProgramRun): PackageProg
 }
 
 /** Returns the runs of programs that have been removed from the configuration. */
-export function runsOfRemovedPrograms(cluster: Cluster, programStates: ProgramStatesByPackage): TrackedProgramRun[] {
-  return Object.values(programStates).flatMap(({ runs }) =>
-    runs.filter((run) => findProgramOfRun(cluster, run) === undefined),
+export function runsOfRemovedPrograms(context: TakeoverContext): TrackedProgramRun[] {
+  return statesWithRemovedPrograms(context).flatMap(({ runs }) =>
+    runs.filter((run) => findProgramOfRun(context.world.cluster, run) === undefined),
   );
 }
+
+/** Every package asks for the removed programs, so the search is made once per step. No package gains one during a step. */
+const statesWithRemovedPrograms = memoizeByObject(({ world, state }: TakeoverContext) =>
+  Object.values(state.programs).filter(({ runs }) =>
+    runs.some((run) => findProgramOfRun(world.cluster, run) === undefined),
+  ),
+);
 
 /**
  * Returns the start records of the programs that move with the package. These are all but the warm programs, which also
@@ -43,7 +45,8 @@ export function startRunsOfMovingPrograms(cluster: Cluster, programState: Packag
 
 /** Returns the records of the package's start commands, oldest first. */
 export function programStartRunsOldestFirst({ runs }: PackageProgramState): TrackedProgramRun[] {
-  return runs.filter(({ does }) => does === 'start').sort((a, b) => a.rank - b.rank);
+  const starts = runs.filter(({ does }) => does === 'start');
+  return starts.length > 1 ? starts.sort((a, b) => a.rank - b.rank) : starts;
 }
 
 /** Returns the record of the given command (such as start or stop) for the same program, if there is one. */

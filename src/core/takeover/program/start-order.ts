@@ -13,11 +13,11 @@ import {
   runsOfRemovedPrograms,
   areProcessesGone,
   startRunsOfMovingPrograms,
-  findPackage,
   programsOfPackage,
   programStartRunsOldestFirst,
   runningProgramCount,
 } from './stack.js';
+import { findPackage } from '../../lookup.js';
 
 /** Returns, for each address in configuration order, the number of programs that start before it. */
 const addressPositions = memoizeByObject(({ resources }: Package): readonly number[] => {
@@ -83,17 +83,14 @@ export function mayAnswerClients(context: TakeoverContext, name: string): boolea
  * Returns whether any of the package's programs is, or may be, on this node. A killed program does not count while its
  * stop command cleans up, unless it is exclusive.
  */
-export function mayPackageHaveProgramsRunning({ world: { cluster }, state }: TakeoverContext, name: string): boolean {
-  const programState = state.programs[name];
+export function mayPackageHaveProgramsRunning(context: TakeoverContext, name: string): boolean {
+  const { cluster } = context.world;
+  const programState = context.state.programs[name];
   if (programState === undefined) return false;
   if (mayBeRunningExclusiveProgram(programState)) return true;
   // For an exclusive package, also count the exclusive programs of an earlier configuration, because they may use the
   // same storage under another name.
-  if (
-    findPackage(cluster, name)!.exclusive &&
-    runsOfRemovedPrograms(cluster, state.programs).some((run) => run.exclusive)
-  )
-    return true;
+  if (findPackage(cluster, name)!.exclusive && runsOfRemovedPrograms(context).some((run) => run.exclusive)) return true;
   return startRunsOfMovingPrograms(cluster, programState).some(
     (start) => !(start.isDoomed && areProcessesGone(programState, start)),
   );

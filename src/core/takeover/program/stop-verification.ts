@@ -116,9 +116,9 @@ export function probeUnverifiedPrograms(
   name: string,
   programState: PackageProgramState,
 ): void {
-  const { world, state, now } = context;
+  const { world, now } = context;
   if (programState.unseen.length === 0 || programState.runs.some(isRunInProgress)) return;
-  if (runsOfRemovedPrograms(world.cluster, state.programs).length > 0) return;
+  if (runsOfRemovedPrograms(context).length > 0) return;
   const dueAt = ({ id }: PackageProgram): Ms => nextProbeAt(context, name, programState, id);
   const [due] = programsOfPackage(world.cluster, name)
     .filter((program) => programState.unseen.includes(program.id) && now >= dueAt(program))

@@ -1,0 +1,57 @@
+/** Tests a simulated cluster whose packages are batched, and whose reports do not fit in one heartbeat. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parseFault } from '../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../drivers/simulator/lab.js';
+import { manyPackagesNetwork } from '../bench/network.js';
+
+const COUNT = 150;
+let evaluatedResults = 0;
+const lab = new SimulatorLab({
+  stepped: (_node, input) => {
+    if ((input.kind === 'check-answered' || input.kind === 'program-changed') && !input.hasMore) evaluatedResults++;
+  },
+});
+
+async function runningAfter(ms: number, node: string): Promise<string[]> {
+  await lab.runUntil(lab.now() + ms);
+  const { packages } = (await lab.status('gamma'))!;
+  return packages.filter((one) => one.state === 'running' && one.node === node).map(({ name }) => name);
+}
+
+beforeAll(async () => {
+  await lab.build(manyPackagesNetwork(COUNT));
+  for (const daemon of lab.network.daemons.values()) daemon.start();
+  lab.begin();
+});
+afterAll(() => lab.destroy());
+
+test('all packages start, and their results are evaluated in a few batches', async () => {
+  expect(await runningAfter(5000, 'alpha')).toHaveLength(COUNT);
+  expect(evaluatedResults).toBeLessThan(20);
+});
+
+test('the other nodes know the placement of every package that alpha reports', () => {
+  const { peers, record } = lab.network.daemons.get('gamma')!.node!.state.membership;
+  const reported = Object.values(peers['alpha']!.standing!.jobs).map(({ epoch }) => epoch);
+  expect(reported).toEqual(Object.values(record.document!.placements).map(({ epoch }) => epoch));
+});
+
+test('the last package fails over alone when its health check fails', async () => {
+  await lab.injectFault(parseFault(`service-off alpha p${COUNT - 1}`));
+  expect(await runningAfter(8000, 'beta')).toEqual([`p${COUNT - 1}`]);
+});
+
+test('a package whose epoch does not fit in the heartbeat fails over when its program keeps dying', async () => {
+  for (let i = 0; i < 4 && (await lab.programs('alpha', 'p140')) > 0; i++) {
+    await lab.injectFault(parseFault('program-die alpha p140 1'));
+    await lab.runUntil(lab.now() + 1000);
+  }
+  expect(await runningAfter(1000, 'beta')).toContain('p140');
+});
+
+test('all packages fail over after a power loss, without a lost lease or a split brain', async () => {
+  await lab.injectFault(parseFault('power-off alpha'));
+  expect(await runningAfter(2500, 'beta')).toHaveLength(COUNT);
+  expect(lab.journal().filter(({ to }) => to === 'suspended')).toEqual([]);
+  expect(lab.overlaps()).toEqual([]);
+});
