@@ -1,7 +1,5 @@
 /** Measures the effect on clients of applying a configuration file and of replacing the daemons one at a time. */
-import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { stringify } from 'yaml';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { buildRelease } from '../release.js';
 import { parseChoiceOption, parseCountOption, parseBenchOptions, type Bench } from './bench.js';
@@ -17,6 +15,7 @@ import {
 import { startBenchLab, destroyLab } from './outage.js';
 import { formatSpread, formatBenchTable } from './table.js';
 import { timelineSince } from './takeover.js';
+import { applyConfig } from './packages.js';
 
 const PARTS = ['apply', 'restart', 'release'] as const;
 const MOVED_BUDGET_MS = 100;
@@ -41,11 +40,6 @@ class Fixture {
     readonly lab: NamespacesLab,
     readonly log: (line: string) => void,
   ) {}
-
-  async operate(node: string, ...words: string[]): Promise<void> {
-    const { code, stderr } = await this.lab.runCommand(node, words);
-    if (code !== 0) throw new Error(`${node}: baton ${words.join(' ')}: ${stderr}`);
-  }
 
   async waitUntilHealthy(): Promise<void> {
     for (const end = this.lab.now() + HEALTHY_WITHIN_MS; this.lab.now() < end; await sleep(100)) {
@@ -92,12 +86,7 @@ class Fixture {
 async function applyAll(fixture: Fixture, run: number): Promise<void> {
   for (const [i, what] of CONFIG_CHANGES.entries()) {
     const node = INITIAL_NODES[(run + i) % INITIAL_NODES.length]!;
-    const path = fixture.lab.pathOf(node, 'next.yaml');
-    writeFileSync(
-      path,
-      stringify({ cluster: 'drill', key: fixture.lab.pathOf(node, 'cluster.key'), ...configAfterChange(what) }),
-    );
-    await fixture.measure(what, () => fixture.operate(node, 'apply', path, '--no-rehearsal'));
+    await fixture.measure(what, () => applyConfig(fixture.lab, node, configAfterChange(what)));
   }
 }
 

@@ -35,7 +35,7 @@ export const IDLE_CASES: readonly IdleCase[] = [
 ];
 
 /** Returns the PID of the daemon in the namespace. */
-function daemonIn(namespace: string): number {
+export function daemonIn(namespace: string): number {
   const { stdout } = spawnSync('ip', ['netns', 'pids', namespace], { encoding: 'utf8' });
   const pid = stdout.split('\n').find((text) => {
     if (text === '') return false;

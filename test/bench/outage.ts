@@ -65,7 +65,7 @@ export async function destroyLab(lab: ScenarioTestEnvironment): Promise<void> {
 const SHORTEST_MS = 5;
 
 /** Returns the longest gap that ends after `since`, or 0 if the prober reported none. */
-function longestGap(lab: ScenarioTestEnvironment, since: number, address = ALPHA_ADDRESS): number {
+export function longestGap(lab: ScenarioTestEnvironment, since: number, address = ALPHA_ADDRESS): number {
   const gaps = lab.probes().flatMap((probe) => (probe.address === address ? probe.gaps : []));
   return Math.max(0, ...gaps.filter((gap) => gap.toMs > since).map((gap) => gap.toMs - gap.fromMs));
 }

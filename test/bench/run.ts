@@ -21,6 +21,8 @@ import { scaleBench } from './scale.js';
 import { simulatorBench } from './simulator.js';
 import { takeoverBench } from './takeover-bench.js';
 import { storageBench } from './storage.js';
+import { packagesBench } from './packages.js';
+import { memoryBench } from './memory.js';
 
 const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
@@ -33,6 +35,8 @@ const BENCHES: Record<string, Bench> = {
   storage: storageBench,
   mac: macBench,
   gate: gateBench,
+  packages: packagesBench,
+  memory: memoryBench,
   scale: scaleBench,
   simulator: simulatorBench,
   'what-if': whatIfBench,
