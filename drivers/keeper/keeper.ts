@@ -4,6 +4,7 @@
  * marks it as gone, or `program-unsent`.
  */
 import { resolve } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
 import { secretValues, redactSecrets } from '../../src/core/secret.js';
@@ -94,6 +95,8 @@ export class KeeperClient {
       if (!this.#isClosed && this.#connection === null) await this.#connect();
       if (this.#isClosed) this.close();
       else work();
+      // A failover may queue hundreds of commands, and the control socket and the arbiter must not wait for them all.
+      await setImmediate();
     });
   }
 
