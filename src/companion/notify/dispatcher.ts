@@ -9,7 +9,8 @@ import type { CompanionEvent } from '../../client/document.js';
 import type { Ms } from '../../core/input.js';
 import type { NotificationMessage } from './message.js';
 import { emptyOutbox, isSubscribedTo, nextMessageToSend, enqueueMessage, type Outbox } from './outbox.js';
-import { deliverMessage, type DeliveryFailure, type Receiver } from './receiver.js';
+import { attemptTimeoutMs, deliverMessage, type DeliveryFailure, type Receiver } from './receiver.js';
+import { deferMail, dueDeferredMail, isSuspended, suspendDelivery } from './retry.js';
 import type { NotifyStateStore } from './store.js';
 
 export interface DispatcherContext {
@@ -22,6 +23,10 @@ export interface DispatcherContext {
 const RETRY_DELAYS_MS: readonly Ms[] = [1000, 2000, 4000, 8000, 15_000, 30_000];
 /** The number of consecutive failures that raises an alarm. One or two failures do not. */
 const ALARM_AFTER = 3;
+/** An attempt that takes this long raises the alarm while it continues. */
+const SLOW_ATTEMPT_MS = 60_000;
+/** A mail that the server has received this often without confirming it is not sent again. */
+const UNCONFIRMED_COPIES_MAX = 3;
 /**
  * Delivery waits at most this long for the state to be saved, because a hung disk must not delay the message that
  * reports it.
@@ -49,7 +54,8 @@ export class NotificationDispatcher {
     state.outboxes = Object.fromEntries(receivers.map(({ name }) => [name, state.outboxes[name] ?? emptyOutbox()]));
     // Clear the stored delivery error at startup. Otherwise the alarm about a rejected message would stay raised until
     // the next message is sent, whatever the operator does.
-    for (const outbox of Object.values(state.outboxes)) if (outbox.sending === null) outbox.trouble = null;
+    for (const outbox of Object.values(state.outboxes))
+      if (outbox.sending === null && !outbox.deferred?.length) outbox.trouble = null;
   }
 
   /**
@@ -86,32 +92,75 @@ export class NotificationDispatcher {
   async #drain(receiver: Receiver): Promise<void> {
     const outbox = this.#outboxOf(receiver);
     const { signal } = this.#closed;
-    let failures = 0;
+    if (isSuspended(outbox, receiver, Date.now())) return;
+    let [failures, timeouts, copies] = [0, 0, 0];
     for (let message; (message = nextMessageToSend(outbox, receiver, Date.now())) !== null;) {
       await this.#store();
       if (signal.aborted) return;
-      const failure = await deliverMessage(receiver, message, signal);
+      const [startedAt, withinMs] = [performance.now(), attemptTimeoutMs(receiver, timeouts)];
+      const failure = await this.#attempt(receiver, message, withinMs);
       if (signal.aborted) return;
-      if (failure === null || failure.isFinal) {
-        failures = 0;
+      if (failure?.isDenied) return this.#suspend(receiver, failure);
+      if (failure?.isUnconfirmed) copies++;
+      if (failure === null || failure.isFinal || failure.deferred || copies >= UNCONFIRMED_COPIES_MAX) {
+        failures = copies = 0;
         this.#finish(receiver, message, failure);
         continue;
       }
+      // A timer can fire slightly before its time by this clock.
+      timeouts = performance.now() - startedAt > 0.9 * withinMs ? timeouts + 1 : 0;
       if (++failures >= ALARM_AFTER && outbox.sending !== null) outbox.trouble = failure.text;
       await this.#store();
       const pause = this.#retryDelaysMs[failures - 1] ?? this.#retryDelaysMs.at(-1);
       if (await sleep(pause, false, { signal }).catch(() => true)) return;
     }
+    await this.#retryDeferred(receiver);
   }
 
-  #finish(receiver: Receiver, { id, event, text }: NotificationMessage, rejection: DeliveryFailure | null): void {
+  #attempt(receiver: Receiver, message: NotificationMessage, withinMs: Ms): Promise<DeliveryFailure | null> {
+    const timer = setTimeout(() => {
+      const outbox = this.#outboxOf(receiver);
+      if (message.event === 'notify' || outbox.sending === null) return;
+      outbox.trouble ??= `the receiver has not confirmed a message within ${SLOW_ATTEMPT_MS / 1000} s`;
+      void this.#store();
+    }, SLOW_ATTEMPT_MS);
+    return deliverMessage(receiver, message, this.#closed.signal, withinMs).finally(() => clearTimeout(timer));
+  }
+
+  #suspend(receiver: Receiver, { text }: DeliveryFailure): Promise<void> {
+    const outbox = this.#outboxOf(receiver);
+    const minutes = suspendDelivery(outbox, receiver, Date.now()) / 60_000;
+    outbox.trouble = `access was denied, so delivery is suspended for ${minutes} minutes or until the receiver's settings change: ${text}`;
+    return this.#store();
+  }
+
+  /** Retries at most one deferred mail, so that new messages take precedence. */
+  async #retryDeferred(receiver: Receiver): Promise<void> {
+    const outbox = this.#outboxOf(receiver);
+    const { signal } = this.#closed;
+    const due = dueDeferredMail(outbox, Date.now());
+    if (due === undefined || signal.aborted) return;
+    const failure = await deliverMessage(receiver, due.message, signal, undefined, due.recipients);
+    if (signal.aborted) return;
+    if (failure?.isDenied) return this.#suspend(receiver, failure);
+    const isDone = failure === null || failure.isFinal || failure.isUnconfirmed;
+    deferMail(outbox, due.message, isDone ? [] : (failure.deferred ?? due.recipients), Date.now());
+    if (failure === null && !outbox.deferred?.length) outbox.trouble = null;
+    await this.#store();
+  }
+
+  #finish(receiver: Receiver, message: NotificationMessage, failure: DeliveryFailure | null): void {
+    const { id, event, text } = message;
     const outbox = this.#outboxOf(receiver);
     outbox.sending = null;
+    delete outbox.suspended;
+    if (failure?.deferred) deferMail(outbox, message, failure.deferred, Date.now());
     // The `notify` alarm reports failed deliveries. If the rejected message was itself about that alarm, do not raise
     // it again, because that could loop forever.
-    if (rejection === null) outbox.trouble = null;
+    if (failure === null) outbox.trouble = null;
     else if (event !== 'notify')
-      outbox.trouble = `the receiver rejected a message, which was then discarded: ${rejection.text}`;
+      outbox.trouble = `${failure.isFinal ? 'the receiver rejected a message, which was then discarded: ' : ''}${failure.text}`;
+    const rejection = failure?.deferred ? null : failure;
     const evidence = { receiver: receiver.name, id, message: event, ...(rejection && { text: text.slice(0, 500) }) };
     this.#context.note({ event: 'notify', cause: rejection === null ? 'sent' : 'rejected', evidence });
     void this.#store();

@@ -17,6 +17,18 @@ export interface Outbox {
   sentAt: Partial<Record<Lane, number[]>>;
   /** The reason why delivery to the receiver fails, or null if it works. */
   trouble: string | null;
+  /** It is set after the receiver has denied access. `settings` is a hash of the receiver's settings at that time. */
+  suspended?: { at: number; delayMs: number; settings: string };
+  /** The mails that only some recipients have got. They are kept apart, so that one full mailbox delays nobody else. */
+  deferred?: DeferredMail[];
+}
+
+export interface DeferredMail {
+  message: NotificationMessage;
+  recipients: string[];
+  attempts: number;
+  /** The time of the last attempt. */
+  at: number;
 }
 
 /**

@@ -7,7 +7,12 @@ import { receiverSecrets } from '../../config/redaction/secrets.js';
 import type { Ms } from '../../core/input.js';
 import { REDACTED_PLACEHOLDER } from '../../core/secret.js';
 import { truncateText, type NotificationMessage } from './message.js';
-import { MessageRejectedError } from './transport/rejected.js';
+import {
+  AccessDeniedError,
+  MessageRejectedError,
+  PartialDeliveryError,
+  UnconfirmedDeliveryError,
+} from './transport/rejected.js';
 
 /**
  * A configured receiver with its name, such as `webhook hooks.example.com`. The name contains no secret, and stays the
@@ -20,9 +25,22 @@ export interface DeliveryFailure {
   text: string;
   /** Whether the receiver will never accept this message, although it may accept others. */
   isFinal: boolean;
+  /** Whether the receiver refused this client or its password. */
+  isDenied?: true;
+  /** Whether the message may have arrived nevertheless. */
+  isUnconfirmed?: true;
+  /** It is set if some recipients of a mail got it, and lists those of the others that may accept it later. */
+  deferred?: string[];
 }
 
 const ANSWERS_WITHIN_MS: Ms = 15_000;
+/** Each stage of SMTP has its own timeout. This limit only ends a session whose server trickles out a reply. */
+const MAIL_SESSION_MAX_MS: Ms = 1_800_000;
+
+/** Returns the time limit of an attempt. It grows after timeouts, so that a slow receiver can confirm the message in the end. */
+export function attemptTimeoutMs({ kind }: NotifyDestination, earlierTimeouts = 0): Ms {
+  return kind === 'mail' ? MAIL_SESSION_MAX_MS : ANSWERS_WITHIN_MS * 2 ** Math.min(earlierTimeouts, 2);
+}
 
 export function namedReceivers(notify: readonly Notification[]): Receiver[] {
   const names = notify.map((it) => `${it.kind} ${destinationLabel(it)}`);
@@ -52,7 +70,8 @@ export async function deliverMessage(
   to: NotifyDestination,
   message: NotificationMessage,
   signal?: AbortSignal,
-  withinMs = ANSWERS_WITHIN_MS,
+  withinMs = attemptTimeoutMs(to),
+  recipients?: string[],
 ): Promise<DeliveryFailure | null> {
   const ending = new AbortController();
   const end = (): void => ending.abort();
@@ -64,7 +83,7 @@ export async function deliverMessage(
     ),
   );
   try {
-    await Promise.race([late, send(to, message, ending.signal)]);
+    await Promise.race([late, send(to, message, ending.signal, recipients)]);
     return null;
   } catch (error) {
     // A host with several addresses fails with an AggregateError that has one error per address and no message of its
@@ -74,6 +93,9 @@ export async function deliverMessage(
     return {
       text: truncateText(escapeControlCharacters(redacted.trim()), 300),
       isFinal: error instanceof MessageRejectedError,
+      ...(error instanceof AccessDeniedError && { isDenied: true }),
+      ...(error instanceof UnconfirmedDeliveryError && { isUnconfirmed: true }),
+      ...(error instanceof PartialDeliveryError && { deferred: error.deferred }),
     };
   } finally {
     clearTimeout(timer);
@@ -86,12 +108,17 @@ export async function deliverMessage(
  * Sends through the receiver's transport, which is loaded only if it is used. Each transport closes its connections
  * when `signal` is aborted.
  */
-async function send(to: NotifyDestination, message: NotificationMessage, signal: AbortSignal): Promise<void> {
+async function send(
+  to: NotifyDestination,
+  message: NotificationMessage,
+  signal: AbortSignal,
+  recipients?: string[],
+): Promise<void> {
   switch (to.kind) {
     case 'webhook':
       return (await import('./transport/webhook.js')).send(to, message, signal);
     case 'mail':
-      return (await import('./transport/mail.js')).send(to, message, signal);
+      return (await import('./transport/mail.js')).send(to, message, signal, recipients);
     case 'syslog':
       return (await import('./transport/syslog.js')).send(to, message, signal);
     case 'snmp':

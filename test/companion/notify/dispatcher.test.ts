@@ -4,15 +4,11 @@ import { createServer } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
-import { NotificationDispatcher } from '../../../src/companion/notify/dispatcher.js';
 import { deliverMessage } from '../../../src/companion/notify/receiver.js';
-import { NotifyStateStore } from '../../../src/companion/notify/store.js';
 import { send } from '../../../src/companion/notify/transport/mail.js';
-import { makeMessage, parseReceivers, scratchFolder } from './samples.js';
-
-const soon = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 30_000, interval: 10 });
+import { makeMessage, openDispatcher, parseReceivers, scratchFolder, soon } from './samples.js';
 
 /** Starts a webhook server that responds with `status`. With status 0, it never responds. */
 async function hookThatAnswers(status: number) {
@@ -30,18 +26,6 @@ async function hookThatAnswers(status: number) {
   await once(server, 'listening');
   hook.entry = `webhook: 'http://127.0.0.1:${(server.address() as AddressInfo).port}/Hunter2'`;
   return hook;
-}
-
-async function openDispatcher(folder: string, ...entries: string[]) {
-  const [store, alarms, notes] = [new NotifyStateStore(folder), [] as (string | null)[], [] as string[]];
-  await store.load();
-  const office = new NotificationDispatcher(
-    parseReceivers(...entries),
-    { store, alarm: (text) => alarms.push(text), note: ({ cause }) => notes.push(cause) },
-    [20],
-  );
-  onTestFinished(() => office.close());
-  return { office, alarms, notes, store };
 }
 
 test('a message is retried under the same ID until it is delivered, in order and across a restart, with an alarm in the meantime', async () => {
@@ -103,6 +87,22 @@ test('the notifier skips past events that no receiver subscribed to, so a receiv
   office.dispatch([makeMessage('nic-down')]);
   await office.close();
   expect((await openDispatcher(folder, entry)).store.state.cursor).toEqual({ time: 'after' });
+});
+
+test('HTTP status 401 suspends delivery only if a password was sent', async () => {
+  const { entry } = await hookThatAnswers(401);
+  const receivers = parseReceivers(entry, entry.replace('//', '//me:wrong@'));
+  const failures = await Promise.all(receivers.map((to) => deliverMessage(to, makeMessage('nic-down'))));
+  expect(failures.map((it) => it!.isDenied)).toEqual([undefined, true]);
+});
+
+test('a syslog server that keeps the connection open has received the message', async () => {
+  const server = createTcpServer({ allowHalfOpen: true }).listen(0, '127.0.0.1');
+  server.on('connection', (socket) => onTestFinished(() => void socket.destroy()));
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const [to] = parseReceivers(`syslog: 'tcp://127.0.0.1:${(server.address() as AddressInfo).port}'`);
+  expect(await deliverMessage(to!, makeMessage('nic-down'))).toBeNull();
 });
 
 test('a mail that is aborted before the connection is established is never sent', async () => {

@@ -2,11 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
 import type { NotifyEvent } from '../../../src/config/model/notify-events.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { createMessage, type NotificationMessage } from '../../../src/companion/notify/message.js';
 import { namedReceivers, type Receiver } from '../../../src/companion/notify/receiver.js';
+import { NotificationDispatcher } from '../../../src/companion/notify/dispatcher.js';
+import { NotifyStateStore } from '../../../src/companion/notify/store.js';
 import { TWO_NODE_CONFIG } from '../../config/two-nodes.js';
 
 export const configWithReceivers = (...entries: string[]): string =>
@@ -27,4 +29,24 @@ export function scratchFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'baton-notify-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
   return folder;
+}
+
+export const soon = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 30_000, interval: 10 });
+
+export async function openDispatcher(folder: string, ...entries: string[]) {
+  const [store, alarms, notes] = [new NotifyStateStore(folder), [] as (string | null)[], [] as string[]];
+  await store.load();
+  const office = new NotificationDispatcher(
+    parseReceivers(...entries),
+    { store, alarm: (text) => alarms.push(text), note: ({ cause }) => notes.push(cause) },
+    [20],
+  );
+  onTestFinished(() => office.close());
+  return { office, alarms, notes, store };
+}
+
+/** Moves the wall clock for the rest of the test. The clock keeps running, and timers are not affected. */
+export function shiftWallClock(offsetMs: number): void {
+  const clock = vi.spyOn(Date, 'now').mockImplementation(() => new Date().getTime() + offsetMs);
+  onTestFinished(() => clock.mockRestore());
 }

@@ -18,6 +18,9 @@ interface DeliveryResult {
   tookMs: number;
 }
 
+/** The daemon waits many minutes for a mail server, which is too long for a person at a terminal. */
+const MAIL_TIMEOUT_MS = 60_000;
+
 export default class NotifyTest extends BatonCommand {
   static override summary = 'Send a test notification to the configured receivers';
   static override description =
@@ -49,7 +52,7 @@ export default class NotifyTest extends BatonCommand {
     const receivers = selectReceivers(namedReceivers(cluster.notify), args.receiver ?? '', flags.config);
     const message = testMessage(cluster.name, flags.severity);
     const progress = new ProgressLine();
-    progress.show('Waiting up to 15 s for the receivers');
+    progress.show('Waiting up to 15 s for the receivers, or 60 s for a mail server');
     const tried = await Promise.all(receivers.map((it) => attempt(it, message))).finally(() => progress.end());
     const paint = colorizerFor(process.stdout);
     for (const { receiver, outcome, why, tookMs } of tried) {
@@ -94,7 +97,7 @@ function testMessage(cluster: string, severity: Severity): NotificationMessage {
 
 async function attempt(to: Receiver, message: NotificationMessage): Promise<DeliveryResult> {
   const begunAt = performance.now();
-  const failure = await deliverMessage(to, message);
+  const failure = await deliverMessage(to, message, undefined, to.kind === 'mail' ? MAIL_TIMEOUT_MS : undefined);
   const tried = { receiver: to.name, tookMs: Math.round(performance.now() - begunAt) };
   if (failure !== null) return { ...tried, outcome: 'failed', why: failure.text };
   const isUnanswered = to.kind === 'snmp' ? !to.inform : to.kind === 'syslog' && !/^(?:tcp:|\/)/.test(to.server);

@@ -1,8 +1,8 @@
 /** Delivers a message as an SNMPv2c trap or inform, as defined in docs/samples/BATON-MIB.txt. */
-import { lookup } from 'node:dns/promises';
 import snmp from 'net-snmp';
 import type { SnmpDestination } from '../../../config/model/notification.js';
 import { messageHeadline, truncateText, type NotificationMessage } from '../message.js';
+import { lookupHost } from './host-lookup.js';
 
 /** The base OID is under netSnmpPlaypen, which Net-SNMP leaves free for anyone, because baton has no enterprise number. */
 const BATON_OID = '1.3.6.1.4.1.8072.9999.9999.7789';
@@ -11,7 +11,7 @@ const NOTIFICATIONS = { raised: 1, over: 2, happened: 3 };
 const TEXT_MAX = 600;
 
 export async function send(to: SnmpDestination, message: NotificationMessage, signal: AbortSignal): Promise<void> {
-  const { address, family } = await lookup(to.host);
+  const { address, family } = (await lookupHost(to.host))[0]!;
   signal.throwIfAborted();
   const transport = family === 6 ? 'udp6' : 'udp4';
   // The library sends informs to `trapPort` too.

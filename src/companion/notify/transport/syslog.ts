@@ -3,15 +3,16 @@
  * syslog socket.
  */
 import { createSocket } from 'node:dgram';
-import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { SYSLOG_FACILITIES, type SyslogDestination } from '../../../config/model/notification.js';
 import { urlHostWithoutBrackets, parseServerUrl } from '../../../config/values/server-url.js';
 import { messageHeadline, truncateText, type NotificationMessage } from '../message.js';
+import { lookup, lookupHost } from './host-lookup.js';
 
 const LEVELS = { critical: 2, warning: 4, notice: 5, info: 6 };
 const LINE_MAX = 900;
+const CLOSE_WAIT_MS = 2000;
 /** The `logger` program from util-linux is used because Node cannot write to a Unix datagram socket. */
 const LOGGER = '/usr/bin/logger';
 
@@ -37,7 +38,7 @@ export async function send(to: SyslogDestination, message: NotificationMessage, 
 }
 
 async function sendUdp(host: string, port: number, line: string, signal: AbortSignal): Promise<void> {
-  const { address, family } = await lookup(host);
+  const { address, family } = (await lookupHost(host))[0]!;
   signal.throwIfAborted();
   const socket = createSocket({ type: family === 6 ? 'udp6' : 'udp4', signal });
   await new Promise<void>((resolve, reject) =>
@@ -47,9 +48,10 @@ async function sendUdp(host: string, port: number, line: string, signal: AbortSi
 
 /**
  * Sends the line over TCP and waits for the server to close. Syslog has no acknowledgment, so that is the best sign
- * that the server has read everything.
+ * that the server has read everything. A server need not close, however, and must not get the line again for that.
  */
 async function sendTcp(host: string, port: number, line: string, signal: AbortSignal): Promise<void> {
-  const socket = connect({ host, port, signal }).resume();
+  const socket = connect({ host, port, lookup, signal }).resume();
+  socket.once('finish', () => socket.setTimeout(CLOSE_WAIT_MS, () => socket.destroy()));
   await once(socket.end(`${line}\n`), 'close');
 }

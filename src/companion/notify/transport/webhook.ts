@@ -5,7 +5,8 @@ import { request as http, STATUS_CODES, type IncomingMessage } from 'node:http';
 import { request as https } from 'node:https';
 import type { WebhookDestination } from '../../../config/model/notification.js';
 import type { NotificationMessage } from '../message.js';
-import { MessageRejectedError } from './rejected.js';
+import { lookup } from './host-lookup.js';
+import { AccessDeniedError, MessageRejectedError } from './rejected.js';
 
 /**
  * These status codes reject the message itself. All others, including 401 and 404, may go away once the receiver is
@@ -23,6 +24,7 @@ export async function send(
   const request = (url.startsWith('https:') ? https : http)(url, {
     method: 'POST',
     agent: false,
+    lookup,
     signal,
     headers: {
       'Content-Type': 'application/json',
@@ -37,6 +39,8 @@ export async function send(
   const [{ statusCode = 0 }] = (await once(request, 'response')) as [IncomingMessage];
   if (statusCode >= 200 && statusCode < 300) return;
   const text = `the server responded with HTTP ${statusCode} ${STATUS_CODES[statusCode] ?? ''}`;
+  const hasPassword = /^Basic /i.test(String(request.getHeader('Authorization')));
+  if (statusCode === 401 && hasPassword) throw new AccessDeniedError(text);
   throw REJECTIONS.includes(statusCode) ? new MessageRejectedError(text) : new Error(text);
 }
 
