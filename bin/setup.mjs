@@ -73,6 +73,7 @@ const TO_TEST = {
   'nfs-cat': 'libnfs-utils',
   rpcbind: 'rpcbind',
   promtool: 'prometheus',
+  'prometheus-alertmanager': 'prometheus-alertmanager',
   snmptrapd: 'snmptrapd',
   rsyslogd: 'rsyslog',
   rsync: 'rsync',

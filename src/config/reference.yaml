@@ -436,6 +436,12 @@ notify:
   # webhook.url: The URL to send notifications to.
   # webhook.secret: A secret with which baton signs each request. Default: requests are not signed.
   # webhook.headers: Additional HTTP headers for each request.
+  # webhook.format: The service for which requests are written. baton 0.2.0 does not accept this key. Default: `baton`.
+  # webhook.routingKey: The integration key, which the format `pagerduty` requires.
+  # webhook.template: A request body of your own, in which placeholders such as `{{text}}` stand for the fields of the
+  #   message. It cannot be combined with `format`. baton 0.2.0 does not accept this key.
+  # webhook.contentType: The media type of `template`, which determines how values are escaped. Default:
+  #   `application/json`.
   - webhook: { url: 'http://127.0.0.1:9000/alert', secret: change-me, headers: { X-Team: ops } }
     # severity: The lowest severity that this receiver gets. Default: `info`.
     severity: info

@@ -53,7 +53,14 @@ function publicFields<const Key extends string>(...keys: Key[]): Record<Key, 'pu
 export const TRANSPORT_FIELDS: {
   readonly [To in NotifyDestination as To['kind']]: Readonly<Record<Exclude<keyof To, 'kind'>, Secrecy>>;
 } = {
-  webhook: { secret: 'secret', headers: 'values', url: 'url' },
+  webhook: {
+    secret: 'secret',
+    headers: 'values',
+    url: 'url',
+    routingKey: 'secret',
+    template: 'secret',
+    ...publicFields('format', 'contentType'),
+  },
   mail: { password: 'secret', server: 'login', ...publicFields('to', 'from', 'user') },
   syslog: publicFields('server', 'facility'),
   snmp: { community: 'community', ...publicFields('host', 'port', 'inform') },

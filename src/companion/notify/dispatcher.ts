@@ -7,8 +7,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pluralize } from '../../render/text/words.js';
 import type { CompanionEvent } from '../../client/document.js';
 import type { Ms } from '../../core/input.js';
-import type { NotificationMessage } from './message.js';
-import { emptyOutbox, isSubscribedTo, nextMessageToSend, enqueueMessage, type Outbox } from './outbox.js';
+import { tracksAlerts } from '../../config/model/notification.js';
+import { ALERT_REFRESH_MS } from './format/alerts.js';
+import { elapsedWallMs } from './incident.js';
+import { createDigestMessage, type NotificationMessage } from './message.js';
+import {
+  emptyOutbox,
+  isSubscribedTo,
+  nextAlertToSend,
+  nextMessageToSend,
+  enqueueMessage,
+  type Outbox,
+} from './outbox.js';
 import { attemptTimeoutMs, deliverMessage, type DeliveryFailure, type Receiver } from './receiver.js';
 import { deferMail, dueDeferredMail, isSuspended, suspendDelivery } from './retry.js';
 import type { NotifyStateStore } from './store.js';
@@ -42,6 +52,8 @@ export class NotificationDispatcher {
   /** The deliveries in progress, keyed by receiver name. */
   readonly #deliveries = new Map<string, Promise<void>>();
   readonly #closed = new AbortController();
+  /** For each Alertmanager, the time at which its alerts were last repeated, and the number of consecutive failures. */
+  readonly #refreshes = new Map<string, { at: number; failures: number }>();
   #alarm: string | null | undefined;
 
   /** Messages that were queued for a receiver that is no longer configured are dropped. */
@@ -60,20 +72,24 @@ export class NotificationDispatcher {
 
   /**
    * Queues the messages, saves the state, and sends what is due. It must also be called periodically without new
-   * messages.
+   * messages. `firing` returns the alerts that are open at the time of its call.
    */
-  dispatch(newMessages: NotificationMessage[] | Readonly<Record<string, NotificationMessage[]>>): void {
+  dispatch(
+    newMessages: NotificationMessage[] | Readonly<Record<string, NotificationMessage[]>>,
+    firing: () => NotificationMessage[] = () => [],
+  ): void {
     for (const receiver of this.#receivers) {
       // An array goes to all receivers. Otherwise each receiver gets the messages listed under its name.
       const messages = Array.isArray(newMessages) ? newMessages : (newMessages[receiver.name] ?? []);
       if (messages.length > 0) this.#context.store.markEventsConsumed();
       const outbox = this.#outboxOf(receiver);
-      // An unreachable receiver is not sent a notification about its own failure.
-      const isPointless = ({ event }: NotificationMessage): boolean => event === 'notify' && outbox.trouble !== null;
+      // An unreachable receiver is not sent a notification about its own failure, but an open alert must be resolved.
+      const isPointless = ({ event, state }: NotificationMessage): boolean =>
+        event === 'notify' && outbox.trouble !== null && !(state === 'over' && tracksAlerts(receiver));
       for (const message of messages)
         if (isSubscribedTo(receiver, message) && !isPointless(message)) enqueueMessage(outbox, message);
       if (this.#deliveries.has(receiver.name)) continue;
-      const round = this.#drain(receiver).finally(() => this.#deliveries.delete(receiver.name));
+      const round = this.#drain(receiver, firing).finally(() => this.#deliveries.delete(receiver.name));
       this.#deliveries.set(receiver.name, round);
     }
     void this.#store();
@@ -89,12 +105,13 @@ export class NotificationDispatcher {
     return this.#context.store.state.outboxes[name]!;
   }
 
-  async #drain(receiver: Receiver): Promise<void> {
+  async #drain(receiver: Receiver, firing: () => NotificationMessage[]): Promise<void> {
     const outbox = this.#outboxOf(receiver);
     const { signal } = this.#closed;
     if (isSuspended(outbox, receiver, Date.now())) return;
     let [failures, timeouts, copies] = [0, 0, 0];
-    for (let message; (message = nextMessageToSend(outbox, receiver, Date.now())) !== null;) {
+    const next = tracksAlerts(receiver) ? nextAlertToSend : nextMessageToSend;
+    for (let message; (message = next(outbox, receiver, Date.now())) !== null;) {
       await this.#store();
       if (signal.aborted) return;
       const [startedAt, withinMs] = [performance.now(), attemptTimeoutMs(receiver, timeouts)];
@@ -114,7 +131,26 @@ export class NotificationDispatcher {
       const pause = this.#retryDelaysMs[failures - 1] ?? this.#retryDelaysMs.at(-1);
       if (await sleep(pause, false, { signal }).catch(() => true)) return;
     }
-    await this.#retryDeferred(receiver);
+    if (receiver.kind === 'mail') await this.#retryDeferred(receiver);
+    if (receiver.kind === 'webhook' && receiver.format === 'alertmanager') await this.#refreshAlerts(receiver, firing);
+  }
+
+  /** Repeats the open alerts in one request. It is never queued, so it cannot revive an alert after its recovery. */
+  async #refreshAlerts(receiver: Receiver, firing: () => NotificationMessage[]): Promise<void> {
+    const outbox = this.#outboxOf(receiver);
+    const { signal } = this.#closed;
+    const { at, failures } = this.#refreshes.get(receiver.name) ?? { at: 0, failures: 0 };
+    if (signal.aborted || elapsedWallMs(at, Date.now()) < ALERT_REFRESH_MS) return;
+    const alerts = firing().filter((it) => isSubscribedTo(receiver, it));
+    if (alerts.length === 0) return;
+    const refresh = { at: Date.now(), failures: 0 };
+    this.#refreshes.set(receiver.name, refresh);
+    const failure = await deliverMessage(receiver, createDigestMessage(alerts, 0), signal);
+    if (signal.aborted) return;
+    if (failure?.isDenied) return this.#suspend(receiver, failure);
+    if (failure === null) outbox.trouble = null;
+    else if ((refresh.failures = failures + 1) >= ALARM_AFTER) outbox.trouble = failure.text;
+    await this.#store();
   }
 
   #attempt(receiver: Receiver, message: NotificationMessage, withinMs: Ms): Promise<DeliveryFailure | null> {

@@ -101,6 +101,7 @@ export class EventReporter {
   #lastCopyFailure: { id: string; at: Ms; event: NotifyEvent } | null = null;
   #reporter = { name: '', isLed: false, since: 0 };
   #firstUpdateAt: Ms | null = null;
+  readonly #alertIds = new WeakMap<NotificationMessage, string>();
 
   /** The reporter modifies `book` in place. Each run of the daemon has one reporter. */
   constructor(book: ReporterState, origin: MessageOrigin, nodeTimeoutMs: Ms) {
@@ -149,8 +150,40 @@ export class EventReporter {
       const timers = this.#timers.get(key) ?? { seenAt: now, goneAt: null, leftAt: -Infinity };
       this.#timers.set(key, timers);
       timers.goneAt = present.some((it) => it.key === key) ? null : (timers.goneAt ?? now);
-      return timers.goneAt === null ? this.#raise(entry, timers, status) : this.#end(key, timers.goneAt, status, wall);
+      const messages =
+        timers.goneAt === null ? this.#raise(entry, timers, status) : this.#end(key, timers.goneAt, status, wall);
+      if (entry.over !== null) for (const message of messages) this.#alertIds.set(message, this.#alertId(key, entry));
+      return messages;
     });
+  }
+
+  /** Returns one of this reporter's messages in the form for a receiver that tracks alerts. */
+  asAlert(message: NotificationMessage): NotificationMessage {
+    return { ...message, alert: this.#alertIds.get(message) ?? message.id };
+  }
+
+  /** Returns the reported problems that are still present, and whose end this node would report. */
+  firingAlerts(status: NodeStatus): NotificationMessage[] {
+    return Object.entries(this.#state.troubles)
+      .filter(
+        ([key, it]) => it.over !== null && this.#timers.get(key)?.goneAt === null && this.#isResponsible(it, status),
+      )
+      .map(([key, it]) => ({ ...this.#raisedMessage(it), alert: this.#alertId(key, it) }));
+  }
+
+  #alertId(key: string, { id, isShared, news }: TrackedCondition): string {
+    const { cluster, sender } = this.#origin;
+    // A failed file copy was first reported as an event, under that event's ID.
+    return COPY_PROBLEM_EVENTS.includes(news.event) ? id : hashId(cluster, isShared ? '' : sender, key);
+  }
+
+  /**
+   * The node that reported a problem's start also reports its end. If that node is gone, the node that notifies for
+   * the cluster (normally the coordinator) does it instead.
+   */
+  #isResponsible({ teller }: TrackedCondition, { node, peers }: NodeStatus): boolean {
+    const isOrphan = !peers.some((it) => it.node === teller && it.health === 'alive');
+    return teller === node || (teller !== null && isOrphan && this.#reporter.name === node);
   }
 
   /**
@@ -213,13 +246,15 @@ export class EventReporter {
     if (!isDue && !reminds) return [];
     entry.teller = entry.isShared && !reminds ? reporter : node;
     timers.leftAt = entry.teller === node ? -Infinity : now;
-    if (entry.teller !== node) return [];
-    const time = new Date(entry.beganAt).toISOString();
-    return [createMessage(this.#origin, entry.news, { id: entry.id, time, state: 'raised' })];
+    return entry.teller === node ? [this.#raisedMessage(entry)] : [];
+  }
+
+  #raisedMessage({ id, news, beganAt }: TrackedCondition): NotificationMessage {
+    return createMessage(this.#origin, news, { id, time: new Date(beganAt).toISOString(), state: 'raised' });
   }
 
   #end(key: string, goneAt: Ms, status: NodeStatus, wall: number): NotificationMessage[] {
-    const { node, now, peers } = status;
+    const { now } = status;
     const entry = this.#state.troubles[key]!;
     const { id, news, over, teller, beganAt } = entry;
     const isInherited = this.#timers.get(key)!.seenAt === this.#firstUpdateAt;
@@ -228,11 +263,7 @@ export class EventReporter {
     if (teller !== null && !isOver) return [];
     delete this.#state.troubles[key];
     this.#timers.delete(key);
-    // The node that reported a problem's start also reports its end. If that node is gone, the node that notifies for
-    // the cluster (normally the coordinator) does it instead.
-    const isOrphan = !peers.some((it) => it.node === teller && it.health === 'alive');
-    const isMine = teller === node || (teller !== null && isOrphan && this.#reporter.name === node);
-    if (!isMine || over === null) return [];
+    if (!this.#isResponsible(entry, status) || over === null) return [];
     const endedAt = wall - (now - goneAt);
     const lasted = formatTimeSpan(endedAt - beganAt);
     const text =

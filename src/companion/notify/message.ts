@@ -52,6 +52,8 @@ export interface NotificationMessage extends Omit<NotificationContent, 'event'> 
   console?: string;
   /** In a digest, the combined messages, with the oldest first. */
   messages?: NotificationMessage[];
+  /** Identifies the problem on every node, whatever its clock says. Only receivers that track alerts get this field. */
+  alert?: string;
 }
 
 export type MessageOrigin = Pick<NotificationMessage, 'cluster' | 'sender' | 'console'>;
@@ -113,6 +115,22 @@ export function endWithPeriod(text: string): string {
 export function truncateText(text: string, max: number): string {
   const characters = [...text];
   return characters.length <= max ? text : `${characters.slice(0, max - 3).join('')}...`;
+}
+
+/** Truncates the text to a length in UTF-8, without splitting a character. */
+export function truncateBytes(text: string, max: number): string {
+  if (Buffer.byteLength(text) <= max) return text;
+  return `${text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(max - 3)).read)}...`;
+}
+
+/** Returns the parts of the message for a person to read. */
+export function messageParagraphs({ summary, text, impact, action, console: link }: NotificationMessage): string[] {
+  return [
+    summary ?? text,
+    impact && `Effect on clients: ${impact}`,
+    action && `What to do: ${action}`,
+    link && `Web console: ${link}`,
+  ].filter((part): part is string => Boolean(part));
 }
 
 /**

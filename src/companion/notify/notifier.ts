@@ -3,7 +3,7 @@
  * I/O, so that the tests can run it against the simulator.
  */
 import type { JournalLine } from '../../client/document.js';
-import type { Notification } from '../../config/model/notification.js';
+import { tracksAlerts, type Notification } from '../../config/model/notification.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
@@ -66,9 +66,13 @@ const REJOINS_MS = 10_000;
  * unless they subscribe to an event by name.
  */
 export function wantsGroupedIncidents(to: Notification): boolean {
+  if (tracksAlerts(to)) return false;
   if (to.group !== undefined) return to.group;
   if (to.events?.some((selector) => Object.hasOwn(NOTIFY_EVENTS, selector))) return false;
-  return to.kind === 'mail' || (to.kind === 'webhook' && CHAT_HOSTS.test(new URL(to.url).hostname));
+  return (
+    to.kind === 'mail' ||
+    (to.kind === 'webhook' && (to.format !== undefined || CHAT_HOSTS.test(new URL(to.url).hostname)))
+  );
 }
 
 export class Notifier {
@@ -101,6 +105,11 @@ export class Notifier {
     return this.#groups.size > 0;
   }
 
+  /** Returns the problems that this node has to keep firing in Alertmanager. */
+  firingAlerts(status: NodeStatus): NotificationMessage[] {
+    return this.#reporter.firingAlerts(status);
+  }
+
   isBusy(now: number): boolean {
     const groups = [...this.#groups.values()];
     return this.#reporter.isBusy || this.#grouping.held.length > 0 || groups.some((it) => it.isBusy(now));
@@ -114,7 +123,10 @@ export class Notifier {
     const events = lines.flatMap((line) => this.#reporter.read(line, status));
     if (isCurrent) events.push(...this.#reporter.update(status, now));
     const deliveries: MessagesByReceiver = Object.fromEntries(
-      this.#options.receivers.map(({ name }) => [name, events]),
+      this.#options.receivers.map((to) => [
+        to.name,
+        tracksAlerts(to) ? events.map((it) => this.#reporter.asAlert(it)) : events,
+      ]),
     );
     if (!this.hasGroups) return deliveries;
     const direct = events.filter((message) => this.#routeEvent(message, status, now));

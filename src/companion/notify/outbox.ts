@@ -4,7 +4,8 @@
  */
 import { DEFAULT_NOTIFY_RATE_LIMIT, type NotifyFilter } from '../../config/model/notification.js';
 import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS, SEVERITIES, type NotifyEvent } from '../../config/model/notify-events.js';
-import { createDigestMessage, type NotificationMessage } from './message.js';
+import { pluralize } from '../../render/text/words.js';
+import { createDigestMessage, createMessage, hashId, type NotificationMessage } from './message.js';
 
 export interface Outbox {
   /** The message that is being delivered. It stays unchanged until it is accepted, so that each attempt has the same ID. */
@@ -39,6 +40,8 @@ const LANES = ['critical', 'warning', 'other'] as const;
 type Lane = (typeof LANES)[number];
 
 export const OUTBOX_CAPACITY = 200;
+/** Alerts cannot be combined, and one fault can open and resolve an alert for every package. */
+const ALERT_OUTBOX_CAPACITY = 2000;
 
 export function emptyOutbox(): Outbox {
   return { sending: null, waiting: [], dropped: 0, sentAt: {}, trouble: null };
@@ -75,7 +78,7 @@ export function isSubscribedTo(
 export function enqueueMessage(outbox: Outbox, message: NotificationMessage): void {
   const { waiting } = outbox;
   waiting.push(message);
-  if (waiting.length <= OUTBOX_CAPACITY) return;
+  if (waiting.length <= (message.alert === undefined ? OUTBOX_CAPACITY : ALERT_OUTBOX_CAPACITY)) return;
   const least = SEVERITIES.find((severity) => waiting.some((it) => it.severity === severity));
   const oldest = waiting.findIndex((it) => it.severity === least);
   waiting.splice(oldest, 1);
@@ -91,6 +94,25 @@ export function withdrawMessage(outbox: Outbox, id: string): boolean {
   const index = outbox.waiting.findIndex((it) => it.id === id);
   if (index >= 0) outbox.waiting.splice(index, 1);
   return index >= 0;
+}
+
+/**
+ * Replaces `nextMessageToSend` for a receiver that tracks alerts. Messages go singly and in order, because a late
+ * recovery would resolve the next occurrence of its problem.
+ */
+export function nextAlertToSend(outbox: Outbox): NotificationMessage | null {
+  const [oldest] = outbox.waiting;
+  if (outbox.sending === null && oldest !== undefined && outbox.dropped > 0) {
+    const { cluster, sender, id, time } = oldest;
+    const text = `${sender} dropped ${pluralize(outbox.dropped, 'message')} because its queue was full, so alerts may be missing or remain open.`;
+    outbox.sending = createMessage(
+      { cluster, sender },
+      { event: 'notify', text },
+      { id: hashId(id, 'dropped'), time, state: 'happened' },
+    );
+    outbox.dropped = 0;
+  }
+  return (outbox.sending ??= outbox.waiting.shift() ?? null);
 }
 
 /**

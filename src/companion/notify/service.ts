@@ -70,7 +70,9 @@ async function watch(
     status = fresh?.status ?? status;
     if (lines.length > 0) state.cursor = lines.at(-1)!;
     state.cursor ??= { time: new Date().toISOString() };
-    dispatcher.dispatch(notifier.update(lines, status, Date.now(), fresh !== null));
+    dispatcher.dispatch(notifier.update(lines, status, Date.now(), fresh !== null), () =>
+      notifier.firingAlerts(status),
+    );
     if (feed.isOver) return;
     const idleMs = notifier.hasGroups ? GROUPED_POLL_MS : IDLE_POLL_MS;
     await feed.wait(notifier.isBusy(Date.now()) ? BUSY_POLL_MS : idleMs);

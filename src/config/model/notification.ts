@@ -11,6 +11,28 @@ export interface WebhookDestination {
   /** The secret with which each request is signed. */
   secret?: string;
   headers?: Record<string, string>;
+  /** The service for which the request is written. It defaults to `baton`, which sends the message itself. */
+  format?: (typeof WEBHOOK_FORMATS)[number];
+  /** The integration key for the format `pagerduty`. */
+  routingKey?: string;
+  /** The request body, with placeholders for the fields of the message. */
+  template?: string;
+  /** The media type of the template. It defaults to `application/json`. */
+  contentType?: TemplateContentType;
+}
+
+export const WEBHOOK_FORMATS = ['baton', 'alertmanager', 'slack', 'mattermost', 'teams', 'ntfy', 'pagerduty'] as const;
+export const TEMPLATE_CONTENT_TYPES = [
+  'application/json',
+  'application/x-www-form-urlencoded',
+  'application/xml',
+  'text/plain',
+] as const;
+export type TemplateContentType = (typeof TEMPLATE_CONTENT_TYPES)[number];
+
+/** Returns whether the receiver keeps an alert open for each problem, and does its own grouping and rate limiting. */
+export function tracksAlerts({ format }: { kind?: string; format?: string | undefined }): boolean {
+  return format === 'alertmanager' || format === 'pagerduty';
 }
 
 export interface MailDestination {

@@ -3,6 +3,9 @@ import * as z from 'zod';
 import {
   DEFAULT_NOTIFY_RATE_LIMIT,
   SYSLOG_FACILITIES,
+  TEMPLATE_CONTENT_TYPES,
+  WEBHOOK_FORMATS,
+  tracksAlerts,
   type NotifyDestination,
   type SyslogFacility,
   type Notification,
@@ -16,6 +19,7 @@ import {
 } from '../model/notify-events.js';
 import { closestMatch, joinWithOr } from '../problem.js';
 import { parseServerUrl } from '../values/server-url.js';
+import { templateProblem } from '../values/webhook-template.js';
 import * as field from './value-schemas.js';
 import { unionSchemaByValueType, choice, mapping, oneOrMore, parsedString, integerInRange } from './value-schemas.js';
 
@@ -32,7 +36,28 @@ const hook = mapping({
       'a mapping from headers to their values',
     )
     .optional(),
-});
+  format: choice(...WEBHOOK_FORMATS).optional(),
+  routingKey: field.nonEmptyString.optional(),
+  template: z.string('a string; put a JSON template in quotes').min(1, 'a string that is not empty').optional(),
+  contentType: choice(...TEMPLATE_CONTENT_TYPES).optional(),
+})
+  .refine(
+    (it) => (it.format === 'pagerduty') === (it.routingKey !== undefined),
+    field.multiKeyValidationOptions('the format pagerduty needs a routingKey, and no other format accepts one'),
+  )
+  .refine(
+    (it) => it.format === undefined || it.template === undefined,
+    field.multiKeyValidationOptions('set either format or template, but not both'),
+  )
+  .refine(
+    (it) => it.contentType === undefined || it.template !== undefined,
+    field.multiKeyValidationOptions('the key contentType applies only to a template'),
+  )
+  .superRefine(({ template, contentType = 'application/json' }, context) => {
+    // A file whose secrets have been replaced with asterisks must remain valid.
+    const problem = template === undefined || /^\*+$/.test(template) ? null : templateProblem(template, contentType);
+    if (problem !== null) context.addIssue({ code: 'custom', ...field.multiKeyValidationOptions(problem) });
+  });
 const webhook = unionSchemaByValueType('a URL, or a mapping with url and secret', {
   text: field.url.transform((url): z.output<typeof hook> => ({ url })),
   mapping: hook,
@@ -111,6 +136,12 @@ export const notificationSchema = mapping({
     field.multiKeyValidationOptions(
       'the key user applies only to an exec receiver; put the user name for a mail server under mail',
     ),
+  )
+  .refine(
+    (it) => !tracksAlerts(it.webhook ?? {}) || !(it.group || it.digest || it.limit),
+    field.multiKeyValidationOptions(
+      'Alertmanager and PagerDuty need each alert separately, so remove group, digest and limit',
+    ),
   );
 
 type Written = z.output<typeof notificationSchema>;
@@ -134,8 +165,25 @@ function composeDestination(written: Written): NotifyDestination {
   const kind = KINDS.find((key) => written[key] !== undefined)!;
   switch (kind) {
     case 'webhook': {
-      const { url, secret, headers } = written.webhook!;
-      return { kind, url, ...(secret && { secret }), ...(headers && { headers }) };
+      const {
+        url,
+        secret,
+        headers,
+        format = 'baton',
+        routingKey,
+        template,
+        contentType = 'application/json',
+      } = written.webhook!;
+      return {
+        kind,
+        url,
+        ...(secret && { secret }),
+        ...(headers && { headers }),
+        ...(format !== 'baton' && { format }),
+        ...(routingKey && { routingKey }),
+        ...(template && { template }),
+        ...(contentType !== 'application/json' && { contentType }),
+      };
     }
     case 'mail': {
       const { user: login, password, ...rest } = written.mail!;

@@ -3,28 +3,7 @@ import type { JournalLine } from '../../../src/client/document.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { isSubscribedTo } from '../../../src/companion/notify/outbox.js';
 import { emptyReporterState, EventReporter, type ReporterState } from '../../../src/companion/notify/event-reporter.js';
-import type { NodeStatus } from '../../../src/core/status.js';
-
-interface Observation {
-  /** The current coordinator. It is undefined if the cluster has no packages. */
-  coordinator?: string | null;
-  lost?: string[];
-  unheard?: string[];
-  alarms?: [what: string, text: string][];
-}
-
-function statusOf(node: string, now: number, since: number, sight: Observation): NodeStatus {
-  const { coordinator, lost = [], unheard = [], alarms = [] } = sight;
-  const healthOf = (peer: string) => (lost.includes(peer) ? 'lost' : unheard.includes(peer) ? 'unheard' : 'alive');
-  const others = ['alpha', 'beta', 'gamma'].filter((it) => it !== node);
-  const packages = ['web', 'db'].map((name) => ({ name, state: 'running', node: 'beta', addresses: [] }));
-  return {
-    ...{ node, now, nics: [], nets: [], halted: [], packages },
-    peers: others.map((peer) => ({ node: peer, health: healthOf(peer), since })),
-    alarms: alarms.map(([what, text]) => ({ what, text, since })),
-    membership: coordinator === undefined ? null : { coordinator, quorum: coordinator !== null },
-  } as unknown as NodeStatus;
-}
+import { statusOf, type Observation } from './observation.js';
 
 /** Creates a node that saw no problem during its first second, unless `book` already records one. */
 function nodeCalled(node: string, book: ReporterState = emptyReporterState()) {

@@ -11,6 +11,7 @@ import { wantsGroupedIncidents } from '../../../src/companion/notify/notifier.js
 import { configWithReceivers, parseReceivers } from './samples.js';
 
 const mail = (keys: string): string => `mail: { to: a@example.com, from: b@example.com, ${keys} }`;
+const hook = (keys: string): string => `webhook: { url: 'http://hook/', ${keys} }`;
 
 test.each([
   ['{ severity: info }', /exactly one of the keys webhook, mail, syslog, snmp and exec/],
@@ -22,6 +23,12 @@ test.each([
   [mail("server: 'imap://mail'"), /a mail server such as/],
   [mail('server: mail, user: me'), /both user and password/],
   ["webhook: { url: 'http://hook', headers: { 'A B': c } }", /the name of a header/],
+  [hook('format: pagerduty'), /needs a routingKey/],
+  [hook('format: slack, template: "{}"'), /either format or template/],
+  [hook('contentType: text/plain'), /only to a template/],
+  [hook('template: "{{txet}}"'), /unknown placeholder/],
+  [hook('template: "a={{text}}"'), /not valid JSON/],
+  [`{ ${hook('format: alertmanager')}, digest: 1h }`, /each alert separately/],
 ])('the notify entry %s is rejected', (entry, why) => {
   expect(() => parseCluster(configWithReceivers(entry))).toThrow(why);
 });
@@ -34,7 +41,7 @@ test('spelling out the default receiver settings does not change the configurati
   ]);
   const wishes = 'severity: info, except: [], limit: { messages: 20, per: 5m }';
   const full = configWithReceivers(
-    `{ webhook: { url: 'http://hook/a' }, ${wishes} }`,
+    `{ webhook: { url: 'http://hook/a', format: baton }, ${wishes} }`,
     'snmp: { host: nms, inform: false }',
   );
   expect(parseCluster(full).digest).toBe(plain.digest);
@@ -49,6 +56,8 @@ test.each([
   mail("server: 'me:Hunter2@mail:587'"),
   mail('server: mail, user: me, password: Hunter2'),
   'snmp:\n\n# a comment\n      { host: nms, community: Hunter2 }',
+  hook('format: pagerduty, routingKey: Hunter2'),
+  hook(`template: '["Hunter2", {{text}}]'`),
   'exec: [/bin/page, Hunter2]',
 ])('the secret in the notify entry %j is hidden in all output', (entry) => {
   const text = `${configWithReceivers(entry)}# the end\n`;
@@ -70,6 +79,8 @@ test.each([
   ["webhook: 'https://hooks.slack.com/services/a'", true],
   ["webhook: 'https://hook/a'", false],
   ["{ webhook: 'https://hook/a', group: true }", true],
+  [hook('format: ntfy'), true],
+  [hook('format: alertmanager'), false],
   ['exec: [/bin/page]', false],
   ['snmp: { host: nms }', false],
 ])(

@@ -1,7 +1,13 @@
 /** Delivers a message as a plain text email. */
 import MailComposer from 'nodemailer/lib/mail-composer';
 import type { MailDestination } from '../../../config/model/notification.js';
-import { summaryAndImpact, messageHeadline, truncateText, type NotificationMessage } from '../message.js';
+import {
+  summaryAndImpact,
+  messageHeadline,
+  messageParagraphs,
+  truncateText,
+  type NotificationMessage,
+} from '../message.js';
 import { submitMail } from './smtp.js';
 
 const SUBJECT_MAX = 160;
@@ -31,13 +37,10 @@ export async function send(
 }
 
 export function mailBody(message: NotificationMessage): string {
-  const { summary, text, impact, action, cluster, time, event, severity, sender, id, package: name } = message;
+  const { cluster, time, event, severity, sender, id, package: name } = message;
   const commands = ['baton status', ...(name === undefined ? [] : [`baton why ${name}`]), 'baton events'];
   const paragraphs = [
-    summary ?? text,
-    impact && `Effect on clients: ${impact}`,
-    action && `What to do: ${action}`,
-    message.console && `Web console: ${message.console}`,
+    ...messageParagraphs(message),
     [`For more information, run these commands on ${sender}:`, ...commands.map((it) => `    ${it}`)].join('\n'),
     [
       `cluster:  ${cluster}`,
@@ -47,5 +50,5 @@ export function mailBody(message: NotificationMessage): string {
       `id:       ${id}`,
     ].join('\n'),
   ];
-  return `${paragraphs.filter(Boolean).join('\n\n')}\n`;
+  return `${paragraphs.join('\n\n')}\n`;
 }

@@ -1,9 +1,10 @@
-/** Delivers a message as JSON in an HTTP POST request. */
+/** Delivers a message in an HTTP POST request. */
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { request as http, STATUS_CODES, type IncomingMessage } from 'node:http';
 import { request as https } from 'node:https';
 import type { WebhookDestination } from '../../../config/model/notification.js';
+import { webhookRequest } from '../format/request.js';
 import type { NotificationMessage } from '../message.js';
 import { lookup } from './host-lookup.js';
 import { AccessDeniedError, MessageRejectedError } from './rejected.js';
@@ -15,19 +16,16 @@ import { AccessDeniedError, MessageRejectedError } from './rejected.js';
 const REJECTIONS = [400, 413, 422];
 
 /** Sends the message. Redirects are not followed, because they would pass headers with tokens to another host. */
-export async function send(
-  { url, secret, headers }: WebhookDestination,
-  message: NotificationMessage,
-  signal: AbortSignal,
-): Promise<void> {
-  const body = JSON.stringify(message);
+export async function send(to: WebhookDestination, message: NotificationMessage, signal: AbortSignal): Promise<void> {
+  const { url, secret, headers } = to;
+  const { body, headers: formatHeaders } = webhookRequest(to, message);
   const request = (url.startsWith('https:') ? https : http)(url, {
     method: 'POST',
     agent: false,
     lookup,
     signal,
     headers: {
-      'Content-Type': 'application/json',
+      ...formatHeaders,
       'User-Agent': 'baton',
       ...headers,
       'Baton-Id': message.id,

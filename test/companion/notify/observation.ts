@@ -1,0 +1,23 @@
+/** Builds the status of a node in a cluster of three from a few observations. */
+import type { NodeStatus } from '../../../src/core/status.js';
+
+export interface Observation {
+  /** The current coordinator. It is undefined if the cluster has no packages. */
+  coordinator?: string | null;
+  lost?: string[];
+  unheard?: string[];
+  alarms?: [what: string, text: string][];
+}
+
+export function statusOf(node: string, now: number, since: number, sight: Observation): NodeStatus {
+  const { coordinator, lost = [], unheard = [], alarms = [] } = sight;
+  const healthOf = (peer: string) => (lost.includes(peer) ? 'lost' : unheard.includes(peer) ? 'unheard' : 'alive');
+  const others = ['alpha', 'beta', 'gamma'].filter((it) => it !== node);
+  const packages = ['web', 'db'].map((name) => ({ name, state: 'running', node: 'beta', addresses: [] }));
+  return {
+    ...{ node, now, nics: [], nets: [], halted: [], packages },
+    peers: others.map((peer) => ({ node: peer, health: healthOf(peer), since })),
+    alarms: alarms.map(([what, text]) => ({ what, text, since })),
+    membership: coordinator === undefined ? null : { coordinator, quorum: coordinator !== null },
+  } as unknown as NodeStatus;
+}
