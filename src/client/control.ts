@@ -44,6 +44,11 @@ const LOCAL_REQUESTS: readonly OperatorRequest['ask'][] = [
 ];
 
 export class Control {
+  /**
+   * Describes for whom this client acts, such as a user of the web console. While it is set, it is sent with every
+   * operator request. batond records it in the event log only if the client runs as root or as batond's own user.
+   */
+  onBehalfOf?: string | undefined;
   readonly #socket: Socket;
   readonly #waiting = new Map<number, (answer: ControlAnswer | null) => void>();
   readonly #sanitize: Sanitizer;
@@ -105,7 +110,11 @@ export class Control {
   }
 
   async ask(request: OperatorRequest): Promise<OperatorAnswer> {
-    const answer = await this.#singleRequest({ ask: 'operator', request }, !LOCAL_REQUESTS.includes(request.ask));
+    const { onBehalfOf } = this;
+    const answer = await this.#singleRequest(
+      { ask: 'operator', request, ...(onBehalfOf !== undefined && { onBehalfOf }) },
+      !LOCAL_REQUESTS.includes(request.ask),
+    );
     if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
     return answer.operator;
   }

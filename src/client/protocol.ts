@@ -21,7 +21,7 @@ export type ControlRequest =
    * announced. The response is `end`.
    */
   | { id: number; ask: 'ready'; warning: number }
-  | { id: number; ask: 'operator'; request: OperatorRequest }
+  | { id: number; ask: 'operator'; request: OperatorRequest; onBehalfOf?: string }
   /** Adds an entry to this node's event log. The response is `end`. */
   | { id: number; ask: 'note'; note: CompanionEvent }
   /**

@@ -48,7 +48,7 @@ const CONTROL_REQUEST_SHAPES: Readonly<Record<ControlRequest['ask'], Shape>> = {
   events: { follow: 'switch', 'last?': 'count', 'after?': 'object' },
   moves: { package: 'text', readyWithinMs: 'bound' },
   ready: { warning: 'count' },
-  operator: {},
+  operator: { 'onBehalfOf?': 'text' },
   note: { note: 'object' },
   file: { pass: 'text', does: 'deed', 'text?': 'text', 'cold?': 'switch', 'confirmMs?': 'duration' },
 };
