@@ -176,12 +176,34 @@ static napi_value is_any_ready(napi_env env, napi_callback_info info) {
   return result;
 }
 
+/*
+ * Implements `peerCredentials(fd)`, which returns a buffer of 32-bit numbers: the PID, user, group and supplementary
+ * groups of a Unix socket's peer.
+ */
+static napi_value peer_credentials(napi_env env, napi_callback_info info) {
+  ARGUMENTS(1);
+  int fd = to_int(env, argv[0]);
+  struct ucred peer;
+  socklen_t groups_size = 0;
+  uint32_t *numbers;
+  napi_value result;
+  if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer})) return throw_errno(env, "getsockopt", errno);
+  /* ERANGE reports the size that is needed. After any other error, the peer counts as having no supplementary groups. */
+  if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &groups_size) && errno != ERANGE) groups_size = 0;
+  if (napi_create_arraybuffer(env, 3 * sizeof *numbers + groups_size, (void **)&numbers, &result) != napi_ok)
+    return throw_errno(env, "getsockopt", ENOMEM);
+  numbers[0] = peer.pid, numbers[1] = peer.uid, numbers[2] = peer.gid;
+  if (groups_size && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, numbers + 3, &groups_size)) return throw_errno(env, "getsockopt", errno);
+  return result;
+}
+
 void define_syscalls(napi_env env, napi_value exports) {
   napi_property_descriptor functions[] = {
       ENTRY("readBatch", read_batch),
       ENTRY("readNames", read_names),
       ENTRY("isAnyReady", is_any_ready),
       ENTRY("ifindex", ifindex),
+      ENTRY("peerCredentials", peer_credentials),
       ENTRY("fillRandomly", fill_randomly),
       ENTRY("setThreadName", set_thread_name),
       ENTRY("setScheduler", set_scheduler),

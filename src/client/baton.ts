@@ -80,6 +80,8 @@ export class Baton {
             after = structuredClone(line);
             yield line;
           }
+        } catch (error) {
+          if (!(error instanceof NoDaemon)) throw error;
         } finally {
           close();
         }

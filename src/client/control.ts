@@ -1,8 +1,10 @@
 /** Implements the client of batond's control socket, which the CLI, the web console and third-party programs use. */
+import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperatorAnswer, OperatorRequest } from '../core/request.js';
 import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
 import { LineSplitter } from './lines.js';
@@ -53,6 +55,8 @@ export class Control {
   readonly #waiting = new Map<number, (answer: ControlAnswer | null) => void>();
   readonly #sanitize: Sanitizer;
   #nextId = 1;
+  /** The reason that batond gave for refusing this connection. It arrives as an error with the ID 0. */
+  #refusal: string | undefined;
 
   private constructor(socket: Socket, sanitize: Sanitizer) {
     this.#socket = socket;
@@ -61,6 +65,7 @@ export class Control {
     socket.setEncoding('utf8').on('data', (piece: string) => {
       for (const line of lines.add(piece)) {
         const answer = JSON.parse(line) as ControlAnswer;
+        if (answer.id === 0 && 'error' in answer) this.#refusal = answer.error;
         this.#waiting.get(answer.id)?.(answer);
       }
     });
@@ -88,13 +93,7 @@ export class Control {
       if (error instanceof NoDaemon) throw error;
       throw new NoDaemon(connectFailureMessage(path, error));
     }
-    const socket = connect(path);
-    await new Promise<void>((resolve, reject) => {
-      socket.once('connect', resolve);
-      socket.once('error', (error) => reject(new NoDaemon(connectFailureMessage(path, error))));
-    });
-    socket.removeAllListeners('error');
-    return new Control(socket, sanitize);
+    return new Control(await openSocket(path), sanitize);
   }
 
   async status(): Promise<DaemonStatus> {
@@ -184,6 +183,7 @@ export class Control {
       for (;;) {
         const answer = queue.shift();
         if (answer === undefined) await new Promise<void>((resolve) => (wake = resolve));
+        else if (answer === null && this.#refusal !== undefined) throw new NoDaemon(this.#refusal);
         else if (answer === null || 'end' in answer) return;
         else if ('error' in answer) throw new Refused(answer.error);
         else yield answer;
@@ -217,7 +217,7 @@ export class Control {
       });
       this.#send({ id, ...request });
     });
-    if (answer === null) throw new NoDaemon('batond closed the connection');
+    if (answer === null) throw new NoDaemon(this.#refusal ?? 'batond closed the connection');
     if ('error' in answer) throw new Refused(answer.error);
     return answer;
   }
@@ -228,11 +228,27 @@ export class Control {
   }
 }
 
+/** Connects to the socket, and retries while other clients fill its queue of new connections. Throws `NoDaemon`. */
+async function openSocket(path: string): Promise<Socket> {
+  const until = performance.now() + ANSWER_TIMEOUT_MS;
+  for (;;) {
+    const socket = connect(path);
+    try {
+      await once(socket, 'connect');
+      return socket;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN' || performance.now() >= until)
+        throw new NoDaemon(connectFailureMessage(path, error));
+    }
+    await sleep(5);
+  }
+}
+
 /** Returns a two-line error message that says why the connection failed and how to fix it. */
 function connectFailureMessage(path: string, error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code;
   if (code === 'EACCES' || code === 'EPERM')
-    return `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups.`;
+    return `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups. For read-only access, set "readGroup: NAME".`;
   return `cannot connect to batond: the control socket ${path} ${reasonOf(error)}\nTo start batond, run: systemctl start batond (or, in the foreground: baton daemon)`;
 }
 

@@ -12,7 +12,9 @@ export class LineSplitter {
    * U+2028, which JSON may contain.
    */
   add(chunk: string): string[] {
-    const lines = (this.#rest + chunk).split('\n');
+    // Only the new chunk is searched, so that a long line takes linear time.
+    const lines = chunk.split('\n');
+    lines[0] = this.#rest + lines[0]!;
     this.#rest = lines.pop()!;
     return lines;
   }

@@ -22,7 +22,7 @@ export type ControlRequest =
    */
   | { id: number; ask: 'ready'; warning: number }
   | { id: number; ask: 'operator'; request: OperatorRequest; onBehalfOf?: string }
-  /** Adds an entry to this node's event log. The response is `end`. */
+  /** Adds an entry to this node's event log. Users other than root can only log their drills. The response is `end`. */
   | { id: number; ask: 'note'; note: CompanionEvent }
   /**
    * Runs a command that changes the configuration, and is answered like an `operator` request. `pass` proves that the
@@ -59,7 +59,7 @@ export type ControlAnswer =
   | { id: number; operator: OperatorAnswer }
   | { id: number; error: string };
 
-/** The longest line that either side accepts, in bytes. It is enough for a status with a thousand NICs. */
+/** The longest line that batond accepts from root, in bytes. Other users have a lower limit. */
 export const CONTROL_LINE_MAX_BYTES = 16 * 1024 * 1024;
 
 export const SOCKET_NAME = 'control.sock';

@@ -278,6 +278,10 @@ export interface Cluster {
   };
   /** The Unix group that may use the control socket. */
   group?: string;
+  /** The Unix group that may only view the cluster. */
+  readGroup?: string;
+  /** The Unix group that may only send health reports. */
+  agentGroup?: string;
   /** The SHA-256 digest of the canonical configuration, in hex. */
   digest: string;
 }

@@ -162,6 +162,8 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
     port: file.port,
     log: omitUndefined({ ...file.log, format: file.log.format === 'text' ? file.log.format : undefined }),
     group: file.group,
+    readGroup: file.readGroup,
+    agentGroup: file.agentGroup,
     record: file.record,
     console: file.console,
     notify: file.notify.map(buildNotificationFromConfig),

@@ -416,6 +416,12 @@ log: { level: info, format: json, file: /var/log/baton/baton.log, keep: 7 }
 # group: A Unix group whose members may run baton commands against the daemon. Default: only root may.
 group: baton
 
+# readGroup: A Unix group whose members may view the cluster, but not change it. Default: none.
+readGroup: baton-read
+
+# agentGroup: A Unix group whose members may only run `baton agent report`. Default: none.
+agentGroup: baton-agent
+
 # record: Whether batond records all its inputs in the state directory, so that `baton scenario replay FILE` can replay
 #   them. Default: `false`.
 record: false

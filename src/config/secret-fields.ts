@@ -166,5 +166,5 @@ export const CONFIG_FILE_SECRECY_RULES: SecrecyRulesByField = {
   watchdog: publicFields('device', 'timeout'),
   log: publicFields('level', 'format', 'file', 'keep'),
   console: publicFields('listen', 'control', 'cert', 'key'),
-  ...publicFields('cluster', 'key', 'fence', 'port', 'group', 'record', 'switches'),
+  ...publicFields('cluster', 'key', 'fence', 'port', 'group', 'readGroup', 'agentGroup', 'record', 'switches'),
 };

@@ -48,6 +48,16 @@ export type ConfigFileRequest =
   | { ask: 'file-apply'; id: ConfigTextId; cold?: boolean; confirmMs?: number }
   | { ask: 'file-keep' };
 
+/** A request with its author, such as `ann (uid 1000)`. batond adds the author, and refuses the field from a client. */
+export type AuthoredRequest = OperatorRequest & { by?: string };
+
+export const AUTHOR_MAX_LENGTH = 200;
+
+/** Returns the author of a request as evidence for an event. It is empty if the author is not known. */
+export function authorOf({ by }: AuthoredRequest): { by?: string } {
+  return by === undefined ? {} : { by };
+}
+
 export const REPORTED_STATES = ['ok', 'degraded', 'failed'] as const;
 export type ReportedState = (typeof REPORTED_STATES)[number];
 

@@ -66,6 +66,8 @@ export type JournalEvent =
   | 'link-locked'
   | 'link-unlocked'
   | 'operator'
+  /** This node received an order on its control socket. The evidence `by` names the author. */
+  | 'request'
   | 'stalled'
   /**
    * This event is logged only with `--shadow`, in which baton only observes. It lists the steps that baton would have

@@ -30,6 +30,7 @@ import { packageVersion } from '../config/version.js';
 import { DaemonAlarms } from './alarms.js';
 import { MainThreadServices } from './main-thread-services.js';
 import { ControlServer } from './control/control-server.js';
+import { withOrderLog } from './control/order-log.js';
 import { EngineHandle } from './engine/engine-handle.js';
 import type { EngineSettings, ClusterKeysById } from './engine/engine-port.js';
 import { ConfigFileCoordinator } from './revisions/config-file-coordinator.js';
@@ -251,11 +252,15 @@ class Daemon {
 
   async #openSocket(): Promise<ControlServer> {
     const { config, runDir, shadow } = this.#options;
+    const ask = withOrderLog(
+      (request) => this.#engine.ask(request),
+      (entry) => this.#journal.add({ at: monotonicMs(), ...entry }),
+    );
     const server = await ControlServer.open(runDir, {
       status: () => this.#status(),
       clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
-      ask: (request) => this.#engine.ask(request),
-      file: shadow ? REJECT_CONFIG_REQUESTS : createConfigRequestHandler(runDir, this.#files, this.#engine),
+      ask,
+      file: shadow ? REJECT_CONFIG_REQUESTS : createConfigRequestHandler(runDir, this.#files, ask),
       listeners: (input) => this.#engine.send({ ask: 'listeners', input }),
       note: (note) => this.#journal.add({ ...note, at: monotonicMs() }),
       last: (count) => this.#journal.last(count),

@@ -12,9 +12,9 @@ import { packagesWithPrograms } from '../core/placement/programs.js';
 import type { DaemonAlarms } from './alarms.js';
 import { CompanionSupervisor } from './companion.js';
 import type { ControlServer } from './control/control-server.js';
+import { RoleGroups } from './control/role-groups.js';
 import type { EngineHandle } from './engine/engine-handle.js';
 import { watchPrerequisites } from '../host/prerequisites.js';
-import { retryGroupLookupUntilFound } from '../host/group.js';
 import type { DaemonOptions } from './startup/preflight.js';
 import { runConfigReaderProcess } from './startup/reader.js';
 import type { MainThreadActionRunner } from './runners.js';
@@ -34,7 +34,7 @@ export class MainThreadServices {
   #cluster: Cluster | null = null;
   #arbiterClient: Promise<ArbiterClient | null> = Promise.resolve(null);
   #server: ControlServer | null = null;
-  #stopGroupWatch = (): void => undefined;
+  #roleGroups: RoleGroups | null = null;
   #stopPrerequisiteWatch = (): void => undefined;
 
   constructor(context: MainThreadContext) {
@@ -57,16 +57,17 @@ export class MainThreadServices {
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
     if (!shadow && cluster.fenceAgents.length > 0) runners.openLauncher();
     if (!isDeepEqual(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
-    if (before?.group !== cluster.group) this.#shareSocketWithGroup();
+    this.#roleGroups?.applyConfig(cluster);
     this.#configureCompanion();
     this.#stopPrerequisiteWatch();
     this.#stopPrerequisiteWatch = watchPrerequisites(cluster, node, (input) => engine.send({ ask: 'take', input }));
   }
 
-  /** Makes the control socket available to the configured group, and starts the companion process that uses it. */
+  /** Makes the control socket available to the configured groups, and starts the companion process that uses it. */
   attachControlServer(server: ControlServer): void {
     this.#server = server;
-    this.#shareSocketWithGroup();
+    this.#roleGroups = new RoleGroups(server, this.#context.alarms);
+    if (this.#cluster !== null) this.#roleGroups.applyConfig(this.#cluster);
     this.#configureCompanion();
   }
 
@@ -80,7 +81,7 @@ export class MainThreadServices {
 
   async close(): Promise<void> {
     this.#stopPrerequisiteWatch();
-    this.#stopGroupWatch();
+    this.#roleGroups?.close();
     await this.#companion.close();
   }
 
@@ -93,25 +94,6 @@ export class MainThreadServices {
     const cluster = this.#cluster;
     if (shadow || cluster === null || this.#server === null) return;
     this.#companion.applyConfig({ cluster, node, config, runDir, stateDir });
-  }
-
-  #shareSocketWithGroup(): void {
-    const { alarms } = this.#context;
-    const [server, group] = [this.#server, this.#cluster?.group];
-    this.#stopGroupWatch();
-    alarms.clear('group');
-    server?.restrictToRoot();
-    if (server === null || group === undefined) return;
-    const refuse = (why: string): void => alarms.raise('group', why);
-    const share = (gid: number): void => {
-      try {
-        server.grantGroupAccess(gid);
-        alarms.clear('group');
-      } catch (error) {
-        refuse(`batond cannot give the group ${group} access to the control socket: ${(error as Error).message}`);
-      }
-    };
-    this.#stopGroupWatch = retryGroupLookupUntilFound(group, share, refuse);
   }
 
   /** Reads the fence agents' metadata in the background, because the agents can be slow to answer. */

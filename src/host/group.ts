@@ -1,5 +1,5 @@
 /**
- * Looks up the group that may use the control socket in the host's name service: local files, or LDAP and similar
+ * Looks up the groups that may use the control socket in the host's name service: local files, or LDAP and similar
  * sources.
  */
 import { execFile } from 'node:child_process';
@@ -7,6 +7,10 @@ import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Cluster } from '../config/cluster.js';
 import type { Ms } from '../core/input.js';
+
+/** The configuration keys that name a group. */
+const GROUP_KEYS = ['group', 'readGroup', 'agentGroup'] as const;
+export type GroupKey = (typeof GROUP_KEYS)[number];
 
 export interface UnixGroupProblem {
   severity: 'error';
@@ -54,9 +58,13 @@ function parseGid(lines: string, group: string): number | null {
   return line === undefined || !Number.isInteger(gid) ? null : gid;
 }
 
-export async function checkSocketGroup({ group }: Cluster): Promise<UnixGroupProblem[]> {
-  const found = group === undefined ? 0 : await lookUpGroupId(group);
-  return typeof found === 'number' ? [] : [found];
+export async function checkSocketGroup(cluster: Cluster): Promise<UnixGroupProblem[]> {
+  const check = async (key: GroupKey): Promise<UnixGroupProblem[]> => {
+    const group = cluster[key];
+    const found = group === undefined ? 0 : await lookUpGroupId(group);
+    return typeof found === 'number' ? [] : [{ ...found, text: found.text.replace(/^group/, key) }];
+  };
+  return (await Promise.all(GROUP_KEYS.map(check))).flat();
 }
 
 /**

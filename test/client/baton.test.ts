@@ -103,7 +103,7 @@ test('if batond exits before answering, the client resends an "ok" health report
   await open();
   const lost = { reason: new NoDaemon('batond closed the connection') };
   expect(await outcomes).toMatchObject([{ status: 'fulfilled' }, lost, lost]);
-  expect(asked.slice(3)).toEqual([{ ask: 'agent-report', package: 'web', state: 'ok' }]);
+  expect(asked.slice(3)).toMatchObject([{ ask: 'agent-report', package: 'web', state: 'ok' }]);
 });
 
 test('whenMoved and callsTo reject unknown packages and invalid time limits', async () => {

@@ -80,7 +80,9 @@ describe('control socket', () => {
     ]);
     expect([first, second]).toEqual([status, status]);
     expect(answer).toEqual({ ok: true, text: 'done' });
-    expect(asked).toEqual([{ ask: 'link-switch', net: 'public', to: 'eth1', dryRun: true }]);
+    expect(asked).toEqual([
+      { ask: 'link-switch', net: 'public', to: 'eth1', dryRun: true, by: expect.stringMatching(/uid \d+/) },
+    ]);
     control.close();
   });
 

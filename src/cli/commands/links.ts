@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
 import type { Cluster } from '../../config/cluster.js';
-import { readClusterFile } from '../../config/parse.js';
 import type { HeartbeatPathStatus } from '../../core/status.js';
 import { BatonCommand, EXIT } from '../command.js';
+import { readConfigOrAskDaemon } from '../readable-config.js';
 import { measureConnectivity } from '../../render/text/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { linksText, connectivityMatrixText, type NetworkConnectivity } from '../../render/text/links-text.js';
@@ -35,7 +35,7 @@ export default class Links extends BatonCommand {
           for (const line of ['', ...heartbeatPathTable(paths, daemon.status.alarms, paint)]) this.log(line);
         return { node: daemon.status.node, nics: nicsToJson(daemon, Date.now()), paths };
       }
-      const cluster = this.clusterFile(flags.config);
+      const cluster = await this.clusterFile(flags.config, flags['run-dir']);
       const { daemon, matrices: matrix } = await measureConnectivity(control, cluster);
       for (const [i, one] of matrix.entries()) {
         if (i > 0) this.log('');
@@ -50,9 +50,9 @@ export default class Links extends BatonCommand {
    * Reads the configuration, or returns null if it cannot. The configuration is needed only to list NICs from which no
    * frame has arrived yet.
    */
-  private clusterFile(path: string): Cluster | null {
+  private async clusterFile(path: string, runDir: string): Promise<Cluster | null> {
     try {
-      return readClusterFile(path).cluster;
+      return (await readConfigOrAskDaemon(path, runDir)).cluster;
     } catch {
       return null;
     }

@@ -1,7 +1,6 @@
 import { Flags } from '@oclif/core';
 import { NoDaemon, type Control } from '../../client/control.js';
 import type { Cluster } from '../../config/cluster.js';
-import { readClusterFile } from '../../config/parse.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import { testFencing, type FenceTestResult } from '../../daemon/fence-test.js';
 import { listHostNics } from '../../host/host.js';
@@ -17,6 +16,7 @@ import {
   type PingTest,
   type PingTestOptions,
 } from '../echo/ping-tests.js';
+import { readConfigOrAskDaemon } from '../readable-config.js';
 import { measureConnectivity } from '../../render/text/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { pingTestText } from '../output/ping-test-text.js';
@@ -65,7 +65,9 @@ export default class Test extends BatonCommand {
 
   async run(): Promise<TestResult> {
     const { flags } = await this.parse(Test);
-    const { cluster } = readClusterFile(flags.config);
+    const { cluster, isRedacted } = await readConfigOrAskDaemon(flags.config, flags['run-dir']);
+    if (isRedacted && cluster.fenceAgents.length > 0)
+      this.logToStderr(`baton: the fence agents are not tested, because this user cannot read ${flags.config}`);
     const nets = cluster.nets.map(({ name }) => name);
     if (flags.net !== undefined && !nets.includes(flags.net))
       throw new CommandFailure(unknownNameMessage('network', flags.net, nets), EXIT.usage);
@@ -75,7 +77,7 @@ export default class Test extends BatonCommand {
       return null;
     });
     try {
-      return await this.test(cluster, control, flags);
+      return await this.test(isRedacted ? { ...cluster, fenceAgents: [] } : cluster, control, flags);
     } finally {
       control?.close();
     }

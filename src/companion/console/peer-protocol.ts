@@ -40,7 +40,7 @@ const NODE_LOCAL_EVENTS: ReadonlySet<JournalEvent> = new Set<JournalEvent>([
   ...(['node-started', 'node-stopping', 'stalled', 'lease', 'gate', 'fencing', 'unfencing'] as const),
   ...(['nic-health', 'port', 'cabling', 'clash', 'rival', 'address-conflict', 'mended'] as const),
   ...(['switch-started', 'switch-done', 'switch-failed', 'switch-refused', 'link-locked', 'link-unlocked'] as const),
-  ...(['program', 'check', 'operator', 'console', 'drill', 'copy', 'notify'] as const),
+  ...(['program', 'check', 'operator', 'request', 'console', 'drill', 'copy', 'notify'] as const),
 ]);
 
 export function isNodeLocalEvent({ event, cause }: NodeLogEntry): boolean {

@@ -55,7 +55,7 @@ export async function runAndMeasureDrillMove(
       const ofThisRun = journal.slice(journal.findLastIndex(({ event }) => event === 'node-started') + 1);
       const lines = ofThisRun.filter((line) => line.package === name && line.at >= askedAt);
       return {
-        leg: { from, to, ...measure(lines, askedAt, status.now) },
+        leg: { from, to, ...measureDrillMove(lines, askedAt, status.now) },
         epoch: findPackageStatus(status, name)!.epoch,
       };
     }
@@ -68,7 +68,11 @@ export async function runAndMeasureDrillMove(
  * Measures one move of a drill from the event log. If a flood of output has pushed its entries out of the log, the
  * request's start and end times are used instead, so the result is never too short.
  */
-function measure(lines: readonly JournalLine[], askedAt: Ms, doneAt: Ms): Omit<DrillMoveMeasurement, 'from' | 'to'> {
+export function measureDrillMove(
+  lines: readonly JournalLine[],
+  askedAt: Ms,
+  doneAt: Ms,
+): Omit<DrillMoveMeasurement, 'from' | 'to'> {
   const serviceEvents = lines.filter(isAvailabilityChangeEntry);
   const at = (line: (typeof serviceEvents)[number] | undefined, otherwise: Ms): Ms =>
     Math.max(askedAt, line ? phaseStartTime(line) : otherwise);

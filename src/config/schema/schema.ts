@@ -233,6 +233,8 @@ export function clusterSchema(nets: readonly string[]) {
       port: integerInRange(1, 65_535).default(7789),
       log: log.prefault({}),
       group: field.nonEmptyString.optional(),
+      readGroup: field.nonEmptyString.optional(),
+      agentGroup: field.nonEmptyString.optional(),
       record: booleanValue.default(false),
       console: webConsoleSchema.optional(),
       notify: z.array(notificationSchema, 'a list such as [{ webhook: "http://127.0.0.1:9000/alert" }]').default([]),

@@ -10,7 +10,7 @@ import { findPeerKeyOrConfigMismatchAlarm } from '../health/foreign-heartbeats.j
 import type { Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import { isClusterRequest } from '../request-fields.js';
-import type { OperatorAnswer, ClusterRequest, OperatorRequest } from '../request.js';
+import { authorOf, type OperatorAnswer, type ClusterRequest, type OperatorRequest } from '../request.js';
 import { addDryRunStepsToAnswer } from './dry-run.js';
 import {
   extraTimeoutForMoveListeners,
@@ -59,7 +59,7 @@ export function acceptClusterRequest(context: PlacementStageContext, id: number,
   }
   const asked: PendingRequest = {
     id,
-    request: request.ask === 'cluster-run' ? withoutForce(request) : request,
+    request: request.ask === 'cluster-run' ? { ...withoutForce(request), ...authorOf(request) } : request,
     at: currentPlacements(context, request),
     since: now,
     sentAt: NEVER,

@@ -10,7 +10,7 @@ import * as health from '../health/monitor.js';
 import { FAR_FUTURE } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
-import type { OperatorAnswer } from '../request.js';
+import { authorOf, type OperatorAnswer } from '../request.js';
 import { whyPackageCannotRunOnNode } from './eligibility.js';
 import * as membership from '../membership/member.js';
 import { packageStopsAndStartsInPlan } from './dry-run.js';
@@ -252,7 +252,12 @@ function finish(context: PlacementStageContext, task: OperatorRequestTask, answe
   const { ask, dryRun } = task.request;
   if (dryRun !== true) {
     const evidence = { asked: task.node, done: answer.ok, text: answer.text, tookMs: context.now - task.since };
-    logEvent(context, { event: 'operator', cause: ask, ...aboutOf(task), evidence });
+    logEvent(context, {
+      event: 'operator',
+      cause: ask,
+      ...aboutOf(task),
+      evidence: { ...evidence, ...authorOf(task.request) },
+    });
   }
   for (const [key, one] of Object.entries(context.state.tasks)) if (one === task) sendTaskResponse(context, key, task);
 }

@@ -3,7 +3,7 @@
  * `request` and `outcome`).
  */
 import { FIELD_TYPES, isClusterRequestName, listRequestFields } from '../request-fields.js';
-import type { OperatorAnswer, ClusterRequest } from '../request.js';
+import { AUTHOR_MAX_LENGTH, type OperatorAnswer, type ClusterRequest } from '../request.js';
 import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
 
 export interface ForwardedRequest {
@@ -27,7 +27,10 @@ export interface ForwardedResponse {
 
 /** Encodes a forwarded request. Returns null if it does not fit in one heartbeat part. */
 export function encodeForwardedRequest(forwarded: ForwardedRequest): Uint8Array | null {
-  return encodeJsonPart(forwarded);
+  // The author is omitted if there is no room for it. The forwarding node has already logged it.
+  return (
+    encodeJsonPart(forwarded) ?? encodeJsonPart({ ...forwarded, request: { ...forwarded.request, by: undefined } })
+  );
 }
 
 /** Encodes a response. If it is too long, its data is dropped first and then its text is truncated. */
@@ -68,7 +71,7 @@ export function decodeForwardedResponse(bytes: Uint8Array): ForwardedResponse | 
 /** Validates a value as a cluster request and keeps only the allowed fields. Returns null if it is not a valid request. */
 export function parseClusterRequest(value: unknown): ClusterRequest | null {
   if (!isRecord(value)) return null;
-  const { ask, to } = value;
+  const { ask, to, by } = value;
   if (!isClusterRequestName(ask)) return null;
   // Reject a request whose `to` is not a string, even if this kind of request does not use `to`.
   if (to !== undefined && typeof to !== 'string') return null;
@@ -82,6 +85,7 @@ export function parseClusterRequest(value: unknown): ClusterRequest | null {
     if (!FIELD_TYPES[type].fits(field) && !(type === 'duration' && field === Infinity)) return null;
     request[name] = field;
   }
+  if (typeof by === 'string') request['by'] = by.slice(0, AUTHOR_MAX_LENGTH);
   return request as ClusterRequest;
 }
 

@@ -4,10 +4,10 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT_TOKEN_FILE_NAME, type ConfigFileCommand } from '../../client/protocol.js';
 import type { OperatorAnswer } from '../../core/request.js';
-import type { EngineHandle } from '../engine/engine-handle.js';
 import type { ConfigFileCoordinator } from '../revisions/config-file-coordinator.js';
+import type { OrderSender } from './order-log.js';
 
-export type ConfigRequestHandler = (pass: string, request: ConfigFileCommand) => Promise<OperatorAnswer>;
+export type ConfigRequestHandler = (pass: string, request: ConfigFileCommand, by: string) => Promise<OperatorAnswer>;
 
 /** The handler for shadow mode, in which baton only observes. It rejects all configuration requests. */
 export const REJECT_CONFIG_REQUESTS: ConfigRequestHandler = () =>
@@ -17,7 +17,7 @@ export const REJECT_CONFIG_REQUESTS: ConfigRequestHandler = () =>
 export function createConfigRequestHandler(
   runDir: string,
   files: ConfigFileCoordinator,
-  engine: EngineHandle,
+  send: OrderSender,
 ): ConfigRequestHandler {
   const token = Buffer.from(randomBytes(16).toString('hex'));
   const path = join(runDir, ROOT_TOKEN_FILE_NAME);
@@ -28,19 +28,19 @@ export function createConfigRequestHandler(
   } catch (error) {
     problem = `batond could not write ${path} when it started, so it cannot plan or apply a configuration until it is restarted: ${(error as Error).message}`;
   }
-  return async (pass, request) => {
+  return async (pass, request, by) => {
     const given = Buffer.from(pass);
     if (given.length !== token.length || !timingSafeEqual(given, token))
       throw new Error(problem ?? 'only root may plan or apply a configuration');
     switch (request.does) {
       case 'plan':
-        return engine.ask({ ask: 'file-plan', id: files.cacheText(request.text) });
+        return send({ ask: 'file-plan', id: files.cacheText(request.text) });
       case 'apply': {
         const { text, cold = false, confirmMs } = request;
-        return engine.ask({ ask: 'file-apply', id: files.cacheText(text), cold, ...(confirmMs && { confirmMs }) });
+        return send({ ask: 'file-apply', id: files.cacheText(text), cold, by, ...(confirmMs && { confirmMs }) });
       }
       case 'keep':
-        return engine.ask({ ask: 'file-keep' });
+        return send({ ask: 'file-keep', by });
       case 'rewrite': {
         const problem = await files.rewrite();
         if (problem === null) return { ok: true, text: 'the configuration file is up to date' };

@@ -7,7 +7,7 @@ import type { ControlRequest } from '../../client/protocol.js';
 import { FIELD_TYPES, OPERATOR_REQUEST_FIELDS, type FieldType } from '../../core/request-fields.js';
 import { LISTENER_TIMEOUT_MAX_MS } from '../../core/request.js';
 
-type Kind = FieldType | 'bound' | 'count' | 'deed' | 'duty' | 'evidence' | 'object';
+type Kind = FieldType | 'bound' | 'count' | 'content' | 'action' | 'service' | 'evidence' | 'object';
 /** Maps each field name to its type. A name that ends in `?` is optional. */
 type Shape = Readonly<Record<string, Kind>>;
 
@@ -19,14 +19,23 @@ const FILE_ACTIONS = ['plan', 'apply', 'keep', 'rewrite'];
  */
 const EVIDENCE_MAX = 8192;
 
+/** The maximum length of a name, a reason or any other text field. */
+export const TEXT_FIELD_MAX = 4096;
+/** The maximum length of a request without its strings. Parsing is slow for many values, but not for a long string. */
+const STRUCTURE_MAX = 16_384;
+/** The nesting is limited because `JSON.stringify` and other consumers are recursive. */
+const DEPTH_MAX = 32;
+
 const VALIDATORS: Readonly<Record<Kind, { what: string; fits: (value: unknown) => boolean }>> = {
   ...FIELD_TYPES,
+  // Only the length of the line limits the content of a file.
+  content: FIELD_TYPES.text,
   bound: {
     what: `a number above 0 and up to ${LISTENER_TIMEOUT_MAX_MS}`,
     fits: (value) => typeof value === 'number' && value > 0 && value <= LISTENER_TIMEOUT_MAX_MS,
   },
-  deed: { what: `one of ${FILE_ACTIONS.join(', ')}`, fits: (value) => FILE_ACTIONS.some((one) => one === value) },
-  duty: {
+  action: { what: `one of ${FILE_ACTIONS.join(', ')}`, fits: (value) => FILE_ACTIONS.some((one) => one === value) },
+  service: {
     what: `one of ${COMPANION_SERVICES.join(', ')}`,
     fits: (value) => COMPANION_SERVICES.some((one) => one === value),
   },
@@ -50,11 +59,11 @@ const CONTROL_REQUEST_SHAPES: Readonly<Record<ControlRequest['ask'], Shape>> = {
   ready: { warning: 'count' },
   operator: { 'onBehalfOf?': 'text' },
   note: { note: 'object' },
-  file: { pass: 'text', does: 'deed', 'text?': 'text', 'cold?': 'switch', 'confirmMs?': 'duration' },
+  file: { pass: 'text', does: 'action', 'text?': 'content', 'cold?': 'switch', 'confirmMs?': 'duration' },
 };
 
 const NOTE: Shape = {
-  event: 'duty',
+  event: 'service',
   cause: 'text',
   'package?': 'text',
   'peer?': 'text',
@@ -62,6 +71,50 @@ const NOTE: Shape = {
   'to?': 'text',
   'evidence?': 'evidence',
 };
+
+/** Returns the validated request in a line of JSON, or the response that refuses it. It never throws. */
+export function parseControlLine(line: string): ControlRequest | { id: number; error: string } {
+  const excess = structureProblem(line);
+  if (excess !== null) return { id: requestIdAtStart(line), error: excess };
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(line);
+  } catch {
+    return { id: 0, error: 'not JSON' };
+  }
+  const { id, request: order } = isObject(parsed) ? parsed : ({} as Record<string, unknown>);
+  // The text of a health report is shortened instead of refused, because a program fails if its report is missing.
+  if (isObject(order) && order['ask'] === 'agent-report' && typeof order['text'] === 'string')
+    order['text'] = order['text'].slice(0, TEXT_FIELD_MAX);
+  const request = parseControlRequest(parsed);
+  return typeof request === 'string' ? { id: typeof id === 'number' ? id : 0, error: request } : request;
+}
+
+/** Returns the ID of a request that is too large to parse if the ID is its first field, and otherwise 0. */
+export function requestIdAtStart(line: string): number {
+  return Number(/^\s*\{\s*"id"\s*:\s*(\d+)\s*,/.exec(line.slice(0, 64))?.[1] ?? 0);
+}
+
+function structureProblem(line: string): string | null {
+  let depth = 0;
+  for (let at = 0, length = 1; at < line.length; at++, length++) {
+    const character = line[at];
+    if (character === '"') at = endOfString(line, at + 1);
+    else if (character === '{' || character === '[') depth++;
+    else if (character === '}' || character === ']') depth--;
+    if (depth > DEPTH_MAX) return `the request is nested deeper than the limit of ${DEPTH_MAX} levels`;
+    if (length > STRUCTURE_MAX) return `the request exceeds the limit of ${STRUCTURE_MAX} characters outside strings`;
+  }
+  return null;
+}
+
+/** Returns the index of the quote that closes a JSON string. It matches in pieces to keep the matcher's stack small. */
+function endOfString(line: string, start: number): number {
+  const piece = /(?:[^"\\]+|\\.){1,1000}/sy;
+  let end = (piece.lastIndex = start);
+  while (piece.test(line)) end = piece.lastIndex;
+  return end;
+}
 
 /** Returns the validated request, or an error message. */
 export function parseControlRequest(line: unknown): ControlRequest | string {
@@ -99,8 +152,10 @@ function validateFields(whose: string, fields: Record<string, unknown>, shape: S
     left.delete(name);
     if (fields[name] === undefined && written !== name) continue;
     if (!VALIDATORS[kind].fits(fields[name])) return `${name} must be ${VALIDATORS[kind].what}`;
+    if (kind === 'text' && (fields[name] as string).length > TEXT_FIELD_MAX)
+      return `${name} is longer than the limit of ${TEXT_FIELD_MAX} characters`;
   }
-  return left.size === 0 ? null : `${whose} does not accept these fields: ${[...left].join(', ')}`;
+  return left.size === 0 ? null : `${whose} does not accept these fields: ${[...left].join(', ').slice(0, 200)}`;
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

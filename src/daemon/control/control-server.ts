@@ -6,44 +6,51 @@ import { chmodSync, chownSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { readPeerCredentials, type PeerCredentials } from '../../../drivers/linux/peer-credentials.js';
 import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../../client/document.js';
-import { LineSplitter } from '../../client/lines.js';
-import {
-  CONTROL_LINE_MAX_BYTES,
-  SOCKET_NAME,
-  type ControlAnswer,
-  type ConfigFileCommand,
-} from '../../client/protocol.js';
+import { SOCKET_NAME, type ControlRequest, type ConfigFileCommand } from '../../client/protocol.js';
 import type { MoveListenerInput } from '../../core/input.js';
-import type { OperatorAnswer, OperatorRequest } from '../../core/request.js';
-import { parseControlRequest } from './control-request.js';
+import { isClusterRequest } from '../../core/request-fields.js';
+import { AUTHOR_MAX_LENGTH, type AuthoredRequest, type OperatorAnswer } from '../../core/request.js';
+import { closeWithError, ControlConnection } from './control-connection.js';
 import { PackageMoveWarningDispatcher } from './move-warnings.js';
+import { verifyOperatorNote } from './operator-note.js';
+import { affordableConnections, OPERATOR_ORDERS_MAX, UserQuota } from './quota.js';
+import { accessAdvice, GROUP_ROLES, type GroupRole, type Role } from './roles.js';
 
 export interface ControlHandler {
   status(): Promise<DaemonStatus>;
   clusterFile(): ConfigFileText;
-  ask(request: OperatorRequest): Promise<OperatorAnswer>;
+  ask(request: AuthoredRequest): Promise<OperatorAnswer>;
   /** Handles a request about the configuration file. Throws unless `pass` is the correct root-only token. */
-  file(pass: string, order: ConfigFileCommand): Promise<OperatorAnswer>;
+  file(pass: string, order: ConfigFileCommand, by: string): Promise<OperatorAnswer>;
   listeners(input: MoveListenerInput): void;
   note(note: CompanionEvent): void;
   last(count?: number): readonly JournalLine[];
   follow(onLine: (line: JournalLine) => void): () => void;
 }
 
-/** A client that does not read is disconnected once this many bytes are queued for it. */
-const BACKLOG_MAX = 4 * CONTROL_LINE_MAX_BYTES;
+/** While this many refused connections are still open, further ones are closed without a message. */
+const REFUSED_MAX = 64;
 
 export class ControlServer {
   readonly warnings: PackageMoveWarningDispatcher;
   readonly #server: Server;
-  readonly #clients = new Set<Socket>();
+  readonly #handler: ControlHandler;
+  readonly #clients = new Set<ControlConnection>();
+  readonly #refused = new Set<Socket>();
+  readonly #gids = new Map<GroupRole, number>();
+  /** The quota of each user and role. It is kept after the last connection, so that reconnecting does not reset it. */
+  readonly #quotas = new Map<string, UserQuota>();
+  readonly #affordableConnections = affordableConnections();
   readonly #path: string;
+  #operatorOrders = 0;
 
   private constructor(runDir: string, handler: ControlHandler) {
     this.#path = join(runDir, SOCKET_NAME);
     this.warnings = new PackageMoveWarningDispatcher((input) => handler.listeners(input));
-    this.#server = createServer((socket) => this.#serve(socket, handler));
+    this.#handler = handler;
+    this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
   }
 
   /**
@@ -67,100 +74,112 @@ export class ControlServer {
     return server;
   }
 
-  /** Gives a group access to the socket. Throws `ErrnoException` without CAP_CHOWN. */
-  grantGroupAccess(gid: number): void {
-    chownSync(this.#path, -1, gid);
-    chmodSync(this.#path, 0o660);
-  }
-
-  /** Allows only root to open new connections. */
-  restrictToRoot(): void {
-    chmodSync(this.#path, 0o600);
+  /**
+   * Gives a role to a group, or to nobody if `gid` is null, and disconnects the clients that lose it. Throws
+   * `ErrnoException` without CAP_CHOWN.
+   */
+  setRoleGroup(role: GroupRole, gid: number | null): void {
+    if (gid === null) this.#gids.delete(role);
+    else this.#gids.set(role, gid);
+    for (const client of this.#clients) {
+      const hadRole = client.roles.includes(role);
+      client.roles = this.#rolesOf(client.peer);
+      if (hadRole && !client.roles.includes(role)) client.socket.destroy();
+    }
+    // A file has only one group. With several groups anyone can connect, and `#accept` refuses those without a role.
+    const [first, second] = new Set(this.#gids.values());
+    if (second !== undefined) return chmodSync(this.#path, 0o666);
+    if (first !== undefined) chownSync(this.#path, -1, first);
+    chmodSync(this.#path, first === undefined ? 0o600 : 0o660);
   }
 
   async close(): Promise<void> {
-    for (const client of this.#clients) client.end();
+    for (const { socket } of this.#clients) socket.end();
+    for (const socket of this.#refused) socket.destroy();
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
-      setTimeout(() => this.#clients.forEach((client) => client.destroy()), 100).unref();
+      setTimeout(() => this.#clients.forEach(({ socket }) => socket.destroy()), 100).unref();
     });
   }
 
-  #serve(socket: Socket, handler: ControlHandler): void {
-    this.#clients.add(socket);
-    const unfollow: (() => void)[] = [];
-    const lines = new LineSplitter();
-    socket.setEncoding('utf8');
+  #rolesOf({ uid, gids }: PeerCredentials): Role[] {
+    if (uid === 0 || uid === process.geteuid?.()) return ['root'];
+    return GROUP_ROLES.filter((role) => gids.includes(this.#gids.get(role) ?? -1));
+  }
+
+  #accept(socket: Socket): void {
     socket.on('error', () => socket.destroy());
-    socket.on('close', () => {
-      this.#clients.delete(socket);
-      for (const end of unfollow) end();
-    });
-    const reply = (answer: ControlAnswer): void => {
-      if (socket.writableLength > BACKLOG_MAX) socket.destroy();
-      else if (socket.writable) socket.write(JSON.stringify(answer) + '\n');
-    };
-    socket.on('data', (piece: string) => {
-      for (const line of lines.add(piece)) {
-        const follows = answer(line, handler, this.warnings, reply);
-        if (follows) unfollow.push(follows);
-      }
-      if (lines.rest.length > CONTROL_LINE_MAX_BYTES) socket.destroy();
-    });
+    try {
+      const peer = readPeerCredentials(socket);
+      const roles = this.#rolesOf(peer);
+      const quota = this.#admit(peer.uid, roles[0]);
+      const client = new ControlConnection(socket, peer, roles, quota);
+      this.#clients.add(client);
+      quota.add(socket);
+      socket.on('close', () => {
+        this.#clients.delete(client);
+        quota.remove(socket);
+      });
+      client.serve((request) => this.#execute(request, client)).catch(() => socket.destroy());
+    } catch (error) {
+      if (this.#refused.size >= REFUSED_MAX) return void socket.destroy();
+      this.#refused.add(socket);
+      socket.on('close', () => this.#refused.delete(socket));
+      closeWithError(socket, (error as Error).message);
+    }
   }
-}
 
-/** Handles one request line. If the request subscribes to events or moves, this returns the function that unsubscribes. */
-function answer(
-  line: string,
-  handler: ControlHandler,
-  warnings: PackageMoveWarningDispatcher,
-  reply: (answer: ControlAnswer) => void,
-): (() => void) | undefined {
-  let id = 0;
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(line);
-    const given = (parsed as { id?: unknown } | null)?.id;
-    if (typeof given === 'number') id = given;
-  } catch {
-    reply({ id, error: 'not JSON' });
-    return undefined;
+  /** Returns the user's quota, or throws the reason why the user may not open a connection. */
+  #admit(uid: number, role: Role | undefined): UserQuota {
+    if (role === undefined)
+      throw new Error(`permission denied on batond's control socket ${this.#path}\n${accessAdvice(GROUP_ROLES)}`);
+    const quota = this.#quotas.get(`${role} ${uid}`) ?? new UserQuota(role);
+    this.#quotas.set(`${role} ${uid}`, quota);
+    const limit = Math.min(quota.limits.connections, this.#affordableConnections);
+    const ofRole = [...this.#quotas.values()].reduce((sum, one) => sum + (one.role === role ? one.connections : 0), 0);
+    if (quota.connections >= limit || ofRole >= 2 * limit)
+      throw new Error(
+        `too many connections to batond: the limit is ${limit} for this user and ${2 * limit} for the ${role} role\nTo see which programs are connected, run: ss -xp`,
+      );
+    return quota;
   }
-  const request = parseControlRequest(parsed);
-  if (typeof request === 'string') {
-    reply({ id, error: request });
-    return undefined;
+
+  async #execute(request: ControlRequest, client: ControlConnection): Promise<void> {
+    const [handler, { id }] = [this.#handler, request];
+    switch (request.ask) {
+      case 'status':
+        return client.reply({ id, status: await handler.status() });
+      case 'cluster-file':
+        return client.reply({ id, clusterFile: handler.clusterFile() });
+      case 'operator': {
+        const by = ((client.isRoot && request.onBehalfOf) || client.user).slice(0, AUTHOR_MAX_LENGTH);
+        return client.reply({ id, operator: await this.#sendOrder({ ...request.request, by }, client) });
+      }
+      case 'file':
+        return client.reply({ id, operator: await handler.file(request.pass, request, client.user) });
+      case 'note':
+        handler.note(client.isRoot ? request.note : verifyOperatorNote(request.note, client.user, handler.last()));
+        return client.reply({ id, end: true });
+      case 'moves':
+        return client.subscribe(() =>
+          this.warnings.listen(request.package, request.readyWithinMs, (move) => client.reply({ id, move })),
+        );
+      case 'ready':
+        this.warnings.ready(request.warning);
+        return client.reply({ id, end: true });
+      case 'events':
+        for (const event of linesAfter(handler.last(request.last), request.after)) client.reply({ id, event });
+        if (request.follow) return client.subscribe(() => handler.follow((event) => client.reply({ id, event })));
+        return client.reply({ id, end: true });
+    }
   }
-  const failed = (error: unknown): void => reply({ id, error: error instanceof Error ? error.message : String(error) });
-  switch (request.ask) {
-    case 'status':
-      handler.status().then((status) => reply({ id, status }), failed);
-      return undefined;
-    case 'cluster-file':
-      reply({ id, clusterFile: handler.clusterFile() });
-      return undefined;
-    case 'operator':
-      handler.ask(request.request).then((operator) => reply({ id, operator }), failed);
-      return undefined;
-    case 'file':
-      handler.file(request.pass, request).then((operator) => reply({ id, operator }), failed);
-      return undefined;
-    case 'note':
-      handler.note(request.note);
-      reply({ id, end: true });
-      return undefined;
-    case 'moves':
-      return warnings.listen(request.package, request.readyWithinMs, (move) => reply({ id, move }));
-    case 'ready':
-      warnings.ready(request.warning);
-      reply({ id, end: true });
-      return undefined;
-    case 'events':
-      for (const event of linesAfter(handler.last(request.last), request.after)) reply({ id, event });
-      if (request.follow) return handler.follow((event) => reply({ id, event }));
-      reply({ id, end: true });
-      return undefined;
+
+  async #sendOrder(request: AuthoredRequest, client: ControlConnection): Promise<OperatorAnswer> {
+    if (client.isRoot || !isClusterRequest(request)) return this.#handler.ask(request);
+    if (this.#operatorOrders >= OPERATOR_ORDERS_MAX)
+      return { ok: false, text: 'too many requests are waiting for an answer. Try again in a moment' };
+    this.#operatorOrders++;
+    return this.#handler.ask(request).finally(() => this.#operatorOrders--);
   }
 }
 

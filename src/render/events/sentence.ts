@@ -256,7 +256,11 @@ const REPORTS: Sentences = {
     if (cause === 'link-switch')
       return `An operator asked to move the addresses of network ${net} from ${from} to ${to}`;
     const result = fact('done') === 'false' ? ', which failed' : '';
-    return `An operator${optional(' on ', fact('asked'))} requested "${cause.replace('-', ' ')}"${result}${detail(fact('text'))}`;
+    return `An operator${optional(', ', fact('by'), ',')}${optional(' on ', fact('asked'))} requested "${cause.replace('-', ' ')}"${result}${detail(fact('text'))}`;
+  },
+  request: ({ cause, name, peer, net, nic, fact }) => {
+    const details = `${optional(' ', name || peer || net || nic)}${optional(' to ', fact('to'))}${fact('force') && ' --force'}`;
+    return `Received the request "${cause.replace('-', ' ')}${details}"${optional(' from ', fact('by'))}`;
   },
   console: ({ cause, to, fact }) => {
     const action = `"${cause.replace('-', ' ')} ${fact('name')}${optional(' to ', fact('to'))}"`;

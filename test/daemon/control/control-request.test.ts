@@ -1,5 +1,6 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseControlRequest } from '../../../src/daemon/control/control-request.js';
+import { parseControlLine, parseControlRequest } from '../../../src/daemon/control/control-request.js';
 
 const order = (request: unknown): unknown => ({ id: 1, ask: 'operator', request });
 const note = (more: object): unknown => ({ id: 1, ask: 'note', note: { event: 'drill', cause: 'passed', ...more } });
@@ -65,4 +66,41 @@ test('the details of a note that a client adds to the event log are limited to 8
   const withLength = (length: number) => note({ evidence: { a: 'x'.repeat(length - '{"a":""}'.length) } });
   expect(parseControlRequest(withLength(8192))).toBeTypeOf('object');
   expect(parseControlRequest(withLength(8193))).toMatch(/at most 8192/);
+});
+
+test.each([
+  ['a long text field', JSON.stringify(order({ ask: 'node-run', node: 'x'.repeat(4097) })), /node is longer .* 4096/],
+  ['deep nesting', `{"id":1,"a":${'['.repeat(100_000)}`, /limit of 32 levels/],
+  ['very many values', `{"id":1,"a":[${'{},'.repeat(100_000)}1]}`, /limit of 16384 characters/],
+])('a request with %s is refused with the limit', (_, line, message) => {
+  expect(parseControlLine(line)).toEqual({ id: 1, error: expect.stringMatching(message) as string });
+});
+
+test('the long text of a health report is shortened', () => {
+  const report = (length: number) =>
+    order({ ask: 'agent-report', package: 'web', state: 'ok', text: 'x'.repeat(length) });
+  expect(parseControlLine(JSON.stringify(report(100_000)))).toEqual(report(4096));
+});
+
+test('the content of a string never counts as structure', () => {
+  const piece = fc.array(fc.constantFrom(...'"\\[{}]\n\u2028é '));
+  const property = fc.property(piece, fc.nat(3000), (characters, times) => {
+    const request = { id: 1, ask: 'file', does: 'plan', text: characters.join('').repeat(times), pass: '['.repeat(40) };
+    expect(parseControlLine(JSON.stringify(request))).toEqual(request);
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+test('a damaged request is either accepted as it is, or refused with a short message', () => {
+  const lock = order({ ask: 'link-lock', nic: 'eth1', owner: 'ann', reason: 'cable', forMs: 5 });
+  const valid = fc.constantFrom(...[lock, moves(5), note({ evidence: {} })].map((request) => JSON.stringify(request)));
+  const property = fc.property(valid, fc.nat(30), fc.oneof(fc.json(), fc.string()), (original, at, inserted) => {
+    const tokens = original.match(/"[^"]*"|./g)!;
+    tokens[at % tokens.length] = inserted;
+    const result = parseControlLine(tokens.join(''));
+    expect(result.id).toBeTypeOf('number');
+    if ('error' in result) expect(result.error.length).toBeLessThan(500);
+    else expect(result).toEqual(JSON.parse(tokens.join('')));
+  });
+  fc.assert(property, { seed: 2, numRuns: 2000 });
 });

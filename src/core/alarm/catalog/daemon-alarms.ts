@@ -45,9 +45,9 @@ export const DAEMON_ALARMS = {
   group: {
     title: 'Control socket group not set',
     meaning:
-      'batond cannot give the group that is named by the `group` key access to its control socket, so only root can run baton commands.',
+      'batond cannot give the group that is named by `group`, `readGroup` or `agentGroup` access to its control socket, so its members cannot run baton commands.',
     effect: 'Clients are not affected, unless a program needs the socket to send its reports.',
-    action: 'Create the group with `groupadd`, or correct `group` in the configuration file.',
+    action: 'Create the group with `groupadd`, or correct its name in the configuration file.',
     page: 'docs/operating/security.md',
   },
   companion: {
