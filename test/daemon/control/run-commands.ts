@@ -25,7 +25,7 @@ process.setuid!(uid);
 
 /** Presses Ctrl-C as soon as a command handles it. An audit has then got all that it needs from batond, and only computes. */
 function cancelWhenPossible(event: string | symbol): void {
-  if (event === 'SIGINT') setImmediate(() => process.emit('SIGINT', 'SIGINT'));
+  if (event === 'SIGINT') queueMicrotask(() => process.emit('SIGINT', 'SIGINT'));
 }
 
 const print = process.stdout.write.bind(process.stdout);
