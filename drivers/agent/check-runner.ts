@@ -10,6 +10,7 @@ import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.
 import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
 import { whyProcessCheckFails } from './process-check.js';
 import { runConfiguredCommand } from './run-once.js';
+import { secretsInCommand } from '../../src/core/secret.js';
 
 /**
  * If a check's timeout fires this much too late, this process was stalled, so the timeout says nothing about the
@@ -137,7 +138,8 @@ async function checkCommand(
   signal: AbortSignal,
   slot: CommandSpawnReservation,
 ): Promise<Result> {
-  const { outcome, output } = await runConfiguredCommand(command, { withinMs, signal, user }, () => slot);
+  const secrets = secretsInCommand(command);
+  const { outcome, output } = await runConfiguredCommand(command, { withinMs, signal, user, secrets }, () => slot);
   if (outcome.how === 'exited' && outcome.code === 0) return null;
   return `${describeOutcome(outcome, withinMs)}${lastOutputLineAsErrorSuffix(output)}`;
 }

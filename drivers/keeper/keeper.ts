@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
-import { secretValues, redactSecrets } from '../../src/core/secret.js';
+import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/secret.js';
 import { cleanEnvironment } from '../agent/runner.js';
 import { wrapCommandForUser, commandRefusalReason, whyRunAsUserWasRefused } from '../agent/user.js';
 import { monotonicMs } from '../linux/wake-timer.js';
@@ -164,8 +164,10 @@ export class KeeperClient {
       run.kind === 'ocf' && Object.fromEntries(Object.entries(variables).filter(([name]) => /^OCF_/.test(name)));
     // A program that was removed from the configuration is stopped as the user that started it.
     const user = run.does === 'force' || check ? undefined : (action.user ?? start?.user);
+    const secrets = check || run.kind === 'systemd' ? [] : secretsInCommand(command);
     const record: ProgramRecord = {
       run: { ...run },
+      ...(secrets.length > 0 && { secrets }),
       ...(undo && { undo }),
       ...(ocf && { ocf }),
       ...(user && { user }),
@@ -241,7 +243,11 @@ export class KeeperClient {
     const refusal = record.user && whyRunAsUserWasRefused(parseOutcomeFromKeeperReport(report), record.saidLast);
     if (refusal) run.outcome ??= { how: 'refused', text: refusal };
     if (said !== undefined) {
-      run.lastLine = redactSecrets(said, secretValues(record.ocf ?? {}), record.saidLast);
+      run.lastLine = redactSecrets(
+        said,
+        [...secretValues(record.ocf ?? {}), ...(record.secrets ?? [])],
+        record.saidLast,
+      );
       record.saidLast = `${record.saidLast ?? ''}${said}`.slice(-SECRET_LENGTH_MAX);
       // A monitor prints the same output every few seconds, so only its last line is logged, and only if it fails.
       if (run.does !== 'monitor' && run.does !== 'look') this.#options.said(run, run.lastLine);

@@ -19,6 +19,8 @@ export interface ProgramRecord extends Pick<RunProgramAction, 'undo' | 'user' | 
    * file, and to identify secret values.
    */
   ocf?: Record<string, string>;
+  /** The secrets among the command's arguments, which are masked in its output. */
+  secrets?: string[];
   /** Whether the keeper (the process supervisor) has received the request to run this command. */
   isTaken: boolean;
   /**
@@ -31,8 +33,8 @@ export interface ProgramRecord extends Pick<RunProgramAction, 'undo' | 'user' | 
 }
 
 /** Creates the file that records a program run, and writes its first line. Throws if the directory is not writable. */
-export function writeProgramRunRecord(folder: string, { run, undo, ocf, user, mount }: ProgramRecord): void {
-  writeFileSync(join(folder, run.id), `${JSON.stringify({ format: FORMAT, run, undo, ocf, user, mount })}\n`, {
+export function writeProgramRunRecord(folder: string, { run, undo, ocf, user, mount, secrets }: ProgramRecord): void {
+  writeFileSync(join(folder, run.id), `${JSON.stringify({ format: FORMAT, run, undo, ocf, user, mount, secrets })}\n`, {
     mode: 0o600,
   });
 }

@@ -4,7 +4,7 @@
  */
 import { Args, Flags } from '@oclif/core';
 import type { Control } from '../client/control.js';
-import { parseCluster, readClusterFile } from '../config/parse.js';
+import { parseCluster } from '../config/parse.js';
 import { unknownNameMessage } from '../config/problem.js';
 import { NotActiveNodeError, runCopyJob, type CopyRunOptions } from '../companion/copy/run.js';
 import { copyTasksForNode, type CopyOutcome, type CopyTask } from '../companion/copy/task.js';
@@ -16,6 +16,7 @@ import { copyOutcomeLines } from './output/copy-text.js';
 import { colorizerFor } from '../render/text/colors.js';
 import { formatCount } from '../render/text/words.js';
 import { ProgressLine } from './progress-line.js';
+import { readTrustedClusterFile } from './trusted-file.js';
 
 export const packageArg = { package: Args.string({ description: 'Name of the package', required: true }) };
 
@@ -88,7 +89,11 @@ function rethrowAsFailure(error: NodeJS.ErrnoException): never {
  */
 export async function activeCopyTasks(control: Control, selection: CopySelection): Promise<CopyTask[]> {
   const { node } = (await control.status()).status;
-  const tasks = copyTasksForNode(readClusterFile(selection.config).cluster, node, selection['state-dir']);
+  const tasks = copyTasksForNode(
+    (await readTrustedClusterFile(selection.config, selection['state-dir'])).cluster,
+    node,
+    selection['state-dir'],
+  );
   const active = copyTasksForNode(parseCluster((await control.clusterFile()).text), node, selection['state-dir']);
   const shown = (all: CopyTask[]): object[] =>
     all.map(({ job, ...rest }) => ({

@@ -264,6 +264,8 @@ export interface Cluster {
   notify: Notification[];
   /** The NICs that are connected to each switch, named like `alpha.eth0`. `baton audit` uses this as a hint. */
   switches?: Record<string, string[]>;
+  /** If set, a node accepts new commands and other privileged settings only if its own file has them. */
+  commandsFrom?: 'local-file';
   /** Whether the daemon records its inputs in a flight recording, which can be replayed later. */
   record: boolean;
   log: {

@@ -168,6 +168,7 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
     console: file.console,
     notify: file.notify.map(buildNotificationFromConfig),
     switches: file.switches,
+    commandsFrom: file.commandsFrom === 'local-file' ? file.commandsFrom : undefined,
   });
   // Keep the flag `mayTakeLonger` (no timeout was configured) out of the configuration's hash, so that a file that
   // states the default timeout counts as the same configuration.

@@ -20,6 +20,7 @@ import {
   type ConfigFinding,
   type LocatedConfigProblem,
 } from './problem.js';
+import { describeValueWithoutSecrets, keyWithoutSecrets, pathWithoutSecrets } from './redaction/problem-text.js';
 import { clusterSchema } from './schema/schema.js';
 import { readTextFile, FILE_TOO_LARGE_MESSAGE } from './reading/text-file.js';
 import { findTimingViolations } from './timing.js';
@@ -35,18 +36,24 @@ function findings(issue: z.core.$ZodIssue): ConfigFinding[] {
   const path: ConfigKeyPath = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
   if (issue.code === 'unrecognized_keys') {
     const known = issue.message.split('\n');
-    return issue.keys.map((key) => ({
-      path: [...path, key],
-      atKey: true,
-      text: unknownNameMessage(keyKindAt(path), key, known),
-    }));
+    return issue.keys.map((key) => {
+      const shown = keyWithoutSecrets(path, key, issue.input?.[key] !== null, known);
+      return {
+        path: [...path, key],
+        shownPath: [...path, shown],
+        atKey: true,
+        text: unknownNameMessage(keyKindAt(path), shown, known),
+      };
+    });
   }
   if (issue.code === 'invalid_key') {
+    const shownPath = pathWithoutSecrets(path, false);
     return [
       {
         path,
+        shownPath,
         atKey: true,
-        text: `found ${describeConfigValue(path.at(-1))}; expected ${issue.issues[0]?.message ?? 'another name'}`,
+        text: `found ${describeConfigValue(shownPath.at(-1))}; expected ${issue.issues[0]?.message ?? 'another name'}`,
       },
     ];
   }
@@ -54,7 +61,10 @@ function findings(issue: z.core.$ZodIssue): ConfigFinding[] {
   if (issue.input === undefined && issue.code === 'invalid_type') {
     return [{ path, text: `this required key is missing; expected ${issue.message}` }];
   }
-  return [{ path, text: `found ${describeConfigValue(issue.input)}; expected ${issue.message}` }];
+  const shownPath = pathWithoutSecrets(path, issue.input !== null);
+  return [
+    { path, shownPath, text: `found ${describeValueWithoutSecrets(path, issue.input)}; expected ${issue.message}` },
+  ];
 }
 
 /**

@@ -6,6 +6,8 @@ export type ConfigKeyPath = (string | number)[];
 /** An error or warning about the configuration, before its line and column are known. */
 export interface ConfigFinding {
   path: ConfigKeyPath;
+  /** The path to print instead, because a key in `path` may be part of a secret. */
+  shownPath?: ConfigKeyPath;
   text: string;
   /** Whether the finding refers to the key itself rather than to its value. */
   atKey?: boolean;

@@ -426,6 +426,11 @@ agentGroup: baton-agent
 #   them. Default: `false`.
 record: false
 
+# commandsFrom: Where a node accepts new commands from. With `local-file`, it refuses a configuration that adds or
+#   changes a command or another privileged setting, unless its own file has the same change. See
+#   docs/operating/security.md. Default: `any-node`.
+commandsFrom: any-node
+
 # console: Enables the web console and the Prometheus metrics. `baton console` prints the URL with its access token. See
 #   docs/operating/web-console.md. Default: `off`.
 # console.listen: The address and port to listen on. Default: `127.0.0.1:7780`.

@@ -6,10 +6,10 @@ import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /**
- * Replaces the file and keeps its owner and mode. A new file gets `mode`. If the path is a symbolic link, its target is
- * replaced. Throws an ErrnoException on failure.
+ * Replaces the file and keeps its owner and the `keptBits` of its mode. A new file gets `mode`. If the path is a
+ * symbolic link, its target is replaced. Throws an ErrnoException on failure.
  */
-export async function replaceFile(named: string, text: string, mode = 0o600): Promise<void> {
+export async function replaceFile(named: string, text: string, mode = 0o600, keptBits = 0o7777): Promise<void> {
   const path = await realpath(named).catch(() => named);
   const before = await stat(path).catch(() => null);
   const temporaryPath = `${path}.new`;
@@ -18,7 +18,7 @@ export async function replaceFile(named: string, text: string, mode = 0o600): Pr
   try {
     await file.writeFile(text);
     // Set the mode before the owner, because changing the mode of another user's file needs CAP_FOWNER.
-    await file.chmod(before === null ? mode : before.mode & 0o7777);
+    await file.chmod(before === null ? mode : before.mode & keptBits);
     if (before !== null) await file.chown(before.uid, before.gid);
     await file.sync();
     await rename(temporaryPath, path);

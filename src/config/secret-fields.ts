@@ -14,7 +14,7 @@ export type Secrecy =
   | 'community'
   /** The value is a URL in which everything but the origin is secret. */
   | 'url'
-  /** The value is a URL whose query is secret. */
+  /** The value is a URL whose login, query and fragment are secret, as are the tokens in its path. */
   | 'query'
   /** The value is a server address in which the part before `@` is secret. */
   | 'login'
@@ -160,9 +160,10 @@ export const CONFIG_FILE_SECRECY_RULES: SecrecyRulesByField = {
   nodes: { [USER_CHOSEN_KEY_WILDCARD]: NODE_FIELDS },
   timing: publicFields('poll', 'pollMisses', 'carrierPoll', 'heartbeat', 'nodeTimeout', 'margin', 'renewLateMax'),
   quorum: {
-    arbiter: { etcd: publicFields('endpoints', 'ca', 'cert', 'key'), disk: 'public' },
+    arbiter: { etcd: { endpoints: ['url'], ...publicFields('ca', 'cert', 'key') }, disk: 'public' },
     ...publicFields('onArbiterLoss', 'startWait'),
   },
+  commandsFrom: 'public',
   watchdog: publicFields('device', 'timeout'),
   log: publicFields('level', 'format', 'file', 'keep'),
   console: publicFields('listen', 'control', 'cert', 'key'),

@@ -318,6 +318,7 @@ export type DaemonAlarm =
   | 'group'
   | 'keeper'
   | 'file-not-written'
+  | 'file-unsafe'
   | 'companion'
   | CompanionServiceName;
 

@@ -247,6 +247,8 @@ class Daemon {
       },
       restart: () => void this.#stop('restart', 'anew'),
       trouble: this.#alarmReporter('file-not-written', unwritten),
+      unsafeFiles: (text) =>
+        text === null ? this.#alarms.clear('file-unsafe') : this.#alarms.raise('file-unsafe', text),
     });
   }
 

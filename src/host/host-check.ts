@@ -17,6 +17,18 @@ import { checkPrivilegesIfRoot } from './privileges.js';
 import { listHostNics } from './host.js';
 import { findOwnNode } from './own-node.js';
 import { checkPackagePrograms } from './programs/program-readiness.js';
+import { checkFilePermissions } from './trust/unsafe-files.js';
+
+/** Also checks who can change the configuration file at `path` and the scripts that it names. */
+export async function checkHostAndFiles(
+  path: string,
+  cluster: Cluster,
+  node: string | undefined,
+): Promise<HostCheckResult> {
+  const { findings, testable } = await checkFilePermissions(path, cluster, findOwnNode(cluster, node).name);
+  const result = await checkHost(testable, node);
+  return { ...result, commands: [...findings, ...result.commands] };
+}
 
 export async function checkHost(cluster: Cluster, node: string | undefined): Promise<HostCheckResult> {
   const self = findOwnNode(cluster, node);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseYamlDocument } from '../../src/config/reading/yaml-reader.js';
+import { parseYamlDocument, stringifyYaml } from '../../src/config/reading/yaml-reader.js';
 import { buildConfigJsonSchema } from '../../src/config/schema/json-schema.js';
 import { parseCluster } from '../../src/config/parse.js';
 import {
@@ -12,6 +12,7 @@ import { withoutSecrets } from '../../src/config/redaction/secrets.js';
 import { redactNotifySecretsInText, textWithoutSecrets } from '../../src/config/redaction/redacted-config.js';
 import { scanConfigForSecrets } from '../../src/cli/support/file-secrets.js';
 import { TWO_NODE_CONFIG } from './two-nodes.js';
+import { redactSecrets, secretsInCommand } from '../../src/core/secret.js';
 
 interface Schema {
   properties?: Record<string, Schema>;
@@ -52,14 +53,14 @@ const PROGRAMS = [
   `{ exec: { start: ${COMMAND}, stop: ${COMMAND}, monitor: ${COMMAND} } }`,
   `{ service: ${COMMAND} }`,
   `{ service: { command: ${COMMAND} } }`,
-  '{ ocf: { agent: "ocf:heartbeat:Dummy", parameters: { password: Hunter2 } } }',
+  '{ ocf: { agent: "ocf:heartbeat:Dummy", parameters: { password: Hunter2, db_pwd: Hunter2, url: "http://Hunter2@db/?t=Hunter2", args: "--token Hunter2" } } }',
 ].join(', ');
 const PACKAGE_KEYS = [
   'exclusive: false',
-  `checks: [{ http: "http://127.0.0.1/?Hunter2" }, { command: ${COMMAND} }]`,
+  `checks: [{ http: "http://127.0.0.1/?Hunter2" }, { http: "http://127.0.0.1/ping/Hunter2-f81d4f#Hunter2" }, { command: ${COMMAND} }]`,
   `copy: [{ path: /srv/www, when: ${COMMAND}, ssh: ${COMMAND} }]`,
 ].join(', ');
-const EXAMPLE = `${TWO_NODE_CONFIG.replace('resources: [', `${PACKAGE_KEYS}, resources: [${PROGRAMS}, `)}
+const EXAMPLE = `${TWO_NODE_CONFIG.replace('10.77.0.9:2379', 'me:Hunter2@10.77.0.9:2379/Hunter2?Hunter2').replace('resources: [', `${PACKAGE_KEYS}, resources: [${PROGRAMS}, `)}
 fenceAgents: [{ agent: fence_ipmilan, parameters: { password: Hunter2 } }, { command: ${COMMAND} }]
 notify:
   - webhook: https://hook/Hunter2
@@ -106,4 +107,61 @@ test('a command under a misspelled key is masked', () => {
   const text = TWO_NODE_CONFIG.replace('resources: [', `resources: [{ exce: { start: ${COMMAND} } }, `);
   expect(textWithoutSecrets(text)).toContain('exce');
   expect(textWithoutSecrets(text)).not.toContain('Hunter2');
+});
+
+function errorOf(text: string): string {
+  try {
+    parseCluster(text);
+    return '';
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** Returns a copy of the value for each of its parts, with that part replaced. */
+function replaceEachPart(value: unknown, planted: string): unknown[] {
+  if (typeof value !== 'object' || value === null) return [planted];
+  const copies = Object.entries(value).flatMap(([key, inner]) =>
+    replaceEachPart(inner, planted).map((part) => Object.assign(structuredClone(value), { [key]: part })),
+  );
+  return [planted, ...copies];
+}
+
+test('no validation error quotes a credential, whichever field it is in', () => {
+  const files = replaceEachPart(parseYamlDocument(EXAMPLE, { asWritten: true }).value, 'htp://me:Hunter2@host/');
+  const errors = files.map((file) => errorOf(stringifyYaml(file))).filter(Boolean);
+  expect(errors.length).toBeGreaterThan(80);
+  expect(errors.filter((text) => text.includes('Hunter2'))).toEqual([]);
+});
+
+test.each([
+  'notify: [{ snmp: { host: nms, community:Hunter2 } }]',
+  'notify: [{ snmp: { host: nms, community: one,Hunter2 } }]',
+  'notify: [{ webhook: hook/Hunter2 }]',
+  'notify: [{ webhook: { "https://hook/Hunter2" } }]',
+  'notify: [{ webhook: { url: "https://hook/", headers: { Authorization Hunter2 } } }]',
+  'fenceAgents: [{ agent: fence_x, parameters: { password=Hunter2 } }]',
+  'fenceAgents: [{ agent: fence_x, parameters: { password: one,Hunter2 } }]',
+  'password: |Hunter2',
+  'password: !a!Hunter2',
+  'password: !Hunter2!',
+  'password: ]Hunter2',
+  'password: "\\UHunter2x"',
+])('the error for a mistyped secret gives its line but not its text: %s', (line) => {
+  const error = errorOf(`${TWO_NODE_CONFIG}${line}\n`);
+  expect(error).toContain('cluster.yaml:16:');
+  expect(error).not.toContain('Hunter2');
+});
+
+test.each([
+  ['Hunter2'],
+  ['-pHunter2'],
+  ['-u', 'me:Hunter2'],
+  ['-H', 'Authorization: Bearer Hunter2'],
+  ['-c', 'PGPASSWORD=Hunter2 psql'],
+  ['https://me:Hunter%32@host/'],
+  ['https://host/?token=Hunter2'],
+])('a credential among the arguments is masked in the output of a command: %s', (...args) => {
+  const secrets = secretsInCommand(['/bin/run', ...args, 'start', '/etc/web1.conf']);
+  expect(redactSecrets('start /etc/web1.conf: Hunter2 is wrong', secrets)).toBe('start /etc/web1.conf: *** is wrong');
 });

@@ -1,12 +1,13 @@
 import { Args, Flags, type Interfaces } from '@oclif/core';
 import type { Control } from '../../client/control.js';
 import { parseDuration } from '../../config/values/duration.js';
-import { parseClusterFile, readClusterFile, type ClusterFile } from '../../config/parse.js';
+import { parseClusterFile, type ClusterFile } from '../../config/parse.js';
 import { ApplyConfigCommand, applyConfigFlags, applyResultText, type ApplyResult } from '../apply-config-command.js';
 import { EXIT, CommandFailure } from '../command.js';
 import { RevisionHistory } from '../history.js';
 import { throwIfRefused } from '../operator-request.js';
 import type { ConfigChangePlan } from '../plan.js';
+import { readTrustedClusterFile } from '../trusted-file.js';
 
 type ApplyFlags = Interfaces.InferredFlags<typeof Apply.flags & typeof Apply.baseFlags>;
 
@@ -95,7 +96,10 @@ export default class Apply extends ApplyConfigCommand {
     flags: ApplyFlags,
   ): Promise<{ name: string; file: ClusterFile }> {
     if (flags.revision === undefined)
-      return { name: named ?? flags.config, file: readClusterFile(named ?? flags.config) };
+      return {
+        name: named ?? flags.config,
+        file: await readTrustedClusterFile(named ?? flags.config, flags['state-dir']),
+      };
     const history = new RevisionHistory(flags['state-dir']);
     const name = `revision ${flags.revision}`;
     return { name, file: parseClusterFile(await history.text(history.revision(flags.revision)), name) };
@@ -113,7 +117,11 @@ export default class Apply extends ApplyConfigCommand {
         `revision ${number} arrived from ${by} after ${path} was edited, and a reload could undo it\nTo see the differences, run: baton file diff\nTo apply the file anyway, run: baton apply`,
       );
     if (diskFile?.state === 'edited' || departs !== undefined)
-      return this.apply(control, { ...flags, rehearsal: false }, { name: path, file: readClusterFile(path) });
+      return this.apply(
+        control,
+        { ...flags, rehearsal: false },
+        { name: path, file: await readTrustedClusterFile(path, flags['state-dir']) },
+      );
     if (!flags.wait) await this.save(flags['run-dir']);
     return { revision: number };
   }

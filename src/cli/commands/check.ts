@@ -78,7 +78,10 @@ export default class Check extends BatonCommand {
     };
     // Import the host checks only on demand, because loading them accounts for half the time of checking a short file.
     if (flags.host)
-      Object.assign(result, await (await import('../../host/host-check.js')).checkHost(cluster, flags.node));
+      Object.assign(
+        result,
+        await (await import('../../host/host-check.js')).checkHostAndFiles(file, cluster, flags.node),
+      );
     if (flags.cluster) {
       const { status } = await this.withDaemon(flags['run-dir'], (control) => control.status());
       result.programs.push(...checkClusterPrerequisites(status));

@@ -10,6 +10,7 @@ import { collectHostFacts } from '../doctor/host-facts.js';
 import { diagnoseHost } from '../doctor/diagnose.js';
 import { ProgressLine } from '../progress-line.js';
 import { colorizerFor } from '../../render/text/colors.js';
+import { checkFilePermissions } from '../../host/trust/unsafe-files.js';
 
 export default class Doctor extends BatonCommand {
   static override summary = 'Diagnose problems on this host and suggest fixes';
@@ -31,9 +32,11 @@ export default class Doctor extends BatonCommand {
     const progress = new ProgressLine();
     progress.show('Checking this host and probing unreachable nodes (up to 20 s)');
     const directories = { run: flags['run-dir'], state: flags['state-dir'] };
+    const { findings, testable } = await checkFilePermissions(flags.config, cluster, self.name);
     const found = diagnoseHost(
-      await collectHostFacts(cluster, self, daemon, directories).finally(() => progress.end()),
+      await collectHostFacts(testable, self, daemon, directories).finally(() => progress.end()),
     );
+    found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
     const paint = colorizerFor(process.stdout);
     const colors = { error: paint.bad, warning: paint.warn, note: paint.dim };

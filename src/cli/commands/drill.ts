@@ -5,7 +5,7 @@ import { NoDaemon, type Control } from '../../client/control.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import { DRILL_STAY_DEFAULT_MS } from '../../config/model/drill-plan.js';
 import { drillPlanSchema, drillDurationSchemas } from '../../config/schema/drill-schema.js';
-import { parseClusterFile, readClusterFile } from '../../config/parse.js';
+import { parseClusterFile } from '../../config/parse.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import { createPreDrillCopier } from '../../companion/copy/before-drill.js';
 import { DrillCalendar } from '../../companion/drill/calendar.js';
@@ -26,6 +26,7 @@ import { colorizerFor } from '../../render/text/colors.js';
 import { planConfigChange, whyConfigPlanIsBlocked } from '../plan.js';
 import { ProgressLine } from '../progress-line.js';
 import { waitForConfigProbationEnd } from '../probation-wait.js';
+import { readTrustedClusterFile } from '../trusted-file.js';
 
 export interface DrillScheduleResult {
   ok: true;
@@ -141,7 +142,7 @@ export default class Drill extends BatonCommand {
       throw new CommandFailure(
         `the schedule was not changed, because ${path} differs from the active configuration. To see the differences, run: baton file diff`,
       );
-    const before = readClusterFile(path);
+    const before = await readTrustedClusterFile(path, flags['state-dir']);
     const keys = flags.every === 'never' ? null : drillConfigFromFlags(flags);
     const file = parseClusterFile(withDrillSchedule(before.text, name, keys), `${path} with the new drill schedule`);
     const calendar = DrillCalendar.forPackage(file.cluster, name);

@@ -1,11 +1,11 @@
 import { Args } from '@oclif/core';
-import { readClusterFile } from '../../config/parse.js';
 import { formatConfigProblem } from '../../config/problem.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { changePlanText } from '../output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan as Planned } from '../plan.js';
 import { ProgressLine } from '../progress-line.js';
+import { readTrustedClusterFile } from '../trusted-file.js';
 
 export default class Plan extends BatonCommand {
   static override summary = 'Preview the effect of applying a configuration file';
@@ -23,7 +23,7 @@ export default class Plan extends BatonCommand {
   async run(): Promise<Planned> {
     const { args, flags } = await this.parse(Plan);
     const name = args.file ?? flags.config;
-    const file = readClusterFile(name);
+    const file = await readTrustedClusterFile(name, flags['state-dir']);
     const paint = colorizerFor(process.stdout);
     const progress = new ProgressLine();
     progress.show('Checking the configuration on every node');

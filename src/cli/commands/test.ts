@@ -23,6 +23,7 @@ import { pingTestText } from '../output/ping-test-text.js';
 import { connectivityMatrixText, type NetworkConnectivity } from '../../render/text/links-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
+import { requireTrustedCommands } from '../trusted-file.js';
 
 interface TestResult {
   connections: PingTestResult[];
@@ -68,6 +69,7 @@ export default class Test extends BatonCommand {
     const { cluster, isRedacted } = await readConfigOrAskDaemon(flags.config, flags['run-dir']);
     if (isRedacted && cluster.fenceAgents.length > 0)
       this.logToStderr(`baton: the fence agents are not tested, because this user cannot read ${flags.config}`);
+    else if (cluster.fenceAgents.length > 0) await requireTrustedCommands(flags.config, cluster, flags['state-dir']);
     const nets = cluster.nets.map(({ name }) => name);
     if (flags.net !== undefined && !nets.includes(flags.net))
       throw new CommandFailure(unknownNameMessage('network', flags.net, nets), EXIT.usage);

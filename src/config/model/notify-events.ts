@@ -65,6 +65,7 @@ export const NOTIFY_TOPICS = {
       'file-not-taken',
       'file-stays',
       'file-not-written',
+      'file-unsafe',
     ],
     info: ['file-applied'],
   },

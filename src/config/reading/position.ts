@@ -34,7 +34,11 @@ export function addLineAndColumnToFinding(
   const node = deepest(document, finding.path, finding.atKey ?? false);
   const offset = node?.range?.[0] ?? 0;
   const { line, col } = lines.linePos(offset);
-  const position = { line: Math.max(1, line), column: Math.max(1, col), at: formatKeyPath(finding.path) };
+  const position = {
+    line: Math.max(1, line),
+    column: Math.max(1, col),
+    at: formatKeyPath(finding.shownPath ?? finding.path),
+  };
   return {
     ...position,
     text: finding.text,

@@ -17,6 +17,7 @@ import {
 } from 'yaml';
 import { findInvisibleCharacter } from './characters.js';
 import type { LocatedConfigProblem } from '../problem.js';
+import { yamlErrorWithoutSource } from '../redaction/problem-text.js';
 
 export interface ParsedYaml {
   document: Document;
@@ -122,7 +123,7 @@ const FIX_HINTS: Partial<Record<YAMLError['code'], string>> = {
 
 function errorText({ code, message }: YAMLError): string {
   const hint = FIX_HINTS[code];
-  return `not valid YAML: ${message.split('\n')[0]!}${hint === undefined ? '' : `; ${hint}`}`;
+  return `not valid YAML: ${yamlErrorWithoutSource(message.split('\n')[0]!)}${hint === undefined ? '' : `; ${hint}`}`;
 }
 
 /**

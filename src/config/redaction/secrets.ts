@@ -5,6 +5,7 @@
 import { statSync } from 'node:fs';
 import { unescape } from 'node:querystring';
 import type { HealthCheck, Cluster, FenceAgent, Package, PackageResource } from '../cluster.js';
+import { configuredArbiter } from '../model/arbiter.js';
 import type { NotifyDestination } from '../model/notification.js';
 import {
   USER_CHOSEN_KEY_WILDCARD,
@@ -20,7 +21,15 @@ import {
 } from '../secret-fields.js';
 import { fenceAgentName, fenceAgentSecrets } from '../../core/membership/fence-agent.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
-import { REDACTED_PLACEHOLDER, isSecret, secretValues, secretsInArgument, redactUrlQuery } from '../../core/secret.js';
+import {
+  REDACTED_PLACEHOLDER,
+  holdsCredential,
+  isSecret,
+  secretValues,
+  secretsInUrls,
+  secretsInArgument,
+  redactUrlQuery,
+} from '../../core/secret.js';
 
 /**
  * Returns the configuration with its secrets redacted. The state machine makes the same decisions with it, because no
@@ -34,6 +43,9 @@ export function withoutSecrets(cluster: Cluster): Cluster {
   }));
   return {
     ...cluster,
+    ...(typeof cluster.quorum === 'object' && {
+      quorum: maskSecrets(cluster.quorum, { arbiter: { endpoints: ['url'] } }),
+    }),
     fenceAgents: cluster.fenceAgents.map(redactFenceAgent),
     packages,
     notify: cluster.notify.map(redactReceiver),
@@ -68,9 +80,16 @@ export function redactCommands<T extends object>(mapping: T): T {
 
 export function redactParameters(parameters: Record<string, string>): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(parameters).map(([name, value]) => [name, isSecret(name, value) ? REDACTED_PLACEHOLDER : value]),
+    Object.entries(parameters).map(([name, value]) => [
+      name,
+      holdsCredential(name, String(value)) ? REDACTED_PLACEHOLDER : redactUrlsInText(value),
+    ]),
   );
 }
+
+/** The value is not a string if the file is invalid. */
+const redactUrlsInText = (text: string): string =>
+  typeof text === 'string' ? text.replace(/https?:\/\/\S+/g, redactUrlQuery) : text;
 
 /** Redacts all of a command's arguments, because any of them may be a password. */
 export function redactArguments([program, ...args]: readonly string[]): string[] {
@@ -101,7 +120,7 @@ export function maskSecrets<T>(value: T, rule: SecrecyRule): T {
   return Object.fromEntries(entries) as T;
 }
 
-function hasSecrets(rule: SecrecyRule): boolean {
+export function hasSecrets(rule: SecrecyRule): boolean {
   return typeof rule === 'string' ? rule !== 'public' : Object.values<SecrecyRule>(rule).some(hasSecrets);
 }
 
@@ -120,6 +139,7 @@ const REDACTORS: Readonly<Record<Secrecy, (value: never) => unknown>> = {
 
 /** Redacts everything in a URL except its origin, because many services put their token in the path. */
 function redactUrl(url: string): string {
+  if (!URL.canParse(url)) return REDACTED_PLACEHOLDER;
   const { origin, href } = new URL(url);
   return href === `${origin}/` ? url : `${origin}/${REDACTED_PLACEHOLDER}`;
 }
@@ -130,7 +150,7 @@ function redactUrl(url: string): string {
  */
 export function secretArguments(command: readonly string[]): string[] {
   const args = command.slice(1).flatMap((word) => [word, word.slice(word.indexOf('=') + 1)]);
-  return [...new Set(args)].filter((word) => word.length >= 4);
+  return [...new Set([...args, ...command.slice(1).flatMap(secretsInArgument)])].filter((word) => word.length >= 4);
 }
 
 /**
@@ -165,7 +185,7 @@ const FIND_PASSWORDS: Readonly<Record<Secrecy, (value: never) => string[]>> = {
   public: () => [],
   secret: (secret: string) => [secret],
   community: (community: string) => (community === 'public' ? [] : [community]),
-  url: (url: string) => [...inUrl(url), ...findUrlTokens(url)],
+  url: (url: string) => [...new Set([...inUrl(url), ...findUrlTokens(url), ...secretsInUrls(url)])],
   query: findUrlTokens,
   login: (server: string) => inUrl(server).flatMap((password) => [password, unescape(password)]),
   values: (mapping: Record<string, string>) => Object.values(mapping),
@@ -180,13 +200,37 @@ export interface SecretFinding {
   fix: string;
 }
 
-/** Warns if the configuration file contains a password and is readable by all users. */
+/** Lists the recognizable credentials in the configuration, each with a description of what it is for. */
+export function listCredentials(cluster: Cluster): { owner: string; secret: string }[] {
+  const found: { owner: string; secret: string }[] = [];
+  const add = (owner: string, secrets: string[]): void =>
+    void found.push(...secrets.map((secret) => ({ owner, secret })));
+  // Single-letter options are ignored, because they have too many meanings outside fence commands.
+  const inCommand = (command: string[] = []): string[] =>
+    command.map((word) => (/^-\w$/.test(word) ? '' : word)).flatMap(secretsInArgument);
+  for (const agent of cluster.fenceAgents) add(fenceAgentName(agent), fenceAgentSecrets(agent));
+  for (const one of cluster.packages) {
+    for (const { name, ocf, commands } of programsInStartOrder(one))
+      add(name, ocf ? secretValues(ocf.parameters) : Object.values(commands).flatMap(inCommand));
+    for (const { target } of one.checks ?? []) {
+      if (target.kind === 'http') add(`a health check of ${one.name}`, secretsInUrls(target.url));
+      if (target.kind === 'command') add(`a health check of ${one.name}`, inCommand(target.command));
+    }
+    for (const { ssh, when } of one.copy ?? []) add(`a copy job of ${one.name}`, [ssh, when].flatMap(inCommand));
+  }
+  for (const to of cluster.notify) add(`${to.kind} notifications`, receiverPasswords(to));
+  const arbiter = configuredArbiter(cluster);
+  if (arbiter?.kind === 'etcd') add('etcd', arbiter.endpoints.flatMap(secretsInUrls));
+  return found;
+}
+
+/** Warns if the configuration file contains a password and is readable by all users, or by a group other than root's. */
 export function checkWorldReadableSecrets(path: string, cluster: Cluster): SecretFinding[] {
-  const agents = cluster.fenceAgents.filter((agent) => fenceAgentSecrets(agent).length > 0).map(fenceAgentName);
-  for (const { name, ocf } of cluster.packages.flatMap((one) => programsInStartOrder(one)))
-    if (secretValues(ocf?.parameters ?? {}).length > 0) agents.push(name);
-  for (const to of cluster.notify) if (receiverPasswords(to).length > 0) agents.push(`${to.kind} notifications`);
-  if (agents.length === 0 || ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o004) === 0) return [];
-  const text = `${path} is readable by all users and contains the password for ${[...new Set(agents)].join(', ')}`;
-  return [{ severity: 'warning', text, fix: `run: chmod o= ${path}` }];
+  const owners = new Set(listCredentials(cluster).map(({ owner }) => owner));
+  if (owners.size === 0) return [];
+  const { mode = 0, uid, gid } = statSync(path, { throwIfNoEntry: false }) ?? {};
+  const [byOthers, byGroup] = [(mode & 0o004) !== 0, (mode & 0o040) !== 0 && uid === 0 && gid !== 0];
+  if (!byOthers && !byGroup) return [];
+  const text = `${path} is readable by ${byOthers ? 'all users' : `group ${gid}`} and contains the password for ${[...owners].join(', ')}`;
+  return [{ severity: 'warning', text, fix: `run: chmod ${byGroup ? 'go' : 'o'}= ${path}` }];
 }

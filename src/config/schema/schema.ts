@@ -230,6 +230,7 @@ export function clusterSchema(nets: readonly string[]) {
       fenceAgents: z.array(fenceAgent, 'a list of fence agents').default([]),
       watchdog: watchdog.optional(),
       packages: recordByName(field.name, pack, 'a mapping from names to packages').default({}),
+      commandsFrom: choice('any-node', 'local-file').default('any-node'),
       port: integerInRange(1, 65_535).default(7789),
       log: log.prefault({}),
       group: field.nonEmptyString.optional(),

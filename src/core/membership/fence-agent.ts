@@ -5,7 +5,7 @@
 import type { RunAgentOptions } from '../action.js';
 import type { Cluster, FenceAgent } from '../../config/cluster.js';
 import type { FenceAgentMetadata, Ms } from '../input.js';
-import { secretValues, secretsInArgument } from '../secret.js';
+import { secretValues, secretsInArgument, secretsInCommand } from '../secret.js';
 
 export type FenceAction = FenceAgent['action'] | 'on' | 'monitor';
 
@@ -115,7 +115,10 @@ export function buildFenceAgentRun(
   const { run } = agent;
   const environment = { BATON_CLUSTER: cluster, BATON_NODE: node, BATON_ACTION: action };
   const withinMs = fenceAgentTimeoutMs(agent, action, traits);
-  const common = { environment, withinMs, outputMax: OUTPUT_MAX, secrets: fenceAgentSecrets(agent) };
+  const secrets = [
+    ...new Set([...fenceAgentSecrets(agent), ...('command' in agent.run ? secretsInCommand(agent.run.command) : [])]),
+  ];
+  const common = { environment, withinMs, outputMax: OUTPUT_MAX, secrets };
   if (!('agent' in run)) return { command: [...run.command, action, node], stdin: '', ...common };
   const lines = Object.entries({ action, ...fenceAgentParameters(agent, node) }).map(
     ([name, value]) => `${name}=${value}\n`,

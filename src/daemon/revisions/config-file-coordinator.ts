@@ -24,6 +24,11 @@ import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../core/r
 import { cacheParsedConfig } from '../startup/config-cache.js';
 import type { PreflightResult } from '../startup/preflight.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
+import { newPrivilegedSettings } from '../../config/privileged-settings.js';
+import { checkConfigFilePermissions, whyNewSettingsAreRefused } from '../../host/trust/unsafe-files.js';
+import { writeAcceptedConfig } from './accepted-config.js';
+import { watchFilePermissions } from './permission-watch.js';
+import { listCredentials } from '../../config/redaction/secrets.js';
 
 /**
  * The number of configuration texts kept in memory. It is enough for a planned change, a revision on probation (applied
@@ -45,6 +50,8 @@ export interface ConfigFileCoordinatorOptions {
   restart: () => void;
   /** Receives a write error, or null once everything has been written again. */
   trouble: (error: Error | null) => void;
+  /** Receives a description of the files that other users can change, or null if there are none. */
+  unsafeFiles: (text: string | null) => void;
 }
 
 export class ConfigFileCoordinator {
@@ -60,15 +67,33 @@ export class ConfigFileCoordinator {
   readonly #cachedTexts = new Map<ConfigTextId, Pick<ParsedConfigFile, 'text'> & Partial<ParsedConfigFile>>();
   /** The queue that serializes writes. */
   #writing: Promise<unknown> = Promise.resolve();
+  readonly #stopPermissionWatch: () => void;
+  #hasUnsafeFiles = false;
+  /** Whether a restart would refuse the edited file. It is cached, because each status request asks. */
+  #restartVerdict: { text: string; isRefused: Promise<boolean> } | null = null;
 
   constructor(options: ConfigFileCoordinatorOptions) {
-    const { cluster, text, shown, record } = options.ready;
+    const { cluster, text, shown, record, node, refused } = options.ready;
     this.#options = options;
     this.#revisionStore = new RevisionStore(options.stateDir);
     this.#record = record;
     this.reading = { cluster, text, shown };
     // The previous daemon may have exited before it wrote the running revision to disk.
     if (record.running.revision !== null && shouldOverwriteConfigFile(record.running)) void this.#write();
+    // The event log raises the alarm if the state directory cannot be written.
+    else
+      this.#enqueueWrite(() => writeAcceptedConfig(options.stateDir, { text, key: cluster.key })).catch(
+        () => undefined,
+      );
+    this.#stopPermissionWatch = watchFilePermissions(
+      options.config,
+      node,
+      () => (refused !== null && this.reading.cluster === cluster ? [cluster, refused] : [this.reading.cluster]),
+      (found) => {
+        this.#hasUnsafeFiles = found !== null;
+        options.unsafeFiles(found);
+      },
+    );
   }
 
   /** Caches a configuration text, such as one that an operator submitted to this node, and returns its ID. */
@@ -94,11 +119,13 @@ export class ConfigFileCoordinator {
    * hangs.
    */
   async onDisk(): Promise<DiskConfigStatus | null> {
-    const text = await Promise.race([this.#diskText(), sleep(DISK_READ_TIMEOUT_MS, null, { ref: false })]);
+    const text = await this.#diskTextUnlessHung();
     if (text === null) return null;
     const record = this.#record;
     const state = classifyConfigFileOnDisk(record, configTextId(text));
-    const isNext = selectStartupConfig(record, configTextId(text)).id !== record.running.id;
+    const isNext =
+      selectStartupConfig(record, configTextId(text)).id !== record.running.id &&
+      !(await this.#isRefusedAtRestart(text));
     return {
       state,
       ...(state === 'edited' && { isOfOlder: record.onDisk !== record.running.id, runsAtRestart: isNext }),
@@ -117,7 +144,26 @@ export class ConfigFileCoordinator {
 
   /** Resolves once all pending writes have finished. */
   async close(): Promise<void> {
+    this.#stopPermissionWatch();
     await this.#writing;
+  }
+
+  async #isRefusedAtRestart(text: string): Promise<boolean> {
+    const { config, ready } = this.#options;
+    if (!this.#hasUnsafeFiles && (await checkConfigFilePermissions(config)).length === 0) return false;
+    if (this.#restartVerdict?.text !== text) {
+      const isRefused = runConfigReaderProcess({ ask: 'file', path: config })
+        .then(({ cluster }) =>
+          whyNewSettingsAreRefused(config, newPrivilegedSettings(cluster, [this.reading.cluster], ready.node)),
+        )
+        .then(Boolean, () => false);
+      this.#restartVerdict = { text, isRefused };
+    }
+    return this.#restartVerdict.isRefused;
+  }
+
+  #diskTextUnlessHung(): Promise<string | null> {
+    return Promise.race([this.#diskText(), sleep(DISK_READ_TIMEOUT_MS, null, { ref: false })]);
   }
 
   async #diskText(): Promise<string | null> {
@@ -138,12 +184,19 @@ export class ConfigFileCoordinator {
     const text = received === undefined ? await this.#textById(id) : unpack(received, keys);
     if (text === null || configTextId(text) !== id) return null;
     const parcel = pack(text, keys);
+    const { fallback } = this.#record.running;
+    const local = {
+      path: this.#options.config,
+      text: await this.#diskTextUnlessHung(),
+      fallback: fallback === undefined ? null : await this.#textById(fallback),
+    };
     const question = {
       ask: 'check',
       text,
       running: this.reading.cluster,
       node: this.#options.ready.node,
       looksAtHost: true,
+      local,
     } as const;
     const failed = (error: Error): { problems: string[]; warnings: string[]; read: null } => ({
       problems: [`the configuration file could not be checked: ${error.message.split('\n')[0]}`],
@@ -151,7 +204,8 @@ export class ConfigFileCoordinator {
       read: null,
     });
     const { problems, warnings, read } = await runConfigReaderProcess(question).catch(failed);
-    this.cacheText(text, read ?? undefined);
+    // Texts that differ in their `key:` line share an ID, and a refused one must not replace an accepted one.
+    if (read !== null || !this.#cachedTexts.has(id)) this.cacheText(text, read ?? undefined);
     if (parcel.length > CONFIG_PAYLOAD_MAX_BYTES)
       problems.push(
         `the configuration file is too large to send to other nodes: ${parcel.length} bytes compressed, and the limit is ${CONFIG_PAYLOAD_MAX_BYTES}`,
@@ -213,11 +267,21 @@ export class ConfigFileCoordinator {
     const { running } = this.#record;
     await this.#revisionStore.writeText(reading.text);
     await this.#revisionStore.writeRecord(this.#record);
+    await writeAcceptedConfig(this.#options.stateDir, { text: reading.text, key: reading.cluster.key });
     const found = await this.#diskText();
     if (found === null || !shouldOverwriteConfigFile(running) || this.#record.onDisk === running.id) return;
     const state = classifyConfigFileOnDisk({ ...this.#record, running }, configTextId(found));
     if (state === 'edited') return;
-    if (state === 'old') await replaceFile(this.#options.config, withLocalClusterKeySetting(found, reading.text));
+    if (state === 'old') {
+      // Those who may read the old file must not learn a credential that the revision adds.
+      const addsCredential = listCredentials(reading.cluster).some(({ secret }) => !found.includes(secret));
+      await replaceFile(
+        this.#options.config,
+        withLocalClusterKeySetting(found, reading.text),
+        0o600,
+        addsCredential ? 0o700 : undefined,
+      );
+    }
     this.#record = { ...this.#record, onDisk: running.id };
     await this.#revisionStore.writeRecord(this.#record);
     await this.#readAhead();

@@ -9,6 +9,7 @@ import { readTextFile } from '../../config/reading/text-file.js';
 import { bundlePath } from '../bundled.js';
 import { fileChangeStamp } from '../revisions/file-stamp.js';
 import type { ParsedConfigFile } from './reader.js';
+import type { AcceptedConfig } from '../revisions/accepted-config.js';
 
 const FILE = 'reading.json';
 
@@ -25,16 +26,32 @@ function readerStamp(): string {
 /** Returns the cached configuration, or null if the file must be parsed again. */
 export function readCachedConfig(runDir: string, clusterFile: string): ParsedConfigFile | null {
   try {
-    const path = join(runDir, FILE);
-    // The cache names programs that run as root, so it is used only if no other user could have written it.
-    const { uid, mode } = lstatSync(path);
+    const cached = readCache(runDir);
     // The configuration must be a regular file, because a pipe can be read only once.
-    if (uid !== process.geteuid?.() || (mode & 0o077) !== 0 || !statSync(clusterFile).isFile()) return null;
-    const { reader, ...reading } = JSON.parse(readFileSync(path, 'utf8')) as CachedReading;
+    if (cached === null || !statSync(clusterFile).isFile()) return null;
+    const { reader, ...reading } = cached;
     return reader === readerStamp() && reading.text === readTextFile(clusterFile) ? reading : null;
   } catch {
     return null;
   }
+}
+
+/** Returns the file that the previous daemon read, even if that was another version of baton. */
+export function readPreviouslyCachedConfig(runDir: string): AcceptedConfig | null {
+  try {
+    const cached = readCache(runDir);
+    return typeof cached?.text === 'string' ? { text: cached.text, key: cached.cluster.key } : null;
+  } catch {
+    return null;
+  }
+}
+
+function readCache(runDir: string): CachedReading | null {
+  const path = join(runDir, FILE);
+  // The cache names programs that run as root, so it is used only if no other user could have written it.
+  const { uid, mode } = lstatSync(path);
+  if (uid !== process.geteuid?.() || (mode & 0o077) !== 0) return null;
+  return JSON.parse(readFileSync(path, 'utf8')) as CachedReading;
 }
 
 export function cacheParsedConfig(runDir: string, reading: ParsedConfigFile): void {

@@ -11,22 +11,22 @@ import { checkHost } from '../../host/host-check.js';
 import { allHostFindings } from '../../host/host-check-result.js';
 import type { ConfigCheckResult, ConfigCheckRequest } from './reader.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
+import { whyConfigIsNotAdmitted } from '../revisions/admission.js';
 
 /** Messages use this generic name, because no node has the text under the operator's file name. */
 const NAME = 'the file';
 
-export async function checkConfigText({
-  text,
-  running,
-  node,
-  looksAtHost,
-}: ConfigCheckRequest): Promise<ConfigCheckResult> {
+export async function checkConfigText(request: ConfigCheckRequest): Promise<ConfigCheckResult> {
+  const { text, running, node, looksAtHost } = request;
   try {
     const { cluster: parsed } = parseClusterFile(text, NAME);
 
     // The key file's path is taken from the running configuration and not from the new text, because each node keeps
     // its own path.
     const cluster = { ...parsed, key: running.key };
+    // This precedes the host checks, because they run agents with the parameters from the text.
+    const refusals = await whyConfigIsNotAdmitted(request, cluster);
+    if (refusals.length > 0) return { problems: refusals, warnings: [], read: null };
     const isHere = looksAtHost && cluster.nodes.some(({ name }) => name === node);
     const { problems, warnings } = isHere
       ? await newHostFindings(running, cluster, node)

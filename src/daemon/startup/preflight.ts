@@ -28,6 +28,7 @@ import { anotherBatondError, StartupError, unusableDirectoryError } from '../../
 import { RevisionStore } from '../revisions/revision-store.js';
 import { cacheParsedConfig, readCachedConfig } from './config-cache.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from './reader.js';
+import { selectTrustedConfig } from './trusted-config.js';
 
 export interface DaemonOptions {
   config: string;
@@ -46,17 +47,20 @@ export interface PreflightResult extends ParsedConfigFile {
   keys: Uint8Array[];
   /** Warnings for the log, which do not prevent startup. */
   warnings: string[];
+  /** The file on disk, if its new commands were refused. */
+  refused: Cluster | null;
 }
 
 /** Runs all startup checks and returns the configuration to run. Throws `StartupError`. */
 export async function preflight(options: DaemonOptions): Promise<PreflightResult> {
   const known = readCachedConfig(options.runDir, options.config);
-  const [onDisk, host] = await Promise.all([
+  const [written, host] = await Promise.all([
     known ?? runConfigReaderProcess({ ask: 'file', path: options.config }),
     listHostNics().catch((error: Error) => error),
   ]);
+  const listed = findOwnNode(written.cluster, options.node);
+  const { reading: onDisk, refusal } = await selectTrustedConfig(options, written, listed.name);
   const keys = loadClusterKeys(onDisk.cluster);
-  const listed = findOwnNode(onDisk.cluster, options.node);
   const privileges = checkPrivileges(listed);
   prepareDirectory('run', options.runDir, '--run-dir');
   prepareDirectory('state', options.stateDir, '--state-dir');
@@ -71,8 +75,9 @@ export async function preflight(options: DaemonOptions): Promise<PreflightResult
   const arbiter = checkArbiterCertificates(cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const open = checkWorldReadableSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const warnings = [...privileges, ...open, ...arbiter, ...checkNics(cluster, self, host)];
-  if (known === null) cacheParsedConfig(options.runDir, onDisk);
-  return { ...reading, record, node: self.name, keys, warnings };
+  if (refusal !== null) warnings.push(`batond starts with its previous configuration, because ${refusal}`);
+  else if (known === null) cacheParsedConfig(options.runDir, onDisk);
+  return { ...reading, record, node: self.name, keys, warnings, refused: refusal === null ? null : written.cluster };
 }
 
 function loadClusterKeys({ key }: Cluster): Uint8Array[] {

@@ -17,9 +17,17 @@ export interface ParsedConfigFile {
  * A request to validate a configuration text. `looksAtHost` is false if the text was already applied and only needs to
  * be parsed.
  */
-export type ConfigCheckRequest = { ask: 'check'; text: string; running: Cluster; node: string; looksAtHost: boolean };
+export type ConfigCheckRequest = {
+  ask: 'check';
+  text: string;
+  running: Cluster;
+  node: string;
+  looksAtHost: boolean;
+  /** This node's own file, and the text that a rollback would restore. It is absent if the text was already applied. */
+  local?: { path: string; text: string | null; fallback: string | null };
+};
 
-/** The result of validating a configuration text. `read` is null if the text is not a valid configuration. */
+/** The result of validating a configuration text. `read` is null if the text is invalid, or if this node must not load it. */
 export type ConfigCheckResult = NodeConfigValidation & {
   read: { cluster: Cluster; shown: string; change: ConfigChangeImpact } | null;
 };

@@ -80,7 +80,7 @@ export function checkLoopbackArbiterEndpoints(
   if (nodes.length < 2) return [];
   return local.map((endpoint) => ({
     severity: 'warning',
-    text: `the arbiter endpoint ${endpoint} is a loopback address, so unless it is a proxy, each node uses a different etcd and split brain is possible`,
+    text: `the arbiter endpoint ${new URL(endpoint).origin} is a loopback address, so unless it is a proxy, each node uses a different etcd and split brain is possible`,
     fix: 'use an address at which all nodes reach the same etcd',
   }));
 }

@@ -9,6 +9,7 @@ import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
 import { colorizerFor } from '../../../render/text/colors.js';
 import { formatTimeSpan } from '../../../render/text/words.js';
 import { ProgressLine } from '../../progress-line.js';
+import { requireTrustedCommands } from '../../trusted-file.js';
 
 interface DeliveryResult {
   receiver: string;
@@ -50,6 +51,8 @@ export default class NotifyTest extends BatonCommand {
     const { args, flags } = await this.parse(NotifyTest);
     const { cluster } = readClusterFile(flags.config);
     const receivers = selectReceivers(namedReceivers(cluster.notify), args.receiver ?? '', flags.config);
+    if (receivers.some(({ kind }) => kind === 'exec'))
+      await requireTrustedCommands(flags.config, cluster, flags['state-dir']);
     const message = testMessage(cluster.name, flags.severity);
     const progress = new ProgressLine();
     progress.show('Waiting up to 15 s for the receivers, or 60 s for a mail server');

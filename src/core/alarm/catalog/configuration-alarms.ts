@@ -39,6 +39,14 @@ export const CONFIGURATION_ALARMS = {
       'Make the file and its directory writable, or free some disk space. `baton file show` prints the active configuration.',
     page: 'docs/operating/changing-configuration.md',
   },
+  'file-unsafe': {
+    title: 'Unsafe file permissions',
+    meaning: 'A user other than root can change the configuration file, or a script that is named in it.',
+    effect: 'Clients are not affected. The commands that are already active keep running, but new ones are refused.',
+    action:
+      'Review the file for unauthorized changes, and correct its owner or mode. `baton doctor` lists every such file with its fix.',
+    page: 'docs/operating/security.md',
+  },
   'node-removed': {
     title: 'Node removed from the cluster',
     meaning: 'The active revision of the configuration no longer contains this node.',

@@ -1,0 +1,98 @@
+/**
+ * Lists the settings through which the author of a configuration could gain rights on a host: commands with their users
+ * and parameters, paths that root opens, requests that root sends, and access to the daemon.
+ */
+import type { Cluster, CommandLine, Package } from './cluster.js';
+import { configuredArbiter } from './model/arbiter.js';
+
+export interface PrivilegedSetting {
+  /** Names the setting in messages. It contains no secret. */
+  label: string;
+  /** Two settings with the same label and value grant the same rights. */
+  value: unknown;
+  /** The commands that the setting makes this node run, and their user if that is not root. */
+  commands?: CommandLine[];
+  user?: string | undefined;
+}
+
+/**
+ * These keys are harmless, or only their privileged parts are listed. Every other key counts as privileged, so that a
+ * key added to the schema is protected by default.
+ */
+const EXEMPT_CLUSTER_KEYS: readonly (keyof Cluster)[] = [
+  ...(['name', 'nets', 'timing', 'port', 'fence', 'switches', 'record', 'digest', 'commandsFrom'] as const),
+  ...(['nodes', 'quorum', 'log', 'packages', 'fenceAgents', 'notify'] as const),
+];
+const NOTIFY_FILTER_KEYS = ['severity', 'events', 'except', 'limit', 'digestMs', 'group'];
+/** The keys of programs and copy jobs that only determine when their commands run. */
+const SCHEDULING_KEY = /Ms$|^(?:id|restarts|deferred|at|bandwidth)$/;
+const LABELS_SHOWN_MAX = 3;
+
+const omitKeys = (object: object, isOmitted: (key: string) => boolean): Record<string, unknown> =>
+  Object.fromEntries(Object.entries(object).filter(([key]) => !isOmitted(key)));
+
+export function privilegedSettings(cluster: Cluster, node: string): PrivilegedSetting[] {
+  const byKey: Record<string, unknown> = {
+    ...omitKeys(cluster, (key) => EXEMPT_CLUSTER_KEYS.includes(key as keyof Cluster)),
+    // Accepting commands from peers is the privilege, so only turning the restriction off counts as new.
+    commandsFrom: cluster.commandsFrom === undefined ? 'any-node' : undefined,
+    'log.file': cluster.log.file,
+    'quorum.arbiter': configuredArbiter(cluster),
+    [`nodes.${node}.serial`]: cluster.nodes.find(({ name }) => name === node)?.serial?.device,
+  };
+  return [
+    ...cluster.packages.flatMap((one) => packageSettings(one, node)),
+    ...cluster.fenceAgents.map(({ run, nodes, action }) => ({
+      label: 'a fence agent',
+      value: [run, nodes, action],
+      commands: 'command' in run ? [run.command] : [],
+    })),
+    ...cluster.notify.map((to) => ({
+      label: `a notification receiver (${to.kind})`,
+      value: omitKeys(to, (key) => NOTIFY_FILTER_KEYS.includes(key)),
+      ...(to.kind === 'exec' && { commands: [to.command], user: to.user }),
+    })),
+    ...Object.entries(byKey).flatMap(([key, value]) =>
+      value === undefined ? [] : { label: `the setting ${key}`, value },
+    ),
+  ];
+}
+
+function packageSettings(one: Package, node: string): PrivilegedSetting[] {
+  const settings: PrivilegedSetting[] = [];
+  const add = (what: string, written: object, commands: CommandLine[], user?: string): void => {
+    const label = `${what} of package ${one.name}`;
+    const value = omitKeys(written, (key) => SCHEDULING_KEY.test(key));
+    settings.push({ label, value });
+    // Adding this node to a package makes the package's commands new on this node.
+    if (one.nodes.includes(node)) settings.push({ label, value: [node, value], commands, user });
+  };
+  for (const resource of one.resources)
+    if (resource.kind !== 'address') add('a program', resource, Object.values(resource.commands), resource.user);
+  for (const { target } of one.checks ?? []) {
+    if (target.kind === 'command') add('a health check', target, [target.command], target.user);
+    else if (target.kind !== 'tcp' && target.kind !== 'process') add('a health check', target, []);
+  }
+  for (const job of one.copy ?? []) add('a copy job', job, job.when ? [job.ssh, job.when] : [job.ssh]);
+  return settings;
+}
+
+/** Returns the privileged settings of `next` that none of the `accepted` configurations has. */
+export function newPrivilegedSettings(next: Cluster, accepted: readonly Cluster[], node: string): PrivilegedSetting[] {
+  const known = new Set(accepted.flatMap((cluster) => privilegedSettings(cluster, node)).map(identity));
+  return privilegedSettings(next, node).filter((setting) => !known.has(identity(setting)));
+}
+
+function identity({ label, value }: PrivilegedSetting): string {
+  return JSON.stringify([label, value], (_, inner: unknown) =>
+    typeof inner === 'object' && inner !== null && !Array.isArray(inner)
+      ? Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : inner,
+  );
+}
+
+export function describeSettings(settings: readonly PrivilegedSetting[]): string {
+  const labels = [...new Set(settings.map(({ label }) => label))];
+  const more = labels.length - LABELS_SHOWN_MAX;
+  return `${labels.slice(0, LABELS_SHOWN_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}

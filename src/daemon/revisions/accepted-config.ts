@@ -1,0 +1,32 @@
+/**
+ * Remembers the configuration that this node last ran, whether or not it was a revision. Commands that are not in it
+ * count as new.
+ */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { replaceFile } from '../../config/replace-file.js';
+
+const FILE = 'accepted.json';
+
+export interface AcceptedConfig {
+  text: string;
+  /** The path of this node's key file. A text that came from a peer names the peer's. */
+  key: string;
+}
+
+/** Returns null if the record is missing, damaged or unreadable. */
+export async function readAcceptedConfig(stateDir: string): Promise<AcceptedConfig | null> {
+  try {
+    const { text, key } = JSON.parse(await readFile(join(stateDir, FILE), 'utf8')) as Partial<AcceptedConfig>;
+    return typeof text === 'string' && typeof key === 'string' ? { text, key } : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Throws `ErrnoException`. */
+export async function writeAcceptedConfig(stateDir: string, accepted: AcceptedConfig): Promise<void> {
+  const known = await readAcceptedConfig(stateDir);
+  if (known?.text !== accepted.text || known.key !== accepted.key)
+    await replaceFile(join(stateDir, FILE), JSON.stringify(accepted));
+}
