@@ -25,6 +25,7 @@
         "drivers/keeper/news.c",
         "drivers/keeper/launcher.c",
         "drivers/keeper/user.c",
+        "drivers/keeper/confine.c",
         "drivers/keeper/exists.c"
       ],
       "cflags": ["-Wall", "-Wextra", "-O2"]

@@ -304,7 +304,9 @@ const SOCKET_SOURCES = ['socket', 'courier', 'crypto', 'later', 'syscalls', 'dis
   .map((name) => `drivers/linux/${name}.c`)
   .concat('drivers/linux/native.h')
   .concat(
-    ['keeper', 'run', 'tree', 'news', 'launcher', 'user', 'exists', 'device'].map((name) => `drivers/keeper/${name}.c`),
+    ['keeper', 'run', 'tree', 'news', 'launcher', 'user', 'confine', 'exists', 'device'].map(
+      (name) => `drivers/keeper/${name}.c`,
+    ),
   )
   .concat('drivers/keeper/keeper.h')
   .concat('binding.gyp');

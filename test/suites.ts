@@ -18,6 +18,7 @@ export const KERNEL_PARALLEL = [
   'test/cli/doctor/firewall-kernel.test.ts',
   'test/cli/doctor/peer-probe-kernel.test.ts',
   'test/companion/console/large-kernel.test.ts',
+  'test/companion/console/privileges-kernel.test.ts',
   'test/companion/console/router-kernel.test.ts',
   'test/companion/copy/rounds-kernel.test.ts',
   'test/companion/metrics/rules-kernel.test.ts',

@@ -24,7 +24,7 @@ interface Cost {
 interface Row {
   what: string;
   batond: Cost;
-  /** The cost of the companion process. It is null if none is running. */
+  /** The cost of the companion process and its HTTP process. It is null if none is running. */
   companion: Cost | null;
 }
 
@@ -46,10 +46,16 @@ async function measure(lab: NamespacesLab, what: string, seconds: number): Promi
     return { cpuPercent: ((cpuSeconds(pid) - cpu) / (performance.now() - at)) * 100_000, rssMb: rssMb(pid) };
   };
   const beside = pidOf(lab, /^baton-companion/);
-  const [batond, companion] = await Promise.all([
+  const http = pidOf(lab, /^baton-http/);
+  const [batond, companion, server] = await Promise.all([
     costOf(pidOf(lab, /baton\.js daemon/)!),
     beside === null ? null : costOf(beside),
+    http === null ? null : costOf(http),
   ]);
+  if (companion && server) {
+    companion.cpuPercent += server.cpuPercent;
+    companion.rssMb += server.rssMb;
+  }
   return { what, batond, companion };
 }
 

@@ -75,6 +75,8 @@ export default class Drill extends BatonCommand {
         'Name of the person who requested the drill, for the event log and notifications (default: the current user)',
       helpValue: '<who>',
     }),
+    // The web console passes the token's role and the client's address in this flag.
+    'on-behalf-of': Flags.string({ hidden: true, description: 'Origin of the request, for the event log' }),
     every: durationFlag('Schedule a drill at this interval, such as 30d, or remove the schedule with "never"'),
     days: scheduleFlag('Start scheduled drills only on these days, such as tue,wed', '<days>'),
     hours: scheduleFlag('Start scheduled drills only during these hours, such as 9-11', '<hours>'),
@@ -88,6 +90,7 @@ export default class Drill extends BatonCommand {
     const { args, flags } = await this.parse(Drill);
     checkFlags(flags);
     const result = await this.withDaemon(flags['run-dir'], async (control) => {
+      control.onBehalfOf = flags['on-behalf-of'] ?? control.onBehalfOf;
       const { text, path } = await control.clusterFile();
       const { cluster } = parseClusterFile(text, path);
       const { packages } = cluster;

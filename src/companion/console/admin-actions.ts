@@ -8,6 +8,7 @@ import { parseDuration } from '../../config/values/duration.js';
 import type { OperatorRequest } from '../../core/request.js';
 import { runBatonCommand } from './child-command.js';
 import type { AdminActionRequest, ActionResult } from './protocol.js';
+import { controlFor, describeRequester, type Requester } from './requester.js';
 
 /** A dry run expires after this time, because the cluster may have changed since. */
 const CONFIRM_WITHIN_MS = 2 * 60_000;
@@ -23,10 +24,10 @@ export class AdminActions {
     this.#context = context;
   }
 
-  async dryRun(action: AdminActionRequest): Promise<ActionResult> {
+  async dryRun(action: AdminActionRequest, requester: Requester): Promise<ActionResult> {
     if (action.lasts !== '' && !parseDuration(action.lasts))
       return { ok: false, text: `"${action.lasts}" is not a valid duration. Enter a value such as 30m or 2h.` };
-    const outcome = await this.#execute(action, true);
+    const outcome = await this.#execute(action, requester, true);
     if (!outcome.ok) return outcome;
     const confirmation = randomUUID();
     this.#pending.set(confirmation, action);
@@ -35,10 +36,10 @@ export class AdminActions {
   }
 
   /**
-   * Runs the action that a dry run showed. `address` is the browser's IP address. If the request cannot be written to
-   * the event log, it throws and does nothing.
+   * Runs the action that a dry run showed. If the request cannot be written to the event log, it throws and does
+   * nothing.
    */
-  async confirm(confirmation: string, address: string): Promise<ActionResult> {
+  async confirm(confirmation: string, requester: Requester): Promise<ActionResult> {
     const action = this.#pending.get(confirmation);
     if (action === undefined)
       return {
@@ -53,10 +54,10 @@ export class AdminActions {
         cause: kind,
         ...(kind.startsWith('node-') ? { peer: name } : kind.startsWith('link-') ? {} : { package: name }),
         to: step,
-        evidence: { by, address, name, ...(to !== '' && { to }), ...more },
+        evidence: { by, ...requester, name, ...(to !== '' && { to }), ...more },
       });
     await note('asked');
-    const outcome = await this.#execute(action, false);
+    const outcome = await this.#execute(action, requester, false);
     // Ignore a failure to write the event log entry, because the user must get the command's result even if batond has
     // just exited.
     await note(outcome.ok ? 'done' : 'failed', { text: outcome.text.slice(0, MAX_LOGGED_CHARS) }).catch(
@@ -65,9 +66,10 @@ export class AdminActions {
     return outcome;
   }
 
-  async #execute(action: AdminActionRequest, dryRun: boolean): Promise<ActionResult> {
-    if (action.kind === 'drill') return this.#drill(action, dryRun);
-    const { ok, text } = await this.#context.control.ask(toOperatorRequest(action.kind, action, dryRun));
+  async #execute(action: AdminActionRequest, requester: Requester, dryRun: boolean): Promise<ActionResult> {
+    if (action.kind === 'drill') return this.#drill(action, requester, dryRun);
+    const control = controlFor(this.#context.control, requester);
+    const { ok, text } = await control.ask(toOperatorRequest(action.kind, action, dryRun));
     return { ok, text };
   }
 
@@ -75,7 +77,7 @@ export class AdminActions {
    * Runs a drill, which is a test move of a package to a standby and back. It is not canceled when the browser
    * disconnects, because the package must return to its original node.
    */
-  async #drill({ name, by }: AdminActionRequest, dryRun: boolean): Promise<ActionResult> {
+  async #drill({ name, by }: AdminActionRequest, requester: Requester, dryRun: boolean): Promise<ActionResult> {
     const { cluster, runDir, stateDir, config } = this.#context;
     if (!cluster.packages.some((one) => one.name === name))
       return { ok: false, text: `Package "${name}" does not exist.` };
@@ -86,6 +88,7 @@ export class AdminActions {
       ...(dryRun ? ['--dry-run'] : []),
       '--json',
       `--by=${by}`,
+      `--on-behalf-of=${describeRequester(requester)}`,
       ...pathArgs,
     ]);
     try {

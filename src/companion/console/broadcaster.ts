@@ -2,7 +2,7 @@
  * Streams the web console to the browsers that have it open. The view is rendered once for all of them, and each
  * receives only the regions that differ from what it has.
  */
-import type { ServerResponse } from 'node:http';
+import type { HttpExchange } from './http-exchange.js';
 import type { StatusPoller } from './status-poller.js';
 import { isLargeCluster } from './snapshot.js';
 import { liveView, type LiveView } from './view/live.js';
@@ -13,7 +13,7 @@ export interface ConsoleViewer {
   maySteer: boolean;
   /** Returns whether the viewer's token is still valid. */
   isAdmitted: () => boolean;
-  response: ServerResponse;
+  exchange: HttpExchange;
 }
 
 export const MAX_VIEWERS = 100;
@@ -22,8 +22,6 @@ export const MAX_VIEWERS = 100;
  * report that it is disconnected.
  */
 const KEEPALIVE_INTERVAL_MS = 1000;
-/** A viewer that does not read is disconnected once this many bytes are queued for it. */
-const BACKLOG_MAX = 2 * 1024 * 1024;
 
 export class ViewBroadcaster {
   readonly #poller: StatusPoller;
@@ -44,7 +42,7 @@ export class ViewBroadcaster {
     this.#viewers.set(viewer, {});
     this.#poller.setHasViewers(true);
     if (this.#poller.isSilent) this.#poller.notifyChange();
-    viewer.response.once('close', () => {
+    viewer.exchange.closed.addEventListener('abort', () => {
       this.#viewers.delete(viewer);
       if (this.#viewers.size > 0) return;
       this.#poller.setHasViewers(false);
@@ -63,14 +61,14 @@ export class ViewBroadcaster {
     const times = { now: sight.daemon.status.now + silentMs, wallMs: sight.wallMs + silentMs };
     const shared = { ...times, title, isSilent, isLarge: isLargeCluster(sight.cluster), pastVersion: past.version };
     for (const [viewer, has] of this.#viewers) {
-      const { response, maySteer } = viewer;
-      if (response.writableLength > BACKLOG_MAX || !viewer.isAdmitted()) {
-        response.destroy();
+      const { exchange, maySteer } = viewer;
+      if (!viewer.isAdmitted()) {
+        exchange.abort();
         continue;
       }
       const frame: LiveUpdate = { ...shared, maySteer, regions: changedRegions(has, regions) };
-      response.write(`${JSON.stringify(frame)}\n`);
       this.#viewers.set(viewer, regions);
+      exchange.write(`${JSON.stringify(frame)}\n`);
     }
   }
 }

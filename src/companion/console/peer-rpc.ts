@@ -8,6 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { encryptConfigText, decryptConfigText } from '../../../drivers/config-payload.js';
+import { ConnectionPool, LISTEN_BACKLOG } from './connection-pool.js';
 
 /** A route to a peer: the two nodes' own (not virtual) IP addresses on one network, and the port to connect to. */
 export interface PeerRoute {
@@ -33,6 +34,7 @@ export class PeerRequestError extends Error {
  */
 const KINDS = { question: 'console question 1', answer: 'console answer 1' };
 const BYTES_MAX = { question: 4096, answer: 4 << 20 };
+/** The limit applies separately to the connections that have sent a valid request, and to those that have not. */
 const CONNECTIONS_MAX = 64;
 /** The time limit for the whole exchange, however slowly the other side sends. */
 const TIMEOUT_MS = 3000;
@@ -74,12 +76,19 @@ export interface PeerRequestHandler {
 
 /** Starts a server that answers requests from peers. Throws the `ErrnoException` from `listen` if it cannot. */
 export async function listenForPeerRequests(host: string, port: number, handler: PeerRequestHandler): Promise<Server> {
+  const [waiting, authenticated] = [new ConnectionPool(CONNECTIONS_MAX), new ConnectionPool(CONNECTIONS_MAX)];
   const server = createServer({ allowHalfOpen: true }, (socket) => {
-    if (handler.askers.includes(socket.remoteAddress ?? '')) reply(socket, handler).catch(() => socket.destroy());
-    else socket.destroy();
+    if (!handler.askers.includes(socket.remoteAddress ?? '')) return void socket.destroy();
+    waiting.add(socket);
+    socket.once('close', () => [waiting, authenticated].forEach((pool) => pool.remove(socket)));
+    const answer = (question: unknown): Promise<unknown> => {
+      waiting.remove(socket);
+      authenticated.add(socket);
+      return handler.answer(question);
+    };
+    reply(socket, { ...handler, answer }).catch(() => socket.destroy());
   });
-  server.maxConnections = CONNECTIONS_MAX;
-  await once(server.listen({ host, port }), 'listening');
+  await once(server.listen({ host, port, backlog: LISTEN_BACKLOG }), 'listening');
   // Ignore later errors, which come from connections that could not be accepted for lack of file descriptors.
   return server.on('error', () => undefined);
 }

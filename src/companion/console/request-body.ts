@@ -1,5 +1,5 @@
-/** Reads the body of a browser request and validates it field by field. */
-import type { IncomingMessage } from 'node:http';
+/** Parses the body of a browser request and validates it field by field. */
+import { HTTP_LIMITS } from './http/limits.js';
 import { ADMIN_ACTION_KINDS, type AdminActionRequest, type TimelineRequest } from './protocol.js';
 
 /** An error that rejects a request. `status` is the HTTP status code, and the message is shown to the user. */
@@ -15,16 +15,13 @@ export class HttpError extends Error {
 
 export type RequestBody = Readonly<Record<string, unknown>>;
 
-const MAX_BODY_BYTES = 16 * 1024;
 const HOUR_MS = 3_600_000;
 export const MAX_USER_NAME_LENGTH = 40;
 
-/** Reads the request body as a JSON object. Like every function in this file, it throws `HttpError` for invalid input. */
-export async function readJsonBody(request: IncomingMessage): Promise<RequestBody> {
-  if (!(Number(request.headers['content-length']) <= MAX_BODY_BYTES))
-    throw new HttpError(413, `The request must have a Content-Length of at most ${MAX_BODY_BYTES} bytes.`);
-  let text = '';
-  for await (const piece of request.setEncoding('utf8')) text += piece as string;
+/** Parses the request body as a JSON object. Like every function in this file, it throws `HttpError` for invalid input. */
+export function parseJsonBody(text: string | null): RequestBody {
+  if (text === null)
+    throw new HttpError(413, `The request must have a Content-Length of at most ${HTTP_LIMITS.bodyBytes} bytes.`);
   try {
     const body: unknown = JSON.parse(text);
     if (typeof body === 'object' && body !== null) return body as RequestBody;

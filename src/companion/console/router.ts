@@ -1,20 +1,16 @@
 /**
  * Routes the HTTP requests of the web console. The token is sent in the Authorization header and never in a cookie. A
  * browser does not add that header by itself, so cross-site requests and DNS rebinding can obtain only the empty page.
- * The static files reveal nothing about the cluster, so they need no token.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { readdirSync, readFileSync } from 'node:fs';
 import { measureConnectivity } from '../../render/text/full-polling.js';
 import { NoDaemon } from '../../client/control.js';
 import type { CompanionContext } from '../service.js';
 import type { Metrics } from '../metrics/metrics.js';
-import { HATCH_PATTERNS } from '../../render/html/page.js';
-import { DARK_SCHEME, LIGHT_SCHEME, paletteStyle, cssVariables } from '../../render/html/palette.js';
-import { packageRoot } from '../../config/version.js';
+import type { HttpExchange } from './http-exchange.js';
+import { controlFor, TOKEN_ROLES, type Requester } from './requester.js';
 import { ViewBroadcaster, MAX_VIEWERS } from './broadcaster.js';
 import {
-  readJsonBody,
+  parseJsonBody,
   parseActionRequest,
   MAX_USER_NAME_LENGTH,
   readNumberField,
@@ -31,19 +27,26 @@ import { TokenVerifier } from './token.js';
 import { eventDetailView, eventsView } from './view/events.js';
 import { connectivityView } from './view/connectivity.js';
 import { timelineView } from './view/timeline.js';
-import type { HtmlFragment, ActionResult, TimelineResponse } from './protocol.js';
+import type { AccessLevel, HtmlFragment, ActionResult, TimelineResponse } from './protocol.js';
 
-const HEADERS = {
-  'content-security-policy':
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
-  'x-content-type-options': 'nosniff',
-  'referrer-policy': 'no-referrer',
-  'cross-origin-resource-policy': 'same-origin',
-  'cache-control': 'no-store',
-};
+/** The routes that need a token, and the lowest access level that may use each. */
+export const ROUTES = {
+  'GET /metrics': 'watch',
+  'POST /live': 'watch',
+  'POST /past': 'watch',
+  'POST /cause': 'watch',
+  'POST /hearing': 'watch',
+  'POST /what-if': 'watch',
+  'POST /audit': 'watch',
+  'POST /dry-run': 'steer',
+  'POST /confirm': 'steer',
+} as const satisfies Record<string, AccessLevel>;
+
+export type Route = keyof typeof ROUTES;
+
+const isRoute = (text: string): text is Route => Object.hasOwn(ROUTES, text);
 
 export class ConsoleRouter {
-  readonly #assets = readAssets();
   readonly #context: CompanionContext;
   readonly #poller: StatusPoller;
   readonly #metrics: Metrics;
@@ -63,32 +66,30 @@ export class ConsoleRouter {
     this.#simulations = new SimulationRunner(context);
   }
 
-  handleRequest(request: IncomingMessage, response: ServerResponse): void {
-    for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
-    this.#serve(request, response).catch((error: Error) => {
-      if (response.headersSent) return void response.destroy();
+  handleRequest(exchange: HttpExchange): void {
+    this.#serve(exchange).catch((error: Error) => {
       const status = error instanceof HttpError ? error.status : error instanceof NoDaemon ? 503 : 500;
-      if (status === 401) response.setHeader('www-authenticate', 'Bearer');
-      response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${error.message}\n`);
+      exchange.writeHead(status, {
+        'content-type': 'text/plain; charset=utf-8',
+        ...(status === 401 && { 'www-authenticate': 'Bearer' }),
+      });
+      exchange.end(`${error.message}\n`);
     });
   }
 
-  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const send = (type: string, text: string): void => void response.writeHead(200, { 'content-type': type }).end(text);
-    const [path = ''] = (request.url ?? '').split('?');
-    const isRead = request.method === 'GET' || request.method === 'HEAD';
-    const asset = isRead ? this.#assets.get(path) : undefined;
-    if (asset) return send(`${asset.type}; charset=utf-8`, asset.text);
-    const token = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '')?.[1] ?? '';
+  async #serve(exchange: HttpExchange): Promise<void> {
+    const send = (type: string, text: string): void => {
+      exchange.writeHead(200, { 'content-type': type });
+      exchange.end(text);
+    };
+    const { method, path, token, address, closed } = exchange;
     const right = this.#tokens.accessLevel(token);
     if (right === null)
       throw new HttpError(401, 'A valid access token is required. To get one, run as root on a node: baton console');
-    if (isRead && path === '/metrics') return send(this.#metrics.contentType, await this.#metrics.text());
-    if (request.method !== 'POST') throw new HttpError(404, 'This page does not exist.');
-    const body = await readJsonBody(request);
+    const route = `${method === 'HEAD' ? 'GET' : method} ${path}`;
+    if (!isRoute(route)) throw new HttpError(404, 'This page does not exist.');
     const hasControl = this.#context.cluster.console?.control === true;
-    if (path === '/live') return this.#addViewer(body, token, hasControl && right === 'steer', response);
-    if (path === '/dry-run' || path === '/confirm') {
+    if (ROUTES[route] === 'steer') {
       if (!hasControl)
         throw new HttpError(
           403,
@@ -100,39 +101,39 @@ export class ConsoleRouter {
           'This token is read-only. To get the admin token, run as root on a node: baton console',
         );
     }
-    const disconnected = new AbortController();
-    response.once('close', () => disconnected.abort());
-    send(
-      'application/json',
-      JSON.stringify(await this.#reply(path, body, request.socket.remoteAddress ?? '', disconnected.signal)),
-    );
+    const text = await exchange.admit();
+    if (route === 'GET /metrics') return send(this.#metrics.contentType, await this.#metrics.text());
+    const body = parseJsonBody(text);
+    if (route === 'POST /live') return this.#addViewer(body, hasControl && right === 'steer', exchange);
+    const reply = await this.#reply(route, body, { role: TOKEN_ROLES[right], address }, closed);
+    send('application/json', JSON.stringify(reply));
   }
 
-  #addViewer(body: RequestBody, token: string, maySteer: boolean, response: ServerResponse): void {
+  #addViewer(body: RequestBody, maySteer: boolean, exchange: HttpExchange): void {
     const name = readTextField(body, 'name', MAX_USER_NAME_LENGTH);
     if (this.#broadcaster.isFull)
       throw new HttpError(503, `The web console of this node has reached its limit of ${MAX_VIEWERS} viewers.`);
-    if (response.closed) return;
+    if (exchange.closed.aborted) return;
     // The second header stops an nginx proxy from buffering the updates.
-    response.writeHead(200, { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' }).flushHeaders();
+    exchange.writeHead(200, { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' });
     this.#broadcaster.addViewer({
       name,
       maySteer,
-      response,
-      isAdmitted: () => this.#tokens.accessLevel(token) !== null,
+      exchange,
+      isAdmitted: () => this.#tokens.accessLevel(exchange.token) !== null,
     });
   }
 
   async #reply(
-    path: string,
+    route: Exclude<Route, 'GET /metrics' | 'POST /live'>,
     body: RequestBody,
-    address: string,
+    requester: Requester,
     disconnected: AbortSignal,
   ): Promise<TimelineResponse | HtmlFragment | ActionResult> {
     const { control, cluster } = this.#context;
     const { own, all } = this.#poller.past;
-    switch (path) {
-      case '/past': {
+    switch (route) {
+      case 'POST /past': {
         const [snapshot, range] = [this.#snapshot(), parseTimelineRequest(body)];
         const { now } = snapshot.daemon.status;
         const until = Math.min(range.until ?? now, now);
@@ -141,20 +142,20 @@ export class ConsoleRouter {
           events: eventsView(all, range, until).source,
         };
       }
-      case '/cause':
+      case 'POST /cause':
         return { html: eventDetailView(all, readNumberField(body, 'id', 1, Number.MAX_SAFE_INTEGER)).source };
-      case '/hearing':
-        return { html: connectivityView((await measureConnectivity(control, cluster)).matrices, true).source };
-      case '/what-if':
+      case 'POST /hearing': {
+        const { matrices } = await measureConnectivity(controlFor(control, requester), cluster);
+        return { html: connectivityView(matrices, true).source };
+      }
+      case 'POST /what-if':
         return this.#simulations.whatIf(readTextField(body, 'faults', 1000), disconnected);
-      case '/audit':
+      case 'POST /audit':
         return this.#simulations.audit(disconnected);
-      case '/dry-run':
-        return this.#adminActions.dryRun(parseActionRequest(body));
-      case '/confirm':
-        return this.#adminActions.confirm(readTextField(body, 'confirmation'), address);
-      default:
-        throw new HttpError(404, 'This page does not exist.');
+      case 'POST /dry-run':
+        return this.#adminActions.dryRun(parseActionRequest(body), requester);
+      case 'POST /confirm':
+        return this.#adminActions.confirm(readTextField(body, 'confirmation'), requester);
     }
   }
 
@@ -162,42 +163,4 @@ export class ConsoleRouter {
     if (this.#poller.sight === null) throw new HttpError(503, 'batond has not responded yet. Try again in a moment.');
     return this.#poller.sight;
   }
-}
-
-export interface Asset {
-  type: string;
-  text: string;
-}
-
-const COMPILED = new URL('dist/src/', packageRoot());
-const BROWSER = 'companion/console/browser/';
-/** The modules outside the browser directory that the browser code imports. */
-const SHARED = ['render/text/words.js'];
-
-/**
- * Returns the static files, keyed by URL path. They are all read up front, so that an upgrade while the daemon runs
- * cannot mix two versions.
- */
-function readAssets(): Map<string, Asset> {
-  const read = (path: string): string => readFileSync(new URL(path, COMPILED), 'utf8');
-  const own = readdirSync(new URL(BROWSER, COMPILED)).filter((name) => name.endsWith('.js'));
-  const modules = [...own.map((name) => BROWSER + name), ...SHARED];
-  const style = [
-    paletteStyle().source,
-    `:root[data-theme=light]{color-scheme:light;${cssVariables(LIGHT_SCHEME)}}`,
-    `:root[data-theme=dark]{color-scheme:dark;${cssVariables(DARK_SCHEME)}}`,
-    ...['render/html/page.css', 'companion/console/frame.css', 'companion/console/parts.css'].map(read),
-  ];
-  return new Map([
-    [
-      '/',
-      {
-        type: 'text/html',
-        text: read('companion/console/page.html').replace('<!-- patterns -->', HATCH_PATTERNS.source),
-      },
-    ],
-    ['/style.css', { type: 'text/css', text: style.join('\n') }],
-    ['/icon.svg', { type: 'image/svg+xml', text: read('companion/console/icon.svg') }],
-    ...modules.map((path): [string, Asset] => [`/${path}`, { type: 'text/javascript', text: read(path) }]),
-  ]);
 }

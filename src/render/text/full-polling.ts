@@ -39,7 +39,7 @@ export function nicsBySwitch(cluster: Cluster | null): Record<string, string[]> 
  * from which no frame was ever received has no row.
  */
 export async function measureConnectivity(
-  control: Control,
+  control: Pick<Control, 'ask' | 'status'>,
   cluster: Cluster | null,
   net?: string,
 ): Promise<{ daemon: DaemonStatus; matrices: NetworkConnectivity[] }> {

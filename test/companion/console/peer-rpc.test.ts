@@ -5,6 +5,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { listenForPeerRequests, requestFromPeer, type PeerRoute } from '../../../src/companion/console/peer-rpc.js';
+import { openConnections } from './connections.js';
 
 const [OLD, KEY, WRONG] = [randomBytes(32), randomBytes(32), randomBytes(32)];
 const HOST = '127.0.0.1';
@@ -54,6 +55,12 @@ test("a node's web console process drops peer requests with a wrong key, a forei
   for (const length of [0, 5, 200]) expect(await send(way, randomBytes(length))).toHaveLength(0);
   await requestFromPeer(way, KEY, 'good');
   expect(asked).toEqual(['good']);
+});
+
+test("idle connections from a peer's address do not lock out that peer", async () => {
+  const { way } = await companion();
+  await openConnections(way.port, 500);
+  expect(await requestFromPeer(way, KEY, null, 30_000)).toEqual({ number: 1 });
 });
 
 test('a web console process encrypts its response to a peer, and the response cannot be replayed for another request', async () => {

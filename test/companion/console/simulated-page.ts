@@ -137,6 +137,9 @@ export async function startSimulatedConsole(
     file: () => Promise.reject(new Error('the page applies no file')),
   });
   const control = await Control.connect(folder);
+  const requesters: (string | undefined)[] = [];
+  const ask = control.ask.bind(control);
+  control.ask = (request) => (requesters.push(control.onBehalfOf), ask(request));
   const console = { listen: `127.0.0.1:${await freePort()}`, control: true, ...page };
   const simulatedCluster = lab.clusterOf(node);
   const cluster = {
@@ -166,6 +169,7 @@ export async function startSimulatedConsole(
   });
   return {
     seen,
+    requesters,
     others,
     key,
     url: `${page.cert === undefined ? 'http' : 'https'}://${console.listen}/`,

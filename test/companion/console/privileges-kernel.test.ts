@@ -1,0 +1,84 @@
+/** Tests the privileges of the process that serves HTTP, under the shipped unit and without systemd. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
+import { deriveConsoleToken } from '../../../src/companion/console/token.js';
+import { readClusterKeys, writeNewKeyFile } from '../../../src/config/key.js';
+import { hasSystemd, IsolatedSystemd } from '../../daemon/systemd.js';
+import { asRoot } from '../../drivers/linux/inside.js';
+import { consoleScenario } from './network.js';
+import { startSimulatedCluster, startSimulatedConsole } from './simulated-page.js';
+
+const PATIENTLY = { timeout: 60_000, interval: 100 };
+
+/** Checks the text of /proc/PID/status. */
+function expectUnprivileged(status: string): void {
+  expect(status).toMatch(/^Uid:(\t65534){4}\nGid:(\t65534){4}$/m);
+  expect(status).toMatch(/^Groups:\s*$/m);
+  expect(status).toMatch(/^NoNewPrivs:\t1$/m);
+  expect(status).not.toMatch(/^Cap(?:Inh|Prm|Eff|Amb):\t0*[1-9a-f]/m);
+}
+
+const pidIn = (listing: string): string => /pid=(\d+)/.exec(listing)?.[1] ?? '';
+
+describe.skipIf(!asRoot)('the HTTP process (needs root)', { timeout: 120_000 }, () => {
+  test('it runs as nobody without capabilities, and is restarted after a crash', async () => {
+    const lab = await startSimulatedCluster(consoleScenario(['alpha', 'beta', 'gamma'], {}));
+    const page = await startSimulatedConsole(lab, 'alpha');
+    onTestFinished(() => page.close());
+    expect(page.seen.alarms).toEqual([null]);
+    const pid = pidIn(execFileSync('ss', ['-Hltnp', 'src', new URL(page.url).host], { encoding: 'utf8' }));
+    expectUnprivileged(readFileSync(`/proc/${pid}/status`, 'utf8'));
+    process.kill(Number(pid), 'SIGKILL');
+    await expect.poll(() => page.seen.alarms, PATIENTLY).toEqual([null, expect.stringContaining('has exited'), null]);
+    expect((await fetch(page.url)).status).toBe(200);
+  });
+
+  test('it loses the ambient capabilities of a batond that is not root', () => {
+    const capabilities = '+net_admin,+net_raw,+net_bind_service,+dac_override';
+    const user = ['--reuid=65534', '--regid=65534', '--clear-groups'];
+    const command = [keeperExecutablePath(), '--confined', '7780', '/bin/cat', '/proc/self/status'];
+    const args = [...user, `--inh-caps=${capabilities}`, `--ambient-caps=${capabilities}`, ...command];
+    expectUnprivileged(execFileSync('setpriv', args, { encoding: 'utf8' }));
+  });
+
+  test.skipIf(!hasSystemd)('under batond.service it serves TLS from files that only root can read', async () => {
+    const folder = mkdtempSync('/var/lib/baton-http-');
+    const at = (name: string): string => join(folder, name);
+    for (const name of ['state', 'checkout']) mkdirSync(at(name), { mode: 0o700 });
+    writeNewKeyFile(at('key'));
+    const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=page -addext subjectAltName=IP:127.0.0.1 -out cert.pem -keyout key.pem`;
+    execFileSync('openssl', request.split(' '), { cwd: folder, stdio: 'ignore' });
+    writeFileSync(
+      at('cluster.yaml'),
+      `cluster: lone
+key: ${at('key')}
+nets: { public: { heartbeat: public } }
+nodes: { alpha: { public: { primary: eth0, address: 10.77.0.1/24 } } }
+console: { cert: ${at('cert.pem')}, key: ${at('key.pem')} }
+`,
+    );
+    const machine = new IsolatedSystemd({
+      daemon: `${process.execPath} ${at('checkout/bin/baton.js')} daemon --node alpha --state-dir ${at('state')} --config ${at('cluster.yaml')}`,
+      log: at('log'),
+      prepare: `mount -o bind,ro '${resolve('.')}' ${at('checkout')}
+ip link set lo up; ip link add eth0 type veth peer name port0; ip link set eth0 up; ip link set port0 up
+ip address add 10.77.0.1/24 dev eth0`,
+    });
+    onTestFinished(async () => {
+      await machine.end();
+      rmSync(folder, { recursive: true });
+    });
+    await machine.booted();
+    const listener = (): string => pidIn(machine.run('ss', '-Hltnp', 'src', '127.0.0.1:7780'));
+    await expect.poll(listener, PATIENTLY).not.toBe('');
+    const headers = { authorization: `Bearer ${deriveConsoleToken(readClusterKeys(at('key'))[0]!, 'lone', 'watch')}` };
+    const script = `https.get('https://127.0.0.1:7780/metrics', ${JSON.stringify({ headers, ca: readFileSync(at('cert.pem'), 'utf8') })}, (response) => response.pipe(process.stdout))`;
+    await expect.poll(() => machine.run(process.execPath, '-e', script), PATIENTLY).toMatch(/^baton_up.* 1$/m);
+    expectUnprivileged(machine.run('sh', '-c', `cat /proc/${listener()}/task/*/status`));
+    machine.run('systemctl', 'stop', 'batond');
+    await expect.poll(() => machine.run('systemctl', 'list-units', '--no-legend', 'baton-http-*'), PATIENTLY).toBe('');
+  });
+});
