@@ -9,6 +9,9 @@ import { runCheck, runFileChecksTogether } from './check-runner.js';
 const SLOTS = 16;
 /** A check that takes longer than this is probably waiting for something, and gives up its slot to the next check. */
 const SLOT_MS: Ms = 50;
+/** File checks that arrive within this time share a process, if there are enough of them. */
+const COLLECT_FILES_MS: Ms = 5;
+const FILES_TOGETHER_MIN = 8;
 /** The number of paths that one process examines. Even the longest paths then fit on a command line. */
 const FILES_TOGETHER_MAX = 250;
 
@@ -16,8 +19,9 @@ type OnResult = (action: RunHealthCheckAction, result: HealthCheckResultInput) =
 
 export class CheckQueue {
   readonly #onResult: OnResult;
-  readonly #waiting: RunHealthCheckAction[] = [];
-  readonly #waitingFiles: RunHealthCheckAction[] = [];
+  /** Each entry is one check, or several file checks for one process. */
+  readonly #waiting: RunHealthCheckAction[][] = [];
+  readonly #files: RunHealthCheckAction[] = [];
   readonly #running = new Set<AbortController>();
   #freeSlots = SLOTS;
   #isClosed = false;
@@ -27,8 +31,8 @@ export class CheckQueue {
   }
 
   add(action: RunHealthCheckAction): void {
-    (action.check.kind === 'file' ? this.#waitingFiles : this.#waiting).push(action);
-    this.#startWaiting();
+    if (action.check.kind !== 'file') this.#enqueue([action]);
+    else if (this.#files.push(action) === 1) setTimeout(() => this.#enqueueFiles(), COLLECT_FILES_MS);
   }
 
   /** Cancels the running checks, and starts no more. */
@@ -37,11 +41,20 @@ export class CheckQueue {
     for (const ending of this.#running) ending.abort();
   }
 
+  #enqueueFiles(): void {
+    const size = this.#files.length < FILES_TOGETHER_MIN ? 1 : FILES_TOGETHER_MAX;
+    while (this.#files.length > 0) this.#enqueue(this.#files.splice(0, size));
+  }
+
+  #enqueue(actions: RunHealthCheckAction[]): void {
+    this.#waiting.push(actions);
+    this.#startWaiting();
+  }
+
   #startWaiting(): void {
     while (this.#freeSlots > 0 && !this.#isClosed) {
-      const files = this.#waitingFiles.splice(0, FILES_TOGETHER_MAX);
-      const actions = files.length > 0 ? files : this.#waiting.splice(0, 1);
-      if (actions.length === 0) return;
+      const actions = this.#waiting.shift();
+      if (actions === undefined) return;
       void this.#occupySlot(this.#run(actions));
     }
   }
@@ -64,8 +77,7 @@ export class CheckQueue {
     for (const [i, action] of actions.entries()) {
       const result = results[i];
       if (result) this.#onResult(action, result);
-      else this.#waiting.push(action);
+      else this.#enqueue([action]);
     }
-    this.#startWaiting();
   }
 }

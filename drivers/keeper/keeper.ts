@@ -26,6 +26,7 @@ import {
 import { wrapSystemctlCommandInScript } from './systemd-unit.js';
 
 const RETRY_MS: Ms = 10_000;
+const COMMANDS_PER_TURN = 100;
 /** The maximum length of a secret that can be masked in the output. It is large enough for a private key. */
 const SECRET_LENGTH_MAX = 4096;
 
@@ -52,6 +53,7 @@ export class KeeperClient {
   #queue: Promise<unknown> = Promise.resolve();
   #retry: NodeJS.Timeout | undefined;
   #isClosed = false;
+  #dequeued = 0;
 
   constructor(options: KeeperOptions) {
     this.#options = options;
@@ -96,7 +98,7 @@ export class KeeperClient {
       if (this.#isClosed) this.close();
       else work();
       // A failover may queue hundreds of commands, and the control socket and the arbiter must not wait for them all.
-      await setImmediate();
+      if (++this.#dequeued % COMMANDS_PER_TURN === 0) await setImmediate();
     });
   }
 

@@ -213,12 +213,15 @@ export function checkResultOnNode(
   node: string,
   name: string,
 ): PackageCheckResult | null {
-  const checks = findPackage(cluster, name)?.checks;
-  if (checks === undefined) return null;
-  if (node !== self.name) return state.checks.told[nicKey(node, name)] ?? NOT_KNOWN;
+  const one = findPackage(cluster, name);
+  if (one?.checks === undefined) return null;
+  if (node !== self.name) return state.checks.told[(resultKeys(one)[node] ??= nicKey(node, name))] ?? NOT_KNOWN;
   const own = state.checks.own[name];
-  return own === undefined ? NOT_KNOWN : ownVerdict(checks, own);
+  return own === undefined ? NOT_KNOWN : ownVerdict(one.checks, own);
 }
+
+/** Caches a package's keys in `AllChecksState.told` by node, because building a key costs more than the lookup. */
+const resultKeys = memoizeByObject((_: Package) => Object.create(null) as Record<string, string>);
 
 /** Builds the heartbeat parts that report this node's check results for all packages. */
 export function buildCheckReports({ world, state }: HealthContextWithoutActions): HeartbeatPart[] {

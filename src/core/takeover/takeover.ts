@@ -30,7 +30,6 @@ import { canSkipNetEvaluation } from './switch/interface-failover.js';
 import { nextTakeoverStepAt, runTakeoverStep } from './step.js';
 import { findPackage } from '../lookup.js';
 import { applyInputToPrograms } from './program/inputs.js';
-import { usesBatching } from '../batching.js';
 
 export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
 export { status } from './status.js';
@@ -66,7 +65,7 @@ export function handleInput(
   if (isIdle && membershipEvaluated && isPermissionUnchanged(world, state, now, servingPermission))
     return noteLeaseEnd(state, servingPermission);
   const peers = buildPeerAccess(world, health, membership, now, out);
-  const { lastPermission } = state.floating;
+  const { lastEvaluation } = state.floating;
   runTakeoverStep(
     { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out },
     input,
@@ -74,9 +73,8 @@ export function handleInput(
   const dueAt = nextTakeoverStepAt(world, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
   // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
-  // floating addresses. A frame that did not reach the floating addresses cannot have changed that.
-  if (isNicTrafficInput(input) && state.floating.lastPermission === lastPermission && usesBatching(world.cluster))
-    return;
+  // floating addresses. Only a step with a full evaluation can have changed that.
+  if (lastEvaluation !== undefined && state.floating.lastEvaluation === lastEvaluation) return;
   if (!isPermissionUnchanged(world, state, now, currentPermission(world, now, health, membership, packages, false)))
     state.floating.lastPermission = null;
 }

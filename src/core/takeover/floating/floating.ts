@@ -47,7 +47,7 @@ import { packageEpochIfAllowedToServe, hasValidLease, isPlacedHere } from '../se
 import { activeNicForNet } from '../own-nets.js';
 import { hasPendingChange } from '../pending-changes.js';
 import { requiredMacvlans, floatingInterfaceNames } from '../floating-interfaces.js';
-import { advancePrograms, forEachProgramDeadline } from '../program/lifecycle.js';
+import { advancePrograms, nextProgramDeadline } from '../program/lifecycle.js';
 import { handleFinishedProgramCommands, forgetStoppedPrograms } from '../program/review.js';
 import { areProgramsReadyForDaemonExit, mayAnswerClients, addressesAwaitingTheirTurn } from '../program/start-order.js';
 import { countDroppedInput } from '../state.js';
@@ -267,7 +267,6 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
  * gate (baton's nftables rules).
  */
 function handleLeaseExtension(context: TakeoverContext): void {
-  const { jobs } = context.world;
   if (hasMatchingPackageJob(context.world, (job) => isBlockedByClosedGate(context, job))) return reconcileAll(context);
   // Do a full evaluation if the addresses' kernel lifetimes are due for renewal. Also do one while addresses left by
   // the previous daemon await adoption, because its nftables rules must keep allowing them.
@@ -277,10 +276,7 @@ function handleLeaseExtension(context: TakeoverContext): void {
   // because the new rules would no longer block old addresses that are still being removed.
   if (usesGate(context.world.cluster) && isGateAwaitingFirstWrite(context.state.floating.gate))
     return reconcileAll(context);
-  updateGate(
-    context,
-    Object.keys(jobs).filter((name) => jobNeedsAddresses(jobs[name]!)),
-  );
+  updateGate(context, servedPackages(context.world));
   reannounceAfterSplitBrain(context);
   context.state.floating.lookAt = nextEvaluationAt(context);
 }
@@ -316,6 +312,7 @@ function adoptionEnd({ world, state, servingPermission: { document } }: Takeover
 function reconcileAll(context: TakeoverContext): void {
   const { world, state, now } = context;
   const { floating } = state;
+  if (floating.lastEvaluation) delete floating.lastEvaluation;
   // Keep the previous daemon's addresses of a package that is placed on this node, because serving it may be allowed in
   // a moment. A lease is usable only once its cluster state is stored (rule N2), and a coordinator may have its lease
   // before that state is on its own disk.
@@ -328,7 +325,7 @@ function reconcileAll(context: TakeoverContext): void {
   handleFinishedProgramCommands(context);
   startOrStopPackagesAsPermitted(context);
   forgetStoppedPrograms(context);
-  const served = Object.keys(world.jobs).filter((name) => jobNeedsAddresses(world.jobs[name]!));
+  const served = servedPackages(world);
   const spared = floating.adopting.filter((name) => !isListed(served, name));
   const waits = isGateAwaitingFirstWrite(floating.gate);
   if (!waits) updateGate(context, served);
@@ -347,6 +344,11 @@ function reconcileAll(context: TakeoverContext): void {
   reannounceAfterConflictEnds(context);
   reannounceAfterSplitBrain(context);
   endGateAlarm(context);
+  if (usesBatching(world.cluster))
+    floating.lastEvaluation = {
+      held: addressesForGate(context, servedPackages(world)),
+      programsDueAt: nextProgramDeadline(context),
+    };
   floating.lookAt = hasPackageAwaitingStart(context) ? context.now : nextEvaluationAt(context);
 }
 
@@ -377,17 +379,25 @@ function wantedInterfaces(context: TakeoverContext, served: readonly string[]): 
   return new Set(mine.flatMap((floating) => targetInterfaceFor(context, floating) ?? []));
 }
 
+function servedPackages({ jobs }: NodeContext): string[] {
+  return Object.keys(jobs).filter((name) => jobNeedsAddresses(jobs[name]!));
+}
+
+function addressesForGate(context: TakeoverContext, served: readonly string[]): string[] {
+  const answering = served.filter((name) => mayAnswerClients(context, name));
+  return answering.flatMap((name) => addressesDue(context, name).map(({ prefix }) => prefix.address)).sort();
+}
+
 function updateGate(context: TakeoverContext, served: readonly string[]): void {
   if (!usesGate(context.world.cluster)) return;
-  const answering = served.filter((name) => mayAnswerClients(context, name));
-  const held = answering.flatMap((name) => addressesDue(context, name).map(({ prefix }) => prefix.address));
+  const held = context.state.floating.lastEvaluation?.held ?? addressesForGate(context, served);
   const { leaseEnd } = context.servingPermission;
-  requestGateState(context, held.length === 0 || leaseEnd === null ? CLOSED_GATE : { held: held.sort(), leaseEnd });
+  requestGateState(context, held.length === 0 || leaseEnd === null ? CLOSED_GATE : { held, leaseEnd });
 }
 
 function nextEvaluationAt(context: TakeoverContext): Ms | null {
   const { world, state, now, servingPermission } = context;
-  const { adopting, gate } = state.floating;
+  const { adopting, gate, lastEvaluation } = state.floating;
   let next = Infinity;
   const wait = (at: Ms): void => {
     if (at > now && at < next) next = at;
@@ -395,7 +405,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   if (servingPermission.leaseEnd !== null && hasMatchingPackageJob(world, jobNeedsAddresses))
     wait(servingPermission.leaseEnd);
   if (adopting.length > 0) wait(adoptionEnd(context));
-  forEachProgramDeadline(context, wait);
+  wait((lastEvaluation ? lastEvaluation.programsDueAt : nextProgramDeadline(context)) ?? Infinity);
   wait(addressChangeDeadline(context));
   wait(macvlansDeadline(context));
   wait(nextAddressRenewalAt(context));

@@ -117,6 +117,11 @@ export interface FloatingAddressesState {
    * permission has changed since.
    */
   lastPermission: PermissionToServeSnapshot | null;
+  /**
+   * The addresses for the gate and the programs' next deadline, as the last evaluation found them. Only a large cluster
+   * keeps them, so that a lease renewal need not look at every program.
+   */
+  lastEvaluation?: { held: string[]; programsDueAt: Ms | null };
   /** The time at which the next evaluation is due without any input, or null if none is. */
   lookAt: Ms | null;
 }

@@ -226,8 +226,12 @@ function haltStep(context: TakeoverContext, programState: PackageProgramState, s
   terminateRun(context, programState, start, isOrderly ? 'gently' : 'at-once');
 }
 
-/** Calls `wait` with every time at which a program needs attention. Some of the times are in the past. */
-export function forEachProgramDeadline(context: TakeoverContext, wait: (at: Ms) => void): void {
+/** Returns the next time at which a program needs attention, or null if there is none. */
+export function nextProgramDeadline(context: TakeoverContext): Ms | null {
+  let next = Infinity;
+  const wait = (at: Ms): void => {
+    if (at > context.now && at < next) next = at;
+  };
   const { programs, watchdog } = context.state;
   for (const name in programs) {
     const programState = programs[name]!;
@@ -244,4 +248,5 @@ export function forEachProgramDeadline(context: TakeoverContext, wait: (at: Ms) 
     }
     for (const program in programState.looks) wait(nextProbeAt(context, name, programState, program));
   }
+  return next === Infinity ? null : next;
 }
