@@ -39,6 +39,7 @@ export interface AdvisedTimeout {
 }
 
 const METADATA_TIMEOUT_MS = 15_000;
+const WHITE_SPACE_MAX = 80;
 /** A number without a unit means seconds. */
 const UNIT_MS: Readonly<Record<string, number>> = {
   ms: 1,
@@ -73,8 +74,7 @@ export function parseMetadata(text: string): AgentMetadata | null {
   const begin = text.indexOf('<?xml');
   const xml = begin < 0 ? text : text.slice(begin);
   if (/<!DOCTYPE/i.test(xml) && /<!ENTITY/i.test(xml)) return null;
-  if (XMLValidator.validate(xml) !== true) return null;
-  const root = (parser.parse(xml) as Fields)['resource-agent'];
+  const root = parseXml(xml)?.['resource-agent'];
   if (!isRecord(root)) return null;
   const { parameters } = root;
   const actions = childElements(root['actions'], 'action');
@@ -87,6 +87,17 @@ export function parseMetadata(text: string): AgentMetadata | null {
     actions: actions.map((action) => xmlText(action['@name'])).filter((name) => name !== ''),
     opensItself: actions.some((action) => xmlText(action['@name']) === 'on' && action['@on_target'] === '1'),
   };
+}
+
+function parseXml(text: string): Fields | null {
+  // The validator takes quadratic time for a run of white space within a tag.
+  const xml = text.replace(/\s+/g, (run) => run.slice(0, WHITE_SPACE_MAX));
+  try {
+    return XMLValidator.validate(xml) === true ? (parser.parse(xml) as Fields) : null;
+  } catch {
+    // The parser refuses some documents that the validator accepts, such as deeply nested ones.
+    return null;
+  }
 }
 
 function parseTimeout(action: Fields): AdvisedTimeout[] {

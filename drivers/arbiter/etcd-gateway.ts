@@ -4,7 +4,6 @@
  * unknown. A read-only request also goes to the next endpoint if no response arrives for a while, because a frozen etcd
  * member still accepts connections.
  */
-import { readFileSync } from 'node:fs';
 import { Agent as PlainAgent, request as plainRequest, type ClientRequest, type IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as tlsRequest } from 'node:https';
 import type { Socket } from 'node:net';
@@ -13,6 +12,7 @@ import type { Ms } from '../../src/core/input.js';
 import type { EtcdArbiterSettings } from './arbiter-port.js';
 import { DnsCache } from './dns-cache.js';
 import { explainEtcdError, explainHttpError, type EtcdFailure, type ConnectionStage } from './etcd-errors.js';
+import { PEM_FILE_MAX_BYTES, readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 
 /** The result of a request to etcd. After a failure, `sent` means that etcd may still have executed the request. */
 export type EtcdResponse = { ok: true; body: unknown } | ({ ok: false; sent: boolean } & EtcdFailure);
@@ -155,9 +155,9 @@ export class EtcdGateway {
       url.protocol === 'https:'
         ? new TlsAgent({
             ...kept,
-            ...(ca !== undefined && { ca: readFileSync(ca) }),
-            ...(cert !== undefined && { cert: readFileSync(cert) }),
-            ...(key !== undefined && { key: readFileSync(key) }),
+            ...(ca !== undefined && { ca: readRegularFileSync(ca, PEM_FILE_MAX_BYTES) }),
+            ...(cert !== undefined && { cert: readRegularFileSync(cert, PEM_FILE_MAX_BYTES) }),
+            ...(key !== undefined && { key: readRegularFileSync(key, PEM_FILE_MAX_BYTES) }),
           })
         : new PlainAgent(kept);
     this.#agents.set(index, agent);

@@ -3,11 +3,12 @@
  * but not a reboot. batond writes the first line before it requests the run, and the keeper appends progress reports
  * (docs/reference/internals/keeper.md).
  */
-import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunProgramAction } from '../../src/core/action.js';
 import type { AgentOutcome, ProgramRun } from '../../src/core/input.js';
 import { signalName } from '../agent/signal.js';
+import { readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 
 const FORMAT = 1;
 const ID = /^[0-9a-f]+-\d+$/;
@@ -68,7 +69,7 @@ export function removeRecord(folder: string, id: string): void {
  */
 export function readRecord(folder: string, id: string): ProgramRecord | null {
   try {
-    const [first = '', ...reports] = readFileSync(join(folder, id), 'utf8').split('\n').slice(0, -1);
+    const [first = '', ...reports] = readRegularFileSync(join(folder, id)).toString().split('\n').slice(0, -1);
     const record = { ...(JSON.parse(first) as ProgramRecord), isTaken: false };
     for (const report of reports) applyKeeperReport(record, report);
     return record.run.id === id ? record : null;

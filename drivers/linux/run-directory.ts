@@ -2,9 +2,10 @@
  * Reads and writes the records in the run directory. They tell the next daemon start which changes this run had begun
  * and which resources it had added.
  */
-import { closeSync, openSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunDirectoryRecord } from '../../src/core/action.js';
+import { readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 
 const FILES = { switch: 'switch.json', ledger: 'ledger.json' } as const;
 type RecordName = keyof typeof FILES;
@@ -49,7 +50,7 @@ export function readRunDirectoryFiles(directory: string): { switch: unknown; led
 
 function readRecord(directory: string, name: RecordName): unknown {
   try {
-    return JSON.parse(readFileSync(join(directory, FILES[name]), 'utf8')) as unknown;
+    return JSON.parse(readRegularFileSync(join(directory, FILES[name])).toString()) as unknown;
   } catch {
     return null;
   }

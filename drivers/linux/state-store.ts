@@ -5,7 +5,7 @@
  * one that outgrows its slot, or after a failed overwrite. That file is synced and renamed, and its directory is
  * synced. All I/O runs on libuv's thread pool, so the engine thread never waits for a disk.
  */
-import { closeSync, constants, fdatasyncSync, fsyncSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, constants, fdatasyncSync, fstatSync, fsyncSync, openSync, readFileSync } from 'node:fs';
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Input } from '../../src/core/input.js';
@@ -16,6 +16,7 @@ import {
   type StateFileSlotPosition,
   type StateFileSlotWrite,
 } from './state-slots.js';
+import { assertRegularFile, READ_WITHOUT_WAITING } from '../../src/config/reading/bounded-file.js';
 
 export type StateWriteCompletedInput = Extract<Input, { kind: 'persisted' }>;
 
@@ -84,6 +85,7 @@ export class StateStore {
     let file: FileHandle | undefined;
     try {
       file = await open(join(this.#directory, FILE), OVERWRITE_FLAGS);
+      assertRegularFile(FILE, await file.stat());
       const found = decodeSlotFile(await file.readFile());
       if ('wrong' in found) return await file.close();
       this.#opened = { file, slots: found.slots };
@@ -198,7 +200,8 @@ export function readDurableState(directory: string): StateReadResult {
   let file: number | undefined;
   let folder: number | undefined;
   try {
-    file = openSync(path, constants.O_RDONLY);
+    file = openSync(path, READ_WITHOUT_WAITING);
+    assertRegularFile(path, fstatSync(file));
     const found = decodeSlotFile(readFileSync(file));
     fdatasyncSync(file);
     folder = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);

@@ -17,8 +17,9 @@ import {
 } from '../simulation/what-if/situation.js';
 import type { ClusterConfigValidation, NodeConfigValidation } from '../core/revision.js';
 import type { NodeStatus } from '../core/status.js';
-import { CommandFailure } from './command.js';
+import { CommandFailure, EXIT } from './command.js';
 import { RevisionHistory } from './history.js';
+import { checkPackageCount } from '../config/rules/size-limits.js';
 
 export interface ConfigChangePlan {
   file: string;
@@ -69,6 +70,9 @@ export async function planConfigChange(
   const [running, { status }] = await Promise.all([control.clusterFile(), control.status()]);
   const now = whatIfInputFromStatus(running.text, running.path, status);
   const next = whatIfInputFromConfig(textWithoutSecrets(text), name);
+  const [tooMany] = checkPackageCount(next.cluster);
+  if (tooMany && next.cluster.packages.length > now.cluster.packages.length)
+    throw new CommandFailure(`${name}: ${tooMany.text}`, EXIT.usage);
   const answer = await control.file(runDir, { does: 'plan', text });
   const { verdicts, away } = (answer.data as ClusterConfigValidation | undefined) ?? { verdicts: {}, away: [] };
   // If this node was restarted with an edited file, it runs that file while the cluster still runs the stored revision.

@@ -18,7 +18,8 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { findInvisibleCharacter } from './reading/characters.js';
-import { readAllBytes, decodeTextFile } from './reading/text-file.js';
+import { TEXT_FILE_MAX_BYTES, decodeTextFile } from './reading/text-file.js';
+import { readFailureReason, readOpenFile } from './reading/bounded-file.js';
 
 export const KEY_BYTES = 32;
 
@@ -79,9 +80,9 @@ export function readClusterKeys(path: string): Uint8Array[] {
 
 function textIn(path: string, file: number): string {
   try {
-    return decodeTextFile(readAllBytes(file));
+    return decodeTextFile(readOpenFile(path, file, TEXT_FILE_MAX_BYTES));
   } catch (error) {
-    throw new KeyError(`cluster key ${path}: ${(error as Error).message}`);
+    throw new KeyError(`cluster key ${path}: ${readFailureReason(error)}`);
   }
 }
 

@@ -15,15 +15,21 @@ import {
   ClusterFileError,
   closestMatch,
   describeConfigValue,
-  unknownNameMessage,
+  createUnknownNameDescriber,
+  SHOWN_MAX,
+  TOO_MANY_ERRORS,
+  unlessTooManyErrors,
+  type UnknownNameDescriber,
   type ConfigKeyPath,
   type ConfigFinding,
   type LocatedConfigProblem,
 } from './problem.js';
 import { describeValueWithoutSecrets, keyWithoutSecrets, pathWithoutSecrets } from './redaction/problem-text.js';
 import { clusterSchema } from './schema/schema.js';
-import { readTextFile, FILE_TOO_LARGE_MESSAGE } from './reading/text-file.js';
+import { readTextFile } from './reading/text-file.js';
 import { findTimingViolations } from './timing.js';
+import { readFailureReason } from './reading/bounded-file.js';
+import { findOversizedSections } from './rules/size-limits.js';
 
 export interface ClusterFile {
   cluster: Cluster;
@@ -32,7 +38,7 @@ export interface ClusterFile {
   warnings: LocatedConfigProblem[];
 }
 
-function findings(issue: z.core.$ZodIssue): ConfigFinding[] {
+function findings(issue: z.core.$ZodIssue, describeUnknown: UnknownNameDescriber): ConfigFinding[] {
   const path: ConfigKeyPath = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
   if (issue.code === 'unrecognized_keys') {
     const known = issue.message.split('\n');
@@ -42,7 +48,7 @@ function findings(issue: z.core.$ZodIssue): ConfigFinding[] {
         path: [...path, key],
         shownPath: [...path, shown],
         atKey: true,
-        text: unknownNameMessage(keyKindAt(path), shown, known),
+        text: describeUnknown(keyKindAt(path), shown, known),
       };
     });
   }
@@ -92,10 +98,16 @@ export function parseClusterFile(text: string, file: string): ClusterFile {
     const text = 'the file is empty; it needs at least the keys cluster, key, nets and nodes';
     throw new ClusterFileError(file, [{ line: 1, column: 1, at: '', text }]);
   }
-  const result = clusterSchema(netsOf(value)).safeParse(value, { reportInput: true });
+  const oversized = findOversizedSections(value);
+  if (oversized.length > 0) throw new ClusterFileError(file, place(oversized));
+  const result = unlessTooManyErrors(() => clusterSchema(netsOf(value)).safeParse(value, { reportInput: true }));
+  if (result === null) throw new ClusterFileError(file, place([TOO_MANY_ERRORS]));
   if (!result.success) {
     const { issues } = result.error;
-    throw new ClusterFileError(file, place([...issues.flatMap(findings), ...findErrorsBesidesTypos(value, issues)]));
+    const describeUnknown = createUnknownNameDescriber();
+    const found = issues.flatMap((issue) => findings(issue, describeUnknown));
+    const further = found.length > SHOWN_MAX ? [] : findErrorsBesidesTypos(value, issues);
+    throw new ClusterFileError(file, place([...found, ...further]));
   }
   const cluster = buildClusterFromParsedFile(result.data);
   const wrong = findErrors(cluster);
@@ -164,7 +176,7 @@ export function readClusterText(file: string): string {
   try {
     return readTextFile(file);
   } catch (error) {
-    throw new UnreadableConfigError(file, (error as NodeJS.ErrnoException).code ?? String(error));
+    throw new UnreadableConfigError(file, readFailureReason(error));
   }
 }
 
@@ -173,7 +185,6 @@ const WHY: Record<string, string> = {
   EACCES: 'permission denied',
   EISDIR: 'it is a directory',
   ENOTDIR: 'a part of the path is not a directory',
-  EFBIG: FILE_TOO_LARGE_MESSAGE,
 };
 
 export class UnreadableConfigError extends ClusterFileError {

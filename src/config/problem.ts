@@ -1,4 +1,5 @@
 /** Describes, locates and formats the problems in a configuration file. */
+import { escapeControlCharacters } from './reading/characters.js';
 
 /** The keys and list indexes that lead from the top of the file to a value. */
 export type ConfigKeyPath = (string | number)[];
@@ -47,12 +48,26 @@ export function formatConfigProblem(file: string, problem: LocatedConfigProblem)
 }
 
 /** The maximum number of problems that are shown. If there are more, they usually share one cause. */
-const SHOWN_MAX = 50;
+export const SHOWN_MAX = 50;
 
 /** Joins the first problems, one per line, and adds the number of omitted ones. */
 export function truncateProblemList(lines: readonly string[]): string {
   const more = lines.length - SHOWN_MAX;
-  return [...lines.slice(0, SHOWN_MAX), ...(more > 0 ? [`and ${more} more`] : [])].join('\n');
+  return [...lines.slice(0, SHOWN_MAX).map(escapeControlCharacters), ...(more > 0 ? [`and ${more} more`] : [])].join(
+    '\n',
+  );
+}
+
+export const TOO_MANY_ERRORS: ConfigFinding = { path: [], text: 'the file has too many errors to list' };
+
+/** Runs a schema validation. Returns null if zod overflows the stack, which it does at about 100,000 errors. */
+export function unlessTooManyErrors<T>(validate: () => T): T | null {
+  try {
+    return validate();
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
+  }
 }
 
 /** Thrown for an invalid configuration file, with all of its problems. */
@@ -111,8 +126,10 @@ export function closestMatch(word: string, known: readonly string[]): string | n
   let best: string | null = null;
   let least = Infinity;
   for (const candidate of known) {
-    const steps = editDistance(word.toLowerCase().slice(0, 64), candidate.toLowerCase());
     const allowed = Math.max(1, Math.floor(Math.max(word.length, candidate.length) / 3));
+    const start = word.slice(0, 64).toLowerCase();
+    if (Math.abs(start.length - candidate.length) > allowed) continue;
+    const steps = editDistance(start, candidate.toLowerCase());
     if (steps <= allowed && steps < least) [best, least] = [candidate, steps];
   }
   return best;
@@ -123,4 +140,16 @@ export function unknownNameMessage(what: string, word: string, known: readonly s
   const meant = closestMatch(word, known);
   const hint = meant === null ? `known: ${known.join(', ') || 'none'}` : `did you mean "${meant}"?`;
   return `unknown ${what} "${word}"; ${hint}`;
+}
+
+export type UnknownNameDescriber = typeof unknownNameMessage;
+
+/**
+ * Returns a function like `unknownNameMessage` that gives hints only for as many names as are shown, because each hint
+ * compares the name with all known names.
+ */
+export function createUnknownNameDescriber(): UnknownNameDescriber {
+  let count = 0;
+  return (what, word, known) =>
+    ++count > SHOWN_MAX ? `unknown ${what} "${word}"` : unknownNameMessage(what, word, known);
 }

@@ -1,9 +1,10 @@
 /** Reads files on the host. A file that is missing or unreadable for this user is treated as absent. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import { readRegularFileSync } from '../config/reading/bounded-file.js';
 
 export function readFileOrNull(path: string): string | null {
   try {
-    return readFileSync(path, 'utf8');
+    return readRegularFileSync(path).toString();
   } catch {
     return null;
   }

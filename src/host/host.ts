@@ -150,7 +150,7 @@ export async function listDefaultGateways(): Promise<DefaultGateway[]> {
 
 async function runIpJson(...args: string[]): Promise<unknown> {
   try {
-    const { stdout } = await promisify(execFile)('ip', ['-j', ...args], { maxBuffer: 1 << 26 });
+    const { stdout } = await promisify(execFile)('ip', ['-j', ...args], { maxBuffer: 1 << 26, timeout: 30_000 });
     return JSON.parse(stdout);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;

@@ -11,6 +11,7 @@ import type { Cluster, Package, PackageProgram } from '../config/cluster.js';
 import type { PackagePrerequisites, Input, Ms } from '../core/input.js';
 import { packagesWithPrograms, programsInStartOrder } from '../core/placement/programs.js';
 import { checkUserCanRun } from './programs/command-readiness.js';
+import { READ_WITHOUT_WAITING, readRegularFile } from '../config/reading/bounded-file.js';
 
 const CHECK_INTERVAL_MS: Ms = 30_000;
 const ANSWERS_WITHIN_MS: Ms = 10_000;
@@ -96,10 +97,10 @@ export async function prerequisiteDigest({ kind, name, user }: Prerequisite): Pr
 const hashOf = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex').slice(0, 12);
 
 async function scriptDigest(path: string): Promise<string> {
-  const file = await open(path);
+  const file = await open(path, READ_WITHOUT_WAITING);
   try {
     const { buffer } = await file.read(Buffer.alloc(2), 0, 2, 0);
-    return buffer.toString() === '#!' ? hashOf(await file.readFile()) : PRESENT;
+    return buffer.toString() === '#!' ? hashOf(await readRegularFile(path)) : PRESENT;
   } finally {
     await file.close();
   }

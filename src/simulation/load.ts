@@ -5,12 +5,20 @@ import { fileURLToPath } from 'node:url';
 import type { z } from 'zod';
 import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from '../config/reading/yaml-reader.js';
 import { addLineAndColumnToFinding } from '../config/reading/position.js';
-import { closestMatch, truncateProblemList, formatConfigProblem, type ConfigFinding } from '../config/problem.js';
-import { readTextFile, FILE_TOO_LARGE_MESSAGE } from '../config/reading/text-file.js';
+import {
+  closestMatch,
+  TOO_MANY_ERRORS,
+  truncateProblemList,
+  unlessTooManyErrors,
+  formatConfigProblem,
+  type ConfigFinding,
+} from '../config/problem.js';
+import { readTextFile } from '../config/reading/text-file.js';
 import { packageRoot } from '../config/version.js';
 import { findScenarioMistakes } from './mistakes.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
+import { FileLimitError } from '../config/reading/bounded-file.js';
 
 /** Returns the directory of the scenarios that ship with baton. */
 export function scenarioDirectory(): string {
@@ -51,7 +59,6 @@ export function scenarioPath(nameOrPath: string): string {
 const WHY: Record<string, string> = {
   EACCES: 'permission denied',
   EISDIR: 'it is a directory',
-  EFBIG: FILE_TOO_LARGE_MESSAGE,
 };
 
 /** Loads a scenario by path, or by name if it ships with baton. Throws a `ScenarioError` on failure. */
@@ -61,7 +68,7 @@ export function loadScenario(nameOrPath: string): Scenario {
   try {
     text = readTextFile(path);
   } catch (error) {
-    const why = WHY[(error as NodeJS.ErrnoException).code ?? ''];
+    const why = error instanceof FileLimitError ? error.reason : WHY[(error as NodeJS.ErrnoException).code ?? ''];
     if (why !== undefined) throw new ScenarioError(`cannot read the scenario ${path}: ${why}`);
     const meant = closestMatch(basename(nameOrPath).replace(/\.ya?ml$/, ''), listScenarios());
     const next = meant === null ? 'to list the included scenarios, run: baton scenario list' : `did you mean ${meant}?`;
@@ -81,7 +88,8 @@ export function parseScenario(text: string, path: string): Scenario {
     });
     throw new ScenarioError(truncateProblemList(messages));
   };
-  const parsed = scenarioSchema.safeParse(value);
+  const parsed = unlessTooManyErrors(() => scenarioSchema.safeParse(value));
+  if (parsed === null) return refuse([TOO_MANY_ERRORS]);
   if (!parsed.success) return refuse(parsed.error.issues.flatMap(findings));
   const scenario: Scenario = { ...parsed.data, name: basename(path).replace(/\.ya?ml$/, '') };
   const wrong = findScenarioMistakes(scenario);

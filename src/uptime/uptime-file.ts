@@ -2,10 +2,10 @@
  * Defines which events the uptime log in the state directory contains, and reads that log. batond writes it
  * (logging/uptime-log.ts).
  */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DaemonStatus, JournalLine } from '../client/document.js';
 import type { JournalEntry, JournalEvent } from '../core/status.js';
+import { readRegularFile } from '../config/reading/bounded-file.js';
 
 export const UPTIME_FILE_NAME = 'uptime.jsonl';
 /** The number of rotated files, named `uptime.jsonl.1` and so on. The highest number is the oldest. */
@@ -44,10 +44,12 @@ export async function readUptimeLog(stateDir: string): Promise<{ lines: UptimeLo
   let unread = 0;
   for (let number = UPTIME_FILES_KEPT; number >= 0; number--) {
     const path = join(stateDir, number === 0 ? UPTIME_FILE_NAME : `${UPTIME_FILE_NAME}.${number}`);
-    const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return '';
-      throw error;
-    });
+    const text = await readRegularFile(path)
+      .then(String)
+      .catch((error: NodeJS.ErrnoException) => {
+        if (error.code === 'ENOENT') return '';
+        throw error;
+      });
     for (const written of text.split('\n')) {
       const line = written === '' ? undefined : parseLine(written);
       if (line) lines.push(line);

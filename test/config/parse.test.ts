@@ -457,7 +457,7 @@ describe('errors in an invalid configuration file', () => {
     const bomb = `a: &a [x,x,x,x,x,x,x,x,x,x]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a,*a]\nc: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b,*b]\n`;
     const more = ['d', 'e', 'f', 'g'].map((name, i) => `${name}: &${name} [${`*${'cdef'[i]!},`.repeat(10)}]\n`);
     expect(problemsOf(bomb + more.join(''))).toEqual([
-      'c.yaml:2:8: the YAML aliases in this file expand to more than 1000000 values; use fewer nested aliases',
+      'c.yaml:2:8: the YAML aliases in this file expand to more than 200000 values; use fewer nested aliases',
     ]);
   });
 });

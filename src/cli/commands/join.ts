@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { parseCluster } from '../../config/parse.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
@@ -14,6 +14,7 @@ import {
   type GeneratedConfigResult,
 } from '../generate-config-command.js';
 import { createRemoteShell } from '../remote-shell.js';
+import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 export default class Join extends GenerateConfigCommand {
   static override summary = 'Add this host to an existing cluster';
@@ -78,7 +79,7 @@ export default class Join extends GenerateConfigCommand {
 /** Writes the cluster key to `path`. Throws `CommandFailure` if a different key is already there. */
 function installKey(path: string, key: string): void {
   if (!existsSync(path)) replaceFileWithBackup(path, key, 0o600);
-  else if (readFileSync(path, 'utf8') !== key)
+  else if (readRegularFileSync(path).toString() !== key)
     throw new CommandFailure(
       `${path} already exists and differs from the key of the cluster. If no other cluster needs it, remove it and retry.`,
     );

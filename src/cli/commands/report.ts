@@ -10,6 +10,7 @@ import { isUptimeLogCurrent, readUptimeLog } from '../../uptime/uptime-file.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { writeHtmlPage } from '../report-files.js';
 import { colorizerFor } from '../../render/text/colors.js';
+import { readFailureReason } from '../../config/reading/bounded-file.js';
 
 const ROWS_SHOWN = 10;
 
@@ -89,9 +90,10 @@ export default class Report extends BatonCommand {
 }
 
 async function loadUptimeLog(stateDir: string): ReturnType<typeof readUptimeLog> {
-  const log = await readUptimeLog(stateDir).catch(({ code, path }: NodeJS.ErrnoException) => {
+  const log = await readUptimeLog(stateDir).catch((error: NodeJS.ErrnoException) => {
+    const { code, path } = error;
     throw new CommandFailure(
-      `cannot read the uptime log ${path ?? stateDir}: ${code}${code === 'EACCES' ? '\nRun this command as root.' : ''}`,
+      `cannot read the uptime log ${path ?? stateDir}: ${readFailureReason(error)}${code === 'EACCES' ? '\nRun this command as root.' : ''}`,
     );
   });
   if (log.lines.length > 0) return log;

@@ -2,9 +2,10 @@
  * One statement of keepalived.conf(5): a keyword and its arguments on one line, optionally followed by a block in
  * braces.
  */
-import { readdirSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import { readTextFile } from '../../config/reading/text-file.js';
+import { readTextFile, decodeTextFile, TEXT_FILE_MAX_BYTES } from '../../config/reading/text-file.js';
+import { readFailureReason, readRegularFileSync } from '../../config/reading/bounded-file.js';
+import { listDirectoryOrEmpty } from '../../host/host-files.js';
 
 export interface KeepalivedStatement {
   keyword: string;
@@ -21,12 +22,49 @@ export class KeepalivedError extends Error {
 
 const TOKEN = /[#!].*|[{}]|"((?:\\.|[^"\\])*)"|[^\s{}"]+|"/g;
 const INCLUDES_MAX = 16;
+const NESTING_MAX = 32;
+const LINE_LENGTH_MAX = 8192;
+
+/** The limits of a configuration together with everything that it includes. A file counts each time it is included. */
+const TOTALS_MAX = {
+  files: 2000,
+  characters: 4_000_000,
+  lines: 100_000,
+  words: 200_000,
+  'directory entries to search': 100_000,
+};
+
+/** Adds to one of the totals, and throws `KeepalivedError` if that exceeds its limit. */
+type Count = (what: keyof typeof TOTALS_MAX, amount: number) => void;
 
 /** Parses a keepalived configuration and the files that it includes. Throws `KeepalivedError`. */
-export function parseKeepalivedFile(path: string, depth = 0): KeepalivedStatement[] {
+export function parseKeepalivedFile(path: string): KeepalivedStatement[] {
+  const left = { ...TOTALS_MAX };
+  return parseFile(path, 0, (what, amount) => {
+    left[what] -= amount;
+    if (left[what] < 0)
+      throw new KeepalivedError(
+        `${path}: with its includes, the configuration has more than ${TOTALS_MAX[what]} ${what}`,
+      );
+  });
+}
+
+function linesOf(path: string, depth: number, count: Count): string[] {
+  count('files', 1);
+  const text = textOf(path, depth > 0);
+  count('characters', text.length);
+  const lines = text.split('\n');
+  count('lines', lines.length);
+  const long = lines.findIndex((line) => line.length > LINE_LENGTH_MAX);
+  if (long >= 0)
+    throw new KeepalivedError(`${path}:${long + 1}: the line is longer than ${LINE_LENGTH_MAX} characters`);
+  return lines;
+}
+
+function parseFile(path: string, depth: number, count: Count): KeepalivedStatement[] {
   const top: KeepalivedStatement[] = [];
   const open: KeepalivedStatement[] = [];
-  for (const [i, line] of textOf(path).split('\n').entries()) {
+  for (const [i, line] of linesOf(path, depth, count).entries()) {
     const at = `${path}:${i + 1}`;
     if (/^\s*[@$~]/.test(line))
       throw new KeepalivedError(
@@ -39,19 +77,22 @@ export function parseKeepalivedFile(path: string, depth = 0): KeepalivedStatemen
         throw new KeepalivedError(
           `${at}: the include statements form a loop, or are nested more than ${INCLUDES_MAX} deep`,
         );
-      const files = expandGlob(resolve(dirname(path), included));
-      (open.at(-1)?.block ?? top).push(...files.flatMap((file) => parseKeepalivedFile(file, depth + 1)));
+      for (const file of expandGlob(resolve(dirname(path), included), count))
+        for (const found of parseFile(file, depth + 1, count)) (open.at(-1)?.block ?? top).push(found);
       continue;
     }
     for (const [token, quoted] of line.matchAll(TOKEN)) {
       const block = open.at(-1)?.block ?? top;
       if (/^[#!]/.test(token)) break;
+      count('words', 1);
       if (token === '"') throw new KeepalivedError(`${at}: a closing quote is missing`);
       if (token === '{' || token === '}') {
         // The opening brace may be on the line after its statement.
         const owner = token === '{' ? block.at(-1) : open.pop();
         if (owner === undefined) throw new KeepalivedError(`${at}: unexpected ${token}`);
         if (token === '{') open.push(owner);
+        if (open.length > NESTING_MAX)
+          throw new KeepalivedError(`${at}: the blocks are nested more than ${NESTING_MAX} deep`);
         statement = null;
       } else if (statement !== null) statement.words.push(quoted?.replaceAll('\\"', '"') ?? token);
       else block.push((statement = { keyword: quoted ?? token, words: [], block: [], at }));
@@ -62,29 +103,37 @@ export function parseKeepalivedFile(path: string, depth = 0): KeepalivedStatemen
   return top;
 }
 
-function textOf(path: string): string {
+function textOf(path: string, isIncluded: boolean): string {
   try {
-    return readTextFile(path);
+    return isIncluded ? decodeTextFile(readRegularFileSync(path, TEXT_FILE_MAX_BYTES)) : readTextFile(path);
   } catch (error) {
-    throw new KeepalivedError(`cannot read ${path}: ${(error as NodeJS.ErrnoException).code ?? String(error)}`);
+    throw new KeepalivedError(`cannot read ${path}: ${readFailureReason(error)}`);
   }
 }
 
 /** Returns the files that match a path, whose file name may contain `*`. */
-function expandGlob(path: string): string[] {
+function expandGlob(path: string, count: Count): string[] {
   if (!basename(path).includes('*')) return [path];
-  const pattern = new RegExp(
-    `^${basename(path)
-      .replace(/[^\w*]/g, '\\$&')
-      .replaceAll('*', '.*')}$`,
-  );
-  try {
-    const names = readdirSync(dirname(path)).filter((name) => pattern.test(name));
-    return names.sort().map((name) => resolve(dirname(path), name));
-  } catch {
-    // Ignore the error, because keepalived also continues if nothing matches.
-    return [];
+  const parts = basename(path).split(/\*+/);
+  // A missing directory is no error, because keepalived also continues if nothing matches.
+  const names = listDirectoryOrEmpty(dirname(path));
+  count('directory entries to search', names.length);
+  return names
+    .filter((name) => matchesGlob(name, parts))
+    .sort()
+    .map((name) => resolve(dirname(path), name));
+}
+
+/** Matches a name against the texts around the wildcards of a pattern. A regular expression could take exponential time. */
+function matchesGlob(name: string, parts: readonly string[]): boolean {
+  if (!name.startsWith(parts[0]!)) return false;
+  let from = 0;
+  for (let i = 0; i < parts.length - 1; i++) {
+    const found = name.indexOf(parts[i]!, from);
+    if (found < 0) return false;
+    from = found + parts[i]!.length;
   }
+  return name.slice(from).endsWith(parts.at(-1)!);
 }
 
 /** Splits a script's command line into arguments and removes their quotes. */

@@ -7,6 +7,7 @@ import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { stripCommentedConfigSamples, type ConfigDraft } from './draft.js';
 import { ConfigEditor } from '../../config/editor.js';
 import { splitCommandLine, KeepalivedError, type KeepalivedStatement } from './keepalived-syntax.js';
+import { PACKAGES_MAX } from '../../config/rules/size-limits.js';
 
 /** Matches the statements that only VRRP itself needs, and settings that do not affect where an address runs. */
 const IGNORED_KEYWORDS =
@@ -28,6 +29,9 @@ const ALTERNATIVES: Readonly<Record<string, string>> = {
   notify_stop: 'use the stop command of an exec resource, which runs whenever the package leaves a node',
   virtual_server: 'baton is not a load balancer, so keep keepalived for IPVS only',
 };
+
+/** A block is translated again for each reference to it, so references can multiply the size of a configuration. */
+const REFERENCED_LENGTH_MAX = 1_000_000;
 
 interface Host {
   cluster: Cluster;
@@ -74,10 +78,14 @@ class Translation {
   readonly #all: readonly KeepalivedStatement[];
   readonly #host: Host;
   readonly #consumed = new Set<KeepalivedStatement>();
+  /** The first top-level statement with each keyword and name. */
+  readonly #definitions: ReadonlyMap<string, KeepalivedStatement>;
+  #referencedLength = 0;
 
   constructor(all: readonly KeepalivedStatement[], host: Host) {
     this.#all = all;
     this.#host = host;
+    this.#definitions = new Map(all.map((it) => [`${it.keyword} ${it.words[0]}`, it] as const).reverse());
   }
 
   /** Returns one package for each sync group, and one for each instance that is not in a group. */
@@ -86,9 +94,12 @@ class Translation {
       head: group,
       instances: this.#entries(group, 'group').map((entry) => this.#defined('vrrp_instance', entry)),
     }));
-    const alone = this.#consume(this.#all, 'vrrp_instance').filter(
-      (it) => !groups.some(({ instances }) => instances.includes(it)),
-    );
+    const grouped = new Set(groups.flatMap(({ instances }) => instances));
+    const alone = this.#consume(this.#all, 'vrrp_instance').filter((it) => !grouped.has(it));
+    if (groups.length + alone.length > PACKAGES_MAX)
+      throw new KeepalivedError(
+        `the keepalived configuration needs ${groups.length + alone.length} packages, and the limit is ${PACKAGES_MAX}`,
+      );
     return [...groups, ...alone.map((it) => ({ head: it, instances: [it] }))].map(({ head, instances }) => {
       const name = (head.words[0] ?? '').replace(/[^A-Za-z0-9]+/g, '-').replace(/^-|-$/g, '');
       return [name, this.#package(head, instances)];
@@ -216,8 +227,13 @@ class Translation {
 
   /** Returns the definition block that a list entry refers to. */
   #defined(kind: string, { keyword: name, at }: KeepalivedStatement): KeepalivedStatement {
-    const found = this.#all.find(({ keyword, words }) => keyword === kind && words[0] === name);
+    const found = this.#definitions.get(`${kind} ${name}`);
     if (found === undefined) throw new KeepalivedError(`${at}: ${kind} ${name} is not defined`);
+    this.#referencedLength += lengthOf(found);
+    if (this.#referencedLength > REFERENCED_LENGTH_MAX)
+      throw new KeepalivedError(
+        `${at}: the references to instances, scripts and processes expand to more than ${REFERENCED_LENGTH_MAX} characters`,
+      );
     this.#consumed.add(found);
     return found;
   }
@@ -235,6 +251,10 @@ class Translation {
     for (const it of found) this.#consumed.add(it);
     return found;
   }
+}
+
+function lengthOf({ keyword, words, block }: KeepalivedStatement): number {
+  return block.reduce((sum, inner) => sum + lengthOf(inner), [keyword, ...words].join(' ').length + 1);
 }
 
 function noEquivalent(at: string, what: string): string {

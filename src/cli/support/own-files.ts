@@ -2,13 +2,13 @@
  * Collects baton's own files for the support archive, which works without a running daemon, and finds the secrets in
  * them.
  */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readClusterText } from '../../config/parse.js';
 import { readTextFile } from '../../config/reading/text-file.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../../host/host-files.js';
 import { scanConfigForSecrets, type ConfigSecretScan } from './file-secrets.js';
 import { readRotatedLogTail, type SupportArchiveEntry } from './archive-entry.js';
+import { readRegularFile, readRegularFileSync, RECORDING_MAX_BYTES } from '../../config/reading/bounded-file.js';
 
 export interface BatonPaths {
   config: string;
@@ -54,7 +54,7 @@ export function scanBatonFiles({ config, runDir, stateDir }: BatonPaths): Scanne
 /** Returns the configuration text that batond last started with (src/daemon/startup/config-cache.ts). */
 function cachedConfigText(runDir: string): string[] {
   try {
-    const { text } = JSON.parse(readTextFile(join(runDir, 'reading.json'))) as { text?: unknown };
+    const { text } = JSON.parse(readRegularFileSync(join(runDir, 'reading.json')).toString()) as { text?: unknown };
     return typeof text === 'string' ? [text] : [];
   } catch {
     return [];
@@ -101,7 +101,10 @@ export function flightRecordingArchiveEntries({ stateDir }: BatonPaths): Support
   if (names.length === 0) return [{ name: 'recordings', read: none }];
   return names
     .sort()
-    .map((name) => ({ name: `recordings/${name}`, read: () => readFile(join(stateDir, name), 'utf8') }));
+    .map((name) => ({
+      name: `recordings/${name}`,
+      read: () => readRegularFile(join(stateDir, name), RECORDING_MAX_BYTES).then(String),
+    }));
 }
 
 /** Returns the node name under which the daemon last ran on this host, according to its event log. */

@@ -2,12 +2,12 @@
  * Stores the latest result of a copy job for each target node. The results feed `baton copy status` and the alarm, and
  * new ones are written to the event log.
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Control } from '../../client/control.js';
 import { replaceFile } from '../../config/replace-file.js';
 import { makeFolder } from '../../host/folder.js';
 import { isCopyProblem, type CopyOutcome, type CopyTask } from './task.js';
+import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 export interface StoredCopyResult extends Omit<CopyOutcome, 'changes'> {
   /** The ownership period in which the copy was attempted, identified by this node and the package's epoch. */
@@ -28,7 +28,7 @@ const resultsPath = ({ stateFolder }: CopyTask): string => join(stateFolder, 're
  */
 export function readCopyResults(task: CopyTask): StoredCopyResult[] {
   try {
-    const file = JSON.parse(readFileSync(resultsPath(task), 'utf8')) as {
+    const file = JSON.parse(readRegularFileSync(resultsPath(task)).toString()) as {
       version: number;
       results: StoredCopyResult[];
     };

@@ -2,7 +2,6 @@
  * Persists `notify.json` in the state directory: the position in the event log, the problems that were reported, and
  * the queued messages.
  */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { JournalLine } from '../../client/document.js';
 import { replaceFile } from '../../config/replace-file.js';
@@ -10,6 +9,7 @@ import { hashId } from './message.js';
 import type { IncidentGroupingState } from './notifier.js';
 import type { Outbox } from './outbox.js';
 import { emptyReporterState, type ReporterState } from './event-reporter.js';
+import { readRegularFile } from '../../config/reading/bounded-file.js';
 
 export interface NotifyState {
   /** The last event log entry that was read. */
@@ -63,7 +63,10 @@ export class NotifyStateStore {
    */
   async load(): Promise<string | null> {
     try {
-      const { format, sum, state } = JSON.parse(await readFile(this.#path, 'utf8')) as Record<string, unknown>;
+      const { format, sum, state } = JSON.parse(await readRegularFile(this.#path).then(String)) as Record<
+        string,
+        unknown
+      >;
       if (format !== FORMAT) return `${this.#path} was written by another version of baton`;
       if (sum !== hashId(JSON.stringify(state))) return `${this.#path} is damaged`;
       Object.assign(this.state, state);

@@ -14,25 +14,25 @@ interface Foreign {
 
 const KNOWN: readonly Foreign[] = [
   {
-    sign: /^\s*(?:vrrp_(?:instance|script|sync_group)|global_defs|virtual_server)\b/m,
+    sign: /^[ \t]*(?:vrrp_(?:instance|script|sync_group)|global_defs|virtual_server)\b/m,
     what: 'a keepalived configuration',
     hint: 'to convert this file, run: baton import FILE',
   },
   {
-    sign: /^\s*(?:totem|nodelist)\s*\{/m,
+    sign: /^[ \t]*(?:totem|nodelist)\s*\{/m,
     what: 'a corosync configuration',
     hint: 'each ring becomes a network with heartbeat set, and each nodelist entry becomes an entry under nodes',
   },
   {
-    sign: /<cib\b|<primitive\b|^\s*primitive \S+ /m,
+    sign: /<cib\b|<primitive\b|^[ \t]*primitive \S+ /m,
     what: 'a Pacemaker configuration',
     hint: 'each resource group becomes a package, IPaddr2 becomes an address resource, and stonith resources go under fenceAgents',
   },
   {
-    sign: /^network:(?=[^]*^\s+(?:version|renderer|ethernets|bonds|vlans|bridges):)/m,
+    sign: /^network:(?=.*\n(?:[ \t#].*\n|\n){0,1000}?[ \t]+(?:version|renderer|ethernets|bonds|vlans|bridges):)/m,
     what: 'a netplan configuration',
   },
-  { sign: /^\s*iface \S+ inet6?\b/m, what: 'an ifupdown configuration' },
+  { sign: /^[ \t]*iface \S+ inet6?\b/m, what: 'an ifupdown configuration' },
   { sign: /^\[(?:Match|NetDev|connection)\]\s*$/m, what: 'a systemd-networkd or NetworkManager configuration' },
 ];
 

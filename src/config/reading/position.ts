@@ -3,11 +3,15 @@ import { isMap, isNode, isPair, isSeq, type Document, type LineCounter, type Nod
 import type { ConfigKeyPath, ConfigFinding, LocatedConfigProblem } from '../problem.js';
 import { formatKeyPath } from '../problem.js';
 
+/** Each mapping is indexed once, because a file may have a finding for every one of its keys. */
+const pairsByMapping = new WeakMap<object, Map<string, Pair>>();
+
 function pairOf(node: unknown, key: string | number): Pair | undefined {
   if (!isMap(node)) return undefined;
-  return node.items.find(
-    (pair) => String(isNode(pair.key) ? (pair.key as { value?: unknown }).value : pair.key) === String(key),
-  );
+  const keyOf = (pair: Pair): string => String(isNode(pair.key) ? (pair.key as { value?: unknown }).value : pair.key);
+  const pairs = pairsByMapping.get(node) ?? new Map(node.items.map((pair) => [keyOf(pair), pair]));
+  pairsByMapping.set(node, pairs);
+  return pairs.get(String(key));
 }
 
 /** Returns the YAML node at the path or, if that does not exist, its deepest existing ancestor. */

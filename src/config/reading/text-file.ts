@@ -2,39 +2,20 @@
  * Reads text files as editors save them: in UTF-8 or UTF-16, with or without a byte order mark, and with any system's
  * line endings.
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
+import { MIB, READ_WITHOUT_WAITING, readOpenFile } from './bounded-file.js';
 
 /** The size limit of a text file. A configuration with 200 nodes and 1,000 packages takes a fifth of it. */
-export const TEXT_FILE_MAX_BYTES = 1024 * 1024;
+export const TEXT_FILE_MAX_BYTES = MIB;
 
-export const FILE_TOO_LARGE_MESSAGE = 'the file is larger than the limit of 1 MiB';
-
-/**
- * Reads and decodes a text file. Throws a `NodeJS.ErrnoException`, whose code is EFBIG if the file exceeds
- * `TEXT_FILE_MAX_BYTES`.
- */
+/** Reads and decodes a text file or a pipe. Throws a `NodeJS.ErrnoException`, which may be a `FileLimitError`. */
 export function readTextFile(path: string): string {
-  const file = openSync(path, 'r');
+  const file = openSync(path, READ_WITHOUT_WAITING);
   try {
-    return decodeTextFile(readAllBytes(file));
+    return decodeTextFile(readOpenFile(path, file, TEXT_FILE_MAX_BYTES));
   } finally {
     closeSync(file);
   }
-}
-
-/** Reads the whole content of an open file or pipe. It throws like `readTextFile`. */
-export function readAllBytes(file: number): Uint8Array {
-  if (fstatSync(file).size > TEXT_FILE_MAX_BYTES) throw tooLarge();
-  const bytes = Buffer.alloc(TEXT_FILE_MAX_BYTES + 1);
-  let length = 0;
-  for (let read = 1; read > 0 && length <= TEXT_FILE_MAX_BYTES; length += read)
-    read = readSync(file, bytes, length, bytes.length - length, null);
-  if (length > TEXT_FILE_MAX_BYTES) throw tooLarge();
-  return bytes.subarray(0, length);
-}
-
-function tooLarge(): NodeJS.ErrnoException {
-  return Object.assign(new Error(FILE_TOO_LARGE_MESSAGE), { code: 'EFBIG' });
 }
 
 /** Decodes the bytes and converts all line endings to line feeds. Bytes that are invalid in the encoding become U+FFFD. */

@@ -3,6 +3,7 @@
  * probably intended.
  */
 import {
+  Composer,
   isAlias,
   isPair,
   isScalar,
@@ -18,6 +19,7 @@ import {
 import { findInvisibleCharacter } from './characters.js';
 import type { LocatedConfigProblem } from '../problem.js';
 import { yamlErrorWithoutSource } from '../redaction/problem-text.js';
+import { assertExpansionWithinLimits, parseSyntaxWithinLimits, YamlLimitError } from './yaml-limits.js';
 
 export interface ParsedYaml {
   document: Document;
@@ -45,9 +47,6 @@ export class YamlDocumentError extends Error {
   }
 }
 
-/** The maximum number of values in a document after all aliases are expanded. */
-const VALUES_MAX = 1_000_000;
-
 const NUMBERS = ['int', 'float', 'bool'].map((name) => `tag:yaml.org,2002:${name}`);
 const TEXTS: SchemaOptions = {
   customTags: (tags) => tags.filter((tag) => typeof tag === 'string' || !NUMBERS.includes(tag.tag)),
@@ -59,30 +58,54 @@ export function stringifyYaml(value: unknown): string {
 }
 
 /** Parses a YAML document, and throws `YamlDocumentError` if it is invalid. An empty text has the value null. */
-export function parseYamlDocument(
-  written: string,
-  { asWritten = false, prose = [] }: YamlReadOptions = {},
-): ParsedYaml {
-  const text = withoutCodeFence(written);
+export function parseYamlDocument(written: string, options: YamlReadOptions = {}): ParsedYaml {
   const lines = new LineCounter();
-  const all = parseAllDocuments(text, {
-    lineCounter: lines,
-    prettyErrors: false,
-    merge: true,
-    ...(asWritten && TEXTS),
-  });
-  const at = (offset: number, text: string): LocatedConfigProblem => {
+  const at: At = (offset, text) => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col), at: '', text };
   };
-  // Ignore empty documents, which result from a `---` line at the beginning or end of the text.
-  const [document, second] = all.filter(({ contents, errors }) => !isNothing(contents) || errors.length > 0);
+  try {
+    return parseWithinLimits(withoutCodeFence(written), options, lines, at);
+  } catch (error) {
+    throw error instanceof YamlLimitError ? new YamlDocumentError([at(error.offset, error.message)]) : error;
+  }
+}
+
+/** Returns the first two documents. It skips empty ones, which result from a `---` line at the beginning or end of the text. */
+function firstDocuments(text: string, asWritten: boolean, lines: LineCounter): Document.Parsed[] {
+  const composer = new Composer({ merge: true, uniqueKeys: false, ...(asWritten && TEXTS) });
+  const found: Document.Parsed[] = [];
+  const { stackTraceLimit } = Error;
+  // Every token can be an error, and collecting their stack traces would take seconds.
+  Error.stackTraceLimit = 0;
+  try {
+    for (const document of composer.compose(parseSyntaxWithinLimits(text, lines))) {
+      if (!isNothing(document.contents) || document.errors.length > 0) found.push(document);
+      if (found.length === 2) break;
+    }
+    return found;
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+function parseWithinLimits(
+  text: string,
+  { asWritten = false, prose = [] }: YamlReadOptions,
+  lines: LineCounter,
+  at: At,
+): ParsedYaml {
+  const [document, second] = firstDocuments(text, asWritten, lines);
   if (!document) return { document: parseAllDocuments('{}')[0]!, lines, value: null, doubts: [] };
   const unseen = findInvisibleCharacters(document, text, prose, at);
   // Invisible characters also cause errors later in the text, so report them first and on their own.
   if (unseen.refused.length > 0) throw new YamlDocumentError(unseen.refused);
-  const found = [...document.errors, ...(second?.errors ?? [])].map((error) => at(error.pos[0], errorText(error)));
-  found.push(...misreadTags(document, text, at), ...(text.includes('*') ? misreadAliases(document, at) : []));
+  const found = [
+    ...[...document.errors, ...(second?.errors ?? [])].map((error) => at(error.pos[0], errorText(error))),
+    ...findDuplicateKeys(document, at),
+    ...misreadTags(document, text, at),
+    ...(text.includes('*') ? misreadAliases(document, at) : []),
+  ];
   if (second)
     found.push(
       at(
@@ -92,13 +115,19 @@ export function parseYamlDocument(
     );
   if (found.length > 0) throw new YamlDocumentError(found.sort((a, b) => a.line - b.line || a.column - b.column));
   keepKeysAsWritten(document);
-  const value: unknown = document.toJS({ maxAliasCount: -1 });
-  if (countExpandedValues(value, new Map()) > VALUES_MAX) {
-    const text = `the YAML aliases in this file expand to more than ${VALUES_MAX} values; use fewer nested aliases`;
-    throw new YamlDocumentError([at(firstAlias(document), text)]);
-  }
+  assertExpansionWithinLimits(document);
+  const value = expand(document, at);
   const cut = text.includes('#') ? findTruncatedPasswords(document, at) : [];
   return { document, lines, value, doubts: [...unseen.doubted, ...cut] };
+}
+
+function expand(document: Document, at: At): unknown {
+  try {
+    return document.toJS({ maxAliasCount: -1 });
+  } catch (error) {
+    // The YAML library notices only now that a merge (<<) refers to something other than a mapping.
+    throw new YamlDocumentError([at(0, `not valid YAML: ${(error as Error).message}`)]);
+  }
 }
 
 /**
@@ -169,15 +198,20 @@ function misreadAliases(document: Document, at: At): LocatedConfigProblem[] {
   return found;
 }
 
-function firstAlias(document: Document): number {
-  let offset = 0;
+/** Finds duplicate keys in linear time. The YAML library's own check compares every key with all earlier ones. */
+function findDuplicateKeys(document: Document, at: At): LocatedConfigProblem[] {
+  const found: LocatedConfigProblem[] = [];
   visit(document, {
-    Alias: (_, { range }) => {
-      offset = range?.[0] ?? 0;
-      return visit.BREAK;
+    Map: (_, { items }) => {
+      const seen = new Set<unknown>();
+      for (const { key } of items) {
+        if (!isScalar(key)) continue;
+        if (seen.has(key.value)) found.push(at(key.range?.[0] ?? 0, 'not valid YAML: Map keys must be unique'));
+        seen.add(key.value);
+      }
     },
   });
-  return offset;
+  return found;
 }
 
 const INVALID_UTF8_MESSAGE =
@@ -241,17 +275,4 @@ function keepKeysAsWritten(document: Document): void {
       if (isScalar(key) && typeof key.value !== 'string' && key.source) key.value = key.source;
     },
   });
-}
-
-/**
- * Counts the values as if every alias were expanded. Counts are cached, so that the time grows only with the size of
- * the file.
- */
-function countExpandedValues(value: unknown, known: Map<unknown, number>): number {
-  if (typeof value !== 'object' || value === null) return 1;
-  const before = known.get(value);
-  if (before !== undefined) return before;
-  const count = Object.values(value).reduce<number>((sum, inner) => sum + countExpandedValues(inner, known), 1);
-  known.set(value, count);
-  return count;
 }

@@ -4,7 +4,7 @@
  */
 import { leaseMs } from '../../core/membership/lease-duration.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
-import { checkPackageDependencies, checkPackageWeight } from './package-constraints.js';
+import { checkPackageConstraints, indexPackages } from './package-constraints.js';
 import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix } from '../cluster.js';
 import { checkCopyJobs } from './copy-rules.js';
 import { formatConfigDuration } from '../values/duration.js';
@@ -13,7 +13,7 @@ import { checkFenceAgents } from './fence-parameters.js';
 import { checkFloatingMacs } from './macs.js';
 import { checkPackagePrograms } from './program-rules.js';
 import { whySerialTooSlow } from './serial-line.js';
-import { unknownNameMessage, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
+import { createUnknownNameDescriber, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
 import { checkStorageSettings } from './storage-rules.js';
 
 const showPrefix = ({ address, prefixLength }: IpPrefix): string => `${address}/${prefixLength}`;
@@ -260,8 +260,12 @@ function checkLifetimeFence(cluster: Cluster): ConfigFinding[] {
   ];
 }
 
-function checkKnownName(what: string, name: string, names: readonly string[], path: ConfigKeyPath): ConfigFinding[] {
-  return names.includes(name) ? [] : [{ path, text: unknownNameMessage(what, name, names) }];
+type NameCheck = (name: string, path: ConfigKeyPath) => ConfigFinding[];
+
+function createNameCheck(what: string, names: readonly string[]): NameCheck {
+  const known = new Set(names);
+  const describeUnknown = createUnknownNameDescriber();
+  return (name, path) => (known.has(name) ? [] : [{ path, text: describeUnknown(what, name, names) }]);
 }
 
 function checkDuplicates(names: readonly string[], path: ConfigKeyPath): ConfigFinding[] {
@@ -271,42 +275,43 @@ function checkDuplicates(names: readonly string[], path: ConfigKeyPath): ConfigF
 }
 
 function packages(cluster: Cluster): ConfigFinding[] {
-  const nodes = cluster.nodes.map(({ name }) => name);
-  const nets = cluster.nets.map(({ name }) => name);
-  const all = cluster.packages;
-  const names = all.map(({ name }) => name);
-  return all.flatMap((candidate) => {
+  const all = indexPackages(cluster.packages);
+  const checkNode = createNameCheck(
+    'node',
+    cluster.nodes.map(({ name }) => name),
+  );
+  const checkNet = createNameCheck(
+    'network',
+    cluster.nets.map(({ name }) => name),
+  );
+  const checkPackage = createNameCheck('package', [...all.keys()]);
+  return cluster.packages.flatMap((candidate) => {
     const at: ConfigKeyPath = ['packages', candidate.name];
     return [
       ...checkDuplicates(candidate.nodes, [...at, 'nodes']),
-      ...candidate.nodes.flatMap((node, i) => checkKnownName('node', node, nodes, [...at, 'nodes', i])),
+      ...candidate.nodes.flatMap((node, i) => checkNode(node, [...at, 'nodes', i])),
       ...(['dependsOn', 'excludes'] as const).flatMap((key) =>
         candidate[key].flatMap((other, i) =>
           other === candidate.name
             ? [{ path: [...at, key, i], text: `package ${other} cannot list itself in ${key}; remove the entry` }]
-            : checkKnownName('package', other, names, [...at, key, i]),
+            : checkPackage(other, [...at, key, i]),
         ),
       ),
-      ...checkPackageDependencies(candidate, all, at),
-      ...checkPackageWeight(candidate, cluster, at),
-      ...resourceNets(candidate, cluster, nets, at),
+      ...checkPackageConstraints(candidate, cluster, all, at),
+      ...resourceNets(candidate, cluster, checkNet, at),
     ];
   });
 }
 
-function resourceNets(
-  candidate: Package,
-  cluster: Cluster,
-  nets: readonly string[],
-  at: ConfigKeyPath,
-): ConfigFinding[] {
+function resourceNets(candidate: Package, cluster: Cluster, checkNet: NameCheck, at: ConfigKeyPath): ConfigFinding[] {
   return candidate.resources.flatMap((resource, i) => {
     if (resource.kind !== 'address') return [];
     const path: ConfigKeyPath = [...at, 'resources', i, 'net'];
+    const unknown = checkNet(resource.net, path);
+    if (unknown.length > 0) return unknown;
     const without = cluster.nodes.find(
-      ({ name, nets: has }) => candidate.nodes.includes(name) && !has.some(({ net }) => net === resource.net),
+      ({ name, nets: has }) => !has.some(({ net }) => net === resource.net) && candidate.nodes.includes(name),
     );
-    if (!nets.includes(resource.net)) return checkKnownName('network', resource.net, nets, path);
     if (!without) return [];
     return [
       {
@@ -359,6 +364,7 @@ function switches(cluster: Cluster): ConfigFinding[] {
     node.nets.flatMap(({ primary, standby }) => [primary, ...standby].map((nic) => `${node.name}.${nic}`)),
   );
   const seen = new Map<string, string>();
+  const checkNic = createNameCheck('interface', nics);
   return Object.entries(cluster.switches ?? {}).flatMap(([name, ports]) =>
     ports.flatMap((port, i): ConfigFinding[] => {
       const path: ConfigKeyPath = ['switches', name, i];
@@ -371,7 +377,7 @@ function switches(cluster: Cluster): ConfigFinding[] {
             text: `${port} is already listed under switch ${before}; an interface can be connected to only one switch`,
           },
         ];
-      return nics.includes(port) ? [] : [{ path, text: unknownNameMessage('interface', port, nics) }];
+      return checkNic(port, path);
     }),
   );
 }

@@ -4,7 +4,7 @@ import { unknownNameMessage, type ConfigFinding } from '../problem.js';
 
 /** Returns whether `path` is the directory `folder` or lies below it. */
 export function isPathWithin(path: string, folder: string): boolean {
-  return `${path}/`.startsWith(folder.replace(/\/*$/, '/'));
+  return `${path}/`.startsWith(folder.replace(/(?<!\/)\/*$/, '/'));
 }
 
 /** Returns the node's first configured address on the network, or undefined if it has none. */

@@ -2,15 +2,25 @@
 import type { Cluster, Package } from '../cluster.js';
 import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 
-export function checkPackageDependencies(
+/** The packages by name, each with its position in the file. */
+type PackageIndex = ReadonlyMap<string, Package & { position: number }>;
+
+export function indexPackages(packages: readonly Package[]): PackageIndex {
+  return new Map(packages.map((one, position) => [one.name, { ...one, position }]));
+}
+
+export function checkPackageConstraints(
   candidate: Package,
-  all: readonly Package[],
+  cluster: Pick<Cluster, 'nodes'>,
+  all: PackageIndex,
   at: ConfigKeyPath,
 ): ConfigFinding[] {
+  const group = withDependencies(candidate, all);
   return [
     ...checkDependsAndExcludes(candidate, at),
-    ...checkCommonNode(candidate, all, at),
+    ...checkCommonNode(candidate, group, at),
     ...checkCycle(candidate, all, at),
+    ...checkWeight(group, cluster, at),
   ];
 }
 
@@ -31,19 +41,15 @@ function checkDependsAndExcludes({ dependsOn, excludes }: Package, at: ConfigKey
  * Returns the package and all of its direct and indirect dependencies. They run on the same node, so one node must suit
  * them all.
  */
-function withDependencies(candidate: Package, all: readonly Package[]): Package[] {
+function withDependencies(candidate: Package, all: PackageIndex): Package[] {
   if (candidate.dependsOn.length === 0) return [candidate];
   const needed = new Set([candidate.name]);
-  for (const name of needed) for (const other of all.find((it) => it.name === name)?.dependsOn ?? []) needed.add(other);
-  return all.filter(({ name }) => needed.has(name));
+  for (const name of needed) for (const other of all.get(name)?.dependsOn ?? []) needed.add(other);
+  return [...needed].flatMap((name) => all.get(name) ?? []).sort((a, b) => a.position - b.position);
 }
 
-export function checkPackageWeight(
-  candidate: Package,
-  { nodes, packages }: Cluster,
-  at: ConfigKeyPath,
-): ConfigFinding[] {
-  const group = withDependencies(candidate, packages);
+function checkWeight(group: readonly Package[], { nodes }: Pick<Cluster, 'nodes'>, at: ConfigKeyPath): ConfigFinding[] {
+  if (nodes.every(({ capacity }) => capacity === undefined)) return [];
   const suiting = nodes.filter(({ name }) => group.every((one) => one.nodes.includes(name)));
   const most = Math.max(...suiting.map(({ capacity }) => capacity ?? Infinity));
   const weight = group.reduce((sum, one) => sum + one.weight, 0);
@@ -61,13 +67,13 @@ export function checkPackageWeight(
   ];
 }
 
-function checkCommonNode(candidate: Package, all: readonly Package[], at: ConfigKeyPath): ConfigFinding[] {
-  const group = withDependencies(candidate, all);
+function checkCommonNode(candidate: Package, group: readonly Package[], at: ConfigKeyPath): ConfigFinding[] {
   if (group.length < 2) return [];
   const names = group.map(({ name }) => name).join(', ');
-  for (const { name, excludes } of group)
+  const members = new Set(group.map(({ name }) => name));
+  for (const { name, excludes, dependsOn } of group)
     for (const other of excludes)
-      if (group.some((it) => it.name === other) && !group.find((it) => it.name === name)!.dependsOn.includes(other))
+      if (members.has(other) && !dependsOn.includes(other))
         return [
           {
             path: [...at, 'dependsOn'],
@@ -86,8 +92,8 @@ function checkCommonNode(candidate: Package, all: readonly Package[], at: Config
 }
 
 /** Finds a circular dependency between packages. It is reported once, at the package that comes first in the file. */
-function checkCycle(start: Package, all: readonly Package[], at: ConfigKeyPath): ConfigFinding[] {
-  const order = all.map(({ name }) => name);
+function checkCycle(start: Package, all: PackageIndex, at: ConfigKeyPath): ConfigFinding[] {
+  const { position } = all.get(start.name)!;
   const chain = [start.name];
   const tried = new Set(chain);
   let found: string[] | null = null;
@@ -95,8 +101,8 @@ function checkCycle(start: Package, all: readonly Package[], at: ConfigKeyPath):
     for (const name of from.dependsOn) {
       if (found) return;
       if (name === start.name) found = [...chain, name];
-      const next = all.find((it) => it.name === name);
-      if (!next || tried.has(name) || order.indexOf(name) < order.indexOf(start.name)) continue;
+      const next = all.get(name);
+      if (!next || tried.has(name) || next.position < position) continue;
       tried.add(name);
       chain.push(name);
       walk(next);

@@ -6,6 +6,7 @@ import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
 import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
 import { findStorageWarnings } from './storage-rules.js';
+import { checkPackageCount } from './size-limits.js';
 
 function nicsOf(cluster: Cluster, net: Net): string[] {
   return cluster.nodes.flatMap((node) =>
@@ -192,6 +193,7 @@ function announcements(cluster: Cluster): ConfigFinding[] {
 export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
   return [
     ...cluster.nets.flatMap((net) => checkFailureDetectable(cluster, net)),
+    ...checkPackageCount(cluster),
     ...heartbeats(cluster),
     ...cluster.nets.flatMap((net) => checkHeartbeatAddresses(cluster, net)),
     ...checkQuorumNone(cluster),

@@ -11,6 +11,7 @@ import type { Ms } from '../../core/input.js';
 import type { JournalEntry } from '../../core/status.js';
 import { ResilientLogFile } from './resilient-log-file.js';
 import { UptimeLog } from './uptime-log.js';
+import { DATA_FILE_MAX_BYTES, READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
 
 const KEPT_IN_MEMORY = 5000;
 const FILE_NAME = 'journal.jsonl';
@@ -121,7 +122,7 @@ interface PreviousLog {
  */
 function openPast(path: string): PreviousLog | null {
   try {
-    const file = openSync(path, 'r');
+    const file = openSync(path, READ_WITHOUT_WAITING);
     return { file, bytes: fstatSync(file).size };
   } catch {
     return null;
@@ -143,8 +144,8 @@ function parsePreviousLog(past: PreviousLog): JournalLine[] {
 
 function readPreviousLog({ file, bytes }: PreviousLog): string {
   try {
-    const buffer = Buffer.allocUnsafe(bytes);
-    return buffer.toString('utf8', 0, readSync(file, buffer, 0, bytes, 0));
+    const buffer = Buffer.allocUnsafe(Math.min(bytes, DATA_FILE_MAX_BYTES));
+    return buffer.toString('utf8', 0, readSync(file, buffer, 0, buffer.length, bytes - buffer.length));
   } catch {
     return '';
   }

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { finished, Writable } from 'node:stream';
 import { createStream, type Options, type RotatingFileStream } from 'rotating-file-stream';
 import type { Ms } from '../../core/input.js';
+import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
 
 const RETRY_AFTER_MS: Ms = 5000;
 /** If more than this many characters are waiting to be written, the oldest lines are dropped. */
@@ -116,7 +117,7 @@ export class ResilientLogFile extends Writable {
  */
 async function endsWithinLine(path: string): Promise<boolean> {
   try {
-    const file = await open(path, 'r');
+    const file = await open(path, READ_WITHOUT_WAITING);
     try {
       const { size } = await file.stat();
       const last = Buffer.alloc(1);

@@ -2,7 +2,7 @@
  * The main thread's part in a configuration change. It stores the configuration texts, has them validated, and keeps
  * the file on disk in sync with the running configuration.
  */
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   shouldOverwriteConfigFile,
@@ -17,7 +17,7 @@ import { RevisionStore } from './revision-store.js';
 import type { ConfigFileAction } from '../../core/action.js';
 import type { DiskConfigStatus } from '../../client/document.js';
 import { replaceFile } from '../../config/replace-file.js';
-import { decodeTextFile } from '../../config/reading/text-file.js';
+import { decodeTextFile, TEXT_FILE_MAX_BYTES } from '../../config/reading/text-file.js';
 import { CONFIG_PAYLOAD_MAX_BYTES } from '../../core/wire/transfer-message.js';
 import type { Input } from '../../core/input.js';
 import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../core/revision.js';
@@ -29,6 +29,7 @@ import { checkConfigFilePermissions, whyNewSettingsAreRefused } from '../../host
 import { writeAcceptedConfig } from './accepted-config.js';
 import { watchFilePermissions } from './permission-watch.js';
 import { listCredentials } from '../../config/redaction/secrets.js';
+import { readRegularFile } from '../../config/reading/bounded-file.js';
 
 /**
  * The number of configuration texts kept in memory. It is enough for a planned change, a revision on probation (applied
@@ -169,7 +170,9 @@ export class ConfigFileCoordinator {
   async #diskText(): Promise<string | null> {
     const { config } = this.#options;
     // Only a regular file is read, because a pipe can be read only once.
-    const read = stat(config).then((found) => (found.isFile() ? readFile(config).then(decodeTextFile) : null));
+    const read = stat(config).then((found) =>
+      found.isFile() ? readRegularFile(config, TEXT_FILE_MAX_BYTES).then(decodeTextFile) : null,
+    );
     return read.catch(() => null);
   }
 

@@ -2,12 +2,12 @@
  * Stores configuration texts by ID, and the record of revisions, in the root-only `files` directory of the state
  * directory.
  */
-import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
-import { readFileSync } from 'node:fs';
+import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../config/replace-file.js';
 import type { ConfigTextId } from '../../core/revision.js';
 import { configTextId, type RevisionRecord } from '../../core/revision-record.js';
+import { readRegularFile, readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 const RECORD = 'record.json';
 /** A configuration text that belongs to no revision is kept this long, because it may be about to be applied. */
@@ -26,7 +26,7 @@ export class RevisionStore {
    */
   record(): RevisionRecord | null {
     try {
-      const record = JSON.parse(readFileSync(join(this.#folder, RECORD), 'utf8')) as RevisionRecord | null;
+      const record = JSON.parse(readRegularFileSync(join(this.#folder, RECORD)).toString()) as RevisionRecord | null;
       return record?.version === 1 && typeof record.running?.id === 'string' && Array.isArray(record.log)
         ? record
         : null;
@@ -38,7 +38,9 @@ export class RevisionStore {
 
   /** Reads the text with this ID, or returns null if it is missing or damaged. */
   async text(id: ConfigTextId): Promise<string | null> {
-    const text = await readFile(this.#pathOf(id), 'utf8').catch(() => null);
+    const text = await readRegularFile(this.#pathOf(id))
+      .then(String)
+      .catch(() => null);
     return text !== null && configTextId(text) === id ? text : null;
   }
 

@@ -3,13 +3,14 @@
  * and parsing takes a quarter of that time. The cache is used only for the same text and the same build of baton, which
  * guarantees the same result.
  */
-import { lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { lstatSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readTextFile } from '../../config/reading/text-file.js';
 import { bundlePath } from '../bundled.js';
 import { fileChangeStamp } from '../revisions/file-stamp.js';
 import type { ParsedConfigFile } from './reader.js';
 import type { AcceptedConfig } from '../revisions/accepted-config.js';
+import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 const FILE = 'reading.json';
 
@@ -51,7 +52,7 @@ function readCache(runDir: string): CachedReading | null {
   // The cache names programs that run as root, so it is used only if no other user could have written it.
   const { uid, mode } = lstatSync(path);
   if (uid !== process.geteuid?.() || (mode & 0o077) !== 0) return null;
-  return JSON.parse(readFileSync(path, 'utf8')) as CachedReading;
+  return JSON.parse(readRegularFileSync(path).toString()) as CachedReading;
 }
 
 export function cacheParsedConfig(runDir: string, reading: ParsedConfigFile): void {

@@ -22,7 +22,7 @@ export interface MacChangeSupportFinding {
 /** Runs `ip` with these arguments. On failure it throws an Error whose message ends with the kernel's error. */
 export type IpCommandRunner = (args: readonly string[]) => Promise<unknown>;
 
-const runIp: IpCommandRunner = (args) => promisify(execFile)('ip', [...args]);
+const runIp: IpCommandRunner = (args) => promisify(execFile)('ip', [...args], { timeout: 30_000 });
 
 /**
  * Tests whether NICs can change their MAC, on all networks with `mac: follow` (the MAC moves with the addresses in an

@@ -79,7 +79,8 @@ export function checkWatchdogDevice(device: string, etc = '/etc'): ProgramFindin
         fix: 'load the driver of the hardware watchdog or, for a software watchdog, run: modprobe softdog',
       },
     ];
-  const kernelLog = (): string => spawnSync('dmesg', { encoding: 'utf8', maxBuffer: Infinity }).stdout ?? '';
+  const kernelLog = (): string =>
+    spawnSync('dmesg', { encoding: 'utf8', maxBuffer: 1 << 26, timeout: 30_000 }).stdout ?? '';
   const defect = findWatchdogDefect(readWatchdogTraits(device, { kernelLog }));
   if (defect) return [{ severity: 'error', text: `the watchdog ${device} ${defect.text}`, fix: defect.fix }];
   const file = join(etc, 'systemd/system.conf');

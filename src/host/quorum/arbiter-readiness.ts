@@ -1,8 +1,9 @@
 /** Checks whether this node can reach the cluster's etcd arbiter. */
 import { X509Certificate } from 'node:crypto';
-import { accessSync, constants, readFileSync } from 'node:fs';
+import { accessSync, constants } from 'node:fs';
 import type { EtcdFailure } from '../../../drivers/arbiter/etcd-errors.js';
 import type { Arbiter, Cluster } from '../../config/cluster.js';
+import { PEM_FILE_MAX_BYTES, readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 export interface ArbiterFinding {
   severity: 'error' | 'warning';
@@ -32,7 +33,7 @@ export function checkArbiterCertificates(cluster: Cluster): ArbiterFinding[] {
     try {
       accessSync(path, constants.R_OK);
       if (field === 'key') return [];
-      const { validTo } = new X509Certificate(readFileSync(path));
+      const { validTo } = new X509Certificate(readRegularFileSync(path, PEM_FILE_MAX_BYTES));
       if (Date.parse(validTo) >= Date.now()) return [];
       const text = `new connections to the etcd arbiter will fail, because the certificate ${path} (quorum.arbiter.etcd.${field}) expired on ${validTo}`;
       return [{ severity: 'error', text, fix: 'renew the certificate (batond reloads it automatically)' }];

@@ -1,7 +1,11 @@
 /** Reads a flight recording from its file, line by line. */
-import { createReadStream } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { LineSplitter } from '../../client/lines.js';
 import { parseRecordingLine, RECORDING_FORMAT, type RecordedInput, type RecordingStart } from '../../core/recording.js';
+import { assertRegularFile, MIB, RECORDING_MAX_BYTES } from '../../config/reading/bounded-file.js';
+
+/** The longest line is the header, which contains the configuration and the state of the node. */
+const LINE_LENGTH_MAX = 16 * MIB;
 
 /** An error in the recording files, with a message for the operator. */
 export class RecordingError extends Error {
@@ -59,8 +63,15 @@ export async function* readRecordedInputs(recording: RecordingFile): AsyncGenera
 }
 
 async function* linesOf(path: string): AsyncGenerator<string> {
+  // A pipe would not work, because a replay reads each recording several times.
+  assertRegularFile(path, statSync(path), RECORDING_MAX_BYTES);
   const lines = new LineSplitter();
-  for await (const piece of createReadStream(path, 'utf8')) yield* lines.add(piece as string);
+  for await (const piece of createReadStream(path, { encoding: 'utf8', highWaterMark: MIB })) {
+    const complete = lines.add(piece as string);
+    if ((complete[0] ?? lines.rest).length > LINE_LENGTH_MAX)
+      throw new RecordingError(`${path} has a line that is longer than the limit of ${LINE_LENGTH_MAX / MIB} MiB`);
+    yield* complete;
+  }
   if (lines.rest !== '') yield lines.rest;
 }
 

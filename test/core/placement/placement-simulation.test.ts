@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { checkPackageDependencies } from '../../../src/config/rules/package-constraints.js';
+import { checkPackageConstraints, indexPackages } from '../../../src/config/rules/package-constraints.js';
 import type { Package } from '../../../src/config/cluster.js';
 import { PlacementSimulation } from './placement-simulation.js';
 import { makePackage } from './snapshots.js';
@@ -126,7 +126,9 @@ describe('placement over time', () => {
         }),
       ),
     )
-    .filter((all) => all.every((each) => checkPackageDependencies(each, all, []).length === 0));
+    .filter((all) =>
+      all.every((each) => checkPackageConstraints(each, { nodes: [] }, indexPackages(all), []).length === 0),
+    );
 
   const capacities = fc.dictionary(fc.constantFrom(...NODES), fc.integer({ min: 2, max: 4 }));
 
