@@ -13,6 +13,7 @@ import { changePlanText } from './output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from './plan.js';
 import { ProgressLine } from './progress-line.js';
 import { waitForConfigProbationEnd, type ConfigProbationOutcome } from './probation-wait.js';
+import { escapeControlCharacters } from '../config/reading/characters.js';
 
 export interface ApplyResult {
   revision: number;
@@ -72,7 +73,8 @@ export abstract class ApplyConfigCommand extends BatonCommand {
     const problems = whyConfigPlanIsBlocked(plan, flags.force);
     if (plan.cold.length > 0 && !flags.cold)
       problems.push(`changing ${plan.cold.join(', ')} restarts batond on all nodes. To allow that, add --cold`);
-    if (problems.length > 0) throw new CommandFailure([...problems, 'nothing was changed'].join('\n'));
+    if (problems.length > 0)
+      throw new CommandFailure([...problems.map(escapeControlCharacters), 'nothing was changed'].join('\n'));
     return plan;
   }
 
@@ -89,7 +91,7 @@ export abstract class ApplyConfigCommand extends BatonCommand {
         package: move.package,
         ...(move.to !== null && { to: move.to }),
       });
-      this.log(text);
+      this.logLines(text);
     }
     const order = {
       does: 'apply',

@@ -32,7 +32,7 @@ export abstract class ClusterOperationCommand extends BatonCommand {
       if (process.stderr.isTTY && !this.jsonEnabled()) void this.printProgress(control);
       return sendOperatorRequest(control, undefined, request);
     });
-    this.log(done.text);
+    this.logLines(done.text);
     return done;
   }
 

@@ -12,7 +12,7 @@ import { StartupError } from '../host/startup-error.js';
 import { FaultError, SimulationError } from '../simulation/what-if/fault-error.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { EXIT } from './exit.js';
-import { sanitizeForTerminal } from '../render/text/colors.js';
+import { printLines } from './terminal.js';
 
 export { EXIT };
 
@@ -81,6 +81,13 @@ function formatErrorMessage(error: Error, id: string): string {
   return `${text}\nFor usage, run: baton ${id.replaceAll(':', ' ')} --help`;
 }
 
+/** Escapes the command-line arguments that a message quotes, so that their line feeds do not split the message. */
+function escapeQuotedArguments(message: string, args: readonly string[]): string {
+  return args
+    .map((arg) => arg.replace(/^--[\w-]+=/, ''))
+    .reduce((text, arg) => text.replaceAll(arg, escapeControlCharactersDeep), message);
+}
+
 export abstract class BatonCommand extends Command {
   static override baseFlags = pathFlags;
 
@@ -102,12 +109,18 @@ export abstract class BatonCommand extends Command {
     return this.jsonEnabled() ? Control.connect(runDir) : Control.connect(runDir, escapeControlCharactersDeep);
   }
 
-  override log(message = ''): void {
-    super.log(sanitizeForTerminal(message));
+  /** Prints exactly one line, so that quoted text cannot start a line of its own. */
+  override log(line = ''): void {
+    if (!this.jsonEnabled()) printLines('stdout', [line]);
   }
 
-  override logToStderr(message = ''): void {
-    super.logToStderr(sanitizeForTerminal(message));
+  /** Prints a text whose line feeds are intended, such as a file. */
+  protected logLines(text: string): void {
+    if (!this.jsonEnabled()) printLines('stdout', text.split('\n'));
+  }
+
+  override logToStderr(line = ''): void {
+    if (!this.jsonEnabled()) printLines('stderr', [line]);
   }
 
   override logJson(json: unknown): void {
@@ -119,7 +132,7 @@ export abstract class BatonCommand extends Command {
     if (known === null) return super.catch(error);
     const message = formatErrorMessage(error, this.id ?? 'help');
     if (this.jsonEnabled()) this.logJson({ error: { message, exitCode: known } });
-    for (const line of message.split('\n')) this.logToStderr(`baton: ${line}`);
+    for (const line of escapeQuotedArguments(message, this.argv).split('\n')) this.logToStderr(`baton: ${line}`);
     this.exit(known);
   }
 }

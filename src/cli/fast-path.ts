@@ -9,9 +9,10 @@ import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/readi
 import { resolvePathOption } from '../host/default-paths.js';
 import { packageVersion } from '../config/version.js';
 import { exitWhenStdoutCloses } from './interruption.js';
-import { sanitizeForTerminal, colorizerFor } from '../render/text/colors.js';
+import { colorizerFor } from '../render/text/colors.js';
 import { buildStatusDocument } from './output/status-document.js';
 import { statusText } from './output/status-text.js';
+import { printLines } from './terminal.js';
 
 /** The output of `baton --help` for several terminal widths, as oclif rendered it at build time. */
 const HELP = new URL('../../help.json', import.meta.url);
@@ -25,7 +26,7 @@ export async function tryFastPath(args: readonly string[]): Promise<boolean> {
 
 async function printStatus(args: readonly string[]): Promise<boolean> {
   const options = { json: { type: 'boolean' }, 'run-dir': { type: 'string' } } as const;
-  let text: string;
+  let lines: string[];
   try {
     const { values } = parseArgs({ args: [...args], options, strict: true });
     const control = await Control.connect(
@@ -34,18 +35,17 @@ async function printStatus(args: readonly string[]): Promise<boolean> {
     );
     try {
       const daemon = await control.status();
-      const lines = (): string[] => statusText(daemon, colorizerFor(process.stdout), process.stdout.columns);
-      text =
+      lines =
         values.json === true
-          ? toTerminalSafeJson(buildStatusDocument(daemon, Date.now()), 2)
-          : sanitizeForTerminal(lines().join('\n'));
+          ? toTerminalSafeJson(buildStatusDocument(daemon, Date.now()), 2).split('\n')
+          : statusText(daemon, colorizerFor(process.stdout), process.stdout.columns);
     } finally {
       control.close();
     }
   } catch {
     return false;
   }
-  printLine(text);
+  print(lines);
   return true;
 }
 
@@ -66,11 +66,15 @@ function printHelp(): boolean {
   const { bold } = colorizerFor(process.stdout);
   const machine = `baton/${packageVersion()} ${process.platform}-${process.arch} node-${process.version}`;
   const heading = /^[A-Z]+$/gm;
-  printLine(helpByWidth[widest]!.replace(/^ {2}baton\/\S+ \S+ node-\S+$/m, `  ${machine}`).replace(heading, bold));
+  print(
+    helpByWidth[widest]!.replace(/^ {2}baton\/\S+ \S+ node-\S+$/m, `  ${machine}`)
+      .replace(heading, bold)
+      .split('\n'),
+  );
   return true;
 }
 
-function printLine(text: string): void {
+function print(lines: readonly string[]): void {
   exitWhenStdoutCloses();
-  process.stdout.write(`${text}\n`);
+  printLines('stdout', lines);
 }

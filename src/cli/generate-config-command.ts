@@ -81,7 +81,7 @@ export abstract class GenerateConfigCommand extends BatonCommand {
    */
   protected writeOrPrint(draft: ConfigDraft, path: string | null): GeneratedConfigResult {
     this.assertValid(draft);
-    if (path === null) this.log(draft.text.trimEnd());
+    if (path === null) this.logLines(draft.text.trimEnd());
     else
       this.log(
         `wrote ${path}${replaceFileWithBackup(path, draft.text) ? `; the previous version was saved as ${path}.before` : ''}`,

@@ -2,14 +2,23 @@
  * Runs any command through oclif. The commands and oclif are bundled into a few files (bin/bundle.mjs), because
  * resolving hundreds of modules takes longer than loading them.
  */
-import { run, settings } from '@oclif/core';
+import { Config, run, settings } from '@oclif/core';
 import { Exit, handle } from '@oclif/core/handle';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../config/version.js';
 import { EXIT } from './exit.js';
+import { escapeControlCharacters } from '../config/reading/characters.js';
 
 /** The exit code of oclif's not-found plugin. */
 const UNKNOWN_COMMAND = 127;
+
+/** How long an open connection or a hung child process may keep the process alive after its command has finished. */
+const EXIT_GRACE_MS = 2000;
+
+function isOwnCommand(config: Config, args: readonly string[]): boolean {
+  const ids = [1, 2].map((words) => args.slice(0, words).join(':'));
+  return !args.includes('--help') && ids.some((id) => config.findCommand(id)?.pluginName === config.name);
+}
 
 export async function runCommand(args: readonly string[]): Promise<void> {
   // Always run the compiled commands, regardless of NODE_ENV.
@@ -22,10 +31,18 @@ export async function runCommand(args: readonly string[]): Promise<void> {
   }) as typeof Exit.exit;
   try {
     // Never load plugins from the caller's home directory, because batond runs as root.
-    await run([...args], { root: fileURLToPath(packageRoot()), userPlugins: false });
+    const options = { root: fileURLToPath(packageRoot()), userPlugins: false };
+    const escaped = args.map(escapeControlCharacters);
+    const isPlain = escaped.every((arg, i) => arg === args[i]);
+    // oclif and its plugins print arguments as they are, for example the name of an unknown command.
+    await run(isPlain || isOwnCommand(await Config.load(options), args) ? [...args] : escaped, options);
+    setTimeout(() => Exit.exit(Number(process.exitCode ?? 0)), EXIT_GRACE_MS).unref();
   } catch (error) {
     const { oclif } = error as { oclif?: { exit?: number } };
     if (oclif?.exit === UNKNOWN_COMMAND) oclif.exit = EXIT.usage;
+    // An unexpected error may quote any input. oclif's own errors contain its colors.
+    if (oclif === undefined && error instanceof Error)
+      Object.defineProperty(error, 'message', { value: escapeControlCharacters(error.message) });
     await handle(error as Error);
   }
 }

@@ -6,9 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Control, NoDaemon } from '../client/control.js';
 import type { NodeStatus } from '../core/status.js';
 import { CommandFailure } from './command.js';
+import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 
 const POLL_INTERVAL_MS = 50;
 const RESTART_TIMEOUT_MS = 30_000;
+/** How long to wait for an outcome while no probation period is running out. */
+const STALL_TIMEOUT_MINUTES = 15;
 
 /**
  * How the wait for a configuration revision ended: it is final (`settled`), it awaits the operator's confirmation
@@ -18,7 +21,7 @@ export type ConfigProbationOutcome = 'settled' | 'unconfirmed' | 'left';
 
 /**
  * Polls the daemon until the revision's probation (the period in which it may be rolled back) ends. Throws
- * `CommandFailure` if the cluster rolled back, and `NoDaemon` if the daemon does not return.
+ * `CommandFailure` if the cluster rolled back or makes no progress, and `NoDaemon` if the daemon does not return.
  */
 export async function waitForConfigProbationEnd(
   runDir: string,
@@ -26,17 +29,24 @@ export async function waitForConfigProbationEnd(
   show: (text: string) => void,
 ): Promise<ConfigProbationOutcome> {
   let control: Control | null = null;
+  let lastProgressAt = performance.now();
   try {
     for (let lastResponseAt = performance.now(); ; await sleep(POLL_INTERVAL_MS)) {
       try {
-        control ??= await Control.connect(runDir);
+        control ??= await Control.connect(runDir, escapeControlCharactersDeep);
         const { status } = await control.status();
         lastResponseAt = performance.now();
         const end = outcomeFromStatus(status, number);
         if (end !== null) return end;
+        if ((status.file?.backAt ?? -Infinity) > status.now) lastProgressAt = lastResponseAt;
+        if (lastResponseAt - lastProgressAt > STALL_TIMEOUT_MINUTES * 60_000)
+          throw new CommandFailure(
+            `revision ${number} is committed, but has made no progress for ${STALL_TIMEOUT_MINUTES} minutes\nTo see what it is waiting for, run: baton status`,
+          );
         show(waitingText(status, number));
       } catch (error) {
         if (!(error instanceof NoDaemon) || performance.now() - lastResponseAt > RESTART_TIMEOUT_MS) throw error;
+        control?.close();
         control = null;
         show('Waiting for batond to restart');
       }

@@ -8,6 +8,10 @@ import { CommandFailure } from './command.js';
 
 /** The exit code of ssh when ssh itself fails. Any other exit code comes from the script. */
 const SSH_FAILED = 255;
+const OUTPUT_MAX_BYTES = 2 << 20;
+const UNATTENDED_LIMITS = { timeout: 30_000, killSignal: 'SIGKILL' } as const;
+/** On a terminal, ssh may be waiting for a password, and must be able to turn the echo back on. */
+const INTERACTIVE_LIMITS = { timeout: 120_000, killSignal: 'SIGTERM' } as const;
 const READ_PASSWORD_SCRIPT = `trap 'stty echo; echo >&2' EXIT INT; stty -echo; printf %s "$0" >&2; IFS= read -r word; printf '%s\\n' "$word"`;
 
 /** Runs a script on the remote host and returns its standard output. Throws `CommandFailure` if the script or ssh fails. */
@@ -38,8 +42,19 @@ export function createRemoteShell(host: string, { ssh, sudo }: { ssh: string; su
 
 function runOverSsh(ssh: string, host: string, script: string, input: string): Buffer {
   const [program = '', ...options] = ssh.trim().split(/\s+/);
-  const { error, status, stdout, stderr } = spawnSync(program, [...options, host, script], { input });
+  const limits = process.stdin.isTTY ? INTERACTIVE_LIMITS : UNATTENDED_LIMITS;
+  const { error, status, stdout, stderr } = spawnSync(program, [...options, host, script], {
+    input,
+    maxBuffer: OUTPUT_MAX_BYTES,
+    ...limits,
+  });
+  const code = error && 'code' in error ? error.code : undefined;
+  if (code === 'ENOBUFS') throw new CommandFailure(`${host}: the answer is larger than the limit of 2 MiB`);
   if (status === 0) return stdout;
+  if (code === 'ETIMEDOUT')
+    throw new CommandFailure(
+      `${host}: ${program} did not finish within ${limits.timeout / 1000} s\nCheck that you can log in to that host, then retry.`,
+    );
   const why =
     status === null ? `cannot run ${program}: ${error?.message ?? 'killed'}` : errorTextFromStderr(stderr.toString());
   if (status !== null && status !== SSH_FAILED) throw new CommandFailure(`${host}: ${why}`);

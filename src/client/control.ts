@@ -36,6 +36,7 @@ type Sanitizer = <T>(answer: T) => T;
 type Unnumbered<T> = T extends { id: number } ? Omit<T, 'id'> : never;
 
 const ANSWER_TIMEOUT_MS = 5000;
+const UNRESPONSIVE_MESSAGE = `batond did not answer within ${ANSWER_TIMEOUT_MS / 1000} s\nThe process may be suspended (state T) or blocked on a disk (state D). Run: ps ax -o pid,stat,args | grep baton`;
 const LOCAL_REQUESTS: readonly OperatorRequest['ask'][] = [
   'link-switch',
   'link-lock',
@@ -173,8 +174,17 @@ export class Control {
   async *#streamRequest(request: Unnumbered<ControlRequest>): AsyncIterable<ControlAnswer> {
     const queue: (ControlAnswer | null)[] = [];
     let wake = (): void => {};
+    let isSilent = false;
+    const giveUp = (): void => {
+      isSilent = true;
+      wake();
+    };
+    // Only a stream that follows new entries may stay silent.
+    const timer = request.ask === 'events' && !request.follow ? setTimeout(giveUp, ANSWER_TIMEOUT_MS) : undefined;
     const id = this.#nextId++;
     this.#waiting.set(id, (answer) => {
+      isSilent = false;
+      timer?.refresh();
       queue.push(answer);
       wake();
     });
@@ -182,6 +192,7 @@ export class Control {
     try {
       for (;;) {
         const answer = queue.shift();
+        if (answer === undefined && isSilent) throw new Unresponsive(UNRESPONSIVE_MESSAGE);
         if (answer === undefined) await new Promise<void>((resolve) => (wake = resolve));
         else if (answer === null && this.#refusal !== undefined) throw new NoDaemon(this.#refusal);
         else if (answer === null || 'end' in answer) return;
@@ -189,6 +200,7 @@ export class Control {
         else yield answer;
       }
     } finally {
+      clearTimeout(timer);
       this.#waiting.delete(id);
     }
   }
@@ -203,11 +215,7 @@ export class Control {
       const giveUp = (): void => {
         clearInterval(timer);
         this.#waiting.delete(id);
-        reject(
-          new Unresponsive(
-            `batond did not answer within ${ANSWER_TIMEOUT_MS / 1000} s\nThe process may be suspended (state T) or blocked on a disk (state D). Run: ps ax -o pid,stat,args | grep baton`,
-          ),
-        );
+        reject(new Unresponsive(UNRESPONSIVE_MESSAGE));
       };
       const timer = setInterval(isLongRunning ? () => void this.status().catch(giveUp) : giveUp, ANSWER_TIMEOUT_MS);
       this.#waiting.set(id, (got) => {

@@ -49,6 +49,9 @@ export function lastOutputLineAsErrorSuffix(output: string): string {
   return line === '' ? '' : `: ${line.slice(0, 200)}`;
 }
 
+/** Escapes the line feeds in a user's text. A client cannot tell them from those between the lines of an answer. */
+export const asSingleLine = (text: string): string => text.replaceAll('\n', '\\n');
+
 /** Records a decision for `baton why`. Only the most recent decisions are kept. */
 export function recordDecision(
   { state, now }: Context,

@@ -48,7 +48,7 @@ export default class Console extends BatonCommand {
       for (const url of urls) this.log(`${right === 'watch' ? 'read-only' : 'admin    '}  ${url}`);
     const { host, port } = splitHostAndPort(page.listen);
     if (listensOnLoopback(page))
-      this.log(
+      this.logLines(
         `\nTo open the console from another machine, forward the port first: ssh -L ${port}:${host === '::1' ? '[::1]' : host}:${port} NODE`,
       );
     else if (page.cert === undefined)

@@ -40,8 +40,10 @@ export default class Doctor extends BatonCommand {
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
     const paint = colorizerFor(process.stdout);
     const colors = { error: paint.bad, warning: paint.warn, note: paint.dim };
-    for (const { severity, text, fix } of found)
-      this.log(`${colors[severity](severity.padEnd(7))} ${text}\n        ${paint.dim('fix:')} ${fix}`);
+    for (const { severity, text, fix } of found) {
+      this.log(`${colors[severity](severity.padEnd(7))} ${text}`);
+      this.log(`        ${paint.dim('fix:')} ${fix}`);
+    }
     if (found.length === 0) this.log(paint.good('No problems were found on this host.'));
     if (found.length === 0 && daemon !== null)
       this.log(

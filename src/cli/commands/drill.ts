@@ -27,6 +27,7 @@ import { planConfigChange, whyConfigPlanIsBlocked } from '../plan.js';
 import { ProgressLine } from '../progress-line.js';
 import { waitForConfigProbationEnd } from '../probation-wait.js';
 import { readTrustedClusterFile } from '../trusted-file.js';
+import { escapeControlCharacters } from '../../config/reading/characters.js';
 
 export interface DrillScheduleResult {
   ok: true;
@@ -158,7 +159,8 @@ export default class Drill extends BatonCommand {
     if (file.cluster.digest === before.cluster.digest) return { ok: true, text: `${text} (unchanged)`, ...next };
     this.#progress.show('Checking the configuration on every node');
     const problems = whyConfigPlanIsBlocked(await planConfigChange(control, flags['run-dir'], path, file, false));
-    if (problems.length > 0) throw new CommandFailure([...problems, 'nothing was changed'].join('\n'));
+    if (problems.length > 0)
+      throw new CommandFailure([...problems.map(escapeControlCharacters), 'nothing was changed'].join('\n'));
     if (flags['dry-run']) return { ok: true, text: `dry run, with this change: ${text}`, ...next };
     const { data } = throwIfRefused(await control.file(flags['run-dir'], { does: 'apply', text: file.text }));
     const revision = (data as { number: number }).number;

@@ -7,6 +7,7 @@ import { matchesFilter, parseTime } from '../event-filter.js';
 import { exitWhenStdoutCloses } from '../interruption.js';
 import { eventText } from '../../render/text/events-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
+import { printLines } from '../terminal.js';
 
 export default class Events extends BatonCommand {
   static override summary = "Show this node's event log";
@@ -51,7 +52,7 @@ export default class Events extends BatonCommand {
     const kept: JournalLine[] = [];
     const filter = { sinceMs: parseSinceFlag(flags.since), package: flags.package };
     const show = (line: JournalLine): void => {
-      if (this.jsonEnabled() && flags.follow) process.stdout.write(`${toTerminalSafeJson(line)}\n`);
+      if (this.jsonEnabled() && flags.follow) printLines('stdout', [toTerminalSafeJson(line)]);
       else if (this.jsonEnabled()) kept.push(line);
       else this.log(eventText(line, paint, flags.verbose));
     };

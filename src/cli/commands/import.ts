@@ -8,6 +8,7 @@ import { KeepalivedError, parseKeepalivedFile } from '../setup/keepalived-syntax
 import { importKeepalivedPackages } from '../setup/keepalived.js';
 import { EXIT, CommandFailure } from '../command.js';
 import { GenerateConfigCommand, nodeFlag, type GeneratedConfigResult } from '../generate-config-command.js';
+import { escapeControlCharacters } from '../../config/reading/characters.js';
 
 export default class Import extends GenerateConfigCommand {
   static override summary = 'Convert a keepalived configuration into baton packages';
@@ -46,7 +47,9 @@ export default class Import extends GenerateConfigCommand {
         flags.write ? flags.config : null,
       );
     } catch (error) {
-      throw error instanceof KeepalivedError ? new CommandFailure(error.message, EXIT.usage) : error;
+      throw error instanceof KeepalivedError
+        ? new CommandFailure(escapeControlCharacters(error.message), EXIT.usage)
+        : error;
     }
   }
 }

@@ -80,7 +80,7 @@ export default class Keygen extends BatonCommand {
       return { file, made: false, keys: present };
     }
     const [older, newer] = withErrorsAsFailure(() => addRotationKey(file)) as [string, string];
-    this.log(
+    this.logLines(
       [
         `Added the new key ${newer} to ${file}, after the current key ${older}.`,
         `Now copy ${file} to every other node with mode 0600. You do not need to restart batond.`,

@@ -8,8 +8,7 @@ import { colorizerFor } from '../../render/text/colors.js';
 import { statusFindings } from '../../render/text/findings.js';
 import { buildStatusDocument, type StatusDocument } from '../output/status-document.js';
 import { statusText } from '../output/status-text.js';
-
-const CLEAR = '\u001b[H\u001b[2J\u001b[3J';
+import { redrawScreen } from '../terminal.js';
 
 export default class Status extends BatonCommand {
   static override summary = "Show alarms and the state of the nodes, the packages and this node's interfaces";
@@ -43,7 +42,9 @@ export default class Status extends BatonCommand {
       const problems = statusFindings(daemon.status);
       for (const { severity, text, advice } of problems) {
         this.logToStderr(`baton: ${severity}: ${text}`);
-        if (advice !== undefined) this.logToStderr(`  Effect: ${advice.effect}\n  What to do: ${advice.action}`);
+        if (advice === undefined) continue;
+        this.logToStderr(`  Effect: ${advice.effect}`);
+        this.logToStderr(`  What to do: ${advice.action}`);
       }
       if (problems.length > 0)
         process.exitCode = daemon.status.membership?.quorum === false ? EXIT.noQuorum : EXIT.degraded;
@@ -62,9 +63,9 @@ export default class Status extends BatonCommand {
         lines = statusText(daemon, paint, process.stdout.columns);
       } catch (error) {
         if (!(error instanceof NoDaemon)) throw error;
-        lines = [paint.bad(error.message)];
+        lines = error.message.split('\n').map(paint.bad);
       }
-      process.stdout.write(`${process.stdout.isTTY ? CLEAR : ''}${lines.join('\n')}\n`);
+      redrawScreen(lines);
       await sleep(1000);
     }
   }

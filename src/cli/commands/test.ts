@@ -75,7 +75,8 @@ export default class Test extends BatonCommand {
       throw new CommandFailure(unknownNameMessage('network', flags.net, nets), EXIT.usage);
     const control = await this.connect(flags['run-dir']).catch((error: unknown) => {
       if (!(error instanceof NoDaemon)) throw error;
-      this.logToStderr(`baton: ${error.message.split('\n')[0]!}\nOnly the tests that do not need batond will run.`);
+      this.logToStderr(`baton: ${error.message.split('\n')[0]!}`);
+      this.logToStderr('Only the tests that do not need batond will run.');
       return null;
     });
     try {

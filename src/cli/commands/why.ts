@@ -97,7 +97,7 @@ export default class Why extends BatonCommand {
     for (const decision of decisions.slice(-MAX_LINES_SHOWN))
       for (const line of decisionText(decision, status.now, paint)) this.log(line);
     const when = hasNoDecisions ? 'Recent' : 'Earlier';
-    if (earlier.length > 0) this.log(`\n${when} events from the event log of ${status.node}:`);
+    if (earlier.length > 0) this.logLines(`\n${when} events from the event log of ${status.node}:`);
     for (const line of earlier) this.log(eventText(line, paint));
     return {
       subject,

@@ -46,7 +46,11 @@ export function daemonArchiveEntries(answers: DaemonSupportData | Error): Suppor
     name,
     read: () => {
       if (answers instanceof Error) throw answers;
-      return `${sanitizeForTerminal(linesOf(answers).join('\n').trimEnd())}\n`;
+      return `${linesOf(answers)
+        .flatMap((text) => text.split('\n'))
+        .map(sanitizeForTerminal)
+        .join('\n')
+        .trimEnd()}\n`;
     },
   });
   return [

@@ -17,5 +17,5 @@ export function formatDrillResult({ ok, text, legs, withinMs }: DrillResult, pai
   const programs = legs
     .flatMap((leg) => leg.programs)
     .map(({ name, does, ms }) => `program ${name} took ${ms} ms to ${does === 'halt' ? 'stop' : 'start'} on this node`);
-  return [...formatTable(COLUMNS, rows, paint.dim), ...programs, (ok ? paint.good : paint.bad)(text)];
+  return [...formatTable(COLUMNS, rows, paint.dim), ...programs, ...text.split('\n').map(ok ? paint.good : paint.bad)];
 }

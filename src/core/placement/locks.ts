@@ -6,6 +6,7 @@ import type { Ms } from '../input.js';
 import { formatStateVersion, type OperatorLock, type OperatorOverrides } from '../membership/cluster-state.js';
 import type { LockStatus } from '../status.js';
 import type { PlacementStageContext, ClusterSnapshot } from './state.js';
+import { asSingleLine } from '../journal.js';
 
 export type LockKey = `${'package' | 'node'} ${string}`;
 
@@ -20,7 +21,7 @@ const LOCKS_LENGTH_MAX = 5000;
 /** Describes the lock on a package or node, or returns null if it is not locked. */
 export function describeLock({ locks }: OperatorOverrides, key: LockKey): string | null {
   const lock = locks?.[key];
-  return lock === undefined ? null : `${key.split(' ')[1]!} is locked by ${lock.owner} (${lock.reason})`;
+  return lock === undefined ? null : asSingleLine(`${key.split(' ')[1]!} is locked by ${lock.owner} (${lock.reason})`);
 }
 
 /** Returns the orders with that lock set, or with it removed if `lock` is null. */

@@ -12,7 +12,14 @@ export interface Colorizer {
   readonly bold: (text: string) => string;
 }
 
-const wrap = (open: number, close: number) => (text: string) => `\u001b[${open}m${text}\u001b[${close}m`;
+/**
+ * Precedes each of baton's own color sequences until `sanitizeForTerminal` removes it. It differs in every process, so
+ * that other text cannot imitate it. It has the form of a color sequence, and therefore no width in a table.
+ */
+const OWN_MARK = `\u001b[${Math.floor(Math.random() * Number.MAX_SAFE_INTEGER)}m`;
+
+const wrap = (open: number, close: number) => (text: string) =>
+  `${OWN_MARK}\u001b[${open}m${text}${OWN_MARK}\u001b[${close}m`;
 const same = (text: string): string => text;
 
 export const ansiColors: Colorizer = {
@@ -30,16 +37,12 @@ export function colorizerFor(stream: { isTTY?: boolean }, environment: NodeJS.Pr
     : noColors;
 }
 
-// eslint-disable-next-line no-control-regex -- what `colour` writes
-const ALLOWED_SEQUENCES = /(\u001b\[(?:1|2|22|31|32|33|39)m|\n)/;
+const OWN_SEQUENCE = new RegExp(`${OWN_MARK.replace('[', '\\[')}(.\\[\\d+m)`);
 
-/**
- * Escapes all control characters except baton's own color sequences and newlines, so that text from any source is safe
- * to print.
- */
-export function sanitizeForTerminal(text: string): string {
-  return text
-    .split(ALLOWED_SEQUENCES)
+/** Escapes all control characters in one line of output, including line feeds. Only the colors from `ansiColors` are kept. */
+export function sanitizeForTerminal(line: string): string {
+  return line
+    .split(OWN_SEQUENCE)
     .map((part, i) => (i % 2 === 1 ? part : escapeControlCharacters(part)))
     .join('');
 }

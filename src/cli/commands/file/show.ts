@@ -16,7 +16,7 @@ export default class FileShow extends BatonCommand {
     const history = new RevisionHistory(flags['state-dir']);
     const revision = history.revision(args.revision);
     const text = await history.text(revision);
-    this.log(text.replace(/\n$/, ''));
+    this.logLines(text.replace(/\n$/, ''));
     return { revision: revision.number, text };
   }
 }

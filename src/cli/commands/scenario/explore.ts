@@ -6,6 +6,7 @@ import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
 import { ensureWritableDirectory } from '../../report-files.js';
 import { runInterruptible } from '../../interruption.js';
 import { FaultExplorationTotals } from '../../output/exploration-text.js';
+import { printLines } from '../../terminal.js';
 
 const SEEDS = /^(\d+)(?:\.\.(\d+))?$/;
 const PROGRESS_INTERVAL_MS = 5000;
@@ -56,7 +57,7 @@ export default class ScenarioExplore extends BatonCommand {
       tally.count(found);
       this.printFinding(found, flags.json, flags.out, flags.aim);
     };
-    const progress = setInterval(() => process.stderr.write(`${tally.text(Date.now())}\n`), PROGRESS_INTERVAL_MS);
+    const progress = setInterval(() => printLines('stderr', [tally.text(Date.now())]), PROGRESS_INTERVAL_MS);
     const shrinkMs = flags.shrink * 1000;
     try {
       await runInterruptible(async (signal) => {
@@ -89,7 +90,7 @@ export default class ScenarioExplore extends BatonCommand {
     const { buildFailingSeedReport: findingOf } = await import('../../../simulation/explorer/finding.js');
     for (let seed = from; seed <= to && Date.now() <= deadline && !signal.aborted; seed++) {
       const explored = await exploreSeed(seed, aim);
-      this.log(explored.text);
+      this.logLines(explored.text);
       onFinding({ ...(await findingOf(explored, 0)), around: [] });
     }
   }
@@ -136,7 +137,10 @@ export default class ScenarioExplore extends BatonCommand {
       writeFileSync(file, scenario);
       return true;
     } catch (error) {
-      process.stderr.write(`baton: cannot write ${file} (${(error as NodeJS.ErrnoException).code}):\n${scenario}`);
+      printLines('stderr', [
+        `baton: cannot write ${file} (${(error as NodeJS.ErrnoException).code}):`,
+        ...scenario.trimEnd().split('\n'),
+      ]);
       return false;
     }
   }

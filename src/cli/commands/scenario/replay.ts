@@ -6,6 +6,8 @@ import { checkWritable, writeHtmlPage } from '../../report-files.js';
 import { colorizerFor } from '../../../render/text/colors.js';
 import { ProgressLine } from '../../progress-line.js';
 import { replayLineText, replayVerdictText, simulationEndText } from '../../output/replay-text.js';
+import { escapeControlCharacters } from '../../../config/reading/characters.js';
+import { readFailureReason } from '../../../config/reading/bounded-file.js';
 
 export default class ScenarioReplay extends BatonCommand {
   static override summary = 'Show the events in recordings, and check them by simulation';
@@ -101,13 +103,13 @@ function parseUntilFlag(text: string): number {
 
 function toCommandFailure(error: unknown): unknown {
   const { name, code, message, path } = error as NodeJS.ErrnoException;
-  if (name === 'RecordingError') return new CommandFailure(message, EXIT.usage);
+  if (name === 'RecordingError') return new CommandFailure(escapeControlCharacters(message), EXIT.usage);
   if (code === undefined || path === undefined) return error;
   const why =
     code === 'ENOENT'
       ? 'there is no such file'
       : code === 'EISDIR'
         ? 'it is a directory. Specify the files in it instead.'
-        : code;
+        : readFailureReason(error);
   return new CommandFailure(`cannot read the recording ${path}: ${why}`, EXIT.usage);
 }

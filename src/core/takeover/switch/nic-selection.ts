@@ -13,6 +13,7 @@ import type { NodeContext } from '../../world.js';
 import type { TakeoverContext } from '../context.js';
 import { describePortMembership, findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
 import type { NetState } from './state.js';
+import { asSingleLine } from '../../journal.js';
 
 /**
  * The grace period after startup, as a multiple of the time that normal polling needs to detect a failure (`pollMs`
@@ -55,7 +56,7 @@ export function reasonNicCannotTakeAddresses(
 }
 
 export function lockedByText(owner: string, reason: string): string {
-  return `is locked by ${owner}${reason === '' ? '' : ` (${reason})`}`;
+  return asSingleLine(`is locked by ${owner}${reason === '' ? '' : ` (${reason})`}`);
 }
 
 export function chooseActiveNic(context: TakeoverContext, own: NodeNet, net: NetState): ActiveNicDecision {
