@@ -3,8 +3,9 @@ import type { JournalLine } from '../client/document.js';
 import type { Ms } from '../core/input.js';
 import { IN_PLACE_REPAIR_CAUSES } from '../core/cause.js';
 import type { DrillEntry, ReportedMove, Outage, PackageReport, AvailabilityReport } from './report.js';
-import { isAvailabilityChangeEntry, roundToTenthMs } from './service.js';
+import { roundToTenthMs } from './service.js';
 import {
+  collectPackageHistories,
   isPackageRemoval,
   packageAvailabilityIntervals,
   type PackageHistoryPoint,
@@ -38,18 +39,40 @@ export function computeReport(
   const to = Math.min(asked.to, asked.now);
   const period = { from: Math.min(Math.max(asked.from, runs[0]!.from), to), to, now: asked.now };
   const all = runs.flatMap((run) => run.lines);
-  const packageNames = new Set([...names, ...all.filter(isAvailabilityChangeEntry).map((line) => line.package)]);
-  const packages = [...packageNames].flatMap((name) => {
-    const intervals = packageAvailabilityIntervals(runs, name, period.now);
+  const histories = collectPackageHistories(runs, period.now);
+  const drills = drillEventsByPackage(all);
+  const configured = new Set(names);
+  const packages = [...new Set([...names, ...histories.keys()])].flatMap((name) => {
+    const intervals = packageAvailabilityIntervals(histories.get(name) ?? [], period.now);
     const last = intervals.at(-1)?.marks.at(-1);
-    if (isPackageRemoval(last) && last!.at <= period.from && !names.includes(name)) return [];
-    const drills = all.filter((line) => line.event === 'drill' && line.package === name);
-    return packageReport(name, intervals, drills, period);
+    if (isPackageRemoval(last) && last!.at <= period.from && !configured.has(name)) return [];
+    return packageReport(name, intervals, drills.get(name) ?? [], period);
   });
   const switches = all
     .filter(({ event, at }) => event === 'switch-done' && isWithin(at, period))
     .map(({ at, net = '', from = '', to = '', cause }) => ({ time: iso(at), net, from, to, cause }));
   return { format: 1, node: lines.at(-1)!.node, from: iso(period.from), to: iso(to), packages, switches };
+}
+
+function drillEventsByPackage(lines: readonly JournalLine[]): Map<string, JournalLine[]> {
+  const drills = new Map<string, JournalLine[]>();
+  for (const line of lines) {
+    if (line.event !== 'drill' || line.package === undefined) continue;
+    if (!drills.has(line.package)) drills.set(line.package, []);
+    drills.get(line.package)!.push(line);
+  }
+  return drills;
+}
+
+/** Returns the times in a package's history at which a drill had been announced and had no result yet. */
+function timesDuringDrills(intervals: readonly PackageAvailabilityInterval[], drills: readonly JournalLine[]): Set<Ms> {
+  const times = new Set<Ms>();
+  let newest = drills.length - 1;
+  for (const { from } of intervals.toReversed()) {
+    while (newest >= 0 && drills[newest]!.at > from) newest--;
+    if (drills[newest]?.cause === 'announced') times.add(from);
+  }
+  return times;
 }
 
 function isWithin(at: Ms, { from, to }: ReportPeriod): boolean {
@@ -75,9 +98,9 @@ function packageReport(
   const timeOf = ({ from }: PackageAvailabilityInterval): string => iso(Math.max(from, period.from));
   const total = (kind: PackageAvailabilityInterval['kind']): Ms =>
     roundToTenthMs(all.reduce((sum, interval) => sum + (interval.kind === kind ? lengthOf(interval) : 0), 0));
+  const duringDrills = timesDuringDrills(intervals, drills);
   // The cluster logs the moves of a drill (a test failover) as operator moves, so they are relabeled here.
-  const named = (cause: string, at: Ms): string =>
-    cause === 'operator' && drills.findLast((line) => line.at <= at)?.cause === 'announced' ? 'drill' : cause;
+  const named = (cause: string, at: Ms): string => (cause === 'operator' && duringDrills.has(at) ? 'drill' : cause);
   const [servedMs, outMs] = [total('served'), total('out')];
   // Maps the start of each interval in which the package was served to the time at which this node had lost track of
   // the package before that, if it had.

@@ -28,13 +28,11 @@ export interface PackageAvailabilityInterval {
   marks: PackageHistoryPoint[];
 }
 
-/** Returns contiguous intervals from the package's first log entry until `now`. */
+/** Returns contiguous intervals from the first point of a package's history until `now`. */
 export function packageAvailabilityIntervals(
-  runs: readonly DaemonRun[],
-  name: string,
+  marks: readonly PackageHistoryPoint[],
   now: Ms,
 ): PackageAvailabilityInterval[] {
-  const marks = collectMarks(runs, name, now);
   const kinds = classifyMarks(marks);
   const intervals: PackageAvailabilityInterval[] = [];
   for (const [i, mark] of marks.entries()) {
@@ -50,24 +48,32 @@ export function isPackageRemoval(mark: PackageHistoryPoint | undefined): boolean
   return mark?.phase === 'halted' && mark.cause === 'new-file';
 }
 
-function collectMarks(runs: readonly DaemonRun[], name: string, now: Ms): PackageHistoryPoint[] {
-  const marks: PackageHistoryPoint[] = [];
+/** Returns the history of each package that the log mentions, in the order of their first entries. */
+export function collectPackageHistories(runs: readonly DaemonRun[], now: Ms): Map<string, PackageHistoryPoint[]> {
+  const histories = new Map<string, PackageHistoryPoint[]>();
   for (const run of runs) {
-    for (const line of run.lines)
-      if (isAvailabilityChangeEntry(line) && line.package === name) {
-        const at = Math.max(run.from, phaseStartTime(line));
-        marks.push({ ...line.evidence, at, phase: line.to, cause: line.cause, node: line.peer });
-      }
-    if (marks.length > 0 && run.to < now && !isPackageRemoval(marks.at(-1)))
-      marks.push({ at: run.to, phase: 'unknown', cause: 'no-daemon' });
+    // A package that this run does not mention is already unknown or removed, so it needs no further point.
+    const mentioned = new Set<PackageHistoryPoint[]>();
+    for (const line of run.lines) {
+      if (!isAvailabilityChangeEntry(line)) continue;
+      const marks = histories.get(line.package) ?? [];
+      const at = Math.max(run.from, phaseStartTime(line));
+      marks.push({ ...line.evidence, at, phase: line.to, cause: line.cause, node: line.peer });
+      histories.set(line.package, marks);
+      mentioned.add(marks);
+    }
+    for (const marks of mentioned)
+      if (run.to < now && !isPackageRemoval(marks.at(-1)))
+        marks.push({ at: run.to, phase: 'unknown', cause: 'no-daemon' });
   }
   // A backdated entry overrides the entries that were written after the time it refers to.
-  for (let i = marks.length - 2; i >= 0; i--) marks[i]!.at = Math.min(marks[i]!.at, marks[i + 1]!.at);
-  return marks;
+  for (const marks of histories.values())
+    for (let i = marks.length - 2; i >= 0; i--) marks[i]!.at = Math.min(marks[i]!.at, marks[i + 1]!.at);
+  return histories;
 }
 
 function classifyMarks(marks: readonly PackageHistoryPoint[]): PackageAvailabilityInterval['kind'][] {
-  const kinds: PackageAvailabilityInterval['kind'][] = [];
+  const kinds: PackageAvailabilityInterval['kind'][][] = [];
   let before: PackageHistoryPoint | undefined;
   let between: PackageHistoryPoint[] = [];
   for (const mark of marks) {
@@ -78,10 +84,14 @@ function classifyMarks(marks: readonly PackageHistoryPoint[]): PackageAvailabili
     const stale = staleMarks(between, mark);
     const seen = between.slice(0, between.length - stale.length);
     const hasStayed = before !== undefined && before.epoch === mark.epoch;
-    kinds.push(...classifyGap(seen, hasStayed), ...stale.map(() => 'unknown' as const), 'served');
+    kinds.push(
+      classifyGap(seen, hasStayed),
+      stale.map(() => 'unknown' as const),
+      ['served'],
+    );
     [before, between] = [mark, []];
   }
-  return [...kinds, ...classifyGap(between, false)];
+  return [...kinds.flat(), ...classifyGap(between, false)];
 }
 
 /** A node that returns to the cluster has the current cluster state and a heartbeat from each node within this time. */

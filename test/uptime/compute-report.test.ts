@@ -106,3 +106,21 @@ test('the uptime log survives restarts and rotation, excludes program output, an
   expect(lines.map((line) => ('cause' in line ? line.cause : line.event))).toEqual(['one', 'alive', 'two', 'alive']);
   expect(unread).toBe(3);
 });
+
+// These logs are long enough for quadratic work to stand out.
+test('a report tells the moves of 20,000 drills from the other moves', () => {
+  const lines = Array.from({ length: 20_000 }, (_, i) => [
+    service(10 * i + 1, '', 'announced', { event: 'drill' }),
+    served(10 * i + 1, 'beta', 'operator'),
+    service(10 * i + 2, '', 'passed', { event: 'drill' }),
+    served(10 * i + 2, 'alpha', 'operator'),
+  ]);
+  const { moves } = web([...SERVED, ...lines.flat()], DAY_MS);
+  expect(moves.length).toBe(40_000);
+  expect(moves.every(({ to, cause }) => cause === (to === 'beta' ? 'drill' : 'operator'))).toBe(true);
+});
+
+test('a report covers 20,000 daemon runs that each saw another package', () => {
+  const lines = Array.from({ length: 20_000 }, (_, i) => [started(i), served(i, 'alpha', '', { package: `web${i}` })]);
+  expect(web(lines.flat(), DAY_MS).unknown).toMatchObject([{ ms: DAY_MS, cause: 'no-daemon' }]);
+});

@@ -24,7 +24,7 @@ export function formatTable(
 ): string[] {
   if (rows.length === 0) return [];
   const widths = columns.map((column, i) =>
-    Math.max(visibleWidth(column.title), ...rows.map((row) => visibleWidth(row[i] ?? ''))),
+    rows.reduce((width, row) => Math.max(width, visibleWidth(row[i] ?? '')), visibleWidth(column.title)),
   );
   const line = (cells: readonly string[]): string =>
     cells
