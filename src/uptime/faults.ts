@@ -69,6 +69,8 @@ export class HealthCheckAttemptHistory {
   readonly #node: Node;
   /** The key is the package's name and the check's index. */
   readonly #attempts = new Map<string, Attempts>();
+  /** The same records, by the ID of their newest attempt. */
+  readonly #byId = new Map<number, Attempts>();
 
   constructor(node: Node) {
     this.#node = node;
@@ -78,14 +80,18 @@ export class HealthCheckAttemptHistory {
   read(now: Ms, input: Input, actions: readonly Action[]): void {
     if (input.kind === 'check-answered' && input.result !== 'unknown') {
       const passes = input.result === 'passes';
-      for (const one of this.#attempts.values())
-        if (one.id === input.id && one.passes !== passes) Object.assign(one, { passes, since: one.startedAt });
+      const one = this.#byId.get(input.id);
+      if (one !== undefined && one.passes !== passes) Object.assign(one, { passes, since: one.startedAt });
     }
     for (const action of actions) {
       if (action.kind !== 'run-check') continue;
       const index = this.#node.state.health.checks.own[action.package]?.findIndex(({ asked }) => asked === action.id);
       const key = `${action.package} ${index}`;
-      this.#attempts.set(key, { passes: null, since: now, ...this.#attempts.get(key), id: action.id, startedAt: now });
+      const before = this.#attempts.get(key);
+      const attempts = { passes: null, since: now, ...before, id: action.id, startedAt: now };
+      if (before !== undefined) this.#byId.delete(before.id);
+      this.#attempts.set(key, attempts);
+      this.#byId.set(action.id, attempts);
     }
   }
 

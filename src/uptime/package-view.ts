@@ -2,9 +2,8 @@
 import type { AlarmName } from '../core/cause.js';
 import type { Package } from '../config/cluster.js';
 import { decodeArp, isGratuitousArp } from '../core/wire/arp.js';
-import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../core/wire/ethernet.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_POLL } from '../core/wire/ethernet.js';
 import { decodeNdp } from '../core/wire/ndp.js';
-import { hasAlarms } from '../core/journal.js';
 import { compareVersions, type Placement, type StateVersion } from '../core/membership/cluster-state.js';
 import type { Node } from '../core/node.js';
 import type { Alarm } from '../core/status.js';
@@ -41,7 +40,7 @@ export function packageStateOnNode(
 }
 
 function packageAlarm({ state }: Node, what: AlarmName, name: string): Alarm | undefined {
-  return hasAlarms(state.packages) ? state.packages.alarms[`${what} ${name}`] : undefined;
+  return state.packages.alarms[`${what} ${name}`];
 }
 
 /**
@@ -80,7 +79,8 @@ function runningNode(node: Node, name: string): ServingNode | null {
   for (const place of [placement, placement?.giver]) {
     if (place?.node == null) continue;
     const job = packageStateOnNode(node, place.node, name);
-    if (job?.state === 'running' && isSameEpoch(job.epoch, place.epoch))
+    // A heartbeat has room for the state of every package, but not always for every epoch.
+    if (job?.state === 'running' && (job.epoch === null || isSameEpoch(job.epoch, place.epoch)))
       return { node: place.node, epoch: place.epoch };
   }
   return null;
@@ -113,8 +113,10 @@ export function phaseOfUnservedPackage(node: Node, one: Package, former: Serving
  * other frame.
  */
 export function parseAnnouncement(frame: Uint8Array): { address: string; mac: string } | null {
+  const etherType = ((frame[12] ?? 0) << 8) | (frame[13] ?? 0);
+  if (etherType === ETHERTYPE_POLL) return null;
   const payload = frame.subarray(ETHERNET_HEADER_LENGTH);
-  if ((((frame[12] ?? 0) << 8) | (frame[13] ?? 0)) === ETHERTYPE_ARP) {
+  if (etherType === ETHERTYPE_ARP) {
     const arp = decodeArp(payload);
     return typeof arp !== 'string' && isGratuitousArp(arp) ? { address: arp.spa, mac: arp.sha } : null;
   }

@@ -1,5 +1,4 @@
 /** Tracks faults that this node repairs without moving the package, by an interface failover or a program restart. */
-import type { Package } from '../config/cluster.js';
 import type { Ms } from '../core/input.js';
 import type { JournalEntry } from '../core/status.js';
 
@@ -8,12 +7,17 @@ export interface RecoveryWithoutFailover {
   /** The time at which the fault was first noticed. */
   since: Ms;
   text: string;
-  concerns: (one: Package) => boolean;
+  /** The package whose program was restarted. */
+  package?: string;
+  /** The network whose interface failed over. */
+  net?: string | undefined;
 }
 
 export class RecoveryWithoutFailoverTracker {
-  /** The failure time of each failed NIC or program. A program's key consists of its package and its name. */
+  /** The failure time of each failed NIC. */
   readonly #failedSince = new Map<string, Ms>();
+  /** The failure time of each failed program, by package and program name. */
+  readonly #failedPrograms = new Map<string, Map<string, Ms>>();
 
   /** Returns when that interface of this node last stopped being up, if it is still not up. */
   nicFailedAt(nic: string): Ms | undefined {
@@ -22,7 +26,7 @@ export class RecoveryWithoutFailoverTracker {
 
   /** Returns when each program of the package failed on this node, if it has not run since. */
   programsFailedAt(name: string): Ms[] {
-    return [...this.#failedSince].flatMap(([key, since]) => (key.startsWith(`${name} `) ? [since] : []));
+    return [...(this.#failedPrograms.get(name)?.values() ?? [])];
   }
 
   /** Processes one event log entry. Returns the repair that the entry completes, or null. */
@@ -32,18 +36,16 @@ export class RecoveryWithoutFailoverTracker {
       else if (!this.#failedSince.has(nic)) this.#failedSince.set(nic, at);
     } else if (event === 'switch-done') {
       const since = this.#failedSince.get(from ?? '');
-      const concerns = ({ resources }: Package): boolean =>
-        resources.some((it) => it.kind === 'address' && it.net === net);
       if (since !== undefined)
-        return { cause: 'local-switch', since, text: `interface failover from ${from} to ${to}`, concerns };
-    } else if (event === 'program') {
+        return { cause: 'local-switch', since, text: `interface failover from ${from} to ${to}`, net };
+    } else if (event === 'program' && name !== undefined) {
       const program = String(evidence?.['program']);
-      const key = `${name} ${program}`;
-      const since = this.#failedSince.get(key);
-      if (to === 'failed' && since === undefined) this.#failedSince.set(key, at);
+      const failed = this.#failedPrograms.get(name) ?? new Map<string, Ms>();
+      const since = failed.get(program);
+      if (to === 'failed' && since === undefined) this.#failedPrograms.set(name, failed.set(program, at));
       if (to !== 'running' || since === undefined) return null;
-      this.#failedSince.delete(key);
-      return { cause: 'restart', since, text: `${program} was restarted`, concerns: (one) => one.name === name };
+      failed.delete(program);
+      return { cause: 'restart', since, text: `${program} was restarted`, package: name };
     }
     return null;
   }

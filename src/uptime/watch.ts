@@ -10,6 +10,7 @@ import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';
 import { formatStateVersion } from '../core/membership/cluster-state.js';
 import { knownCoordinator, placementReasons } from '../core/membership/member.js';
 import type { Node } from '../core/node.js';
+import { ChangedPackageTracker } from './changed-packages.js';
 import { HealthCheckAttemptHistory, serviceFaultOn, describeServiceFault, ownNics, type FaultOnset } from './faults.js';
 import { RecoveryWithoutFailoverTracker, type RecoveryWithoutFailover } from './repairs.js';
 import {
@@ -25,6 +26,8 @@ const ELECTION_TIMEOUTS = 5;
 
 interface PackageTrack {
   one: Package;
+  /** The package's position in the configuration, which orders the entries of one step. */
+  index: number;
   phase: PackageAvailabilityPhase;
   since: Ms;
   /** The node that serves the package, or served it last. */
@@ -52,13 +55,16 @@ export class PackageAvailabilityLogger {
   readonly #attempts: HealthCheckAttemptHistory;
   readonly #pendingEntries: AvailabilityChangeEntry[] = [];
   #packages: readonly Package[] = [];
-  #tracks: PackageTrack[] = [];
+  readonly #changed: ChangedPackageTracker;
+  #tracks = new Map<string, PackageTrack>();
+  readonly #tracksByAddress = new Map<string, PackageTrack>();
   #aloneSince: Ms | null = null;
   #now: Ms = 0;
 
   constructor(node: Node) {
     this.#node = node;
     this.#attempts = new HealthCheckAttemptHistory(node);
+    this.#changed = new ChangedPackageTracker(node);
   }
 
   /**
@@ -70,29 +76,54 @@ export class PackageAvailabilityLogger {
     this.#now = now;
     if (cluster.packages !== this.#packages) this.#applyConfig(cluster.packages);
     this.#attempts.read(now, input, actions);
+    this.#changed.read(actions);
     // A node that was stalled for this long has missed what the other nodes did.
     if (input.kind === 'stalled' && input.forMs >= cluster.timing.nodeTimeoutMs / 2)
-      for (const track of this.#tracks) this.#logPhase(track, 'unknown', 'own-stall', now - input.forMs);
-    if (input.kind === 'frame-received' && this.#tracks.some(isMoving)) this.#noteAnnouncement(input.bytes);
+      for (const track of this.#tracks.values()) this.#logPhase(track, 'unknown', 'own-stall', now - input.forMs);
+    if (input.kind === 'frame-received') this.#noteAnnouncement(input.bytes);
     for (const action of actions) {
       const repair = action.kind === 'journal' ? this.#repairs.read(action.entry) : null;
       if (repair !== null) this.#logRepair(repair);
     }
     if (!isNicTrafficInput(input)) {
       this.#aloneSince = knownCoordinator(state.membership) === null ? (this.#aloneSince ?? now) : null;
-      for (const track of this.#tracks) this.#updateTrack(track);
+      for (const track of this.#selectTracks(this.#changed.take(now, input, this.#isCutOff()))) {
+        this.#updateTrack(track);
+        const { name } = track.one;
+        const placement = sight.currentPlacement(this.#node, name);
+        for (const place of [placement, placement?.giver, track.server]) this.#changed.dependOn(name, place?.node);
+      }
     }
     return this.#pendingEntries.splice(0);
   }
 
+  #selectTracks(names: readonly string[] | 'all'): Iterable<PackageTrack> {
+    if (names === 'all') return this.#tracks.values();
+    return names
+      .map((name) => this.#tracks.get(name))
+      .filter((track) => track !== undefined)
+      .sort((a, b) => a.index - b.index);
+  }
+
+  #isCutOff(): boolean {
+    return this.#now - (this.#aloneSince ?? Infinity) > ELECTION_TIMEOUTS * this.#node.cluster.timing.nodeTimeoutMs;
+  }
+
   #applyConfig(packages: readonly Package[]): void {
-    const before = new Map(this.#tracks.map((track) => [track.one.name, track]));
+    const before = this.#tracks;
     const blank = { server: null, sureAt: 0, isLeaving: false, isUnheard: false, announced: null, failedCheck: null };
     this.#packages = packages;
-    this.#tracks = packages.map((one) => ({
-      ...(before.get(one.name) ?? { ...blank, phase: 'unknown', since: this.#now }),
-      one,
-    }));
+    this.#tracks = new Map();
+    this.#tracksByAddress.clear();
+    for (const [index, one] of packages.entries()) {
+      const track: PackageTrack = {
+        ...(before.get(one.name) ?? { ...blank, phase: 'unknown', since: this.#now }),
+        one,
+        index,
+      };
+      this.#tracks.set(one.name, track);
+      for (const it of one.resources) if (it.kind === 'address') this.#tracksByAddress.set(it.address.address, track);
+    }
     for (const { name } of packages) before.delete(name);
     for (const gone of before.values()) this.#logPhase(gone, 'halted', 'new-file', this.#now);
   }
@@ -103,12 +134,10 @@ export class PackageAvailabilityLogger {
    */
   #noteAnnouncement(frame: Uint8Array): void {
     const heard = sight.parseAnnouncement(frame);
-    const node = heard && nodeOfMac(this.#node.state.health, heard.mac);
-    if (!heard || !node) return;
-    for (const track of this.#tracks.filter(isMoving)) {
-      const isOurs = track.one.resources.some((it) => it.kind === 'address' && it.address.address === heard.address);
-      if (isOurs && node !== track.server?.node) track.announced = { node, at: this.#now };
-    }
+    const track = heard && this.#tracksByAddress.get(heard.address);
+    if (!heard || !track || !isMoving(track)) return;
+    const node = nodeOfMac(this.#node.state.health, heard.mac);
+    if (node && node !== track.server?.node) track.announced = { node, at: this.#now };
   }
 
   #updateTrack(track: PackageTrack): void {
@@ -191,9 +220,9 @@ export class PackageAvailabilityLogger {
 
   #updateUnserved(track: PackageTrack): void {
     const { name } = track.one;
-    const aloneSince = this.#aloneSince ?? Infinity;
-    if (this.#now - aloneSince > ELECTION_TIMEOUTS * this.#node.cluster.timing.nodeTimeoutMs) {
-      if (track.phase !== 'unknown') this.#logPhase(track, 'unknown', 'no-quorum', Math.max(aloneSince, track.since));
+    if (this.#isCutOff()) {
+      if (track.phase !== 'unknown')
+        this.#logPhase(track, 'unknown', 'no-quorum', Math.max(this.#aloneSince!, track.since));
       return;
     }
     const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server);
@@ -253,10 +282,11 @@ export class PackageAvailabilityLogger {
     return (document && placementReasons(document, one.name).at(hasMoved ? -1 : 0)) ?? { cause: 'placed' };
   }
 
-  #logRepair({ cause, since, text, concerns }: RecoveryWithoutFailover): void {
-    for (const track of this.#tracks) {
+  #logRepair({ cause, since, text, package: name, net }: RecoveryWithoutFailover): void {
+    for (const track of this.#selectTracks(name === undefined ? 'all' : [name])) {
       const { phase, server } = track;
-      if (phase !== 'served' || server?.node !== this.#node.options.node || !concerns(track.one)) continue;
+      if (phase !== 'served' || server?.node !== this.#node.options.node) continue;
+      if (name === undefined && !track.one.resources.some((it) => it.kind === 'address' && it.net === net)) continue;
       // A fault that occurred before the package arrived, or that was repaired during its start, did not interrupt
       // service.
       if (since < track.since) continue;
@@ -278,6 +308,8 @@ export class PackageAvailabilityLogger {
       ...(to === 'served' && { peer: track.server!.node }),
       evidence: { ...evidence, ...(agoMs > 0 && { agoMs }) },
     });
+    // The next phase depends on this one, so the package must be examined again.
+    this.#changed.add(track.one.name);
     track.phase = to;
     track.since = since;
     if (!isOutagePhase(to)) track.announced = null;
