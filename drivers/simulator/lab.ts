@@ -374,6 +374,11 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     return this.#journal.map((entry) => ({ ...entry, at: entry.at - this.#zero }));
   }
 
+  /** Returns the names of the events that any node logged after that scenario time. */
+  eventsAfter(at: Ms): JournalEntry['event'][] {
+    return this.#journal.filter((entry) => entry.at - this.#zero > at).map(({ event }) => event);
+  }
+
   probes(): ClientProbeReport[] {
     const toRelative = (at: Ms): Ms => at - this.#zero;
     return this.#probers().map((prober) => {

@@ -12,6 +12,7 @@ import { colorizerFor } from '../render/text/colors.js';
 import { changePlanText } from './output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from './plan.js';
 import { ProgressLine } from './progress-line.js';
+import { SimulationProgress } from './simulation-progress.js';
 import { waitForConfigProbationEnd, type ConfigProbationOutcome } from './probation-wait.js';
 import { escapeControlCharacters } from '../config/reading/characters.js';
 
@@ -59,7 +60,7 @@ export abstract class ApplyConfigCommand extends BatonCommand {
     flags: ApplyFlags,
     { name, file }: { name: string; file: ClusterFile },
   ): Promise<ConfigChangePlan> {
-    const progress = new ProgressLine();
+    const progress = new SimulationProgress(this.jsonEnabled());
     progress.show('Checking the configuration on every node');
     const plan = await planConfigChange(
       control,
@@ -68,6 +69,7 @@ export abstract class ApplyConfigCommand extends BatonCommand {
       file,
       flags.rehearsal,
       flags['state-dir'],
+      (text) => progress.show(text),
     ).finally(() => progress.end());
     for (const line of [...changePlanText(plan, colorizerFor(process.stdout)), '']) this.log(line);
     const problems = whyConfigPlanIsBlocked(plan, flags.force);

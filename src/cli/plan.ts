@@ -66,6 +66,7 @@ export async function planConfigChange(
   { text }: ClusterFile,
   shouldSimulate: boolean,
   stateDir?: string,
+  onProgress?: (text: string) => void,
 ): Promise<ConfigChangePlan> {
   const [running, { status }] = await Promise.all([control.clusterFile(), control.status()]);
   const now = whatIfInputFromStatus(running.text, running.path, status);
@@ -125,7 +126,7 @@ export async function planConfigChange(
   // Skip the simulation if this node runs an edited file, because the simulator starts from this node's configuration,
   // which then differs from the cluster's.
   const canSimulate = revised === null && whyConfigPlanIsBlocked(plan).length === 0 && changes.length > 0;
-  return shouldSimulate && canSimulate ? withSimulatedOutcome(plan, now, next) : plan;
+  return shouldSimulate && canSimulate ? withSimulatedOutcome(plan, now, next, onProgress) : plan;
 }
 
 function differingNodes(status: NodeStatus): string[] {
@@ -150,6 +151,7 @@ async function withSimulatedOutcome(
   plan: ConfigChangePlan,
   now: WhatIfClusterInput,
   next: WhatIfClusterInput,
+  onProgress?: (text: string) => void,
 ): Promise<ConfigChangePlan> {
   const { simulateConfigChange: rehearseChange } = await import('../simulation/what-if/config-change.js');
   const moves = plan.moves.map((move) => [
@@ -159,7 +161,7 @@ async function withSimulatedOutcome(
     ...(move.to === null ? [] : ['--to', move.to]),
   ]);
   try {
-    return { ...plan, addresses: await rehearseChange(now, next, moves) };
+    return { ...plan, addresses: await rehearseChange(now, next, moves, onProgress) };
   } catch (error) {
     return { ...plan, unrehearsed: (error as Error).message };
   }

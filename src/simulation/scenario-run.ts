@@ -39,6 +39,10 @@ export interface ScenarioRunOptions {
   onLine?: (line: TimelineLine) => void;
   /** Called when an invariant is violated. An exception from this callback ends the run. */
   onViolated?: (violation: Violation) => void;
+  /** Whether to check only for split brain while the scenario runs, instead of checking all invariants. */
+  splitBrainOnly?: boolean;
+  /** Called periodically once all steps and expectations are done. If it returns true, the run ends before `until`. */
+  isOver?: () => boolean;
   signal?: AbortSignal;
 }
 
@@ -51,6 +55,8 @@ const CHECK_INTERVAL_MS = { simulator: 10, kernel: 40 };
  * uses virtual time.
  */
 const WAIT_MAX_MS = { simulator: Infinity, kernel: 200 };
+/** The interval at which `isOver` is called, in scenario time. */
+const END_CHECK_INTERVAL_MS = 100;
 
 export async function runScenario(
   scenario: Scenario,
@@ -156,8 +162,9 @@ class ScenarioRun {
   #startInvariantChecks(): void {
     if (this.#lab.name !== 'simulator') return;
     const mild = this.#scenario.always.mildFrom !== undefined;
+    const { splitBrainOnly = false } = this.#options;
     const reported = (invariant: string, text: string): void => this.#recordViolation(invariant, text);
-    this.#scene = new SimulatedClusterView(this.#lab as SimulatorLab, reported, { mild });
+    this.#scene = new SimulatedClusterView(this.#lab as SimulatorLab, reported, { mild, splitBrainOnly });
   }
 
   #recordViolation(invariant: string, text: string): void {
@@ -189,6 +196,8 @@ class ScenarioRun {
         await this.#runStep(next);
         late += this.#lab.now() - now;
       } else if (now >= until && this.#pending.length === 0) break;
+      else if (!next && this.#pending.length === 0 && this.#options.isOver)
+        return this.#runUntilOver(until, this.#options.isOver);
       else {
         const wait = (this.#pending.length > 0 ? CHECK_INTERVAL_MS : WAIT_MAX_MS)[this.#lab.name];
         const ahead = [until, mildFrom].filter((at) => at > now);
@@ -197,6 +206,14 @@ class ScenarioRun {
       this.#startupPings.sample();
       this.#reportNewEvents();
       await this.#checkExpectations();
+    }
+  }
+
+  async #runUntilOver(until: Ms, isOver: () => boolean): Promise<void> {
+    while (this.#lab.now() < until && !isOver()) {
+      await this.#lab.runUntil(Math.min(until, this.#lab.now() + END_CHECK_INTERVAL_MS));
+      if (this.#options.signal) await setImmediate();
+      this.#options.signal?.throwIfAborted();
     }
   }
 

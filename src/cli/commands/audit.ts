@@ -5,7 +5,7 @@ import { EXIT } from '../command.js';
 import { checkWritable, writeHtmlPage } from '../report-files.js';
 import { auditText } from '../output/audit-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
-import { ProgressLine } from '../progress-line.js';
+import { SimulationProgress } from '../simulation-progress.js';
 import { FaultAnalysisCommand } from '../fault-analysis-command.js';
 
 export default class Audit extends FaultAnalysisCommand {
@@ -33,7 +33,7 @@ export default class Audit extends FaultAnalysisCommand {
     await checkWritable(flags.html);
     const situation = await this.situation(flags);
     const { runAudit: audit } = await import('../../simulation/what-if/audit.js');
-    const progress = new ProgressLine();
+    const progress = new SimulationProgress(this.jsonEnabled());
     const report = await this.runCancelable((signal) =>
       audit(situation, {
         double: flags.double,

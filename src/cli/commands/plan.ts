@@ -4,8 +4,8 @@ import { BatonCommand, EXIT } from '../command.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { changePlanText } from '../output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan as Planned } from '../plan.js';
-import { ProgressLine } from '../progress-line.js';
 import { readTrustedClusterFile } from '../trusted-file.js';
+import { SimulationProgress } from '../simulation-progress.js';
 
 export default class Plan extends BatonCommand {
   static override summary = 'Preview the effect of applying a configuration file';
@@ -25,10 +25,10 @@ export default class Plan extends BatonCommand {
     const name = args.file ?? flags.config;
     const file = await readTrustedClusterFile(name, flags['state-dir']);
     const paint = colorizerFor(process.stdout);
-    const progress = new ProgressLine();
+    const progress = new SimulationProgress(this.jsonEnabled());
     progress.show('Checking the configuration on every node');
     const plan = await this.withDaemon(flags['run-dir'], (control) =>
-      planConfigChange(control, flags['run-dir'], name, file, true, flags['state-dir']),
+      planConfigChange(control, flags['run-dir'], name, file, true, flags['state-dir'], (text) => progress.show(text)),
     ).finally(() => progress.end());
     for (const warning of file.warnings) this.log(`${paint.warn('warning')} ${formatConfigProblem(name, warning)}`);
     for (const line of changePlanText(plan, paint)) this.log(line);

@@ -6,7 +6,7 @@ import { EXIT, CommandFailure } from '../command.js';
 import { checkWritable, writeHtmlReports } from '../report-files.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { formatWhatIfPrediction } from '../output/prediction-text.js';
-import { ProgressLine } from '../progress-line.js';
+import { SimulationProgress } from '../simulation-progress.js';
 import { FaultAnalysisCommand } from '../fault-analysis-command.js';
 
 export default class WhatIf extends FaultAnalysisCommand {
@@ -45,11 +45,12 @@ export default class WhatIf extends FaultAnalysisCommand {
     await checkWritable(flags.html);
     const situation = await this.situation(flags);
     const { predictFaultImpact: predict } = await import('../../simulation/what-if/prediction.js');
-    const progress = new ProgressLine();
+    const progress = new SimulationProgress(this.jsonEnabled());
     const prediction = await this.runCancelable((signal) =>
       predict(situation, faults, {
         rehearsals: flags.rehearsals,
-        onRehearsed: (count) => progress.show(`Simulation run ${count} of ${flags.rehearsals}`),
+        onProgress: (run, ms) =>
+          progress.show(`Simulation run ${run} of ${flags.rehearsals}: ${Math.floor(ms / 1000)} s simulated`),
         signal,
       }),
     ).finally(() => progress.end());

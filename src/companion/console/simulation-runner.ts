@@ -45,7 +45,8 @@ export class SimulationRunner {
     if (reasons.some(({ aborted }) => aborted)) end();
     try {
       const { ok, stdout, stderr } = await runBatonCommand([...args, '--run-dir', this.#context.runDir], ending.signal);
-      return { ok, text: `${stdout}${stderr}`.trimEnd() };
+      // If the command printed a result, its standard error contains only progress messages.
+      return { ok, text: (stdout || stderr).trimEnd() };
     } finally {
       clearTimeout(timer);
       for (const reason of reasons) reason.removeEventListener('abort', end);

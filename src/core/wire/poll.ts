@@ -22,7 +22,7 @@
 import type { KeyId, HmacFunction } from './crypto.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from './ethernet.js';
 import { keyHintByte, KEY_ID_LENGTH } from './key-report.js';
-import { allocateFromSlab, hexDigitValue, putNumber } from './octet.js';
+import { allocateFromSlab, hexAt, hexDigitValue, putNumber } from './octet.js';
 import {
   POLL_KINDS,
   PING_TARGET_STATES,
@@ -233,9 +233,9 @@ class Reader {
   }
 
   incarnation(): string {
-    const high = this.number(4);
-    const low = this.number(4);
-    return high.toString(16).padStart(8, '0') + low.toString(16).padStart(8, '0');
+    if (!this.canRead(8)) return '';
+    this.at += 8;
+    return hexAt(this.bytes, this.at - 8, 8);
   }
 
   keyId(): KeyId {

@@ -44,12 +44,15 @@ export interface InvariantOptions {
    * after its release).
    */
   isEstimated?: boolean;
+  /** Whether to check only for split brain (rule S1). The other rules test baton itself, not a cluster's design. */
+  splitBrainOnly?: boolean;
 }
 
 export function allInvariants(
   facts: ClusterViewForInvariants,
-  { mild = false, isEstimated = false }: InvariantOptions,
+  { mild = false, isEstimated = false, splitBrainOnly = false }: InvariantOptions,
 ): Invariant[] {
+  if (splitBrainOnly) return [new SingleOwnerInvariant(facts)];
   return [
     ...(isEstimated
       ? []

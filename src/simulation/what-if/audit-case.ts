@@ -40,19 +40,13 @@ export interface AuditCaseResult {
   broken?: string;
 }
 
-/** Runs a brief simulation first. If anything is still down then, it repeats at full length to allow time for recovery. */
-export async function runAuditCase(situation: WhatIfClusterInput, order: AuditCase): Promise<AuditCaseResult> {
-  const brief = await simulateCase(situation, order, true);
-  return servicesLostIn(brief).length > 0 ? simulateCase(situation, order, false) : brief;
-}
-
-async function simulateCase(
+/** Runs a brief simulation, which continues to its full length only while a service is down. */
+export async function runAuditCase(
   situation: WhatIfClusterInput,
   { parts, faults }: AuditCase,
-  brief: boolean,
 ): Promise<AuditCaseResult> {
   const timedFaults = faults.map((fault) => ({ at: 0, fault }));
-  const result = await simulateFaults(situation, timedFaults, { brief });
+  const result = await simulateFaults(situation, timedFaults, { brief: true });
   const outcome = computeOutcome(situation, result);
   const failures = result.report.failures.filter((failure) => !failure.startsWith('S1'));
   return {

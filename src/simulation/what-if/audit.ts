@@ -52,6 +52,7 @@ export async function runAudit(situation: WhatIfClusterInput, options: AuditOpti
   const orders = parts.flatMap((part) => part.ways.map((faults): AuditCase => ({ parts: [part], faults })));
   const pairs = options.double ? buildFaultPairs(parts) : [];
   let done = 0;
+  options.onTried?.(done, orders.length + pairs.length);
   const trials = await runAuditCases(situation, [...orders, ...pairs], {
     jobs: options.jobs,
     onTrial: () => options.onTried?.(++done, orders.length + pairs.length),

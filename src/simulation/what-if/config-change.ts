@@ -1,5 +1,4 @@
 /** Simulates a configuration change to predict which packages move and how long each floating address is unreachable. */
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { floatingAddressMap } from '../../config/change.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
@@ -7,7 +6,7 @@ import { runScenario } from '../scenario-run.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { reproduceClusterState } from './reproduce-state.js';
 import { buildSimulationModel } from './model.js';
-import { buildWhatIfScenario } from './simulation-run.js';
+import { buildWhatIfScenario, createSimulator } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { inferWiring } from './wiring.js';
 
@@ -23,19 +22,30 @@ export interface AddressImpact {
   outageMs: Ms | null;
 }
 
+/** The real time after which the simulation is abandoned, so that it cannot hold up a change to a large cluster. */
+const TIME_LIMIT_MS: Ms = 20_000;
+
 /**
  * Simulates the change after running the package move commands in `moves`. Throws an Error with the reason if the
- * simulated cluster rejects the file.
+ * simulated cluster rejects the file, or if the simulation exceeds its time limit.
  */
 export async function simulateConfigChange(
   now: WhatIfClusterInput,
   next: WhatIfClusterInput,
   moves: readonly string[][],
+  onProgress?: (text: string) => void,
 ): Promise<AddressImpact[]> {
-  const lab = new SimulatorLab();
+  const startedAt = performance.now();
+  const limit = `${TIME_LIMIT_MS / 1000} s`;
+  const lab = createSimulator(1, () => {
+    const elapsedMs = performance.now() - startedAt;
+    if (elapsedMs > TIME_LIMIT_MS) throw new Error(`the simulation did not finish within its limit of ${limit}`);
+    onProgress?.(`Simulating the change (${Math.floor(elapsedMs / 1000)} s of at most ${limit})`);
+  });
   const [before, after] = [floatingAddressMap(now.cluster), floatingAddressMap(next.cluster)];
   const holders = new Map<string, string | null>();
   const report = await runScenario(buildChangeScenario(now, next, moves), lab, {
+    splitBrainOnly: true,
     arrange: async () => {
       await reproduceClusterState(lab, now);
       for (const address of before.keys()) holders.set(address, lab.currentOwner(address));

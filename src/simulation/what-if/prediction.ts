@@ -59,8 +59,8 @@ export interface FaultImpactPrediction {
 
 export interface PredictOptions {
   rehearsals: number;
-  /** Called after each simulation run with the number of completed runs. */
-  onRehearsed?: (count: number) => void;
+  /** Called frequently with the number of the current run and its simulated time so far. */
+  onProgress?: (run: number, simulatedMs: Ms) => void;
   signal?: AbortSignal;
 }
 
@@ -79,6 +79,7 @@ export async function predictFaultImpact(
   for (let seed = 1; seed <= options.rehearsals; seed++) {
     const one = await simulateFaults(situation, sortedFaults, {
       seed,
+      onProgress: (simulatedMs) => options.onProgress?.(seed, simulatedMs),
       ...(options.signal && { signal: options.signal }),
     });
     options.signal?.throwIfAborted();
@@ -88,7 +89,6 @@ export async function predictFaultImpact(
         one.report.broken,
       );
     runs.push(one);
-    options.onRehearsed?.(seed);
   }
   const outcomes = runs.map((one) => computeOutcome(situation, one));
   const [first] = runs;

@@ -19,6 +19,7 @@ import {
   maxHealthCheckDetectionMs,
 } from './reproduce-state.js';
 import { toLabFaults, transientFaultDurationMs, type TimedFault } from './user-faults.js';
+import { hasRecovered, isQuiet, steadyFrom } from './recovery.js';
 import { buildSimulationModel } from './model.js';
 import type { FailingCheck, WhatIfClusterInput } from './situation.js';
 import { WATCHDOG_TIMEOUTS_UNTIL_REBOOT } from '../../core/membership/exclusive.js';
@@ -37,17 +38,23 @@ export interface SimulationOptions {
   /** The PRNG seed. A different seed also shifts the faults relative to polls and heartbeats. */
   seed?: number;
   /**
-   * Whether to end the run once the usual automatic recovery is over. Anything that is still down then might yet
-   * recover.
+   * Whether to end the run if nothing is down when the usual automatic recovery is over, even if the cluster is not
+   * known to be steady.
    */
   brief?: boolean;
-  /** The environment to run in, which is a simulator or a real-kernel test environment. The default is a new simulator. */
+  /** Called frequently with the simulated time so far, unless `lab` is given. */
+  onProgress?: (simulatedMs: Ms) => void;
+  /**
+   * The environment to run in, which is a simulator or a real-kernel test environment. If it is given, the run has a
+   * fixed length and checks all invariants. The default is a new simulator.
+   */
   lab?: ScenarioTestEnvironment;
   signal?: AbortSignal;
 }
 
 /** The quiet period before the first fault. */
 const LEAD_MS: Ms = 1000;
+const STEPS_PER_PROGRESS_REPORT = 20;
 const OBSERVE_MS: Ms = 6000;
 const OBSERVE_BRIEFLY_MS: Ms = 2000;
 
@@ -58,7 +65,7 @@ const OBSERVE_BRIEFLY_MS: Ms = 2000;
 export function buildWhatIfScenario(
   situation: WhatIfClusterInput,
   timedFaults: readonly TimedFault[],
-  { seed = 1, brief = false }: Pick<SimulationOptions, 'seed' | 'brief'> = {},
+  { seed = 1 }: Pick<SimulationOptions, 'seed'> = {},
 ): { scenario: Scenario; fromMs: Ms; before: string[] } {
   const { topology, cluster, targets } = buildSimulationModel(situation);
   // The golden ratio spreads the fault times evenly for any number of seeds.
@@ -92,7 +99,7 @@ export function buildWhatIfScenario(
       steps: steps.filter(
         ({ fault }, i) => !isAlreadyActive(fault, [...before, ...steps.slice(0, i).map((one) => one.fault)]),
       ),
-      until: fromMs + last + checksMs + horizonMs(situation.cluster, brief),
+      until: fromMs + last + checksMs + horizonMs(situation.cluster, false),
       always,
     },
   };
@@ -151,6 +158,18 @@ export async function simulateFaults(
   return elections.length > 0 ? { ...elected, elections } : unelected;
 }
 
+/** Creates a simulator that frequently reports the simulated time so far. An exception from `onProgress` ends the run. */
+export function createSimulator(seed: number, onProgress?: (simulatedMs: Ms) => void): SimulatorLab {
+  let steps = 0;
+  const lab: SimulatorLab = new SimulatorLab({
+    seed,
+    stepped: () => {
+      if (++steps % STEPS_PER_PROGRESS_REPORT === 0) onProgress?.(lab.network.world.clock.now);
+    },
+  });
+  return lab;
+}
+
 /** Runs the simulation once. `promoted` lists the replicas that pass their leader check from the last fault on. */
 async function simulateOnce(
   situation: WhatIfClusterInput,
@@ -164,7 +183,15 @@ async function simulateOnce(
   scenario.steps.push(...promoted.map((replica) => ({ at, heal: failingCheckFault(replica), exit: 0 })));
   if (promoted.length > 0) scenario.until += maxHealthCheckDetectionMs(situation.cluster);
   const differs: string[] = [];
-  const runReport = await runScenario(scenario, options.lab ?? new SimulatorLab({ seed }), {
+  const { cluster } = situation;
+  const simulator = createSimulator(seed, options.onProgress);
+  const steadyAt = steadyFrom(cluster, scenario);
+  const briefEnd = scenario.until - horizonMs(cluster, false) + horizonMs(cluster, options.brief ?? false);
+  if (options.lab !== undefined) scenario.until = briefEnd;
+  const isOver = (): boolean =>
+    (simulator.now() >= briefEnd || isQuiet(simulator, cluster, steadyAt)) && hasRecovered(simulator, cluster, fromMs);
+  const runReport = await runScenario(scenario, options.lab ?? simulator, {
+    ...(options.lab === undefined && { isOver, splitBrainOnly: true }),
     arrange: async (lab) => void differs.push(...(await reproduceClusterState(lab, situation))),
     ...(signal && { signal }),
   });
