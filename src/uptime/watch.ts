@@ -85,7 +85,7 @@ export class PackageAvailabilityLogger {
       const repair = action.kind === 'journal' ? this.#repairs.read(action.entry) : null;
       if (repair !== null) this.#logRepair(repair);
     }
-    if (!isNicTrafficInput(input)) {
+    if (!isNicTrafficInput(input) && !this.#node.wasOnlyRecorded) {
       this.#aloneSince = knownCoordinator(state.membership) === null ? (this.#aloneSince ?? now) : null;
       for (const track of this.#selectTracks(this.#changed.take(now, input, this.#isCutOff()))) {
         this.#updateTrack(track);
