@@ -182,7 +182,8 @@ class Engine {
     this.#inputs++;
     const now = this.#driver.now();
     this.#perform(now, input, this.#node.step(now, input));
-    if (!('hasMore' in input)) this.#driver.wakeAt(this.#node.deadline());
+    // A late check result makes the next check due in the past, which the timer would report as a stall.
+    if (!('hasMore' in input)) this.#driver.wakeAt(Math.max(now, this.#node.deadline()));
   }
 
   #perform(now: Ms, input: Input, actions: Action[]): void {
