@@ -1,5 +1,6 @@
 /** Shows the progress of a simulation on standard error, even if that is a log file or a pipe. */
 import { ProgressLine } from './progress-line.js';
+import { printLines } from './terminal.js';
 
 /** The interval between lines if standard error is not a terminal. A command that ends sooner prints none. */
 const LINE_EVERY_MS = 3000;
@@ -18,7 +19,7 @@ export class SimulationProgress extends ProgressLine {
     if (text !== this.#text) super.show(text);
     this.#text = text;
     if (process.stderr.isTTY || performance.now() < this.#nextLineAt) return;
-    process.stderr.write(`${text}\n`);
+    printLines('stderr', [text]);
     this.#nextLineAt = performance.now() + LINE_EVERY_MS;
   }
 }

@@ -2,9 +2,9 @@
  * Remembers the configuration that this node last ran, whether or not it was a revision. Commands that are not in it
  * count as new.
  */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../config/replace-file.js';
+import { readRegularFile } from '../../config/reading/bounded-file.js';
 
 const FILE = 'accepted.json';
 
@@ -17,7 +17,9 @@ export interface AcceptedConfig {
 /** Returns null if the record is missing, damaged or unreadable. */
 export async function readAcceptedConfig(stateDir: string): Promise<AcceptedConfig | null> {
   try {
-    const { text, key } = JSON.parse(await readFile(join(stateDir, FILE), 'utf8')) as Partial<AcceptedConfig>;
+    const { text, key } = JSON.parse(
+      (await readRegularFile(join(stateDir, FILE))).toString(),
+    ) as Partial<AcceptedConfig>;
     return typeof text === 'string' && typeof key === 'string' ? { text, key } : null;
   } catch {
     return null;
