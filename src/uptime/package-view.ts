@@ -79,8 +79,7 @@ function runningNode(node: Node, name: string): ServingNode | null {
   for (const place of [placement, placement?.giver]) {
     if (place?.node == null) continue;
     const job = packageStateOnNode(node, place.node, name);
-    // A heartbeat has room for the state of every package, but not always for every epoch.
-    if (job?.state === 'running' && (job.epoch === null || isSameEpoch(job.epoch, place.epoch)))
+    if (job?.state === 'running' && isSameEpoch(job.epoch, place.epoch))
       return { node: place.node, epoch: place.epoch };
   }
   return null;

@@ -210,12 +210,15 @@ export function sentAtForSequence({ sent }: MembershipState, sequence: number): 
   return sent.find((one) => one.sequence === sequence)?.at;
 }
 
-/** Stores the part if it is a chunk of the cluster state that cannot complete the state. Returns whether it was one. */
+/** Handles the part if it is a chunk that cannot complete a new cluster state. Returns whether it was one. */
 export function recordInnerStateChunk(context: MembershipContext, node: string, part: HeartbeatPart): boolean {
-  const known = context.state.pieces[node];
-  if (part.kind !== PART_KIND.piece || known === undefined) return false;
-  const chunk = decodeMembershipMessage(part, []);
-  if (chunk?.kind !== 'piece' || Object.keys(known.texts).length + 1 >= chunk.count) return false;
+  const { pieces, record } = context.state;
+  const chunk = part.kind === PART_KIND.piece ? decodeMembershipMessage(part, []) : null;
+  if (chunk?.kind !== 'piece') return false;
+  // The coordinator repeats the chunks until this node has written the state to disk.
+  if (chunk.term === record.term && compareVersions(chunk.version, clusterStateVersionInRecord(record)) === 0)
+    return !chunk.founds;
+  if (Object.keys(pieces[node]?.texts ?? {}).length + 1 >= chunk.count) return false;
   handleStateChunk(context, node, chunk);
   return true;
 }

@@ -13,12 +13,16 @@ import type { ClusterState } from './cluster-state.js';
 import { packageNames, type MembershipState, type MembershipContext } from './state.js';
 import type { HeartbeatPart } from '../wire/part.js';
 import { usesBatching } from '../batching.js';
+import { memoizeByObject } from '../computed-once.js';
 
 /**
  * The maximum number of messages that wait for the disk. The oldest are dropped, which is safe because any message can
  * be lost.
  */
 const WAITING_MAX = 256;
+
+/** The same cluster state is sent to every peer, and again until each has stored it. */
+const serialized = memoizeByObject((document: ClusterState) => serializeClusterState(document));
 
 export function enqueueMessage(state: MembershipState, to: string, message: MembershipMessage, isResend = false): void {
   state.outbox.push({ after: state.storeId, to, message, again: isResend });
@@ -39,7 +43,7 @@ export function enqueueCoordinatorMessage(
 
 /** Encloses the cluster state in a retransmission. Chunks are not sent again, because they are already in transit. */
 export function clusterStatePayloadForResend(document: ClusterState): ClusterStateAttachment {
-  const text = serializeClusterState(document);
+  const text = serialized(document);
   return text.length <= INLINE_CLUSTER_STATE_MAX_BYTES ? { how: 'whole', text } : { how: 'pieces' };
 }
 
@@ -50,7 +54,7 @@ export function inlineOrChunkClusterState(
   document: ClusterState,
   { founds, term }: { founds: boolean; term: number },
 ): ClusterStateAttachment {
-  const text = serializeClusterState(document);
+  const text = serialized(document);
   if (text.length <= INLINE_CLUSTER_STATE_MAX_BYTES && !founds) return { how: 'whole', text };
   const send = founds ? enqueueMessage : enqueueCoordinatorMessage;
   for (const piece of splitIntoStateChunks(text, { founds, term, version: document.version })) send(state, to, piece);

@@ -38,6 +38,7 @@ import {
   hasNoPendingWork,
   capturePlacementInputs,
   mayCoordinatorSkipPlacement,
+  postponeIfTooSoon,
 } from './skip-evaluation.js';
 import { coordinatePlacements } from './coordinator-step.js';
 import { dropUnansweredTasks, expireTasks } from './task.js';
@@ -128,7 +129,7 @@ export function handleInput(
   exchangePackagePrerequisites(context, input);
   if (mayCoordinatorSkipPlacement(context, input, membershipEvaluated)) return;
   handleForwardedRequests(context);
-  if (maySkipAsFollower(context, input)) return;
+  if (maySkipAsFollower(context, input) || postponeIfTooSoon(context, input)) return;
   state.lookedAt = now;
   const document = membership.clusterState(membershipState);
   const timers: ConditionDurationTracker = { since: {}, dueAt: FAR_FUTURE };

@@ -47,6 +47,7 @@ import {
 import { nodeHealthText } from './wording.js';
 import { findPackage } from '../lookup.js';
 import { directDependents } from './group.js';
+import { batchIntervalMs } from '../batching.js';
 
 export interface PlacementDecision {
   verdicts: Record<string, PlacementVerdict>;
@@ -288,8 +289,9 @@ function applicableLock({ picture, orders, candidate }: PackagePlacementInputs, 
 }
 
 /** Returns how long a node may take to start a package that has only addresses. */
-export function packageStartTimeoutMs({ nodeTimeoutMs }: ClusterSnapshot): number {
-  return 1000 + 2 * nodeTimeoutMs;
+export function packageStartTimeoutMs(snapshot: ClusterSnapshot): number {
+  // In a large cluster, each step of a start waits for a batch, and the programs start one after another.
+  return 1000 + 2 * snapshot.nodeTimeoutMs + 30 * batchIntervalMs(snapshot);
 }
 
 /** Returns why a package that is placed on the node will not run there. Returns null if it runs or may still start. */

@@ -12,7 +12,7 @@ import { isCoordinator } from './request-forwarding.js';
 import { packageNetNames } from './snapshot.js';
 import type { PackagesState, PlacementStageContext, LastPlacementInputs } from './state.js';
 import { nextStoredTaskAnswerExpiry } from './task.js';
-import { usesBatching } from '../batching.js';
+import { usesBatching, batchIntervalMs } from '../batching.js';
 
 /** Returns whether no request, warning or orderly stop is in progress. */
 export function hasNoPendingWork({ leaving, asked, tasks, warnings }: PackagesState): boolean {
@@ -40,6 +40,31 @@ export function mayCoordinatorSkipPlacement(
     // The timers of other stages fire often, and a large cluster leaves their effects to the next heartbeat.
     return (input.kind === 'woke' && usesBatching(world.cluster)) || isDeepEqual(rest.own, ownFacts(context));
   return arePlacementInputsUnchanged(context);
+}
+
+/** An evaluation that can only update the alarms waits this many times as long as one that may move a package. */
+const ALARMS_ONLY_FACTOR = 3;
+
+/**
+ * Keeps a pause between the evaluations of a large cluster, so that they cannot delay a lease renewal. Returns whether
+ * this evaluation was postponed. A new configuration begins with a pause, because the gate must be rewritten first.
+ */
+export function postponeIfTooSoon(
+  { world, state, now, membership: members }: PlacementStageContext,
+  input: Input,
+): boolean {
+  if (!usesBatching(world.cluster)) return false;
+  const intervalMs = batchIntervalMs(world.cluster);
+  if (input.kind === 'file-taken') state.pausedSince = now + ALARMS_ONLY_FACTOR * intervalMs;
+  const mayAct = !hasNoPendingWork(state) || membership.changeableClusterState(world, members, now) !== null;
+  const allowedAt = (state.pausedSince ?? -Infinity) + (mayAct ? 1 : ALARMS_ONLY_FACTOR) * intervalMs;
+  if (now >= allowedAt) {
+    state.pausedSince = now;
+    return false;
+  }
+  state.rest = null;
+  state.dueAt = allowedAt;
+  return true;
 }
 
 /** Returns whether all inputs of the placement decision are the same as in the last evaluation. */

@@ -187,6 +187,8 @@ export interface PackagesState {
    * often enough for alarms.
    */
   lookedAt: Ms;
+  /** The time from which a large cluster counts the pause before its next evaluation. */
+  pausedSince?: Ms;
   /**
    * The inputs of the last evaluation, which let the next be skipped while they are unchanged. It is null if an
    * evaluation is required.
