@@ -34,7 +34,7 @@ export interface SimulationOutcome {
 }
 
 /** An outage that ends within this time before the end of the run is considered still in progress. */
-export const OPEN_MS: Ms = 3;
+const OPEN_MS: Ms = 3;
 /** An outage that began up to this long before a fault is still attributed to the fault. */
 const PROBED_EVERY_MS: Ms = 2;
 /**

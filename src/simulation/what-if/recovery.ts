@@ -7,7 +7,6 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { JournalEvent } from '../../core/status.js';
-import { OPEN_MS } from './outcome.js';
 
 /** The faults that take full effect at once and then stay unchanged, unlike a restart or random packet loss. */
 const STEADY_FAULTS: readonly Fault['fault'][] = [
@@ -57,7 +56,7 @@ export function hasRecovered(lab: SimulatorLab, { nodes, packages }: Cluster, fr
       .probes()
       .every(
         ({ address, answered, gaps }) =>
-          answered === 0 || beyondRepair.includes(address) || gaps.every(({ toMs }) => toMs < now - OPEN_MS),
+          answered === 0 || beyondRepair.includes(address) || gaps.every(({ toMs }) => toMs < now),
       )
   );
 }
