@@ -19,7 +19,10 @@ async function runningAfter(ms: number, node: string): Promise<string[]> {
 }
 
 beforeAll(async () => {
-  await lab.build(manyPackagesNetwork(COUNT));
+  const network = manyPackagesNetwork(COUNT);
+  const { packages } = network.cluster as { packages: Record<string, { resources: object[] }> };
+  packages['p130']!.resources[1] = { service: { command: ['/bin/sleep', '86400'], restarts: 0 }, reportsWithin: '1h' };
+  await lab.build(network);
   for (const daemon of lab.network.daemons.values()) daemon.start();
   lab.begin();
 });
@@ -47,6 +50,13 @@ test('a package whose epoch does not fit in the heartbeat fails over when its pr
     await lab.runUntil(lab.now() + 1000);
   }
   expect(await runningAfter(1000, 'beta')).toContain('p140');
+});
+
+test('a package fails over when its program reports a failure', async () => {
+  lab.network.daemons
+    .get('alpha')!
+    .ask({ ask: 'agent-report', package: 'p130', state: 'failed' }, ({ ok }) => expect(ok).toBe(true));
+  expect(await runningAfter(1500, 'beta')).toContain('p130');
 });
 
 test('all packages fail over after a power loss, without a lost lease or a split brain', async () => {

@@ -20,6 +20,7 @@ import {
 import { addRun, ensureProgramState, removeRun, type TrackedProgramRun } from './state.js';
 import { setDegradedReason } from './monitoring.js';
 import { handleWatchdogStatus } from './watchdog.js';
+import { batchIntervalMs } from '../../batching.js';
 
 type Request<Ask> = Extract<OperatorRequest, { ask: Ask }>;
 
@@ -69,7 +70,14 @@ function handleOperatorRequest(context: TakeoverContext, { id, request }: Input 
   if (!Object.hasOwn(state.programs, request.package))
     return answer({ ok: false, text: `package ${request.package} does not exist or has no programs` });
   answer(request.ask === 'package-clear' ? clearPackage(context, request) : handleAgentReport(context, request));
-  if (context.world.cluster.packages.length > 0) state.floating.lookAt = now;
+  const { floating } = state;
+  const { lastEvaluation } = floating;
+  if (lastEvaluation !== undefined && request.ask === 'agent-report') {
+    // Hundreds of programs may report every few seconds, so a large cluster evaluates their reports together.
+    const dueAt = now + batchIntervalMs(context.world.cluster);
+    lastEvaluation.programsDueAt = Math.min(lastEvaluation.programsDueAt ?? dueAt, dueAt);
+    floating.lookAt = Math.min(floating.lookAt ?? dueAt, dueAt);
+  } else if (context.world.cluster.packages.length > 0) floating.lookAt = now;
 }
 
 /**
