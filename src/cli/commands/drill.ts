@@ -77,7 +77,10 @@ export default class Drill extends BatonCommand {
       helpValue: '<who>',
     }),
     // The web console passes the token's role and the client's address in this flag.
-    'on-behalf-of': Flags.string({ hidden: true, description: 'Origin of the request, for the event log' }),
+    'on-behalf-of': Flags.string({
+      helpValue: '<who>',
+      description: 'Author to record for the two moves, instead of the current user (only for root)',
+    }),
     every: durationFlag('Schedule a drill at this interval, such as 30d, or remove the schedule with "never"'),
     days: scheduleFlag('Start scheduled drills only on these days, such as tue,wed', '<days>'),
     hours: scheduleFlag('Start scheduled drills only during these hours, such as 9-11', '<hours>'),

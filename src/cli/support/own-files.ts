@@ -99,12 +99,10 @@ export function flightRecordingArchiveEntries({ stateDir }: BatonPaths): Support
     );
   };
   if (names.length === 0) return [{ name: 'recordings', read: none }];
-  return names
-    .sort()
-    .map((name) => ({
-      name: `recordings/${name}`,
-      read: () => readRegularFile(join(stateDir, name), RECORDING_MAX_BYTES).then(String),
-    }));
+  return names.sort().map((name) => ({
+    name: `recordings/${name}`,
+    read: () => readRegularFile(join(stateDir, name), RECORDING_MAX_BYTES).then(String),
+  }));
 }
 
 /** Returns the node name under which the daemon last ran on this host, according to its event log. */

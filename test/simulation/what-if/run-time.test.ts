@@ -29,14 +29,14 @@ test.each([false, true])(
   async (isJson) => {
     let now = 0;
     vi.spyOn(performance, 'now').mockImplementation(() => now);
-    const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    const write = vi.spyOn(console, 'error').mockReturnValue();
     const progress = new SimulationProgress(isJson);
     const simulation = simulateConfigChange(situation, situation, [], (text) => {
       progress.show(text);
       now += 2000;
     });
     await expect(simulation).rejects.toThrow('did not finish within its limit of 20 s');
-    const lines = [4, 8, 12, 16, 20].map((seconds) => [`Simulating the change (${seconds} s of at most 20 s)\n`]);
+    const lines = [4, 8, 12, 16, 20].map((seconds) => [`Simulating the change (${seconds} s of at most 20 s)`]);
     expect(write.mock.calls).toEqual(isJson ? [] : lines);
   },
 );
