@@ -81,7 +81,7 @@ describe('control socket', () => {
     expect([first, second]).toEqual([status, status]);
     expect(answer).toEqual({ ok: true, text: 'done' });
     expect(asked).toEqual([
-      { ask: 'link-switch', net: 'public', to: 'eth1', dryRun: true, by: expect.stringMatching(/uid \d+/) },
+      { ask: 'link-switch', net: 'public', to: 'eth1', dryRun: true, by: expect.stringMatching(/uid \d+/) as string },
     ]);
     control.close();
   });

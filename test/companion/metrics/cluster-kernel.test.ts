@@ -20,8 +20,8 @@ const NODES = ['alpha', 'beta'];
 const each = (of: (n: number) => object): object => Object.fromEntries(NODES.map((name, i) => [name, of(i + 1)]));
 
 /**
- * Every secret contains this word. The program prints its own secrets, so they end up in the event log and the log
- * file.
+ * Every secret contains this word. The program prints its own secrets. batond does not recognize the first as a
+ * password, so it ends up in the event log and the log file, and only `baton support` masks it.
  */
 const PLANTED = 'planted';
 const SCRIPT = 'echo "logs in with $1 and $2"; exec sleep 600';
@@ -46,7 +46,7 @@ const scenario = scenarioSchema.parse({
         checks: [{ command: ['/bin/true', '-P', 'planted-3'], rise: 1 }],
         resources: [
           { address: '10.77.0.100', net: 'public' },
-          { service: ['/bin/sh', '-c', SCRIPT, 'sh', 'planted"1', '--token=planted-2'] },
+          { service: ['/bin/sh', '-c', SCRIPT, 'sh', 'planted"a', '--token=planted-2'] },
         ],
       },
     },
@@ -112,7 +112,7 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     const { missing } = JSON.parse(files['contents.json']!) as SupportArchiveManifest;
     expect(missing.filter(({ name }) => name !== 'host/systemd-log.txt')).toEqual([]);
     for (const name of ['events.txt', 'journal.jsonl', 'log.jsonl'])
-      expect(files[name], name).toContain('logs in with *** and ***');
+      expect(files[name], name).toContain('logs in with *** and --token=***');
     expect(JSON.parse(files['status.json']!)).toMatchObject({ status: { node: 'alpha' } });
     expect(files['cluster.yaml']).toBe(files['cluster-in-force.yaml']);
     expect(files['host/addresses.txt']).toContain('10.77.0.100');
@@ -162,7 +162,7 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     appendFileSync(onAlpha('cluster.yaml'), 'port: planted-7\n');
     const broken = await support('broken.tar.gz');
     expect(broken['contents.json']).toMatch(/"cluster.yaml",\s+"why": "the configuration file is invalid at line \d+/);
-    expect(broken['journal.jsonl']).toContain('logs in with *** and ***');
+    expect(broken['journal.jsonl']).toContain('logs in with *** and --token=***');
     expect(broken['log.jsonl']).toContain('batond starts');
   });
 
