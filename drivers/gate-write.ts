@@ -7,6 +7,7 @@
  *    └───────── the token expired ──────────┘
  */
 import type { GateOutcome, Ms } from '../src/core/input.js';
+import type { GateRelay } from '../src/core/relay.js';
 
 /**
  * A safety margin for clock granularity and kernel ticks, between checking the lease and the nftables transaction
@@ -26,6 +27,8 @@ const REMAINDER_MIN_MS: Ms = 10;
 export interface GateAddressesAndLeaseEnd {
   held: readonly string[];
   leaseEnd: Ms | null;
+  /** The relayed moves in progress. It is absent if there are none. */
+  relays?: readonly GateRelay[];
 }
 
 export type GateTransaction =
@@ -33,12 +36,12 @@ export type GateTransaction =
    * Adds a token to nftables that expires after `forMs`; the following write succeeds only while the token exists.
    * `held` lists the addresses that this write will probably unblock.
    */
-  | { do: 'arm'; held: readonly string[]; forMs: Ms }
+  | { do: 'arm'; held: readonly string[]; relays: readonly GateRelay[]; forMs: Ms }
   /**
-   * Deletes the expiring token that `arm` added, and opens the gate (the nftables filter) for exactly these addresses.
-   * The whole transaction fails if the token has expired.
+   * Deletes the expiring token that `arm` added, and opens the gate (the nftables filter) for exactly these addresses
+   * and relays. The whole transaction fails if the token has expired.
    */
-  | { do: 'act'; held: readonly string[]; forMs: Ms }
+  | { do: 'act'; held: readonly string[]; relays: readonly GateRelay[]; forMs: Ms }
   /** Blocks all floating addresses immediately, and empties the nftables set of addresses that this node holds. */
   | { do: 'close' }
   /** Blocks all floating addresses immediately, but keeps the nftables set of addresses that this node holds. */
@@ -67,13 +70,13 @@ export function* generateGateTransactions(
   { tokenMs, now, newer }: GateWriteOptions,
 ): Generator<GateTransaction, GateOutcome, GateTransactionResult> {
   while (order.leaseEnd !== null) {
-    yield { do: 'arm', held: order.held, forMs: tokenMs };
+    yield { do: 'arm', held: order.held, relays: order.relays ?? [], forMs: tokenMs };
     order = newer() ?? order;
-    const { held, leaseEnd } = order;
+    const { held, leaseEnd, relays = [] } = order;
     if (leaseEnd === null) break;
     const forMs = leaseEnd - now() - tokenMs - SLACK_MS;
     if (forMs < REMAINDER_MIN_MS) return { ok: false, why: 'late' };
-    if ((yield { do: 'act', held, forMs }) === 'token-over') continue;
+    if ((yield { do: 'act', held, relays, forMs }) === 'token-over') continue;
     if (now() < leaseEnd) return { ok: true };
     yield { do: 'expire' };
     return { ok: false, why: 'late' };

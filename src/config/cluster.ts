@@ -204,6 +204,12 @@ export interface Package {
   onFailure?: 'kill';
   /** If set, the package is stopped to make room for a higher-priority package even if no other node can take it. */
   givesWay?: true;
+  /** How long established TCP connections may stay on the old node after a planned move. If absent, they are reset. */
+  drainMs?: Ms;
+  /** The command that runs on the old node when a drain begins. */
+  onDrain?: CommandLine;
+  /** If false, the package's TCP connections are not reset after it has moved. If absent, they are. */
+  resetConnections?: false;
   /** The jobs that copy the package's files to its other nodes. It is absent if there are none. */
   copy?: CopyJob[];
   drill?: DrillPlan;

@@ -8,6 +8,7 @@ import type { CheckTarget, PackageProgram } from '../config/cluster.js';
 import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
 import type { ArbiterRequest } from './membership/arbiter-record.js';
 import type { JournalEntry } from './status.js';
+import type { DrainAction, GateRelay } from './relay.js';
 import type { OperatorAnswer, PlannedMoveNotice } from './request.js';
 import type { RunningConfig, ConfigTextId } from './revision.js';
 
@@ -190,9 +191,11 @@ export type Action =
    * Updates the gate (the nftables rules that block virtual IPs) to allow the addresses in `held` until `leaseEnd` on
    * this node's clock. The write is guarded by a short-lived kernel token, so that it takes effect promptly or not at
    * all (rules G2 to G4). If `leaseEnd` is null, the gate closes immediately, without a token. If several writes are
-   * queued, only the newest is applied. The result is `gate-written`.
+   * queued, only the newest is applied. `relays` lists the relayed moves in progress, and takes effect in the same
+   * transaction. The result is `gate-written`.
    */
-  | { kind: 'write-gate'; id: number; held: string[]; leaseEnd: Ms | null }
+  | { kind: 'write-gate'; id: number; held: string[]; leaseEnd: Ms | null; relays?: GateRelay[] }
+  | DrainAction
   /**
    * Runs one executable with its arguments, without a shell, in its own process group. Only root may be able to modify
    * the executable. `id` consists of the requesting stage and a counter, such as `fence 3`. Several agents may run at

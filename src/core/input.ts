@@ -9,6 +9,7 @@
  */
 import type { Cluster, PackageProgram } from '../config/cluster.js';
 import type { ArbiterAnswer } from './membership/arbiter-record.js';
+import type { RelayInput } from './relay.js';
 import type { OperatorRequest } from './request.js';
 import type { ConfigReadResult, RunningConfig, ConfigTextId } from './revision.js';
 import type { Ms } from './time.js';
@@ -353,6 +354,7 @@ export type Input =
    * IPs without a lease. The rules are restored in the blocking state until the next `write-gate` action.
    */
   | { kind: 'gate-lost'; text: string }
+  | RelayInput
   /** The result of `run-agent`. `output` is the tail of the combined stdout and stderr, with secrets masked. */
   | { kind: 'agent-exited'; id: string; outcome: AgentOutcome; output: string; tookMs: Ms }
   /** The result of `run-check`. `unknown` means that the checker itself was stalled. `text` explains a failure. */

@@ -22,8 +22,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'drivers/gate-write.ts',
-        find: "    yield { do: 'arm', held: order.held, forMs: tokenMs };",
-        replace: "    yield { do: 'arm', held: order.held, forMs: 1e6 * tokenMs };",
+        find: "    yield { do: 'arm', held: order.held, relays: order.relays ?? [], forMs: tokenMs };",
+        replace: "    yield { do: 'arm', held: order.held, relays: order.relays ?? [], forMs: 1e6 * tokenMs };",
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],
@@ -36,8 +36,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'drivers/gate-write.ts',
-        find: "yield { do: 'act', held, forMs }",
-        replace: "yield { do: 'act', held, forMs: 1e9 * forMs }",
+        find: "yield { do: 'act', held, relays, forMs }",
+        replace: "yield { do: 'act', held, relays, forMs: 1e9 * forMs }",
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],

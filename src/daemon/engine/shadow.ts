@@ -47,6 +47,7 @@ export function suppressActionsInShadowMode(
       case 'note-file':
       case 'send-datagram':
       case 'send-serial':
+      case 'drain-connections':
         return [];
       case 'store':
         return refuse({

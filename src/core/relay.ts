@@ -1,0 +1,67 @@
+/**
+ * Defines what the state machine asks of the gate (baton's nftables rules) during a relayed move, in which the source
+ * node forwards packets to the destination node so that none is lost (rules M1 to M7).
+ *
+ *   source        serves ──▶ tracking ─────────────▶ forwarding (and draining) ──▶ releases
+ *   destination                        armed ──first forwarded frame──▶ open ──▶ holds the addresses, announces
+ *
+ * Everything that a relay permits is valid only while the gate's lease is, so it ends in the kernel if batond hangs.
+ */
+import type { Ms } from './time.js';
+
+/** How long the source node may still send from an address after it has begun to forward that address (rule M4). */
+export const RELAY_LINGER_MS: Ms = 50;
+
+/** The kernel rules for one package's move on one interface. A package on two networks has two entries with one ID. */
+export interface GateRelay {
+  /**
+   * Identifies the move by package and epoch. The connections that the kernel has recorded for a move are kept for as
+   * long as consecutive writes list its ID.
+   */
+  id: string;
+  /**
+   * The source node uses `tracking` and `forwarding`, and the destination node uses `armed` and `returning`.
+   *
+   * - `tracking`: The addresses are still held. The kernel records every TCP connection that uses them.
+   * - `forwarding`: The addresses are not held. IP packets for them that arrive in frames for `mac` are sent on to
+   *   `peerMac`, unless they came from there. An address that the previous write held may send for `RELAY_LINGER_MS`.
+   * - `armed`: The addresses are not held. The first frame from `peerMac` for an address lets that address send and
+   *   receive IP packets. ARP and neighbor advertisements stay blocked.
+   * - `returning`: The addresses are held, and the source node still has connections. It is used only with `drains`.
+   */
+  step: 'tracking' | 'forwarding' | 'armed' | 'returning';
+  /**
+   * Whether the source node keeps its established TCP connections (rules M5, M6). The source node accepts the segments
+   * of recorded connections, and forwards all other packets, even those from `peerMac`. The destination node accepts
+   * SYNs, whatever comes from `peerMac`, and the connections of either. It sends other TCP segments to `peerMac`.
+   */
+  drains: boolean;
+  addresses: string[];
+  nic: string;
+  /** The MAC address of `nic`. */
+  mac: string;
+  /** The MAC address of the other node's interface on this network. */
+  peerMac: string;
+}
+
+/** Asks about the TCP connections of a package that this node is about to drain, or is draining. */
+export interface DrainAction {
+  kind: 'drain-connections';
+  /** The ID of the move, as in `GateRelay`. */
+  relay: string;
+  addresses: string[];
+  /**
+   * `keep` makes the move's recorded connections match the sockets that are open on these addresses now. `reset`
+   * aborts those sockets, so that their clients get a TCP reset. Either is answered with `connections-counted`.
+   */
+  does: 'keep' | 'reset';
+}
+
+export type RelayInput =
+  /** Reports once after startup whether the kernel accepts the rules of a relay. `error` is null if it does. */
+  | { kind: 'relay-probed'; error: string | null }
+  /**
+   * The result of `drain-connections`. `count` is the number of connections that were open. If `error` is set, the
+   * sockets could not be listed, recorded or aborted, and `count` is 0.
+   */
+  | { kind: 'connections-counted'; relay: string; does: DrainAction['does']; count: number; error?: string };
