@@ -73,6 +73,7 @@ function packageSettings(one: Package, node: string): PrivilegedSetting[] {
     if (target.kind === 'command') add('a health check', target, [target.command], target.user);
     else if (target.kind !== 'tcp' && target.kind !== 'process') add('a health check', target, []);
   }
+  if (one.onDrain) add('the onDrain command', { command: one.onDrain }, [one.onDrain]);
   for (const job of one.copy ?? []) add('a copy job', job, job.when ? [job.ssh, job.when] : [job.ssh]);
   return settings;
 }

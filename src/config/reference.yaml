@@ -399,6 +399,21 @@ packages:
     givesWay: true
     resources:
       - { address: 10.77.0.101/24, net: public }
+  proxy:
+    nodes: [alpha, beta]
+    # drain: How long established TCP connections may stay on the old node after a planned move, from `1s` to `1h`. New
+    #   connections go to the new node at once. Connections that remain after this time are reset. An exclusive package
+    #   cannot be drained. baton 0.2.0 does not accept this key. Default: connections are not drained.
+    drain: 30s
+    # onDrain: A command that runs as root on the old node when a drain begins, for example to make a server close its
+    #   idle connections. It gets the environment variables `BATON_PACKAGE`, `BATON_NODE`, `BATON_TO` (the new node) and
+    #   `BATON_DRAIN_MS`, and may run for as long as `drain`. If it fails, baton logs the failure and the drain continues.
+    onDrain: [/usr/local/sbin/close-idle-connections]
+    # resetConnections: Whether baton resets the TCP connections that a failover or move has broken, so that their
+    #   clients reconnect at once instead of waiting for a timeout. baton 0.2.0 does not accept this key. Default: `true`.
+    resetConnections: true
+    resources:
+      - { address: 10.77.0.102/24, net: public }
 
 # port: The UDP port for heartbeats. If `console` is set, the nodes' web consoles also query each other on the TCP port
 #   with the same number. Default: `7789`.

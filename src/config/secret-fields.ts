@@ -134,10 +134,11 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
   checks: [CHECK_FIELDS],
   copy: [COPY_FIELDS],
   resources: [RESOURCE_FIELDS],
+  onDrain: 'program',
   drill: publicFields('every', 'within', 'notice', 'stay', 'days', 'hours', 'zone'),
   ...publicFields('nodes', 'failover', 'failback', 'enabled', 'onLeaseLoss', 'movesMax', 'movesWindow'),
   ...publicFields('stopAfterMoves', 'priority', 'weight', 'dependsOn', 'excludes', 'exclusive', 'answers'),
-  ...publicFields('onFailure', 'forceHalt', 'givesWay'),
+  ...publicFields('onFailure', 'forceHalt', 'givesWay', 'drain', 'resetConnections'),
 };
 
 const NET_FIELDS: SecrecyRulesByField = {

@@ -118,6 +118,7 @@ describe('a valid configuration file', () => {
       ['address', 'address', 'exec', 'systemd', 'script', 'service'],
       ['service', 'ocf', 'systemd', 'exec', 'exec', 'exec'],
       ['address'],
+      ['address'],
     ]);
     expect(
       readFileSync(path, 'utf8')

@@ -57,6 +57,7 @@ const PROGRAMS = [
 ].join(', ');
 const PACKAGE_KEYS = [
   'exclusive: false',
+  `drain: 30s, onDrain: ${COMMAND}`,
   `checks: [{ http: "http://127.0.0.1/?Hunter2" }, { http: "http://127.0.0.1/ping/Hunter2-f81d4f#Hunter2" }, { command: ${COMMAND} }]`,
   `copy: [{ path: /srv/www, when: ${COMMAND}, ssh: ${COMMAND} }]`,
 ].join(', ');

@@ -39,6 +39,7 @@ export function withoutSecrets(cluster: Cluster): Cluster {
   const packages = cluster.packages.map((one) => ({
     ...redactChecks(one),
     ...(one.copy && { copy: maskSecrets(one.copy, [COPY_FIELDS]) }),
+    ...(one.onDrain && redactCommands({ onDrain: one.onDrain })),
     resources: one.resources.map(redactResource),
   }));
   return {
@@ -216,6 +217,7 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
       if (target.kind === 'http') add(`a health check of ${one.name}`, secretsInUrls(target.url));
       if (target.kind === 'command') add(`a health check of ${one.name}`, inCommand(target.command));
     }
+    add(`the onDrain command of ${one.name}`, inCommand(one.onDrain));
     for (const { ssh, when } of one.copy ?? []) add(`a copy job of ${one.name}`, [ssh, when].flatMap(inCommand));
   }
   for (const to of cluster.notify) add(`${to.kind} notifications`, receiverPasswords(to));

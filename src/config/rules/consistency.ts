@@ -7,6 +7,7 @@ import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressIn
 import { checkPackageConstraints, indexPackages } from './package-constraints.js';
 import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix } from '../cluster.js';
 import { checkCopyJobs } from './copy-rules.js';
+import { checkDrainSettings } from './drain-rules.js';
 import { formatConfigDuration } from '../values/duration.js';
 import { checkEtcdOnFloatingAddress } from './etcd-hosts.js';
 import { checkFenceAgents } from './fence-parameters.js';
@@ -399,6 +400,7 @@ export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
     ...checkPackagePrograms(cluster),
     ...checkStorageSettings(cluster),
     ...checkCopyJobs(cluster),
+    ...checkDrainSettings(cluster),
     ...serialLines(cluster),
     ...checkFenceAgents(cluster),
     ...switches(cluster),

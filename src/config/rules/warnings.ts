@@ -1,6 +1,7 @@
 /** Produces the warnings of `baton check`: settings that are valid but probably do not do what was intended. */
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
+import { warnUnusableDrains } from './drain-rules.js';
 import { warnEtcdOnClusterNode } from './etcd-hosts.js';
 import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
 import type { ConfigFinding } from '../problem.js';
@@ -204,5 +205,6 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnMacAging(cluster),
     ...warnMacFollowWithoutStandby(cluster),
     ...findStorageWarnings(cluster),
+    ...warnUnusableDrains(cluster),
   ];
 }

@@ -9,6 +9,7 @@ import { copyJobSchema } from './copy-schema.js';
 import { drillPlanSchema } from './drill-schema.js';
 import { notificationSchema } from './notify-schema.js';
 import { joinWithOr } from '../problem.js';
+import { parseDuration } from '../values/duration.js';
 import { PROGRAM_KINDS, programSchemas } from './program-schema.js';
 import * as field from './value-schemas.js';
 import {
@@ -152,6 +153,11 @@ const resource = mapping(
     ),
   );
 
+const drainTime = field.parsedString('a duration from 1s to 1h, such as 30s', (text) => {
+  const ms = parseDuration(text);
+  return ms !== null && ms >= 1000 && ms <= 3_600_000 ? ms : null;
+});
+
 const pack = mapping({
   nodes: z.array(field.name, 'a list of nodes').min(1, 'at least one node'),
   failover: choice('configured-node', 'min-package-node', 'manual', 'never').default('configured-node'),
@@ -170,6 +176,9 @@ const pack = mapping({
   onFailure: choice('halt', 'kill').default('halt'),
   forceHalt: booleanValue.default(false),
   givesWay: booleanValue.default(false),
+  drain: drainTime.optional(),
+  onDrain: field.program.optional(),
+  resetConnections: booleanValue.default(true),
   checks: z.array(check, 'a list of checks such as [{ tcp: 80 }]').default([]),
   copy: z.array(copyJobSchema, 'a list such as [{ path: /srv/www }]').default([]),
   drill: drillPlanSchema.optional(),

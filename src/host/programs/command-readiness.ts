@@ -59,6 +59,8 @@ function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): C
     for (const { target } of one.checks ?? [])
       if (target.kind === 'command')
         commands.push({ owner: `a health check of package ${one.name}`, path: target.command[0]!, user: target.user });
+    if (one.onDrain)
+      commands.push({ owner: `the onDrain command of package ${one.name}`, path: one.onDrain[0]!, user: undefined });
     const programs = programsInStartOrder(one);
     // A program on the package's own storage exists only while that is mounted.
     const isOnOwnStorage = (path: string): boolean =>

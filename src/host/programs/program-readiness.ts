@@ -40,6 +40,7 @@ function checkCommandPermissions(one: Package): ProgramFinding[] {
     ...(one.checks ?? []).flatMap(({ target }) =>
       target.kind === 'command' && target.user === undefined ? target.command[0]! : [],
     ),
+    ...(one.onDrain?.slice(0, 1) ?? []),
   ];
   return [...new Set(paths)].flatMap((path): ProgramFinding[] => {
     const reason = whyProgramIsUnsafeToRun(path);

@@ -1,0 +1,40 @@
+/** Checks that a package with `drain` is one whose connections can stay on the old node during a planned move. */
+import type { Cluster, Package } from '../cluster.js';
+import type { ConfigFinding } from '../problem.js';
+
+export function checkDrainSettings({ packages }: Cluster): ConfigFinding[] {
+  return packages.flatMap(({ name, drainMs, onDrain, exclusive, resources }): ConfigFinding[] => {
+    const at = (key: string, text: string): ConfigFinding[] => [{ path: ['packages', name, key], atKey: true, text }];
+    if (drainMs === undefined)
+      return onDrain
+        ? at('onDrain', 'onDrain runs only when a drain begins; add the drain key, such as drain: 30s')
+        : [];
+    if (exclusive)
+      return at(
+        'drain',
+        `package ${name} is exclusive, so it cannot be drained, because both nodes serve clients during a drain; remove the drain key`,
+      );
+    if (resources.some(({ kind }) => kind === 'address')) return [];
+    return at('drain', `drain applies only to virtual IPs, and package ${name} has none; remove the key`);
+  });
+}
+
+/** Warns about settings with which a planned move falls back to stopping the package before starting it elsewhere. */
+export function warnUnusableDrains(cluster: Cluster): ConfigFinding[] {
+  return cluster.packages.flatMap((one): ConfigFinding[] => {
+    const reason = one.drainMs === undefined ? null : whyDrainIsUnusable(cluster, one);
+    if (reason === null) return [];
+    const text = `drain has no effect, because ${reason}`;
+    return [{ path: ['packages', one.name, 'drain'], atKey: true, text, hasNoEffect: true }];
+  });
+}
+
+function whyDrainIsUnusable({ fence, packages }: Cluster, { name, resources, dependsOn }: Package): string | null {
+  if (fence !== 'gate') return `it needs the nftables rules of fence: gate, and this cluster has fence: ${fence}`;
+  if (resources.some((resource) => resource.kind === 'address' && resource.mac !== undefined))
+    return `a virtual IP of package ${name} has its own MAC address, which only one node can use at a time; remove the mac key or the drain key`;
+  const dependent = packages.find((other) => other.dependsOn.includes(name));
+  const [upper, lower] = dependent ? [dependent.name, name] : [name, dependsOn[0]];
+  if (lower === undefined) return null;
+  return `package ${upper} depends on package ${lower}, so they stop before they move; merge them into one package, or remove the drain key`;
+}
