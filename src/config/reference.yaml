@@ -407,10 +407,11 @@ packages:
     drain: 30s
     # onDrain: A command that runs as root on the old node when a drain begins, for example to make a server close its
     #   idle connections. It gets the environment variables `BATON_PACKAGE`, `BATON_NODE`, `BATON_TO` (the new node) and
-    #   `BATON_DRAIN_MS`, and may run for as long as `drain`. If it fails, baton logs the failure and the drain continues.
+    #   `BATON_DRAIN_MS`, and may run for as long as `drain`. If it fails, baton logs that and the drain continues.
     onDrain: [/usr/local/sbin/close-idle-connections]
     # resetConnections: Whether baton resets the TCP connections that a failover or move has broken, so that their
-    #   clients reconnect at once instead of waiting for a timeout. baton 0.2.0 does not accept this key. Default: `true`.
+    #   clients reconnect at once instead of waiting for a timeout. baton 0.2.0 does not accept this key.
+    #   Default: `true`.
     resetConnections: true
     resources:
       - { address: 10.77.0.102/24, net: public }
