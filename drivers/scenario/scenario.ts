@@ -21,6 +21,25 @@ const client = z.strictObject({
   /** The addresses to which the client keeps a TCP connection open, echoing a line every 10 ms. */
   tcp: z.array(z.string()).default([]),
   /**
+   * The addresses to which the client sends a request every 4 ms, which the server answers within 40 ms. It works only
+   * in the simulator.
+   */
+  requests: z.array(z.string()).optional(),
+  /**
+   * Groups of `count` TCP connections to the address `to`, which only the node that accepted them can serve. Each sends
+   * a segment at the interval `every`, closes after at most `lasts`, and is then replaced. It works only in the simulator.
+   */
+  sessions: z
+    .array(
+      z.strictObject({
+        to: z.string(),
+        count: z.number().int().min(1).max(1000).default(1),
+        every: duration.refine((ms) => ms > 0, 'a duration above zero').optional(),
+        lasts: duration.optional(),
+      }),
+    )
+    .optional(),
+  /**
    * Whether the client's neighbor cache never revalidates entries, so that it learns a new MAC only from an
    * announcement.
    */
@@ -106,6 +125,8 @@ const topology = z.strictObject({
   masquerading: z.array(name).optional(),
   /** The nodes whose kernel has no egress hook for packet sockets (before 5.16). It works only in the simulator. */
   oldKernels: z.array(name).optional(),
+  /** The nodes whose kernel refuses the rules of relayed moves. It works only in the simulator. */
+  noRelays: z.array(name).optional(),
   /**
    * A multicast stream: a receiver on the node joins the group on its primary NIC, and a client sends to the group
    * every 20 ms.

@@ -8,6 +8,7 @@ import { ipFamily } from '../../src/core/wire/ip.js';
 import { decodeNdp } from '../../src/core/wire/ndp.js';
 import type { Ms } from '../../src/core/input.js';
 import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } from '../lab.js';
+import type { ClientLoad } from './client-load.js';
 import { PeriodicRequester } from './periodic-requester.js';
 import { Host } from './host.js';
 import type { Nic } from './nic.js';
@@ -29,6 +30,8 @@ export class Client {
   readonly probes: SimulatedClientProber[] = [];
   readonly connections: SimulatedTcpConnection[] = [];
   readonly announcements: ObservedAnnouncement[] = [];
+  /** The client's requests and sessions. It is null if the scenario gives it none. */
+  load: ClientLoad | null = null;
 
   constructor(world: SimulationEnvironment, name: string, stuck: boolean) {
     this.host = new Host(world, name, stuck);
@@ -84,7 +87,7 @@ export class Client {
 function createEchoRequest(host: Host, address: string): (trace: PacketTrace) => void {
   return (trace) => {
     if (host.owns(address)) {
-      if (host.gate.allowsAddress(address)) trace.answered();
+      if (host.gate.acceptsNewTraffic(address)) trace.answered();
       return;
     }
     const route = host.routes.lookup(address);

@@ -227,6 +227,7 @@ export class SimulatorDriver implements Driver {
     });
     this.#observe(this.#watched);
     this.#pollCarriers();
+    if (this.#gate) this.#deliverSoon(this.#gate.probeRelays());
     host.world.clock.after(timing.pollMs, () => this.#count());
   }
 
@@ -267,6 +268,9 @@ export class SimulatorDriver implements Driver {
           break;
         case 'write-gate':
           this.#writeGate(action);
+          break;
+        case 'drain-connections':
+          this.#gate?.drain(action, (input) => this.#deliver(input));
           break;
         case 'ask-arbiter':
           this.#ask(action);

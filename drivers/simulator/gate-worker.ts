@@ -5,6 +5,7 @@
  */
 import type { Action } from '../../src/core/action.js';
 import type { GateOutcome, Ms } from '../../src/core/input.js';
+import type { DrainAction, RelayInput } from '../../src/core/relay.js';
 import { generateGateTransactions, type GateTransactionResult, type GateTransaction } from '../gate-write.js';
 import type { Host } from './host.js';
 import type { Random } from './random.js';
@@ -20,6 +21,9 @@ const CONTENDED_COMMIT_MS = { from: 5, to: 60 };
 const LOCK_CONTENTION_CHANCE = 0.003;
 /** The delay between a flush of the nftables rules and the notification about it. */
 const NOTICE_MS = { from: 0.3, to: 3 };
+/** The time that it takes to list the sockets of a package and to record or abort them. */
+const DRAIN_MS = { from: 0.3, to: 3 };
+const UNSUPPORTED = 'Operation not supported';
 
 export interface GateWorkerOptions {
   host: Host;
@@ -87,6 +91,22 @@ export class SimulatedGateWorker {
     if (!this.#busy) this.#next();
   }
 
+  /** Reports whether the kernel accepts the rules of relayed moves. */
+  probeRelays(): RelayInput {
+    return { kind: 'relay-probed', error: this.#options.host.gate.canRelay ? null : UNSUPPORTED };
+  }
+
+  /** Records or aborts the connections of a package that is being drained, and reports how many were open. */
+  drain({ relay, addresses, does }: DrainAction, counted: (input: RelayInput) => void): void {
+    const { gate, sockets } = this.#options.host;
+    this.#after(DRAIN_MS, () => {
+      const open = sockets.on(addresses);
+      if (does === 'keep') gate.recordConnections(relay, open);
+      else for (const connection of open) sockets.abort(connection);
+      counted({ kind: 'connections-counted', relay, does, count: open.length });
+    });
+  }
+
   freeze(): void {
     this.#frozen++;
   }
@@ -138,6 +158,7 @@ export class SimulatedGateWorker {
         () => this.#transact(step.value),
         (done) => {
           if (done === 'missing') answer(MISSING);
+          else if (typeof done === 'object') answer(done);
           // The write came too late, because its token has expired. The Linux driver retries immediately, whereas the
           // simulator reports each refusal to the node, which requests a new write.
           else if (done === 'token-over') answer({ ok: false, why: 'late' });
@@ -148,13 +169,15 @@ export class SimulatedGateWorker {
     else transact();
   }
 
-  #transact(asked: GateTransaction): GateTransactionResult | 'missing' {
-    const { gate } = this.#options.host;
+  #transact(asked: GateTransaction): GateTransactionResult | 'missing' | GateOutcome {
+    const { gate, nics } = this.#options.host;
     switch (asked.do) {
       case 'arm':
         return gate.arm(++this.#key, asked.forMs);
       case 'act':
-        return this.#done(gate.open(this.#key, asked.held, asked.forMs));
+        if (asked.relays.length > 0 && !gate.canRelay) return { ok: false, why: 'failed', text: UNSUPPORTED };
+        if (asked.relays.some(({ nic }) => !nics.has(nic))) return { ok: false, why: 'failed', text: 'No such device' };
+        return this.#done(gate.open(this.#key, asked.held, asked.forMs, asked.relays));
       case 'close':
         return this.#done(gate.close([]));
       case 'expire':

@@ -6,18 +6,21 @@
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERNET_HEADER_LENGTH } from '../../src/core/wire/ethernet.js';
 import { formatIp, readIpv4 } from '../../src/core/wire/ip.js';
 import type { Ms } from '../../src/core/input.js';
+import type { GateRelay } from '../../src/core/relay.js';
 import type { Timer } from './clock.js';
+import { SimulatedRelayRules } from './gate-relays.js';
 import type { HostClock } from './host-clock.js';
 import type { Random } from './random.js';
-import type { SimulationEnvironment } from './wire.js';
+import type { Frame, Packet, SimulationEnvironment } from './wire.js';
 
 /**
  * How much longer than its timeout a set element can live, because the kernel counts in jiffies and removes expired
  * elements lazily.
  */
-const EXPIRY_LATE_MS = { from: 0, to: 8 };
+export const EXPIRY_LATE_MS = { from: 0, to: 8 };
 /** The tolerance for rounding errors that a drifting clock causes. */
 const ROUNDING_MS: Ms = 1e-3;
+const NO_RELAYS: readonly GateRelay[] = [];
 const ARP_SENDER_AT = ETHERNET_HEADER_LENGTH + 14;
 const ICMP6_AT = ETHERNET_HEADER_LENGTH + 40;
 const NEIGHBOUR_ADVERTISEMENT = 136;
@@ -28,6 +31,9 @@ export class SimulatedFirewallGate {
   onFlushed: () => void = () => {};
   /** Whether the nftables rules also filter frames sent from packet sockets, which needs kernel 5.16. */
   egress = true;
+  /** Whether the kernel accepts the rules of relayed moves. */
+  canRelay = true;
+  readonly #relayRules = new SimulatedRelayRules(() => this.#world.changed());
   readonly #world: SimulationEnvironment;
   readonly #clock: HostClock;
   readonly #random: Random;
@@ -60,7 +66,49 @@ export class SimulatedFirewallGate {
     return this.isInstalled && this.#clock.now < this.#leaseEnd;
   }
 
-  /** Returns whether packets to and from this local address may pass. */
+  /** The relayed moves whose rules are in effect. There are none without a lease. */
+  get relays(): readonly GateRelay[] {
+    const { relays } = this.#relayRules;
+    return relays.length > 0 && this.isOpen() ? relays : NO_RELAYS;
+  }
+
+  /** Returns whether the address may receive new traffic, because it is held or a relay has opened it. */
+  acceptsNewTraffic(address: string): boolean {
+    return this.allowsAddress(address) || (this.relays.length > 0 && this.#relayRules.isOpened(address));
+  }
+
+  /** Returns whether the host is draining the address and may still serve the connection (rule M5). */
+  keepsConnection(address: string, connection: string | undefined): boolean {
+    return this.relays.length > 0 && this.#relayRules.keeps(address, connection);
+  }
+
+  /** Applies the ingress rules. Returns the relay whose peer must get the packet, or null if it stays on this host. */
+  relayFor(nic: string, frame: Frame, packet: Packet): GateRelay | null {
+    return this.relays.length > 0 ? this.#relayRules.ingress(nic, frame, packet) : null;
+  }
+
+  allowsInput({ destination, segment }: Packet): boolean {
+    return this.acceptsNewTraffic(destination) || this.keepsConnection(destination, segment?.connection);
+  }
+
+  /** Applies the output rules, and returns whether the packet may be sent. */
+  passesOutput(packet: Packet): boolean {
+    const { source, segment } = packet;
+    if (this.relays.length === 0) return this.allowsAddress(source);
+    this.#relayRules.track(packet);
+    return (
+      this.acceptsNewTraffic(source) ||
+      this.#relayRules.isLingering(source, this.#clock.now) ||
+      this.keepsConnection(source, segment?.connection)
+    );
+  }
+
+  /** Replaces the recorded connections of a relayed move. */
+  recordConnections(id: string, connections: readonly string[]): void {
+    this.#relayRules.record(id, connections);
+  }
+
+  /** Returns whether all traffic of this local address may pass, including ARP and neighbor discovery. */
   allowsAddress(address: string): boolean {
     if (this.#floating === null || !this.#floating.has(address)) return true;
     return this.#held.has(address) && this.#clock.now < this.#leaseEnd;
@@ -113,6 +161,7 @@ export class SimulatedFirewallGate {
   /** Discards all gate state, as when the kernel goes down. */
   forget(): void {
     this.#floating = null;
+    this.#writeRelays(NO_RELAYS);
     this.#held = new Set();
     this.#leaseEnd = -Infinity;
     this.#token = null;
@@ -133,18 +182,24 @@ export class SimulatedFirewallGate {
    * Rule G4: allows the `held` addresses for `forMs` from now, in one transaction that fails as a whole if the token
    * from `arm` has expired.
    */
-  open(key: number, held: readonly string[], forMs: Ms): 'done' | 'token-over' | 'missing' {
+  open(key: number, held: readonly string[], forMs: Ms, relays = NO_RELAYS): 'done' | 'token-over' | 'missing' {
     if (!this.isInstalled) return 'missing';
     if (this.#token?.key !== key || this.#clock.now >= this.#token.end) return 'token-over';
     this.#token = null;
+    this.#writeRelays(relays);
     this.#write(held, this.#clock.now + forMs + this.#lateMs());
     return 'done';
   }
 
   close(held: readonly string[]): 'done' | 'missing' {
     if (!this.isInstalled) return 'missing';
+    this.#writeRelays(NO_RELAYS);
     this.#write(held, -Infinity);
     return 'done';
+  }
+
+  #writeRelays(relays: readonly GateRelay[]): void {
+    this.#relayRules.write(relays, this.#held, () => this.#clock.now + this.#lateMs());
   }
 
   #write(held: readonly string[], leaseEnd: Ms): void {

@@ -18,8 +18,9 @@ import { isLinkLocal } from './prefix.js';
 import type { Random } from './random.js';
 import { Routes } from './routes.js';
 import { SimulatedCheckedServices } from './services.js';
+import { SimulatedSockets } from './sockets.js';
 import { Sysctls } from './sysctls.js';
-import type { Datagram, Frame, Packet, SimulationEnvironment } from './wire.js';
+import { HOPS_MAX, type Datagram, type Frame, type Packet, type Segment, type SimulationEnvironment } from './wire.js';
 import { SimulatedWatchdog } from './watchdog.js';
 
 export class Host {
@@ -34,6 +35,9 @@ export class Host {
   readonly gate: SimulatedFirewallGate;
   readonly keeper: SimulatedKeeper;
   readonly watchdog: SimulatedWatchdog;
+  readonly sockets = new SimulatedSockets((packet) => {
+    if (this.owns(packet.source)) this.send(packet);
+  });
   /** The source MACs whose frames do not reach this host. */
   readonly deafTo = new Map<string, number>();
   /** The UDP port that the host's firewall blocks for incoming traffic, if any. */
@@ -64,6 +68,8 @@ export class Host {
   /** Called when the host's boot scripts have finished. */
   onBooted: () => void = () => {};
   onDatagram: (packet: Packet) => void = () => {};
+  /** Called when a server's TCP segment arrives for a connection that this host has opened. */
+  onSegment: (segment: Segment) => void = () => {};
   /** Called when a UDP datagram for an address of this host arrives on the given NIC. */
   onUdp: (nic: string, datagram: Datagram) => void = () => {};
   #nextIfindex = 2;
@@ -93,6 +99,7 @@ export class Host {
     this.powered = false;
     this.boot++;
     this.gate.forget();
+    this.sockets.clear();
     this.keeper.powerOff();
     this.watchdog.disarm();
     for (const nic of [...this.nics.values()]) {
@@ -255,7 +262,7 @@ export class Host {
       return;
     }
     if (frame.packet) {
-      this.#arrive(nic, frame.packet);
+      if (!this.#relay(nic, frame, frame.packet)) this.#arrive(nic, frame.packet);
       return;
     }
     this.neighbours.receive(nic, frame);
@@ -309,7 +316,19 @@ export class Host {
   }
 
   #transmit(nic: Nic, destination: string, packet: Packet): void {
-    if (this.gate.allowsAddress(packet.source)) this.#emit(nic, destination, packet);
+    if (!this.gate.passesOutput(packet)) return;
+    this.world.onTraffic?.({ kind: 'sent', host: this.name, packet });
+    this.#emit(nic, destination, packet);
+  }
+
+  /** Sends the frame on to the other node of a relayed move if the gate's rules say so, and returns whether they did. */
+  #relay(nic: Nic, frame: Frame, packet: Packet): boolean {
+    const relay = this.gate.relayFor(nic.name, frame, packet);
+    if (relay === null) return false;
+    const relayed = (frame.relayed ?? 0) + 1;
+    if (relayed > HOPS_MAX) this.world.onTraffic?.({ kind: 'looped', host: this.name, packet });
+    else nic.transmit({ ...frame, source: relay.mac, destination: relay.peerMac, relayed });
+    return true;
   }
 
   #emit(nic: Nic, destination: string, packet: Packet): void {
@@ -326,14 +345,24 @@ export class Host {
       if (this.masquerades) this.#forward(packet);
       return;
     }
-    if (!this.gate.allowsAddress(packet.destination)) return;
+    if (!this.gate.allowsInput(packet)) return;
+    this.world.onTraffic?.({ kind: 'accepted', host: this.name, packet });
+    if (packet.segment) {
+      if (packet.segment.isFromServer) this.onSegment(packet.segment);
+      else this.sockets.receive(packet, packet.segment);
+      return;
+    }
     if (packet.what === 'echo-answer') {
       if (packet.masked?.by === this.name) this.#forward({ ...packet, destination: packet.masked.source });
       else packet.trace.answered();
       return;
     }
     const answer: Packet = { ...packet, source: packet.destination, destination: packet.source, what: 'echo-answer' };
-    this.send(answer, undefined, nic);
+    if (packet.serviceMs === undefined) this.send(answer, undefined, nic);
+    else
+      this.world.clock.after(packet.serviceMs, () => {
+        if (this.owns(answer.source)) this.send(answer);
+      });
   }
 
   /**

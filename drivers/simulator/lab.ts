@@ -28,6 +28,7 @@ import type {
 } from '../lab.js';
 import { isConfiguredRoute, parseRoute, formatRoute } from '../route-text.js';
 import { CLIENT_NIC, SimulatedClientProber, type Client } from './client.js';
+import { ClientLoad } from './client-load.js';
 import { ScenarioConfigFiles } from './cluster-files.js';
 import { Daemon, type DaemonOptions } from './daemon.js';
 import { injectFault } from './faults.js';
@@ -87,6 +88,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   #zero: Ms = 0;
   #disturbedUntil: Ms = 0;
   #disturbances = 0;
+  #failedUntil: Ms = -Infinity;
   #recordings: SimulatedFlightRecordings | null = null;
   readonly #options: SimulatorOptions;
   #scenario: Scenario | null = null;
@@ -257,7 +259,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   }
 
   begin(): void {
-    const { world, clients } = this.#network;
+    const { world, clients, hosts } = this.#network;
     // Align the start so that probes are sent at whole milliseconds of scenario time.
     world.clock.runUntil(Math.ceil(world.clock.now));
     this.#zero = world.clock.now;
@@ -265,6 +267,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       const planned = this.#scenario!.topology.clients[name]!;
       for (const address of planned.probes) client.probe(address);
       for (const address of planned.tcp) client.connect(address);
+      if (planned.requests ?? planned.sessions) client.load = new ClientLoad(client.host, hosts);
+      for (const address of planned.requests ?? []) client.load?.request(address);
+      for (const plan of planned.sessions ?? []) client.load?.keepOpen(plan);
     }
     const { multicast, asking } = this.#scenario!.topology;
     for (const [node, addresses] of Object.entries(asking))
@@ -285,6 +290,11 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     return this.#healing.size > 0 ? Infinity : this.#disturbedUntil;
   }
 
+  /** Returns the same as `calmSince`, but does not count clock drift or a daemon's orderly stop as a fault. */
+  faultFreeSince(): Ms {
+    return this.activeFaults.every(isHarmless) ? this.#failedUntil : Infinity;
+  }
+
   /** The faults that are active and have yet to be healed. */
   get activeFaults(): readonly Fault[] {
     return [...this.#healing.values()].map(({ fault }) => fault);
@@ -295,8 +305,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     return this.#disturbances;
   }
 
-  #disturb(forMs: Ms): void {
+  #disturb(forMs: Ms, isFailure = true): void {
     this.#disturbances++;
+    if (isFailure) this.#failedUntil = Math.max(this.#failedUntil, this.#network.world.clock.now + forMs);
     this.#disturbedUntil = Math.max(this.#disturbedUntil, this.#network.world.clock.now + forMs);
   }
 
@@ -305,7 +316,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     if (this.#healing.has(key))
       throw new Error(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
     this.#note('world', `fault ${key}`);
-    this.#disturb(faultDurationMs(fault));
+    this.#disturb(faultDurationMs(fault), !isHarmless(fault));
     const heal = injectFault(this.#network, fault);
     if (heal) this.#healing.set(key, { fault, heal });
   }
@@ -506,6 +517,10 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     if (!daemon) throw new Error(`the topology has no node "${name}"`);
     return daemon;
   }
+}
+
+function isHarmless({ fault }: Fault): boolean {
+  return fault === 'drift' || fault === 'stop';
 }
 
 /** Returns the duration of a fault that ends by itself. */

@@ -78,6 +78,7 @@ function createNode(network: Network, scenario: Scenario, cluster: Cluster, name
   const host = new Host(network.world, name);
   host.masquerades = scenario.topology.masquerading?.includes(name) === true;
   host.gate.egress = scenario.topology.oldKernels?.includes(name) !== true;
+  host.gate.canRelay = scenario.topology.noRelays?.includes(name) !== true;
   network.hosts.set(name, host);
   const own = lags[name] ?? {};
   const ports = Object.values(own).flatMap((lag) => lag.ports);

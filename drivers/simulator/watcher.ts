@@ -122,7 +122,7 @@ export class AddressOwnerWatcher {
  * recover at any time. A fenced switch port does not, because it reopens only on command.
  */
 function answers(host: Host, address: string): boolean {
-  if (!host.powered || !host.gate.allowsAddress(address)) return false;
+  if (!host.powered || !host.gate.acceptsNewTraffic(address)) return false;
   for (const nic of host.nics.values()) if (nic.admin && nic.has(address) && cableOf(nic)?.closed !== true) return true;
   return false;
 }

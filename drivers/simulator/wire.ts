@@ -17,11 +17,31 @@ export interface Packet {
   family: 4 | 6;
   source: string;
   destination: string;
-  what: 'echo' | 'echo-answer' | 'datagram';
+  what: 'echo' | 'echo-answer' | 'datagram' | 'segment';
+  segment?: Segment;
+  /** The time that the server needs to answer an echo request. If it is absent, the answer is immediate. */
+  serviceMs?: Ms;
   trace: PacketTrace;
   /** The host that applied source NAT to the packet, and the original source. The reply is routed back with this. */
   masked?: { by: string; source: string };
 }
+
+/** A TCP segment. A server acknowledges a segment by answering with the same flag. */
+export interface Segment {
+  /** Identifies the connection by its client and port. */
+  connection: string;
+  flag: 'syn' | 'data' | 'fin' | 'rst';
+  isFromServer: boolean;
+}
+
+/** Something that happened to application traffic. */
+export type TrafficEvent =
+  /** A packet has passed a host's gate, on its way in or out, or has been forwarded between two hosts over and over. */
+  | { kind: 'accepted' | 'sent' | 'looped'; host: string; packet: Packet }
+  /** A client got no answer to a request or a SYN. */
+  | { kind: 'lost'; address: string; sentAt: Ms }
+  /** A client received a reset for a connection that it had established with `server`. */
+  | { kind: 'reset'; address: string; connection: string; server: string; openedAt: Ms };
 
 /** Records what a packet and its reply encountered on their path. */
 export interface PacketTrace {
@@ -56,6 +76,8 @@ export interface Frame {
   bytes: Uint8Array;
   packet?: Packet;
   datagram?: Datagram;
+  /** The number of times that the rules of a relayed move have forwarded the packet. */
+  relayed?: number;
   /** The decoded payload, cached so that it is parsed only once for all receivers. */
   arp?: ReturnType<typeof decodeArp>;
   ndp?: ReturnType<typeof decodeNdp>;
@@ -76,6 +98,7 @@ export class SimulationEnvironment {
   onSent: ((host: string, nic: string, cable: object, frame: Frame) => void) | null = null;
   /** Called when a kernel table or a NIC of the host changes, whether or not its kernel has noticed. */
   onTouched: ((host: string) => void) | null = null;
+  onTraffic: ((event: TrafficEvent) => void) | null = null;
   readonly #changed: (() => void)[] = [];
 
   constructor(seed: number) {
