@@ -30,6 +30,8 @@ import { RevisionStoredByQuorumInvariant } from './stored-revision.js';
 import { ConflictDetectedInvariant } from './conflict-detected.js';
 import { StrayProgramHandledInvariant } from './stray-instance.js';
 import { TimelyNicFailoverInvariant } from './timely-nic-failover.js';
+import { ConnectionOwnerInvariant } from './connection-owner.js';
+import { LosslessMoveInvariant } from './lossless-move.js';
 import { HitlessReconfigurationInvariant } from './hitless-reconfiguration.js';
 
 export interface InvariantOptions {
@@ -87,6 +89,8 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
     new MacOnOnePortInvariant(facts),
     new TimelyNicFailoverInvariant(facts, lab),
     new PlannedMoveInvariant(facts),
+    new ConnectionOwnerInvariant(facts, lab),
+    new LosslessMoveInvariant(facts, lab),
     new HealthCheckFailoverInvariant(facts, lab),
     new FailoverBackOffInvariant(facts),
     ...(facts.cluster.packages.some(hasRequiredCheck) ? [new RequiredCheckInvariant(facts, lab)] : []),

@@ -59,7 +59,7 @@ export class HitlessRestartInvariant implements Invariant {
       this.#kept.delete(key);
       const floating = findFloatingAddress(machine.cluster, address);
       if (!floating || input.durable === null || !host.gateStands || host.leaseLeftMs <= ROUNDING_MS) continue;
-      if (!this.#facts.answering(address).includes(node)) continue;
+      if (!this.#facts.answering(address).includes(node) || !host.lets(address)) continue;
       // Skip an address that another program added while no daemon ran, because baton removes it and adds it again if
       // it belongs there.
       if (!this.#owns(node, address, ({ protocol }) => protocol === BATON_ADDRESS_PROTOCOL)) continue;

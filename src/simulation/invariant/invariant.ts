@@ -8,10 +8,12 @@
  */
 import type { MacLocationInterval } from '../../../drivers/lab.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Address, Input, Ms, Route } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
+import type { GateRelay } from '../../core/relay.js';
 import type { JournalEntry } from '../../core/status.js';
 
 /** The rule number of an invariant, such as `S1`. */
@@ -50,6 +52,8 @@ export interface ActualHostState {
   readonly leaseLeftMs: Ms;
   /** Returns whether the gate (baton's nftables rules) allows traffic for the address. */
   lets(address: string): boolean;
+  /** The relayed moves whose rules are in effect in the gate. There are none without a lease. */
+  readonly relays: readonly GateRelay[];
   nics(): Iterable<ActualNicState>;
   /** Returns the host's routes. An unchanged list has the same objects in the same order. */
   routes(): readonly Route[];
@@ -110,6 +114,8 @@ export interface Invariant {
   spoken?(host: string, bytes: Uint8Array): void;
   /** Called when frames from a MAC leave a different NIC than before. */
   macMoved?(from: MacLocationInterval, to: MacLocationInterval): void;
+  /** Called for each packet that passes a gate, and when a client notices a loss or a reset. Recordings have none. */
+  traffic?(event: TrafficEvent): void;
   /** Activates an invariant that holds only from a certain time, which the caller knows. */
   arm?(): void;
   /** Called at the end, when all faults are healed and the cluster is in a steady state. */
@@ -135,6 +141,7 @@ export class InvariantSet {
       made: having('made'),
       spoken: having('spoken'),
       macMoved: having('macMoved'),
+      traffic: having('traffic'),
       arm: having('arm'),
       ended: having('ended'),
     };
@@ -171,6 +178,10 @@ export class InvariantSet {
 
   macMoved(from: MacLocationInterval, to: MacLocationInterval): void {
     for (const one of this.#by.macMoved) one.macMoved!(from, to);
+  }
+
+  traffic(event: TrafficEvent): void {
+    for (const one of this.#by.traffic) one.traffic!(event);
   }
 
   arm(): void {

@@ -26,6 +26,7 @@ interface StoredVoters {
 
 /**
  * Rule S2: a node without quorum stops answering within its lease, even if its daemon is frozen or dead.
+ * The same holds for everything that a relayed move permits: forwarding, being armed, lingering and draining.
  * A node counts as having quorum if, within that time, it was linked to a node (possibly itself) that was linked to a
  * quorum of the voters on that node's disk. The links need not be simultaneous. Two nodes, or a node and the arbiter,
  * are linked if they were connected and each was running at some point in that time, because messages to a frozen
@@ -142,11 +143,22 @@ export class NoQuorumNoServiceInvariant implements Invariant {
     if (!network.hosts.get(name)!.gate.isInstalled || this.#facts.now() < (this.#restarts.get(name)?.until ?? 0))
       return;
     const served = watcher.addresses.filter((address) => watcher.answering(address).includes(name));
-    if (served.length === 0 || this.#storedVoters.get(name)!.at(-1)!.isKept || this.#wasQuorate(name, since)) return;
+    const { relays } = this.#facts.host(name);
+    if (
+      served.length + relays.length === 0 ||
+      this.#storedVoters.get(name)!.at(-1)!.isKept ||
+      this.#wasQuorate(name, since)
+    )
+      return;
     for (const address of served)
       this.#facts.violated(
         'S2',
         `${name} still answers for ${address} after ${this.#timeoutMs.get(name)!} ms without quorum`,
+      );
+    for (const { step, addresses } of relays)
+      this.#facts.violated(
+        'S2',
+        `${name} still relays ${addresses.join(', ')} (step ${step}) after ${this.#timeoutMs.get(name)!} ms without quorum`,
       );
   }
 

@@ -7,6 +7,7 @@ import { isProgram, packagesWithPrograms, maxMoveDelayFromProgramsMs } from '../
 import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
 import type { TrackedProgramRun } from '../../core/takeover/program/state.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import { relaySource } from './scripts-exclusive.js';
 
 /** The time after the last fault by which every node knows what it may run, in units of `nodeTimeout`. */
 const SETTLED_TIMEOUTS = 5;
@@ -23,7 +24,8 @@ const mayOverlap = (run: ProgramRun, other: ProgramRun): boolean =>
  * Checks rule S11 against the commands that the process supervisors actually run. A package runs one command at a time,
  * except for probes and the monitors of different programs. Programs start in order, each only after it was stopped,
  * and stop in reverse order. The package's addresses are unblocked once they run. With no fault active, no program
- * starts while the package has a process on another node. Rule L6: no program is restarted more often than configured.
+ * starts while the package has a process on another node, except on the source node of a drain. Rule L6: no program is
+ * restarted more often than configured.
  */
 export class ProgramOrderInvariant implements Invariant {
   readonly name = 'S11';
@@ -57,7 +59,11 @@ export class ProgramOrderInvariant implements Invariant {
     // whether they run instead of stopping them.
     if (input.kind === 'started' && input.runs === undefined)
       for (const key of this.#notStopped) if (key.startsWith(`${node} `)) this.#notStopped.delete(key);
-    for (const action of actions) if (action.kind === 'write-gate') this.#open(node, action.held);
+    for (const action of actions) {
+      if (action.kind !== 'write-gate') continue;
+      const armed = (action.relays ?? []).flatMap(({ step, addresses }) => (step === 'armed' ? addresses : []));
+      this.#open(node, [...action.held, ...armed]);
+    }
   }
 
   #open(node: string, held: readonly string[]): void {
@@ -106,12 +112,13 @@ export class ProgramOrderInvariant implements Invariant {
     if (this.#notStopped.has(key) || living.some(({ program }) => program === run.program))
       wrong('before the program was stopped');
     if (run.kind !== 'service') this.#notStopped.add(key);
-    const { packages } = this.#lab.network.daemons.get(node)!.node!.cluster;
-    const one = packages.find(({ name }) => name === run.package)!;
+    const machine = this.#lab.network.daemons.get(node)!.node!;
+    const one = machine.cluster.packages.find(({ name }) => name === run.package)!;
     const inOrder = one.resources.filter(isProgram).sort((a, b) => Number(a.deferred) - Number(b.deferred));
     if (inOrder[others.filter(({ does }) => does === 'start').length]?.id !== run.program) wrong('in the wrong order');
+    const draining = one.drainMs === undefined ? undefined : relaySource(machine, one.name);
     const otherNode = this.#facts.nodes.find(
-      (other) => other !== node && this.#keeper(other).runningPrograms(one.name).length > 0,
+      (other) => other !== node && other !== draining && this.#keeper(other).runningPrograms(one.name).length > 0,
     );
     // Exclusive packages are exempt here, because a node that is cut off from the storage keeps its mount. Rule S14 (no
     // disk is mounted on two nodes) covers them.

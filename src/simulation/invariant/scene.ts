@@ -41,6 +41,10 @@ class SimulatedHost implements ActualHostState {
     return this.#host.gate.allowsAddress(address);
   }
 
+  get relays(): ActualHostState['relays'] {
+    return this.#host.gate.relays;
+  }
+
   nics(): ReturnType<ActualHostState['nics']> {
     return this.#host.nics.values();
   }
@@ -83,6 +87,7 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
       if (this.#hosts.has(name)) this.#touched.add(name);
     };
     world.onSpoken = (host, bytes) => invariants.spoken(host, bytes);
+    world.onTraffic = (event) => invariants.traffic(event);
     lab.ports.onMoved = (from, to) => invariants.macMoved(from, to);
     lab.watcher.onLooked = () => this.#changed();
     lab.witness = {

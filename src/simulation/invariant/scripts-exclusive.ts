@@ -21,6 +21,18 @@ const NEXT: Readonly<Record<JobState, readonly JobState[]>> = {
   halting: ['halted'],
 };
 
+function isExclusive({ packages }: Cluster, name: string): boolean {
+  return packages.some((one) => one.name === name && one.exclusive);
+}
+
+/** Returns the node from which the package is being relayed to this one, or undefined if there is no such move. */
+export function relaySource({ cluster, options, state }: Node, name: string): string | undefined {
+  const { node, giver } = state.membership.record.document?.placements[name] ?? {};
+  return node === options.node && giver !== undefined && 'relay' in giver && !isExclusive(cluster, name)
+    ? giver.node
+    : undefined;
+}
+
 /**
  * Rule S11: a package runs one script at a time, and starts only after its stop or the end of the lease, and after
  * fencing if that is configured. `programs-in-order.ts` checks program commands, and this class checks package states
@@ -96,7 +108,10 @@ export class OneScriptAtATimeInvariant implements Invariant {
     const is = to as JobState;
     if (from !== undefined && from !== was)
       this.#facts.violated('S11', `${node} logged that package ${name} had been ${from}, but it had been ${was}`);
-    if (was !== is && !NEXT[was].includes(is))
+    // The source node of a relayed move keeps its addresses and programs while it is `halting`, so the package can resume.
+    const resumes =
+      was === 'halting' && is === 'suspended' && cause === 'resumed' && !isExclusive(machine.cluster, name);
+    if (was !== is && !NEXT[was].includes(is) && !resumes)
       this.#facts.violated(
         'S11',
         `package ${name} on ${node} made a forbidden transition from ${was} to ${is} (${cause})`,
@@ -115,9 +130,10 @@ export class OneScriptAtATimeInvariant implements Invariant {
   /**
    * Checks that the node may start the package. It skips an address that a configuration change has put on hold until
    * its previous owner releases it (rule F4). If such an address is served too early, the check for two owners (rule
-   * S1) reports it.
+   * S1) reports it. The same check covers the source node of a relayed move, which serves while this node starts.
    */
-  #mayStart(node: string, name: string, { cluster, state }: Node): void {
+  #mayStart(node: string, name: string, machine: Node): void {
+    const { cluster, state } = machine;
     const { nodes } = this.#facts;
     const barred = state.membership.record.document?.file?.barred ?? [];
     if (cluster.quorum === 'none' || cluster.fence !== 'gate') return;
@@ -126,7 +142,7 @@ export class OneScriptAtATimeInvariant implements Invariant {
       .filter((address) => !barred.includes(address));
     for (const other of nodes) {
       const host = this.#facts.host(other);
-      if (other === node || !host.gateStands) continue;
+      if (other === node || !host.gateStands || other === relaySource(machine, name)) continue;
       const answered = addresses.find((address) => this.#facts.answering(address).includes(other));
       if (answered !== undefined)
         this.#facts.violated('S11', `${node} started package ${name} while ${other} was answering for ${answered}`);

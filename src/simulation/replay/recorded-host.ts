@@ -4,6 +4,7 @@
  */
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Input, Ms, NicObservation, Route } from '../../core/input.js';
+import type { GateRelay } from '../../core/relay.js';
 import type { GateState } from '../../core/takeover/floating/state.js';
 import type { ActualHostState, ActualNicState } from '../invariant/invariant.js';
 
@@ -23,7 +24,8 @@ export class RecordedHost implements ActualHostState {
   #routes: Route[] = [];
   #held: ReadonlySet<string> = new Set();
   #endsAt: Ms = -Infinity;
-  readonly #writes = new Map<number, { held: readonly string[]; endsAt: Ms }>();
+  #relays: readonly GateRelay[] = [];
+  readonly #writes = new Map<number, { held: readonly string[]; relays: readonly GateRelay[]; endsAt: Ms }>();
   readonly #changes = new Map<
     number,
     { steps: readonly KernelNetworkChange[]; undo: readonly KernelNetworkChange[] }
@@ -47,6 +49,10 @@ export class RecordedHost implements ActualHostState {
 
   lets(address: string): boolean {
     return !this.#hasGate || (this.#held.has(address) && this.#now() < this.#endsAt);
+  }
+
+  get relays(): readonly GateRelay[] {
+    return this.#now() < this.#endsAt ? this.#relays : [];
   }
 
   *nics(): Iterable<ActualNicState> {
@@ -114,7 +120,7 @@ export class RecordedHost implements ActualHostState {
     for (const action of actions) {
       if (action.kind === 'write-gate') {
         const endsAt = action.leaseEnd === null ? -Infinity : action.leaseEnd + clockOffsetMs;
-        this.#writes.set(action.id, { held: action.held, endsAt });
+        this.#writes.set(action.id, { held: action.held, relays: action.relays ?? [], endsAt });
       } else if (action.kind === 'change-host')
         this.#changes.set(action.id, { steps: action.steps, undo: action.undo ?? [] });
     }
@@ -130,7 +136,8 @@ export class RecordedHost implements ActualHostState {
     const common = (leaseEnd: Ms | null): Ms => (leaseEnd === null ? -Infinity : leaseEnd + clockOffsetMs);
     this.#held = new Set(gate.known?.held);
     this.#endsAt = common(gate.known?.leaseEnd ?? null);
-    for (const { id, held, leaseEnd } of gate.pending) this.#writes.set(id, { held, endsAt: common(leaseEnd) });
+    for (const { id, held, leaseEnd } of gate.pending)
+      this.#writes.set(id, { held, relays: [], endsAt: common(leaseEnd) });
   }
 
   /** Handles the exit of the daemon. The kernel state remains. */
@@ -188,6 +195,7 @@ export class RecordedHost implements ActualHostState {
     for (const known of [...this.#writes.keys()]) if (known <= id) this.#writes.delete(known);
     if (!isDone || write === undefined) return;
     this.#held = new Set(write.held);
+    this.#relays = write.relays;
     this.#endsAt = write.endsAt;
   }
 }

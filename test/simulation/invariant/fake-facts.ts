@@ -33,6 +33,7 @@ export class FakeHost implements ActualHostState {
   heldMs: Ms = 0;
   gateStands = true;
   leaseLeftMs: Ms = -Infinity;
+  relays: ActualHostState['relays'] = [];
   readonly open = new Set<string>();
   readonly on: Record<string, Address[]> = { eth0: [], eth1: [] };
   readonly settings: Record<string, string> = {};
