@@ -29,6 +29,7 @@ import { ANY_RUNNING_NODE } from './fault-kinds.js';
 import type { Injection } from './injection.js';
 import { generateSchedule, type InjectionSchedule } from './schedule.js';
 import type { RecordedScenario } from './recorded-scenario.js';
+import { RelayStepTracker, type RelayStep } from './relay-steps.js';
 import { FaultInjector } from './injector.js';
 import { generateCluster, type GeneratedCluster } from './topology.js';
 
@@ -80,6 +81,7 @@ class Exploration {
   readonly #pauses: Random;
   readonly #effects = new Map<string, { since: Ms; count: number }>();
   readonly #violations: Violation[] = [];
+  readonly #relaySteps = new RelayStepTracker();
   #scene: SimulatedClusterView | null = null;
   #steadyState: RecordedScenario['peace'] = null;
   /** Whether processes may be paused, which is the case from the start of the scenario until the last heal. */
@@ -97,19 +99,25 @@ class Exploration {
       before: Object.entries(schedule.driftPpm).flatMap(([name, ppm]) => (ppm === 0 ? [] : [`drift ${name} ${ppm}`])),
       always: { ...drawn.scenario.always, ...(schedule.isMild && { mildFrom: schedule.mildFromMs ?? MILD_FROM_MS }) },
     };
-    this.#lab = new SimulatorLab({ seed, pauseMs: (node, where) => this.#pauseMs(node, where) });
+    this.#lab = new SimulatorLab({
+      seed,
+      pauseMs: (node, where) => this.#pauseMs(node, where),
+      stepped: (node, _input, actions) => this.#relaySteps.stepped(node, actions),
+    });
     this.#injector = new FaultInjector(this.#lab, drawn, new NodePlaceholderAssignment(this.#lab, drawn));
   }
 
   async run(): Promise<ExploredSeed> {
     try {
       await this.#setUp();
+      let waitedMs = 0;
       for (const injection of this.#schedule.injections) {
-        await this.#runUntil(Math.round(injection.at));
+        await this.#runUntil(Math.round(injection.at) + waitedMs);
         if (this.#violations.length > 0) break;
-        await this.#injector.inject(injection);
+        if (injection.do === 'await') waitedMs += await this.#awaitStep(injection.step, injection.withinMs);
+        else await this.#injector.inject(injection);
       }
-      if (this.#violations.length === 0) await this.#runUntil(Math.ceil(this.#schedule.endsAt));
+      if (this.#violations.length === 0) await this.#runUntil(Math.ceil(this.#schedule.endsAt) + waitedMs);
       if (this.#violations.length === 0) await this.#recover();
     } catch (error) {
       this.#violated('crash', error instanceof Error ? (error.stack ?? error.message) : String(error));
@@ -148,6 +156,20 @@ class Exploration {
         Math.min(at, this.#injector.dueAt, now < mildFrom ? mildFrom : Infinity, now + CHECK_INTERVAL_MS),
       );
     }
+  }
+
+  /**
+   * Runs the simulation until a daemon requests the step, and returns the time that passed. It advances by whole
+   * milliseconds, so that the next injection can be written as a scenario step.
+   */
+  async #awaitStep(step: RelayStep, withinMs: Ms): Promise<Ms> {
+    const from = Math.round(this.#lab.now());
+    const { seen } = this.#relaySteps;
+    seen.clear();
+    let waitedMs = 0;
+    while (!seen.has(step) && waitedMs < withinMs && this.#violations.length === 0)
+      await this.#runUntil(from + ++waitedMs);
+    return waitedMs;
   }
 
   async #recover(): Promise<void> {

@@ -1,6 +1,7 @@
 /** Defines an injection: a fault or operator action that is applied to a generated cluster at a given time. */
 import type { Ms } from '../../core/input.js';
 import type { OperatorRequest } from '../../core/request.js';
+import type { RelayStep } from './relay-steps.js';
 
 export type Injection =
   /**
@@ -11,6 +12,8 @@ export type Injection =
   | { at: Ms; do: 'ask'; node: string; request: OperatorRequest }
   /** A command that is not a request to a daemon, such as `keygen --rotate`. */
   | { at: Ms; do: 'command'; node: string; command: string }
+  /** Waits until a daemon requests this step of a relayed move. All later injections are delayed by the wait. */
+  | { at: Ms; do: 'await'; step: RelayStep; withinMs: Ms }
   /** Slows down the node's disk by the given factor from that time on. */
   | { at: Ms; do: 'slow-disk'; node: string; times: number };
 

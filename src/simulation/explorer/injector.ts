@@ -67,6 +67,8 @@ export class FaultInjector {
           this.ask(node, formatOperatorCommand(this.#roles.resolveRequest(injection.request)));
         return;
       }
+      case 'await':
+        return;
       case 'command':
         return this.ask(this.#resolveNames(injection.node), injection.command);
       case 'slow-disk':

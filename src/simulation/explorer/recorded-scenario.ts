@@ -64,6 +64,14 @@ export function formatScenarioYaml({
     world,
     topology: omitEmpty({
       ...topology,
+      clients: mapped(topology.clients, ({ sessions, ...client }) => ({
+        ...client,
+        sessions: sessions?.map(({ every, lasts, ...one }) => ({
+          ...one,
+          ...(every !== undefined && { every: ms(every) }),
+          ...(lasts !== undefined && { lasts: ms(lasts) }),
+        })),
+      })),
       fences: mapped(topology.fences, (one) => ({ ...one, takes: ms(one.takes) })),
     }),
     cluster,

@@ -14,6 +14,7 @@ import { LINK_STATE_STRATEGIES } from './aim/links.js';
 import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
 import { ELECTION_STRATEGIES } from './aim/elections.js';
 import { PROGRAM_STRATEGIES } from './aim/programs.js';
+import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
 import { STORAGE_STRATEGIES } from './aim/storage.js';
 import { pick } from './sampling.js';
@@ -30,6 +31,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...STORAGE_STRATEGIES,
   ...CONFIG_CHANGE_STRATEGIES,
   ...MISSED_CONFIG_STRATEGIES,
+  ...RELAYED_MOVE_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -36,6 +36,8 @@ export interface StrategyClusterSpec {
   timing?: unknown;
   /** Maps each package name to its `addresses` and any extra configuration keys. */
   packages?: Record<string, { addresses: unknown[] } & Record<string, unknown>>;
+  /** The clients that are added to the default ones, or replace them. */
+  clients?: Record<string, unknown>;
   /** Extra keys for the topology. */
   topology?: Record<string, unknown>;
   /** Extra top-level keys for the configuration file. */
@@ -106,6 +108,7 @@ export function buildClusterFromSpec(name: string, fixture: StrategyClusterSpec)
       clients: {
         router: { switch: 'left', addresses: [`${ROUTER_ADDRESS}/24`] },
         ...(fixture.arbiter && { etcd: storage?.etcd ?? { switch: 'left', addresses: ['10.77.0.9/24'] } }),
+        ...fixture.clients,
       },
       ...(fixture.arbiter === 'etcd' && { arbiter: 'etcd' }),
       ...fixture.topology,

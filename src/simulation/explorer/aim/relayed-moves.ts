@@ -1,0 +1,230 @@
+/**
+ * Defines the strategy for relayed moves and drains. Each seed starts one planned move under client load, waits for a
+ * random step of the relay, and then disturbs the source node, the destination node or the coordinator.
+ */
+import type { Random } from '../../../../drivers/simulator/random.js';
+import type { Ms } from '../../../core/input.js';
+import type { OperatorRequest } from '../../../core/request.js';
+import { ANY_RUNNING_NODE, COORDINATOR_PLACEHOLDER } from '../fault-kinds.js';
+import { faultAt, type Injection } from '../injection.js';
+import type { RelayStep } from '../relay-steps.js';
+import { chance, pick, pickWeighted, randomDuration, shuffled } from '../sampling.js';
+import type { GeneratedCluster } from '../topology.js';
+import {
+  buildClusterFromSpec,
+  buildSchedule,
+  FAULT_DURATION_UNTIL_RECOVERY_MS,
+  FIRST_INJECTION_MS,
+  ROUTER_ADDRESS,
+  type FaultInjectionStrategy,
+  type GeneratedClusterAndSchedule,
+  type StrategyClusterSpec,
+} from './fixture.js';
+
+const TIMING = { poll: '1s', heartbeat: '100ms', nodeTimeout: '600ms', margin: '30ms' };
+const DRAIN_MS: Ms = 1000;
+const ADDRESS_LISTS = [['10.77.0.100'], ['10.77.0.100'], ['fd77::100'], ['10.77.0.100', 'fd77::100']];
+const MAIL_ADDRESS = '10.77.0.110';
+const MOVE_STEPS: readonly RelayStep[] = [
+  'armed',
+  'armed',
+  'forwarding',
+  'forwarding',
+  'armed-over',
+  'forwarding-over',
+];
+const DRAIN_STEPS: readonly RelayStep[] = ['tracking', 'keep', 'returning', 'reset', 'drain-over', 'returning-over'];
+/** The longest wait for a step. Some steps never come, such as `reset` if all connections end in time. */
+const STEP_WITHIN_MS: Ms = 2000;
+
+interface MovePlan {
+  /** The package's nodes in order of preference. It starts on the first. */
+  order: string[];
+  source: string;
+  destination: string;
+  how: 'move' | 'failback' | 'node-halt' | 'stop';
+  drains: boolean;
+  hasProgram: boolean;
+  hasStandby: boolean;
+}
+
+function planMove(random: Random): MovePlan {
+  const order = shuffled(random, ['alpha', 'beta', 'gamma'].slice(0, pick(random, [2, 2, 3])));
+  const how = pick(random, ['move', 'move', 'failback', 'node-halt', 'stop'] as const);
+  const [source, destination] = (how === 'failback' ? [order[1], order[0]] : order) as [string, string];
+  const drains = chance(random, 0.6);
+  const hasProgram = drains && chance(random, 0.2);
+  return { order, source, destination, how, drains, hasProgram, hasStandby: chance(random, 0.25) };
+}
+
+function packagesFor(
+  random: Random,
+  plan: MovePlan,
+  addresses: string[],
+): NonNullable<StrategyClusterSpec['packages']> {
+  const program = { service: { command: ['/lab/program', 'serve'], timeout: '200ms' } };
+  const web = {
+    addresses,
+    nodes: plan.order,
+    ...(plan.drains && { drain: `${DRAIN_MS}ms` }),
+    ...(plan.how === 'failback' && { failback: 'automatic' }),
+    ...(plan.hasProgram && {
+      exclusive: false,
+      movesWindow: '4s',
+      resources: [...addresses.map((address) => ({ address, net: 'public' })), program],
+    }),
+  };
+  return { web, ...(chance(random, 0.2) && { mail: { addresses: [MAIL_ADDRESS], nodes: plan.order } }) };
+}
+
+/** Returns a client with busy and slow connections. Some of them may outlast a drain, and some may be silent. */
+function loadedClient(random: Random, addresses: string[]): Record<string, unknown> {
+  const outlasts = chance(random, 0.6);
+  const sessions = addresses.flatMap((to) => [
+    { to, count: 2, every: '20ms', lasts: '300ms' },
+    { to, every: '250ms', lasts: '900ms' },
+    ...(outlasts ? [{ to, every: '30ms' }, { to }] : []),
+  ]);
+  const requests = [pick(random, addresses)];
+  return { switch: 'left', addresses: [`${ROUTER_ADDRESS}/24`, 'fd77::fe/64'], requests, sessions };
+}
+
+function clusterFor(random: Random, plan: MovePlan): GeneratedCluster {
+  const addresses = pick(random, ADDRESS_LISTS);
+  const quorum = plan.order.length === 3 ? 'majority' : pick(random, ['etcd', 'etcd', 'disk', 'none'] as const);
+  return buildClusterFromSpec('relayed-moves', {
+    nodes: plan.order.length,
+    standby: plan.hasStandby,
+    privates: pick(random, [0, 0, 1]),
+    timing: TIMING,
+    ...((quorum === 'etcd' || quorum === 'disk') && { arbiter: quorum }),
+    ...(quorum === 'none' && { file: { quorum } }),
+    packages: packagesFor(random, plan, addresses),
+    clients: { router: loadedClient(random, addresses) },
+    ...(chance(random, 0.03) && { topology: { noRelays: [pick(random, plan.order)] } }),
+  });
+}
+
+const ask = (at: Ms, request: OperatorRequest): Injection => ({ at, do: 'ask', node: ANY_RUNNING_NODE, request });
+
+/** Returns the injections that cause the planned move, which begins at or soon after `at`. */
+function startMove({ how, source, destination }: MovePlan, at: Ms): Injection[] {
+  switch (how) {
+    case 'move':
+      return [ask(at, { ask: 'package-move', package: 'web', to: destination })];
+    case 'node-halt':
+      return [ask(at, { ask: 'node-halt', node: source })];
+    case 'stop':
+      return [faultAt(at, `stop ${source}`, FAULT_DURATION_UNTIL_RECOVERY_MS)];
+    case 'failback':
+      return [faultAt(FIRST_INJECTION_MS, `kill ${destination}`, at - FIRST_INJECTION_MS)];
+  }
+}
+
+/** Returns a fault that makes the steps of the relay last long enough for another fault to land between them. */
+function slowDown(random: Random, { source, destination }: MovePlan, at: Ms): Injection {
+  const node = pick(random, [source, destination]);
+  const faults = [
+    `kernel-slow ${node} ${pick(random, [2, 5, 10])}ms`,
+    `delay ${pick(random, [1, 3, 10])}ms`,
+    `disk-slow ${node} 20`,
+    'reorder 30%',
+    'duplicate 30%',
+    'loss 10%',
+  ];
+  return faultAt(at, pick(random, faults), FAULT_DURATION_UNTIL_RECOVERY_MS);
+}
+
+function nodeFault(random: Random, plan: MovePlan, at: Ms): Injection {
+  const { source, destination } = plan;
+  const node = pick(random, [source, source, destination, destination, COORDINATOR_PLACEHOLDER]);
+  const other = node === source ? destination : source;
+  const forMs = chance(random, 0.3) ? randomDuration(random, [5, 500]) : randomDuration(random, [500, 2500]);
+  const lasting = (fault: string): Injection => faultAt(at, fault, forMs);
+  const once = (fault: string): Injection => faultAt(at, fault);
+  return pickWeighted(random, [
+    [4, lasting(`power-off ${node}`)],
+    [4, lasting(`kill ${node}`)],
+    [4, lasting(`freeze ${node}`)],
+    [4, lasting(`isolate ${node}`)],
+    [2, once(`pause ${node} ${pick(random, ['gate', 'effect'])} ${pick(random, [1, 2, 3, 4])} ${forMs}ms`)],
+    [3, once(`restart ${node}`)],
+    [1, lasting(`stop ${node}`)],
+    [2, lasting(`block ${node} ${other}`)],
+    [1, lasting(`close-port ${node}`)],
+    [plan.hasStandby ? 8 : 1, lasting(`cut ${node}.eth0`)],
+    [plan.hasStandby ? 2 : 0, lasting(`delete ${pick(random, [source, destination])}.eth0`)],
+    [1, once(`flush-firewall ${node}`)],
+    [plan.hasProgram ? 3 : 0, once(`program-die ${node} web 1`)],
+  ]);
+}
+
+function operatorAction(random: Random, { order, source, destination }: MovePlan, at: Ms): Injection[] {
+  const command = (afterMs: Ms, words: string): Injection => ({
+    at: at + afterMs,
+    do: 'command',
+    node: ANY_RUNNING_NODE,
+    command: words,
+  });
+  return pickWeighted<Injection[]>(random, [
+    [5, [ask(at, { ask: 'package-move', package: 'web', to: pick(random, [source, order.at(-1)!]) })]],
+    [2, [ask(at, { ask: 'node-halt', node: pick(random, [source, destination]) })]],
+    [2, [ask(at, { ask: 'package-halt', package: 'web' })]],
+    [1, [ask(at, { ask: 'cluster-halt' })]],
+    [2, [ask(at, { ask: 'cluster-keep' }), command(randomDuration(random, [50, 1500]), 'cluster run')]],
+    [1, [command(0, `apply ${pick(random, ['reordered', 'drain'])}`)]],
+  ]);
+}
+
+/** Adds the configuration files that an operator may apply during the move. */
+function withFiles(drawn: GeneratedCluster, { order, drains }: MovePlan): GeneratedCluster {
+  const packages = drawn.scenario.cluster['packages'] as Record<string, Record<string, unknown>>;
+  const { drain: _, ...undrained } = packages['web']!;
+  const files = {
+    reordered: { packages: { ...packages, web: { ...packages['web'], nodes: [...order].reverse() } } },
+    drain: { packages: { ...packages, web: { ...undrained, ...(!drains && { drain: `${DRAIN_MS}ms` }) } } },
+  };
+  return { ...drawn, scenario: { ...drawn.scenario, files } };
+}
+
+/** Waits for a step of the relay, or not at all, and then injects a fault or an operator's command. */
+function disturbance(random: Random, plan: MovePlan, at: Ms): Injection[] {
+  const steps = [...MOVE_STEPS, ...(plan.drains ? DRAIN_STEPS : [])];
+  const step = chance(random, 0.12) ? null : pick(random, steps);
+  const laterMs = step !== null && chance(random, 0.55) ? 0 : randomDuration(random, [1, step === null ? 40 : 600]);
+  const withinMs = STEP_WITHIN_MS + (plan.how === 'failback' ? 6000 : 0);
+  return [
+    ...(step === null ? [] : [{ at, do: 'await', step, withinMs } as const]),
+    ...(chance(random, 0.2) ? operatorAction(random, plan, at + laterMs) : [nodeFault(random, plan, at + laterMs)]),
+  ];
+}
+
+function relayedMoves(random: Random): GeneratedClusterAndSchedule {
+  const plan = planMove(random.stream('plan'));
+  const drawn = clusterFor(random.stream('cluster'), plan);
+  const at = FIRST_INJECTION_MS + (plan.how === 'failback' ? 900 : 0) + Math.floor(random.between(0, 100));
+  const isFaultFree = chance(random, 0.1);
+  const injections = [...(!isFaultFree && chance(random, 0.3) ? [slowDown(random, plan, at - 50)] : [])];
+  injections.push(...startMove(plan, at));
+  if (!isFaultFree) injections.push(...disturbance(random.stream('first'), plan, at));
+  if (!isFaultFree && chance(random, 0.3)) {
+    const next = injections.at(-1)!.at + randomDuration(random, [1, 900]);
+    const second = random.stream('second');
+    injections.push(...(chance(second, 0.3) ? operatorAction(second, plan, next) : [nodeFault(second, plan, next)]));
+  }
+  const applies = injections.some((one) => one.do === 'command' && one.command.startsWith('apply'));
+  const driftPpm = Object.fromEntries(plan.order.map((node) => [node, pick(random, [0, 0, -1000, 1000])]));
+  const endsAt = Math.max(...injections.map((one) => one.at)) + (isFaultFree ? DRAIN_MS + 1200 : 1300);
+  return {
+    drawn: applies ? withFiles(drawn, plan) : drawn,
+    schedule: buildSchedule(injections, { endsAt, driftPpm, endsInSteadyState: true }),
+  };
+}
+
+export const RELAYED_MOVE_STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
+  'relayed-moves': {
+    tries: 'a node fails, hangs or is isolated at some step of a relayed move or a drain, while clients are connected',
+    isLater: true,
+    draw: relayedMoves,
+  },
+};
