@@ -158,11 +158,14 @@ type PackageCause = 'document' | 'nobody-can-receive' | 'too-late';
 
 /** The causes of address moves, both between this node's NICs and onto this node. */
 type TakeoverCause =
+  | 'abandoned'
   | 'adopted'
   | 'asked-again'
   | 'configured-late'
   | 'done'
   | 'down'
+  | 'drain-timeout'
+  | 'drained'
   | 'dropped-with-link'
   | 'expired'
   | 'failed'
@@ -210,6 +213,7 @@ type TakeoverCause =
   | 'stop'
   | 'stranger'
   | 'switch-back'
+  | 'switched'
   | 'unconfirmed'
   | 'unfinished'
   | 'unheard';
@@ -403,6 +407,7 @@ export type TakeoverInputDropReason =
   | 'inquiry-rate'
   | 'inquiry-too-many'
   | 'look-late'
+  | 'relay-report-malformed'
   | 'sighting-damaged'
   | 'trial-damaged'
   | 'trial-too-many';

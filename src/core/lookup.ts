@@ -10,6 +10,15 @@ export function findPackage({ packages }: { packages: readonly Package[] }, name
   return packagesByName(packages).get(name);
 }
 
+const packageIndexes = memoizeByObject(
+  (packages: readonly Package[]) => new Map(packages.map(({ name }, index) => [name, index])),
+);
+
+/** Returns the position of a package in the configuration, or -1 if there is no such package. */
+export function packageIndex({ packages }: { packages: readonly Package[] }, name: string): number {
+  return packageIndexes(packages).get(name) ?? -1;
+}
+
 /** A list up to this length is searched, which is cheaper than building a set. */
 const SEARCHED_LENGTH_MAX = 16;
 const asSet = memoizeByObject((list: readonly string[]) => new Set(list));

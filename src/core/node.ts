@@ -280,7 +280,7 @@ export class Node {
     const healthStatus = health.status(this.#world, state.health, now);
     const membershipStatus = membership.status(this.#world, state.membership, now);
     const run = packages.status(this.#world, state.packages, now, state.health, state.membership);
-    const moved = takeover.status(this.#world, state.takeover, now);
+    const moved = takeover.status(this.#world, state.takeover, now, membership.clusterState(state.membership));
     const changed = change.status(this.#world, state.change, state.membership);
     const stages = [healthStatus, membershipStatus, run, moved, changed];
     return {
@@ -299,7 +299,8 @@ export class Node {
       gate: moved.gate,
       packages: run.packages.map((one) => {
         const programs = moved.programs[one.name];
-        return programs === undefined ? one : { ...one, programs };
+        const drain = moved.drains[one.name];
+        return { ...one, ...(programs && { programs }), ...(drain && { drain }) };
       }),
       roles: run.roles,
       halted: run.halted,

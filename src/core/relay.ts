@@ -12,6 +12,9 @@ import type { Ms } from './time.js';
 /** How long the source node may still send from an address after it has begun to forward that address (rule M4). */
 export const RELAY_LINGER_MS: Ms = 50;
 
+/** The prefix of the `run-agent` IDs under which `onDrain` commands run. */
+export const DRAIN_HOOK_PREFIX = 'drain ';
+
 /** The kernel rules for one package's move on one interface. A package on two networks has two entries with one ID. */
 export interface GateRelay {
   /**

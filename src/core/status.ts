@@ -103,6 +103,8 @@ export type JournalEvent =
   /** This node's lease changed state. `from` and `to` are `valid` or `over`. */
   | 'lease'
   | 'gate'
+  /** The source node of a relayed move switched to forwarding, ended a drain or abandoned the relay. */
+  | 'relay'
   /** The durable record is missing or damaged, so this node counts as a new voter. */
   | 'state-lost'
   /**
@@ -307,6 +309,10 @@ export interface PackageStatus {
    * or if no other node is available. It is absent if there are none.
    */
   barred?: string[];
+  /** The drain in progress: the node that the package has left, its open connections, and the time to the deadline. */
+  drain?: { node: string; connections: number; remainingMs: Ms };
+  /** Why planned moves of the package are not relayed, and so interrupt it briefly. It is absent if that is expected. */
+  moveFallback?: string;
   /** The number of failovers in a row, each within `movesWindow` of the previous one. Absent if there was none. */
   failovers?: number;
   /**

@@ -48,6 +48,11 @@ export interface LocalPackageState {
    * the addresses never answered clients.
    */
   draining?: 'answering' | 'mute';
+  /**
+   * Set while the package's addresses are on this node for a relayed move, but the gate must not hold them, because the
+   * source node has not switched yet (`incoming`) or this node has switched (`outgoing`).
+   */
+  relay?: 'incoming' | 'outgoing';
   /** Whether the package's addresses were announced on a NIC that was down, so that no host received the announcement. */
   isUntold?: true;
   /** Whether one of the package's programs is being started or stopped. */

@@ -50,9 +50,9 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/proposal.ts',
-        find: '    return { node, epoch, state: ordered, giver: { node: present.node, epoch: present.epoch } };',
+        find: '    return { node, epoch, state: ordered, giver: { ...giver, epoch: present.epoch } };',
         replace:
-          '    return { node, epoch: present.epoch, state: ordered, giver: { node: present.node, epoch: present.epoch } };',
+          '    return { node, epoch: present.epoch, state: ordered, giver: { ...giver, epoch: present.epoch } };',
       },
     ],
     caughtBy: ['S4'],

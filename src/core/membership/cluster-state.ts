@@ -25,6 +25,17 @@ export interface Voter {
   storageId: string;
 }
 
+/** The node that a package is leaving in a prepared or relayed move. */
+export interface MoveSource {
+  node: string;
+  /** The epoch under which the source node serves the package. */
+  epoch: StateVersion;
+  /** Set if the move is relayed (rules M1 to M7). With `halt`, the source node must end the relay and its drain. */
+  relay?: 'run' | 'halt';
+  /** How long the source node of a relayed move may keep its established connections. */
+  drainMs?: number;
+}
+
 export interface Placement {
   /** The node on which the package is placed, or null if it is not placed anywhere. */
   node: string | null;
@@ -40,7 +51,7 @@ export interface Placement {
    * During a prepared move, in which the old node serves until the new one is ready (rule C7), this names the old node
    * and the version of its placement. If absent, no other node can still have the package.
    */
-  giver?: { node: string; epoch: StateVersion };
+  giver?: MoveSource;
   /**
    * Set on a stopped exclusive package once its node has confirmed that everything is released. That node then need not
    * be asked again or fenced.
@@ -265,10 +276,13 @@ function parsePlacement(value: unknown): Placement | null {
   };
 }
 
-function parseSourceNode(value: unknown): Placement['giver'] | null {
+function parseSourceNode(value: unknown): MoveSource | null {
   if (!isRecord(value) || !isText(value['node'])) return null;
+  const { node, relay, drainMs } = value;
   const epoch = parseStateVersion(value['epoch']);
-  return epoch === null ? null : { node: value['node'], epoch };
+  if (epoch === null) return null;
+  if (relay === undefined) return { node, epoch };
+  return { node, epoch, relay: relay === 'run' ? 'run' : 'halt', ...(isValidDuration(drainMs) && { drainMs }) };
 }
 
 /**

@@ -56,7 +56,7 @@ export function advanceCommit({ state, now, out }: MembershipContext, election: 
   // prepared move (rule C7), the old owner is notified first instead, and the new one after the package is released.
   const placed = changedPlacements(election.before, document);
   const isPrepared = ({ giver, epoch }: Placement): boolean =>
-    giver !== undefined && compareVersions(epoch, document.version) === 0;
+    giver !== undefined && giver.relay === undefined && compareVersions(epoch, document.version) === 0;
   if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) election.roundWanted = true;
   const evidence = { version: formatStateVersion(document.version), ...differences(election.before, document, placed) };
   out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: election.cause, evidence } });

@@ -20,6 +20,7 @@ import { commitVersionToReportToNode, advanceHandovers, withoutFinishedHandovers
 import { overridesForNextMaintenancePhase, nodesStillInMaintenance } from './maintenance.js';
 import { becomeFollower, followHigherTerm, latestPossibleLeaseExpiry, majorityLeaseEnd } from './role.js';
 import { clusterStateIfChangeable, isPackageReleasedByNode, recordReleasedPackages } from './proposal.js';
+import { relayedMoves, withoutFinishedRelays } from './relayed-move.js';
 import {
   hasPendingDaemonRestarts,
   updatedPendingDaemonRestarts,
@@ -250,6 +251,7 @@ export function runCoordinator(context: MembershipContext, election: Coordinator
     isPackageReleasedByNode(context, election, name, giver, 'halt'),
   );
   endHandovers(context, election);
+  endRelays(context, election);
   recordReleasedPackages(context, election);
   followMaintenance(context, election);
   followRestarts(context, election);
@@ -273,6 +275,17 @@ function endHandovers(context: MembershipContext, election: CoordinatorState): v
   const runs = (name: string, node: string): boolean =>
     (node === world.self.name ? world.jobs : state.peers[node]?.standing?.jobs)?.[name]?.state === 'running';
   const done = withoutFinishedHandovers(election, document, runs);
+  if (done !== null) appendClusterState(context, election, done, 'settled');
+}
+
+/** Removes the source node from a relayed move once it has released the package, lost its lease or been fenced. */
+function endRelays(context: MembershipContext, election: CoordinatorState): void {
+  const newest = context.state.record.document;
+  const document = newest !== null && relayedMoves(newest).length > 0 ? clusterStateIfChangeable(context) : null;
+  if (document === null) return;
+  const done = withoutFinishedRelays(document, (name, source) =>
+    isPackageReleasedByNode(context, election, name, source, 'halt'),
+  );
   if (done !== null) appendClusterState(context, election, done, 'settled');
 }
 

@@ -20,6 +20,7 @@ import {
 } from './cluster-state.js';
 import { isRecordOnDisk } from './durable.js';
 import { needsFence } from './fence.js';
+import { relayedMoves } from './relayed-move.js';
 import { otherNodeNames, type CoordinatorState, type MembershipContextWithoutActions } from './state.js';
 import { findPackage, isListed } from '../lookup.js';
 
@@ -33,12 +34,12 @@ interface Handover extends Required<Pick<Placement, 'epoch' | 'giver'>> {
 const NONE: readonly Handover[] = [];
 
 /**
- * Lists the prepared moves in a cluster state. The result is cached, because it is needed for every message and is
+ * Lists the prepared moves in a cluster state, without the relayed ones. The result is cached, because it is needed for every message and is
  * usually empty.
  */
 const handoversIn = memoizeByObject(({ placements }: ClusterState): readonly Handover[] => {
   const found = Object.entries(placements).flatMap(([name, { node: receiver, epoch, giver }]) =>
-    giver === undefined ? [] : { name, key: keyOf(name, epoch), receiver, epoch, giver },
+    giver === undefined || giver.relay !== undefined ? [] : { name, key: keyOf(name, epoch), receiver, epoch, giver },
   );
   return found.length === 0 ? NONE : found;
 });
@@ -94,6 +95,10 @@ export function commitVersionToReportToNode(
     if (node === giver.node && !isListed(election.prepared, key)) stopBefore(epoch);
     if (node === receiver && !isListed(election.given, key)) stopBefore(epoch);
   }
+  // A node that was downgraded during a relayed move would take it for a prepared one, and start too early.
+  const { peers, record } = context.state;
+  if (record.document !== null && peers[node]?.abilities.knowsRelays === false)
+    for (const [, move] of relayedMoves(record.document)) if (move.node === node) stopBefore(move.epoch);
   for (const one of election.withheld) if (one.node === node) stopBefore(one.epoch);
   return known;
 }
@@ -118,7 +123,7 @@ export function abandonHandover(
 
 /**
  * Returns whether the receiver may have started the package. It cannot have if this coordinator began the move and has
- * not notified it.
+ * not notified it. The destination node of a relayed move needs no notice from the coordinator (rule M7).
  */
 export function mayNewOwnerHaveStartedPackage(
   election: CoordinatorState,
@@ -126,7 +131,8 @@ export function mayNewOwnerHaveStartedPackage(
   name: string,
 ): boolean {
   const { epoch, giver } = document.placements[name]!;
-  return giver === undefined || epoch.term !== document.version.term || isListed(election.given, keyOf(name, epoch));
+  if (giver === undefined || giver.relay !== undefined) return true;
+  return epoch.term !== document.version.term || isListed(election.given, keyOf(name, epoch));
 }
 
 /**

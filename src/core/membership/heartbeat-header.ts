@@ -39,6 +39,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   const { cannotStore, losesLease, outlastsLease = false, asksForTime = false } = healthFlags;
   const facts: DecisionInputs = [storageId, term, role, version, state.leaving, cannotStore, losesLease, outlastsLease];
   if (asksForTime) facts.push('restart');
+  if (state.relayError !== undefined) facts.push('no relay');
   for (const name in world.jobs) {
     const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null } = world.jobs[name]!;
     facts.push(name, as, epoch, held, isBusy, isUnclean, failure);
@@ -48,7 +49,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   const standing: HeartbeatHeader = { storageId, term, role, version, leaving: state.leaving, jobs: world.jobs };
   setRecurringParts(health, [
     encodeHeartbeatHeader(standing, packageNames(world)),
-    encodeCapabilities(world.version),
+    encodeCapabilities(world.version, state.relayError !== undefined),
     ...encodeHealthFlags(healthFlags),
   ]);
 }

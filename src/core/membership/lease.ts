@@ -96,10 +96,20 @@ const placementEntries = memoizeByObject(({ placements }: ClusterState) => Objec
  * expires (rule C6b). Clients thus wait for one commit less and for no disk write.
  */
 export function isKnownCommitted(context: MembershipContextWithoutActions, { version }: ClusterState): boolean {
+  return isCommittedInTerm(context, version.term, version);
+}
+
+/** Returns whether this node knows that its newest cluster state is committed at least up to this epoch. */
+export function isEpochKnownCommitted(context: MembershipContextWithoutActions, epoch: StateVersion): boolean {
+  const { document } = context.state.record;
+  return document !== null && isCommittedInTerm(context, document.version.term, epoch);
+}
+
+function isCommittedInTerm(context: MembershipContextWithoutActions, term: number, version: StateVersion): boolean {
   const { election, lease } = context.state;
   if (election.role === 'coordinator')
     return compareVersions(commitVersionToReportToNode(context, election, context.world.self.name), version) >= 0;
-  return lease.term === version.term && compareVersions(lease.committed, version) >= 0;
+  return lease.term === term && compareVersions(lease.committed, version) >= 0;
 }
 
 function isRunning(world: NodeContext, name: string, epoch: StateVersion): boolean {

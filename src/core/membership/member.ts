@@ -21,6 +21,7 @@ import { PART_KIND } from '../wire/part.js';
 import { isLaterClone, sendToPeer } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput } from '../input.js';
+import { DRAIN_HOOK_PREFIX } from '../relay.js';
 import type { Alarm, DecisionExplanation, MembershipStatus } from '../status.js';
 import type { AcceptedHeartbeat, NodeContext } from '../world.js';
 import { buildMembershipStatus, logMembershipChanges, membershipStatusChangeTimes } from './status.js';
@@ -62,16 +63,9 @@ import {
   formClusterIfAllPresent,
   distributeInitialState,
 } from './formation.js';
-import { mayNewOwnerHaveStartedPackage, canPrepareHandover } from './handover.js';
 import { handleLeaseGrant, isKnownCommitted, currentLeaseEnd, servablePackages, applyPendingGrants } from './lease.js';
 import { becomeFollower, majorityLeaseEnd, resetElectionTimer } from './role.js';
-import {
-  clusterStateIfChangeable,
-  nextPackageReleaseAt,
-  isPackageFreeToMove,
-  proposeChange,
-  type ClusterStateChange,
-} from './proposal.js';
+import { clusterStateIfChangeable, nextPackageReleaseAt, proposeChange, type ClusterStateChange } from './proposal.js';
 import { mayGrantRestartGrace, extendLeaseForRestart } from './restart.js';
 import { bestClientReachInOwnPartition } from './arbiter-yield.js';
 import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum } from './solo.js';
@@ -108,6 +102,14 @@ export {
 } from './node-view.js';
 export type { CoordinatorViewOfNode } from './node-view.js';
 export type { ClusterStateChange } from './proposal.js';
+export {
+  isEpochCommitted,
+  isPackageReleasedByOwner,
+  mayServeUntilNewNodeIsReady,
+  sourceNodeOfFailedRelay,
+  sourceNodeOfRevertibleMove,
+} from './move-view.js';
+export { canRelayMove, describeMoveFallback } from './relayed-move.js';
 export { placementReasons } from './reasons.js';
 
 export interface MembershipStageStatus {
@@ -202,7 +204,11 @@ export function handleInput(
       break;
     }
     case 'agent-exited':
-      handleFenceAgentExited(context, input);
+      if (!input.id.startsWith(DRAIN_HOOK_PREFIX)) handleFenceAgentExited(context, input);
+      break;
+    case 'relay-probed':
+      if (input.error === null && !hasReleased) return false;
+      if (input.error !== null) state.relayError = input.error;
       break;
     case 'agents-described':
       state.fencing.traits = input.agents;
@@ -442,12 +448,6 @@ export function membershipUnchangedUntil(world: NodeContext, state: MembershipSt
   return Math.min(deadline(world, state), leaseEnd > now ? leaseEnd : FAR_FUTURE);
 }
 
-/** Returns whether the package may be placed on a node other than its current one (rule C6). */
-export function isPackageReleasedByOwner(world: NodeContext, state: MembershipState, now: Ms, name: string): boolean {
-  const context = { world, state, now };
-  return isPackageFreeToMove(context, name);
-}
-
 /** Rule C6c: records an operator's confirmation that the node is off. Returns the reason for a refusal, or null. */
 export function confirmNodePoweredOff(
   world: NodeContext,
@@ -474,28 +474,6 @@ export function unfenceNode(
   const refused = unfence(context, node);
   scheduleNextStep(context, false);
   return refused;
-}
-
-/** Rule C7: returns whether the package may keep running on its current node until its new node is ready. */
-export function mayServeUntilNewNodeIsReady(
-  world: NodeContext,
-  state: MembershipState,
-  now: Ms,
-  name: string,
-): boolean {
-  const context = { world, state, now };
-  return canPrepareHandover(context, name);
-}
-
-/**
- * Returns the source node of a prepared move that the receiver cannot have started yet, so that the package may return
- * there immediately. Returns null otherwise.
- */
-export function sourceNodeOfRevertibleMove(state: MembershipState, name: string): string | null {
-  const { election, record } = state;
-  const giver = record.document?.placements[name]?.giver;
-  if (giver === undefined || election.role !== 'coordinator') return null;
-  return mayNewOwnerHaveStartedPackage(election, record.document!, name) ? null : giver.node;
 }
 
 /**

@@ -12,6 +12,7 @@ import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
 import { localHealthFlags } from './node-fitness.js';
 import { mayServeAfterLeaseExpires } from './maintenance.js';
 import { hasStoredCommittedState, isPackageFreeToMove, nodeLostAt } from './proposal.js';
+import { isRelayed } from './relayed-move.js';
 import { otherNodeNames, type MembershipState } from './state.js';
 
 /** The coordinator's view of a node, which may be the coordinator itself. */
@@ -126,6 +127,8 @@ export function mayBeServedElsewhere(world: NodeContext, state: MembershipState,
   return otherNodeNames(world).some((node) => {
     const { health, standing } = state.peers[node] ?? { health: 'unheard', standing: null };
     if (!nodes.includes(node) || health === 'left') return false;
-    return health === 'lost' || standing === null || standing.jobs[name]?.held === true;
+    if (health === 'lost' || standing === null) return true;
+    // Both nodes of a relayed move have the addresses, but only one of them answers ARP.
+    return standing.jobs[name]?.held === true && !isRelayed(state.record.document?.placements[name]);
   });
 }

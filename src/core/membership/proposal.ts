@@ -8,6 +8,7 @@ import { appendClusterState } from './commit.js';
 import {
   compareVersions,
   type ClusterState,
+  type MoveSource,
   type OperatorOverrides,
   type Placement,
   type PlacementReason,
@@ -25,6 +26,7 @@ import { isFenced, waitsForFence, withFenceRecords } from './fence.js';
 import { abandonHandover, mayNewOwnerHaveStartedPackage, placementRevertedToSourceNode } from './handover.js';
 import { mayServeAfterLeaseExpires } from './maintenance.js';
 import { withPlacementReasons } from './reasons.js';
+import { isRelayed, type RelayedPlacement } from './relayed-move.js';
 import { restartGraceEndsAt } from './restart.js';
 import {
   countDroppedInput,
@@ -41,10 +43,10 @@ import { isListed } from '../lookup.js';
 import { memoizeByObject } from '../computed-once.js';
 
 /**
- * A requested placement. With `giver`, the move is prepared (rule C7): that source node keeps serving until the new
- * node is ready.
+ * A requested placement. With `giver`, the move is prepared (rule C7) or relayed: that source node keeps serving until
+ * the new node is ready.
  */
-export type DesiredPlacement = Pick<Placement, 'node' | 'state'> & { giver?: { node: string } };
+export type DesiredPlacement = Pick<Placement, 'node' | 'state'> & { giver?: Omit<MoveSource, 'epoch'> };
 
 export interface ClusterStateChange {
   placements?: Record<string, DesiredPlacement>;
@@ -78,6 +80,19 @@ export function isPackageFreeToMove(context: MembershipContextWithoutActions, na
     !mayNewOwnerHaveStartedPackage(election, record.document, name) ||
     isPackageReleasedByNode(context, election, name, node, ordered)
   );
+}
+
+/**
+ * Rule M7: returns whether the destination node of a relayed move has released the package, lost its lease or been
+ * fenced. Only then may the package return, because an armed kernel begins to answer without its daemon.
+ */
+export function isReleasedByDestination(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  name: string,
+  { node, state }: RelayedPlacement,
+): boolean {
+  return isPackageReleasedByNode(context, election, name, node, state);
 }
 
 /**
@@ -256,6 +271,9 @@ function resolvePlacement(
   const present = document.placements[name];
   if (!isListed(packageNames(world), name)) return null;
   if (node !== null && !world.cluster.nodes.some((it) => it.name === node)) return null;
+  // A stop during a relayed move also ends the relay, unless the request still names the source node.
+  if (isRelayed(present) && present.node === node && ordered === 'halt')
+    return { ...present, state: 'halt', giver: { ...present.giver, relay: giver?.relay ?? 'halt' } };
   if (present?.node === node && present.state === ordered) return present;
   // Rule C7: a stop keeps the epoch, so that the owner knows which placement it must release.
   if (present !== undefined && present.node === node && ordered === 'halt') return { ...present, state: 'halt' };
@@ -265,6 +283,8 @@ function resolvePlacement(
     return { node, epoch, state: ordered, ...watchdogFor(context, name, present) };
   if (present?.node == null || ordered === 'halt') return null;
   if (giver?.node === present.node && present.state === 'run' && present.giver === undefined)
-    return { node, epoch, state: ordered, giver: { node: present.node, epoch: present.epoch } };
-  return present.giver?.node === node ? placementRevertedToSourceNode(election, document, name, epoch) : null;
+    return { node, epoch, state: ordered, giver: { ...giver, epoch: present.epoch } };
+  if (present.giver?.node !== node) return null;
+  if (!isRelayed(present)) return placementRevertedToSourceNode(election, document, name, epoch);
+  return isReleasedByDestination(context, election, name, present) ? { node, epoch, state: ordered } : null;
 }

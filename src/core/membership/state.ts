@@ -326,6 +326,8 @@ export interface MembershipState {
   arbiter: ArbiterState | null;
   fencing: FencingState;
   leaving: boolean;
+  /** The kernel's reason for refusing the rules of a relayed move. It is absent if the kernel accepts them. */
+  relayError?: string;
   /**
    * Set when this daemon is about to restart. `until` is the time until which its virtual IPs may keep answering (rule
    * U1), or null while that grace period has not been granted yet.

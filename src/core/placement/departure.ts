@@ -8,6 +8,7 @@ import * as membership from '../membership/member.js';
 import { chooseBestNode } from './choice.js';
 import { buildClusterSnapshot } from './snapshot.js';
 import { totalMoveDelayFromProgramsMs } from './programs.js';
+import { totalMoveDelayFromDrainsMs } from './relayed-move.js';
 import type { PlacementStageContext } from './state.js';
 import { findPackage } from '../lookup.js';
 
@@ -30,7 +31,9 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
   const { state, now } = context;
   const { leaving } = state;
   if (leaving === null || leaving.mayGo) return;
-  const late = now - leaving.since >= DEPARTURE_TIMEOUT_MS + totalMoveDelayFromProgramsMs(context.world.cluster);
+  const { cluster } = context.world;
+  const delayMs = totalMoveDelayFromProgramsMs(cluster) + totalMoveDelayFromDrainsMs(cluster);
+  const late = now - leaving.since >= DEPARTURE_TIMEOUT_MS + delayMs;
   const open = leaving.packages.filter((name) => isAwaitingHandover(context, name));
   if (open.length > 0 && !late) return;
   leaving.mayGo = true;

@@ -1,7 +1,7 @@
 /** Determines which nodes can receive a package and, for the others, gives the reason that is shown to operators. */
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
-import type { OperatorOverrides, PackageOverride, Placement } from '../membership/cluster-state.js';
+import type { MoveSource, OperatorOverrides, PackageOverride, Placement } from '../membership/cluster-state.js';
 import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { bannedNodeText, isBannedOnNode } from './failed-programs.js';
 import { describeLock } from './locks.js';
@@ -11,8 +11,8 @@ import { nodeHealthText } from './wording.js';
 export type Placements = Record<string, Placed>;
 
 type Placed = Pick<Placement, 'node' | 'state'> & {
-  /** In a prepared move, the source node, which serves the package until the new node is ready. */
-  giver?: { node: string };
+  /** In a prepared or relayed move, the source node, which serves the package until the new node is ready. */
+  giver?: Omit<MoveSource, 'epoch'>;
   /** The node that the package is moving to, on which room is reserved for it. */
   next?: string;
 };
@@ -65,6 +65,15 @@ export function whyNodeIsUnavailable({ nodes }: ClusterSnapshot, node: string): 
   // Say "online" only for a node that is alive, so that a node that has just died is not described that way.
   if (!answers) return `${node} ${health === 'alive' ? 'is online, but ' : ''}does not answer the coordinator`;
   return null;
+}
+
+/**
+ * Returns whether the node can act on an order. A node that is silent or cannot store is not told to stop a package:
+ * its lease will end, and by then it may have recovered.
+ */
+export function canFollowOrders({ nodes }: ClusterSnapshot, node: string): boolean {
+  const there = nodes[node];
+  return (there?.health === 'alive' || there?.health === 'suspect') && there.stores && there.answers;
 }
 
 /** Returns whether the package runs on a node that is alive and keeps its lease. */

@@ -63,6 +63,7 @@ export function planMaintenance(snapshot: ClusterSnapshot): PlanningResult {
   const moving = Object.entries(placements).flatMap(([name, { node, state, giver }]) => {
     const job = snapshot.nodes[node ?? '']?.jobs[name];
     const rests = !giver && !job?.isBusy && (state === 'run' ? job?.state === 'running' : job?.state !== 'halting');
+    if (giver?.drainMs !== undefined) return `${name} is still draining its connections on ${giver.node}`;
     return node === null || rests ? [] : `${name} is still starting or stopping on ${node}`;
   });
   const why = [...unable, ...moving, ...(orders.kept ? ['the previous maintenance has not ended yet'] : [])];

@@ -5,12 +5,13 @@
  *   verdict (node | rest | as-is) ──compared with the cluster state──▶ change
  *
  * A move takes two changes: `halt` on the current node and, once the package is released there, the placement on the
- * new node (rules C6, C7). A prepared move takes one change, which names the old node as the source.
+ * new node (rules C6, C7). A prepared or relayed move takes one change, which names the old node as the source.
  */
 import type { Package } from '../../config/cluster.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { isPlacementFrozen } from '../membership/maintenance.js';
 import {
+  canFollowOrders,
   whyPackageCannotRunOnNode,
   whyNodeIsUnavailable,
   isNodeOutOfService,
@@ -35,6 +36,7 @@ import { failBackIfDue, moveIfDependentLacksNetwork, moveIfBlockingOtherPackage 
 import { decidePackageMoveOffNode } from './leaving.js';
 import { describeLock } from './locks.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
+import { mayRelay, nextPlacementDuringRelay } from './relayed-move.js';
 import type { ClusterSnapshot } from './state.js';
 import {
   canMoveAutomatically,
@@ -312,8 +314,10 @@ export function whyPackageWillNotRun(snapshot: ClusterSnapshot, name: string, no
  * running on its old node.
  */
 function unpreparedText(snapshot: ClusterSnapshot, name: string, node: string): string | null {
-  const isMoving = snapshot.document.placements[name]?.giver !== undefined;
-  return isMoving && snapshot.nodes[node]!.isBehind ? `${node} has not saved the latest cluster state yet` : null;
+  const { giver } = snapshot.document.placements[name] ?? {};
+  const { isBehind, jobs } = snapshot.nodes[node]!;
+  const hasArrived = giver?.relay !== undefined && jobs[name]?.state === 'running';
+  return giver !== undefined && !hasArrived && isBehind ? `${node} has not saved the latest cluster state yet` : null;
 }
 
 /**
@@ -348,6 +352,12 @@ function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boo
   // For a stopped package, rely on the recorded start failure. Once the package is placed on this node again, it gets
   // the full start timeout again.
   if (placement.state === 'halt') return (snapshot.memory.failed[`${name}@${node}`] ?? 0) > snapshot.now;
+  // In a relayed move, the destination node is at fault only while the source node is serving and waiting for it.
+  if (placement.giver?.relay !== undefined) {
+    const source = snapshot.nodes[placement.giver.node];
+    const isAwaited = source?.health === 'alive' && source.jobs[name]?.state === 'running';
+    if (!isAwaited || snapshot.nodes[node]?.jobs[name]?.state !== 'starting') return false;
+  }
   const giver = snapshot.sourceNodes[name];
   // The start is not overdue if the package's old node cannot store the move. The package then waits for that node's
   // lease to end (rule C6b), which takes long after a restart with a grace period.
@@ -378,6 +388,8 @@ function nextPlacement(
   const { node, state, giver } = placements[name] ?? { node: null, state: 'halt' };
   const goes = verdict.to === 'node' ? verdict.node : null;
   if (node === null) return goes === null ? null : { node: goes, state: 'run' };
+  if (giver?.relay !== undefined && snapshot.released[name] !== true)
+    return nextPlacementDuringRelay(snapshot, candidate, verdict);
   if (goes === node) {
     const mayRunOnMoveSource = giver !== undefined && snapshot.released[name] !== true;
     if (state === 'run' || mayRunOnMoveSource || whyStorageBlocksPackageStart(snapshot, candidate, node) !== null)
@@ -387,7 +399,12 @@ function nextPlacement(
   // If a prepared move has not reached its target yet, the package must first return to its source node before it can
   // go elsewhere.
   const sourceNode = snapshot.sourceNodes[name];
-  if (sourceNode && snapshot.nodes[sourceNode]?.health === 'alive' && snapshot.nodes[sourceNode].stores)
+  if (
+    sourceNode &&
+    giver?.relay === undefined &&
+    snapshot.nodes[sourceNode]?.health === 'alive' &&
+    snapshot.nodes[sourceNode].stores
+  )
     return { node: sourceNode, state: 'run' };
   if (hasDependentsOnNode(snapshot, placements, candidate, node)) return null;
   // Wait for the target to confirm the order. The package can still run on its old node, so it is not given to a node
@@ -395,6 +412,12 @@ function nextPlacement(
   const waits = goes !== null && canFollowOrders(snapshot, node) && isStoreConfirmationPending(snapshot, goes);
   if (goes !== null && snapshot.released[name] === true) return waits ? null : { node: goes, state: 'run' };
   if (state !== 'run' || (isSuspect(snapshot, node) && !isOperatorCause(verdict.cause))) return null;
+  const isRelayed = goes !== null && mayRelay(snapshot, candidate, goes, verdict.cause);
+  if (isRelayed !== false) {
+    const { drainMs } = candidate;
+    const source = { node, relay: 'run' as const, ...(drainMs !== undefined && { drainMs }) };
+    return waits || isRelayed === 'soon' ? null : { node: goes, state: 'run', giver: source };
+  }
   if (goes !== null && isPreparable(snapshot, placements, candidate, node, goes))
     return waits ? null : { node: goes, state: 'run', giver: { node } };
   return canFollowOrders(snapshot, node) || goes === null ? { node, state: 'halt' } : null;
@@ -416,7 +439,9 @@ function isPreparable(
   if (dependsOn.length > 0 || directDependents(snapshot.packages, name).length > 0) return false;
   // A node must not give up one package and receive another by prepared moves at the same time, because the coordinator
   // delays its commit notices to a node that is giving one up.
-  return !Object.values(placements).some(({ node, giver }) => giver && (giver.node === to || node === from));
+  return !Object.values(placements).some(
+    ({ node, giver }) => giver && !giver.relay && (giver.node === to || node === from),
+  );
 }
 
 /**
@@ -433,15 +458,6 @@ function isSuspect({ nodes }: ClusterSnapshot, node: string): boolean {
  */
 function isStoreConfirmationPending({ nodes }: ClusterSnapshot, node: string): boolean {
   return !nodes[node]!.hasStored && !nodes[node]!.isBehind;
-}
-
-/**
- * Returns whether the node can act on an order. A node that is silent or cannot store is not told to stop a package:
- * its lease will end, and by then it may have recovered.
- */
-function canFollowOrders({ nodes }: ClusterSnapshot, node: string): boolean {
-  const there = nodes[node];
-  return (there?.health === 'alive' || there?.health === 'suspect') && there.stores && there.answers;
 }
 
 /**

@@ -4,6 +4,7 @@ import { clearAlarm, raiseAlarm, recordDecision } from '../journal.js';
 import { formatStateVersion } from '../membership/cluster-state.js';
 import { needsManualFencing } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
+import { isRelayed } from '../membership/relayed-move.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
 import type { LocalPackageState } from '../world.js';
 import { packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
@@ -42,6 +43,7 @@ export function observedPackageState(
     nodes[giver.node]!.jobs[name]?.state === 'running'
   )
     return { state: 'running', node: giver.node, epoch: formatStateVersion(giver.epoch) };
+  if (isServedThroughRelay({ nodes, document }, name)) return { state: 'running', node, epoch };
   if (describeIncompletePackageStop({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
   if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
   const there = node === null ? undefined : nodes[node];
@@ -53,6 +55,14 @@ export function observedPackageState(
   if (placement!.state === 'halt') return { state: job?.held === true ? 'halting' : 'halted', node, epoch };
   if (job === undefined || job.state === 'halted') return { state: 'starting', node, epoch };
   return { state: stateOf(job.state), node, epoch };
+}
+
+/** Returns whether the source node of a relayed move forwards the clients to a node that has yet to report running. */
+function isServedThroughRelay({ nodes, document }: Pick<ClusterSnapshot, 'nodes' | 'document'>, name: string): boolean {
+  const placement = document.placements[name];
+  if (!isRelayed(placement) || placement.state !== 'run') return false;
+  const stateOn = (node: string): unknown => nodes[node]?.health === 'alive' && nodes[node].jobs[name]?.state;
+  return stateOn(placement.giver.node) === 'halting' && stateOn(placement.node) === 'starting';
 }
 
 /** Records the changes since the last evaluation, for the `since` field and for `baton why`. */
@@ -189,6 +199,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
     const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, one, node!, false) : [];
+    const moveFallback = membership.describeMoveFallback(context.world, context.membership, one);
     return {
       name,
       state,
@@ -205,6 +216,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       ...(barred.length > 0 && { barred }),
       ...(failovers && { failovers: failovers.count }),
       ...(lacks && { lacks }),
+      ...(moveFallback !== null && { moveFallback }),
       reasons: membership.placementReasons(snapshot.document, name),
     };
   });

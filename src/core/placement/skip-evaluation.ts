@@ -6,6 +6,7 @@ import { isDeepEqual, type DecisionInputs } from '../equality.js';
 import { PART_KIND } from '../wire/part.js';
 import { packagesWithChecks, checkResultOnNode, isNetUp } from '../health/monitor.js';
 import * as membership from '../membership/member.js';
+import { relayedMoves } from '../membership/relayed-move.js';
 import type { Input } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { isCoordinator } from './request-forwarding.js';
@@ -160,5 +161,8 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
       membership.isPackageReleasedByOwner(world, membershipState, now, name),
       membership.describeFenceWait(world, membershipState, now, name),
     );
+  const document = membership.clusterState(membershipState);
+  for (const [name] of document === null ? [] : relayedMoves(document))
+    facts.push(membership.sourceNodeOfFailedRelay(world, membershipState, now, name));
   return facts;
 }

@@ -52,8 +52,13 @@ export function buildClusterSnapshot(
       packages.map(({ name }) => [name, membership.isPackageReleasedByOwner(world, context.membership, now, name)]),
     ),
     mayPrepare: (name) => membership.mayServeUntilNewNodeIsReady(world, context.membership, now, name),
+    canRelay: (one, nodes) => membership.canRelayMove(world, context.membership, one, nodes),
     sourceNodes: Object.fromEntries(
-      packages.map(({ name }) => [name, membership.sourceNodeOfRevertibleMove(context.membership, name)]),
+      packages.map(({ name }) => [
+        name,
+        membership.sourceNodeOfRevertibleMove(context.membership, name) ??
+          membership.sourceNodeOfFailedRelay(world, context.membership, now, name),
+      ]),
     ),
     awaited: Object.fromEntries(
       packages.map(({ name }) => [name, membership.describeFenceWait(world, context.membership, now, name)]),

@@ -246,8 +246,10 @@ export interface ClusterSnapshot {
   released: Record<string, boolean>;
   /** Returns whether the package may keep running on its current node until its new node is ready (rule C7). */
   mayPrepare: (name: string) => boolean;
+  /** Returns whether the configuration, the nodes' versions and these nodes' kernels allow a relayed move. */
+  canRelay: (one: Package, nodes: readonly string[]) => boolean;
   /**
-   * For each package whose move can still be canceled, because the destination has not been told to start it, the node
+   * For each package whose move can still be canceled, because the destination cannot be serving it, the node
    * to which it may return immediately. It is null for other packages.
    */
   sourceNodes: Record<string, string | null>;

@@ -22,6 +22,7 @@ import { unmetRequestConditions } from './request-progress.js';
 import { planRequest } from './request-planning.js';
 import { whyPackageWillNotRun } from './placement.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
+import { maxMoveDelayFromDrainsMs } from './relayed-move.js';
 import type { ClusterSnapshot, RequestPlan, OperatorRequestTask, PlacementStageContext } from './state.js';
 import { findPackage } from '../lookup.js';
 
@@ -36,9 +37,10 @@ export function taskTimeoutMs(
 ): Ms {
   const { packages } = world.cluster;
   const named = 'package' in request ? packages.find(({ name }) => name === request.package) : undefined;
-  return (named ? dependencyGroup(packages, named) : packages).reduce(
+  const affected = named ? dependencyGroup(packages, named) : packages;
+  return affected.reduce(
     (sum, one) => sum + maxMoveDelayFromProgramsMs(one),
-    9000 + waitMs,
+    9000 + waitMs + maxMoveDelayFromDrainsMs(affected),
   );
 }
 

@@ -9,6 +9,7 @@ import * as membership from '../membership/member.js';
 import { isQuorum } from '../membership/quorum.js';
 import { revisionNumber, type ConfigChangeImpact, type ConfigTextId } from '../revision.js';
 import { isNodeReachable, reachablePeers, type ReconfigContext } from './state.js';
+import { relayedMoves } from '../membership/relayed-move.js';
 import { loadConfigText } from './config-transfer.js';
 
 /**
@@ -22,7 +23,8 @@ export function handleProposeMessage(
 ): string | null {
   const { world, state, now, membership: membershipState } = context;
   const document = membership.changeableClusterState(world, membershipState, now);
-  if (document === null || document.file?.id === message.id || !isClusterStateSettled(document)) return null;
+  if (document === null || document.file?.id === message.id) return null;
+  if (!isClusterStateSettled(document)) return drainBlocker(document);
   const number = revisionNumber(state.known?.revision);
   if (message.base !== number)
     return `revision ${number} was applied from ${document.file?.by ?? 'another node'} in the meantime. Review your changes with baton plan, then try again`;
@@ -91,6 +93,13 @@ export function proposeRevision(
 export function isClusterStateSettled({ voters, placements, file }: ClusterState): boolean {
   if (voters.previous !== undefined || Object.values(placements).some(({ giver }) => giver !== undefined)) return false;
   return file?.before === undefined || (file.trial !== undefined && file.barred === undefined);
+}
+
+/** Returns the reason for a refusal if a drain is in progress, because it may last too long to wait for. */
+function drainBlocker(document: ClusterState): string | null {
+  const [name, move] = relayedMoves(document).find(([, { giver }]) => giver.drainMs !== undefined) ?? [];
+  if (move === undefined) return null;
+  return `${name} is still draining its connections on ${move.giver.node}. Try again when baton status no longer shows the drain`;
 }
 
 /** Rule F6: only one configuration change may be in progress at a time. Returns the reason for a refusal, or null. */

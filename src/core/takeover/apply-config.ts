@@ -27,6 +27,7 @@ import { floatingInterfaceNames } from './floating-interfaces.js';
 import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
 import { programsOfPackage } from './program/stack.js';
 import { ensureProgramState } from './program/state.js';
+import { forgetRelays } from './relay/relay.js';
 import { buildSavedFloatingAddresses, ownedResourcesIncludingPending } from './run-record.js';
 import type { TakeoverState } from './state.js';
 import { withConfiguredAddresses } from './switch/learning.js';
@@ -49,6 +50,7 @@ export function applyConfig(context: ApplyContext, before: Cluster): void {
   // longer be configured when it ends.
   state.ledger = ownedResourcesIncludingPending({ self }, state);
   migrateNets(context, self.nets);
+  forgetRelays(context);
   migrateJobs(context, before);
   migrateFloating(context, before);
   for (const byNic of [state.seenAt, state.locks, state.unfit])

@@ -34,6 +34,8 @@ export interface PermissionToServePackages {
    * U1). `until` is the end of that period, or null if it has not been granted yet.
    */
   restart?: { until: Ms | null } | undefined;
+  /** Returns whether the placement with this epoch is known to be committed. */
+  isCommitted: (epoch: StateVersion) => boolean;
   /** Returns whether this node is known to pass all required checks of the package. */
   passesRequiredChecks: (name: string) => boolean;
   /**

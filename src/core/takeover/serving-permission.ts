@@ -9,6 +9,7 @@ import {
   programsOfPackage,
   programStartRunsOldestFirst,
 } from './program/stack.js';
+import { servableEpochDuringRelay } from './relay/permission.js';
 
 /** Returns whether the lease is valid. It is the first thing checked on every input. */
 export function hasValidLease({ servingPermission, now }: TakeoverContext): boolean {
@@ -27,7 +28,7 @@ export function hasShutdownHandoverEnded({ state }: TakeoverContext): boolean {
 export function packageEpochIfAllowedToServe(context: TakeoverContext, name: string): StateVersion | null {
   if (!hasValidLease(context) || hasShutdownHandoverEnded(context) || context.world.jobs[name]?.failure) return null;
   if (context.servingPermission.isKept && !isStillHere(context, name)) return null;
-  const epoch = context.servingPermission.may[name] ?? null;
+  const epoch = servableEpochDuringRelay(context, name);
   // The cluster state may still place the package on a node that has rebooted. That node must not start the package
   // before it has passed its required health checks.
   return epoch !== null && (context.servingPermission.passesRequiredChecks(name) || isStillHere(context, name))

@@ -14,6 +14,7 @@ import { type FloatingAddressesState, initialFloatingState } from './floating/st
 import { emptyOwnedResources, type OwnedResources } from './owned-resources.js';
 import { ensureProgramState, type ProgramStatesByPackage, type WatchdogState } from './program/state.js';
 import type { SysctlChange } from './settings.js';
+import type { RelayState } from './relay/state.js';
 import { type NetState, initialNetState } from './switch/state.js';
 
 export interface NicLock {
@@ -23,6 +24,8 @@ export interface NicLock {
 }
 
 export interface TakeoverState {
+  /** The relayed moves that this node takes part in or shows in its status. It is absent if there are none. */
+  relays?: RelayState;
   startedAt: Ms;
   /** The state that an earlier daemon saved. It is kept until all NICs have been observed for the first time. */
   run: SavedNicFailoverState | null;

@@ -4,13 +4,23 @@
  */
 import { configuredNicNames } from '../health/nic-index.js';
 import type { Ms } from '../input.js';
-import type { Alarm, DecisionExplanation, NetStatus, NicStatus, NodeStatus, ProgramStatus } from '../status.js';
+import type { ClusterState } from '../membership/cluster-state.js';
+import type {
+  Alarm,
+  DecisionExplanation,
+  NetStatus,
+  NicStatus,
+  NodeStatus,
+  PackageStatus,
+  ProgramStatus,
+} from '../status.js';
 import type { NodeContext } from '../world.js';
 import { floatingAddressesOnNic } from './floating/floating.js';
 import { gateStatus } from './floating/gate-request.js';
 import { addressKey } from './identity.js';
 import { primaryAndStandbyNics } from './own-nets.js';
 import { buildProgramStatuses } from './program/status.js';
+import { drainStatuses } from './relay/drain.js';
 import type { TakeoverState } from './state.js';
 
 type MovedNic = Pick<NicStatus, 'carrying' | 'locked' | 'macs'>;
@@ -23,9 +33,15 @@ export interface TakeoverStatus {
   dropped: Record<string, number>;
   gate: NodeStatus['gate'];
   programs: Record<string, ProgramStatus[]>;
+  drains: Record<string, PackageStatus['drain']>;
 }
 
-export function status(world: NodeContext, state: TakeoverState, now: Ms): TakeoverStatus {
+export function status(
+  world: NodeContext,
+  state: TakeoverState,
+  now: Ms,
+  document: ClusterState | null,
+): TakeoverStatus {
   return {
     alarms: Object.values(state.alarms),
     decisions: state.decisions,
@@ -38,6 +54,7 @@ export function status(world: NodeContext, state: TakeoverState, now: Ms): Takeo
     ),
     dropped: { ...state.dropped, ...state.announcer.dropped },
     programs: buildProgramStatuses(world, state.programs, now),
+    drains: drainStatuses(world, state.relays, document, now),
     gate: gateStatus({ world, state }, now),
   };
 }

@@ -92,6 +92,7 @@ export function nextTakeoverStepAt(world: NodeContext, state: TakeoverState): Ms
     stopAt,
     announceDeadline(world, state.announcer),
     nextFloatingAddressWorkAt(world, state.floating),
+    state.relays?.repeatAt ?? Infinity,
   );
 }
 
@@ -145,6 +146,8 @@ function applyInput(context: TakeoverContext, input: Input): void {
     case 'arbiter-answered':
     case 'gate-written':
     case 'gate-lost':
+    case 'relay-probed':
+    case 'connections-counted':
     case 'agent-exited':
     case 'agents-described':
     case 'check-answered':

@@ -2,10 +2,11 @@
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { totalMoveDelayFromProgramsMs } from '../placement/programs.js';
+import { totalMoveDelayFromDrainsMs } from '../placement/relayed-move.js';
 
-/** Returns the longest time to wait for other nodes to take over the packages. */
+/** Returns the longest time to wait for other nodes to take over the packages, and for their connections to drain. */
 export function handoverTimeoutMs(cluster: Cluster): Ms {
-  return 6000 + totalMoveDelayFromProgramsMs(cluster);
+  return 6000 + totalMoveDelayFromProgramsMs(cluster) + totalMoveDelayFromDrainsMs(cluster);
 }
 
 /**

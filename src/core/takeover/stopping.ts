@@ -21,6 +21,7 @@ import { macvlanDeletionSteps } from './mac/macvlan.js';
 import { primaryNicNames, primaryAndStandbyNics } from './own-nets.js';
 import { requestKernelChange, hasPendingChange } from './pending-changes.js';
 import { disarmWatchdogOnExit } from './program/watchdog.js';
+import { isRelayDelayingStop } from './relay/relay.js';
 import { saveRunDirectoryRecord } from './run-record.js';
 import { sysctlsToRestore } from './apply-sysctls.js';
 import { type SysctlChange, sysctlStep } from './settings.js';
@@ -69,8 +70,8 @@ function beginStop(context: TakeoverContext, how: 'stop' | 'restart'): void {
 export function endHandoverIfDue({ world, state, now, servingPermission }: TakeoverContext): void {
   const { stopping } = state;
   if (stopping?.phase !== 'leaving') return;
-  if (servingPermission.mayGo || now - stopping.since >= handoverTimeoutMs(world.cluster))
-    stopping.phase = 'surrendering';
+  const mayGo = servingPermission.mayGo && !isRelayDelayingStop(state, now);
+  if (mayGo || now - stopping.since >= handoverTimeoutMs(world.cluster)) stopping.phase = 'surrendering';
 }
 
 /** Advances an orderly stop or restart to its next phase, if it is ready. */

@@ -171,6 +171,7 @@ const NO_PERMISSION: PermissionToServePackages = {
   leaseEnd: null,
   document: null,
   mayGo: true,
+  isCommitted: () => false,
   passesRequiredChecks: () => true,
 };
 
@@ -192,6 +193,7 @@ class CurrentPermission implements PermissionToServePackages {
   readonly mayGo: boolean;
   readonly isKept: boolean;
   readonly restart: PermissionToServePackages['restart'];
+  readonly isCommitted: PermissionToServePackages['isCommitted'];
   readonly passesRequiredChecks: PermissionToServePackages['passesRequiredChecks'];
   readonly #computeMay: () => PermissionToServePackages['may'];
   #may: PermissionToServePackages['may'] | null = null;
@@ -202,6 +204,7 @@ class CurrentPermission implements PermissionToServePackages {
     this.document = member.clusterState(membership);
     this.mayGo = mayGo;
     this.restart = membership.restart;
+    this.isCommitted = (epoch) => member.isEpochCommitted(world, membership, now, epoch);
     this.passesRequiredChecks = (name) => {
       const checked = findPackage(world.cluster, name);
       return (

@@ -9,6 +9,8 @@ import { PART_KIND, type HeartbeatPart } from './part.js';
 const HANDS_OVER = 1;
 const OBEYS_LOCKS = 2;
 const AWAITS_RESTARTS = 4;
+const KNOWS_RELAYS = 16;
+const KERNEL_REFUSES_RELAYS = 32;
 
 export interface NodeCapabilities {
   /**
@@ -20,6 +22,10 @@ export interface NodeCapabilities {
   obeysLocks: boolean;
   /** Whether the node, as coordinator, waits for a node that has announced a restart (rule U2). */
   awaitsRestarts: boolean;
+  /** Whether the node's daemon supports relayed moves (rules M1 to M7). */
+  knowsRelays: boolean;
+  /** Whether the node has found that its kernel lacks a feature that relayed moves need. */
+  kernelRefusesRelays: boolean;
   version: string;
 }
 
@@ -27,15 +33,18 @@ export const NO_CAPABILITIES: NodeCapabilities = {
   handsOver: false,
   obeysLocks: false,
   awaitsRestarts: false,
+  knowsRelays: false,
+  kernelRefusesRelays: false,
   version: '0.1.0',
 };
 
 /** Encodes the capabilities of this build, together with its version. */
-export function encodeCapabilities(version: string): HeartbeatPart {
+export function encodeCapabilities(version: string, kernelRefusesRelays = false): HeartbeatPart {
   const [major = 0, minor = 0, patch = 0] = version.split('.').map((number) => parseInt(number));
+  const relays = KNOWS_RELAYS | (kernelRefusesRelays ? KERNEL_REFUSES_RELAYS : 0);
   return {
     kind: PART_KIND.abilities,
-    bytes: Uint8Array.of(HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS, major, minor, patch),
+    bytes: Uint8Array.of(HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | relays, major, minor, patch),
   };
 }
 
@@ -47,6 +56,8 @@ export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabil
     handsOver: (flags & HANDS_OVER) !== 0,
     obeysLocks: (flags & OBEYS_LOCKS) !== 0,
     awaitsRestarts: (flags & AWAITS_RESTARTS) !== 0,
+    knowsRelays: (flags & KNOWS_RELAYS) !== 0,
+    kernelRefusesRelays: (flags & KERNEL_REFUSES_RELAYS) !== 0,
     version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
   };
 }

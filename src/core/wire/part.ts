@@ -51,6 +51,8 @@ export const PART_KIND = {
   /** The takeover stage's query whether a peer saw frames from a test MAC, and the list of MACs that it saw. */
   macTest: 42,
   heard: 43,
+  /** The progress of a relayed move, which its source and destination nodes report to each other. */
+  relay: 46,
 } as const;
 
 export type PartKind = number;

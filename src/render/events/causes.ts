@@ -91,6 +91,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   rival: 'another host answered for the address',
   settings: 'the kernel settings of the interface changed',
   'raised-at-start': 'batond brought the interface up when it started',
+  drained: 'the previous node has finished draining its connections',
   'configured-late': 'the host configured the interface after batond had started',
   'removed-by-other': 'another program removed an address or route',
   'put-by-other': 'another program added the address where it does not belong',

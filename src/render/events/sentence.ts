@@ -94,6 +94,17 @@ const ADDRESSES: Sentences = {
   'address-conflict': ({ address, nic, fact }) =>
     `A host outside the cluster (MAC address ${fact('mac')}) is also using ${address}, as seen on ${nic}`,
   rival: ({ address, peer }) => `Node ${peer} is also answering for virtual IP ${address}`,
+  relay: ({ name, peer, cause, fact }) =>
+    lookUpCode(
+      {
+        switched: `Began to forward the packets of ${name} to ${peer}${optional(', and to drain its open connections (', fact('connections'), ')')}`,
+        drained: `All connections to ${name} on this node have ended, so the drain is complete`,
+        'drain-timeout': `The drain time of ${name} is over, so its remaining connections (${fact('connections')}) are reset`,
+        abandoned: `Stopped relaying the move of ${name} to ${peer}${detail(fact('text'))}`,
+        failed: `A step in the drain of ${name} failed${detail(fact('text'))}`,
+      },
+      cause,
+    ),
   gate: ({ node, to, cause, fact }) => {
     if (cause === 'flushed') return `Another program removed baton's nftables rules (the gate) on ${node}`;
     if (to === 'open') return `The nftables gate is open, so ${node} can answer for its virtual IPs`;

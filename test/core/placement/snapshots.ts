@@ -110,6 +110,7 @@ export function makeSnapshot(setup: SnapshotSetup = {}): ClusterSnapshot {
       ]),
     ),
     capacities: setup.capacities ?? {},
+    canRelay: () => false,
     mayPrepare: () => setup.prepares ?? false,
     sourceNodes: setup.sourceNodes ?? {},
     document: {

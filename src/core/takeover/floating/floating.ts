@@ -50,6 +50,8 @@ import { requiredMacvlans, floatingInterfaceNames } from '../floating-interfaces
 import { advancePrograms, nextProgramDeadline } from '../program/lifecycle.js';
 import { handleFinishedProgramCommands, forgetStoppedPrograms } from '../program/review.js';
 import { areProgramsReadyForDaemonExit, mayAnswerClients, addressesAwaitingTheirTurn } from '../program/start-order.js';
+import { desiredGateRelays } from '../relay/gate-rules.js';
+import { advanceRelays, applyInputToRelays, nextRelayStepAt, reportRelayProgress } from '../relay/relay.js';
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import {
@@ -110,6 +112,7 @@ export function stopServingIfLeaseExpired(context: TakeoverContext): void {
 export function applyInputToFloatingAddresses(context: TakeoverContext, input: Input): void {
   if (context.world.cluster.packages.length === 0) return;
   if (context.world.heard.length > 0) handleProbeParts(context);
+  applyInputToRelays(context, input);
   switch (input.kind) {
     case 'gate-written':
       return handleGateWritten(context, input.id, input.outcome, input.tookMs);
@@ -215,7 +218,9 @@ export function advanceFloatingAddresses(context: TakeoverContext, input: Input)
   if (input.kind === 'program-changed' && context.world.jobs[input.run.package]?.held === false) floating.lookAt = now;
   markPackagesStoppingAtLeaseEnd(context);
   floating.facts = facts;
-  floating.lastPermission = snapshotPermissionToServe(context.servingPermission);
+  // A relay needs every lease extension in the gate, even on a node that may serve nothing.
+  floating.lastPermission = state.relays === undefined ? snapshotPermissionToServe(context.servingPermission) : null;
+  reportRelayProgress(context);
   reannounceWhenNicsUp(context);
   if (floating.newcomers !== undefined) announceNewAddresses(context, floating.newcomers);
   refreshAnnouncements(context);
@@ -252,6 +257,7 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
     facts.push(activeNicForNet(context, net), isWaitingForHostScripts(state.nets[net]!, context.now));
   for (const name in tests.own) facts.push(name, tests.own[name]!.use);
   facts.push(gate.known === null, addressListsGateMayAllow(gate));
+  if (state.relays !== undefined) facts.push(gate.known?.relays ?? null, gate.pending.at(-1)?.relays ?? null);
   // Include the end of the lease only if no gate (nftables rules) is used or a package is starting. Otherwise a lease
   // extension only updates the gate and needs no full evaluation.
   // In a large cluster, some package is starting for a long time. It needs to know only for what the gate is open.
@@ -323,6 +329,7 @@ function reconcileAll(context: TakeoverContext): void {
       : mayWait,
   );
   handleFinishedProgramCommands(context);
+  advanceRelays(context);
   startOrStopPackagesAsPermitted(context);
   forgetStoppedPrograms(context);
   const served = servedPackages(world);
@@ -392,7 +399,9 @@ function updateGate(context: TakeoverContext, served: readonly string[]): void {
   if (!usesGate(context.world.cluster)) return;
   const held = context.state.floating.lastEvaluation?.held ?? addressesForGate(context, served);
   const { leaseEnd } = context.servingPermission;
-  requestGateState(context, held.length === 0 || leaseEnd === null ? CLOSED_GATE : { held, leaseEnd });
+  const relays = desiredGateRelays(context);
+  if (leaseEnd === null || held.length + relays.length === 0) requestGateState(context, CLOSED_GATE);
+  else requestGateState(context, { held, leaseEnd, ...(relays.length > 0 && { relays }) });
 }
 
 function nextEvaluationAt(context: TakeoverContext): Ms | null {
@@ -413,6 +422,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   wait(nextReplyRouteAlarmAt(context));
   wait(addressConflictDeadline(context));
   wait(gateDeadline(gate, now));
+  wait(nextRelayStepAt(context));
   return next === Infinity ? null : next;
 }
 

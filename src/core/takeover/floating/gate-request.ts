@@ -55,11 +55,12 @@ export function requestGateState(context: TakeoverContext, desired: DesiredGateS
   const id = state.nextId++;
   gate.pending.push({ id, ...desired });
   gate.again = false;
-  out.push({ kind: 'write-gate', id, held: desired.held, leaseEnd: desired.leaseEnd });
+  out.push({ kind: 'write-gate', id, ...desired });
 }
 
 function isSameGateState(a: DesiredGateState, b: DesiredGateState): boolean {
-  return a.leaseEnd === b.leaseEnd && (a.leaseEnd === null || isDeepEqual(a.held, b.held));
+  if (a.leaseEnd !== b.leaseEnd) return false;
+  return a.leaseEnd === null || (isDeepEqual(a.held, b.held) && isDeepEqual(a.relays, b.relays));
 }
 
 function shape({ held, leaseEnd }: DesiredGateState): string {
@@ -80,10 +81,10 @@ export function handleGateWritten(context: TakeoverContext, id: number, outcome:
   const written = gate.pending.find((order) => order.id === id);
   if (written === undefined) return;
   gate.pending = gate.pending.filter((order) => order.id > id);
-  const { held, leaseEnd } = written;
+  const { held, leaseEnd, relays } = written;
   if (outcome.ok) {
     logChange(context, gate.known, written);
-    gate.known = { held, leaseEnd };
+    gate.known = { held, leaseEnd, ...(relays && { relays }) };
     gate.doubtful = [];
     endRefusals(context);
     return;
@@ -119,12 +120,12 @@ function endRefusals(context: TakeoverContext): void {
 function logChange(context: TakeoverContext, before: DesiredGateState | null, after: DesiredGateState): void {
   const from = before === null ? undefined : stateOf(before);
   const to = stateOf(after);
-  if (from === to && before !== null && shape(before) === shape(after)) return;
+  if (from === to && before !== null && (to === 'closed' || shape(before) === shape(after))) return;
   logEvent(context, {
     event: 'gate',
     ...(from === undefined ? {} : { from }),
     to,
-    cause: after.leaseEnd === null ? 'nothing-held' : 'held',
+    cause: to === 'closed' ? 'nothing-held' : 'held',
     evidence: { addresses: after.leaseEnd === null ? 0 : after.held.length },
   });
 }

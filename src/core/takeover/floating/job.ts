@@ -32,6 +32,7 @@ import {
   mayPackageHaveProgramsRunning,
   mayAnswerClients,
 } from '../program/start-order.js';
+import { mayAcceptThroughRelay } from '../relay/written-rules.js';
 import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
 import { areAddressesInPlace, kernelAddressLookup } from './placing.js';
 
@@ -57,7 +58,7 @@ export function isJobServing({ state }: LocalPackageState): boolean {
 
 /** Returns whether a package in this local state needs its floating addresses on this node. */
 export function jobNeedsAddresses(job: LocalPackageState): boolean {
-  return isJobServing(job) || job.draining !== undefined;
+  return isJobServing(job) || job.draining !== undefined || job.relay === 'outgoing';
 }
 
 /**
@@ -133,7 +134,12 @@ function causeOfEnd(context: TakeoverContext, name: string): Cause {
  */
 const OWN_CAUSES: readonly Cause[] = ['stop', 'program-failed', 'lease-over', 'lease-back'];
 
-function setJobState(context: TakeoverContext, name: string, state: LocalPackageState['state'], cause: Cause): void {
+export function setJobState(
+  context: TakeoverContext,
+  name: string,
+  state: LocalPackageState['state'],
+  cause: Cause,
+): void {
   const { world, now } = context;
   const job = world.jobs[name];
   if (job === undefined) return;
@@ -203,6 +209,7 @@ function isHeld(
 ): boolean {
   const { world, state } = context;
   if (!state.ready || mayKernelHave(floatingAddressesOfPackage(world.cluster, name))) return true;
+  if (mayAcceptThroughRelay(state.floating.gate, name)) return true;
   return (
     usesGate(world.cluster) &&
     floatingAddressesOfPackage(world.cluster, name).some(({ prefix }) =>
@@ -213,6 +220,8 @@ function isHeld(
 
 function isReady(context: TakeoverContext, name: string): boolean {
   const mine = floatingAddressesOfPackage(context.world.cluster, name);
+  // Rule M3: the destination node of a relayed move does not hold or announce the addresses before the switch.
+  if (context.world.jobs[name]!.relay !== undefined) return false;
   return hasValidLease(context) && areProgramsUp(context, name) && areAddressesReady(context, name, mine);
 }
 

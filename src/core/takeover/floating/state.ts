@@ -2,6 +2,7 @@
 import type { DecisionInputs } from '../../equality.js';
 import type { Address, Ms } from '../../input.js';
 import type { StateVersion } from '../../membership/cluster-state.js';
+import type { GateRelay } from '../../relay.js';
 import type {
   AddressProbesForPeersState,
   PeriodicAnnouncementSchedule,
@@ -17,6 +18,8 @@ import { type MacvlanState, initialMacTestState, type MacReachabilityTestsState 
 export interface DesiredGateState {
   held: string[];
   leaseEnd: Ms | null;
+  /** The rules for relayed moves. It is absent if there are none. */
+  relays?: GateRelay[];
 }
 
 export interface GateState {

@@ -101,6 +101,8 @@ export function programStopDeferredUntil(context: TakeoverContext, name: string)
   const job = world.jobs[name];
   if (job === undefined || job.failure !== undefined || hasShutdownHandoverEnded(context)) return -Infinity;
   if (state.programs[name]!.runs.some(({ isStale }) => isStale)) return -Infinity;
+  // The programs serve the remaining connections until the drain ends.
+  if (job.relay === 'outgoing') return Infinity;
   const graceMs = GRACE_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
   if (job.state === 'suspended') return job.since + graceMs;
   const isUndecided = job.epoch === null && (!hasValidLease(context) || isPlacedHere(context, name));

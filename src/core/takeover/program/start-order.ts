@@ -53,8 +53,9 @@ export function addressesAwaitingTheirTurn(context: TakeoverContext, name: strin
   const { world, state } = context;
   const programState = state.programs[name];
   const job = world.jobs[name]!;
-  // The addresses stay while a program is being restarted.
-  if (programState === undefined || job.state === 'running' || isMonitoringSuspended(context, name)) return [];
+  // The addresses stay while a program is being restarted, and while the package's connections drain.
+  if (programState === undefined || job.state === 'running' || job.relay === 'outgoing') return [];
+  if (isMonitoringSuspended(context, name)) return [];
   const started = programStartRunsOldestFirst(programState).length;
   const up = job.state === 'starting' ? runningProgramCount(programState, programsOfPackage(world.cluster, name)) : -1;
   return addressesByStartPosition(context, name, (position) => up < position && started <= position);
@@ -74,7 +75,8 @@ export function areProgramsUp(context: TakeoverContext, name: string): boolean {
  * because a client that gets no answer retries, while one whose connection is refused gives up.
  */
 export function mayAnswerClients(context: TakeoverContext, name: string): boolean {
-  const { state, draining } = context.world.jobs[name]!;
+  const { state, draining, relay } = context.world.jobs[name]!;
+  if (relay !== undefined) return false;
   if (state !== 'starting') return draining !== 'mute';
   return areProgramsUp(context, name) || findPackage(context.world.cluster, name)!.answers === 'in-order';
 }

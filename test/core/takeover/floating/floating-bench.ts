@@ -71,6 +71,7 @@ export class FloatingBench {
     document: null,
     mayGo: false,
     passesRequiredChecks: () => true,
+    isCommitted: () => true,
   };
   readonly verdicts: Record<string, NicHealthVerdict> = {};
   readonly journal: JournalEntry[] = [];

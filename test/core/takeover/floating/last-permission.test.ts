@@ -15,7 +15,15 @@ const EPOCH = { term: 3, revision: 2 };
 
 function servingPermission(change: Partial<PermissionToServePackages> = {}): PermissionToServePackages {
   const document = { version: EPOCH } as ClusterState;
-  return { may: { web: EPOCH }, leaseEnd: 1000, document, mayGo: false, passesRequiredChecks: () => true, ...change };
+  return {
+    may: { web: EPOCH },
+    leaseEnd: 1000,
+    document,
+    mayGo: false,
+    passesRequiredChecks: () => true,
+    isCommitted: () => true,
+    ...change,
+  };
 }
 
 const idle: Partial<PermissionToServePackages> = { may: {} };

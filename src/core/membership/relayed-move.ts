@@ -1,0 +1,84 @@
+/**
+ * The coordinator's side of a relayed move (rules M1 to M7). The coordinator only names both nodes in the placement,
+ * and removes the source node once it has released the package. The two nodes sequence the rest (`takeover/relay`).
+ */
+import type { Package } from '../../config/cluster.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { NodeContext } from '../world.js';
+import type { ClusterState, MoveSource, Placement } from './cluster-state.js';
+import { otherNodeNames, type MembershipState } from './state.js';
+
+export type RelayedPlacement = Placement & { node: string; giver: MoveSource };
+
+export function isRelayed(placement: Placement | undefined): placement is RelayedPlacement {
+  return placement?.giver?.relay !== undefined && placement.node !== null;
+}
+
+/** Lists the relayed moves by package name. The result is cached, because it is needed often and is usually empty. */
+export const relayedMoves = memoizeByObject(({ placements }: ClusterState): readonly [string, RelayedPlacement][] =>
+  Object.entries(placements).filter((entry): entry is [string, RelayedPlacement] => isRelayed(entry[1])),
+);
+
+/** Returns the cluster state without the source nodes that have released their packages, or null if none has. */
+export function withoutFinishedRelays(
+  document: ClusterState,
+  hasReleased: (name: string, source: string) => boolean,
+): ClusterState | null {
+  const finished = relayedMoves(document).filter(([name, { giver }]) => hasReleased(name, giver.node));
+  if (finished.length === 0) return null;
+  const placements = { ...document.placements };
+  for (const [name, { giver, ...placement }] of finished) placements[name] = placement;
+  return { ...document, placements };
+}
+
+/** Returns why the configuration rules out a relayed move of the package, or null if it allows one. */
+function whyConfigForbidsRelay({ cluster }: NodeContext, one: Package): string | null {
+  const addresses = one.resources.filter((resource) => resource.kind === 'address');
+  if (cluster.fence !== 'gate') return `the cluster is configured with "fence: ${cluster.fence}"`;
+  if (one.exclusive === true) return 'the package is exclusive';
+  if (addresses.length === 0) return 'the package has no virtual IP';
+  if (addresses.some(({ mac }) => mac !== undefined)) return 'a virtual IP of the package has its own MAC address';
+  if (addresses.length < one.resources.length && one.drainMs === undefined) return 'the package has programs';
+  if (one.answers === 'in-order') return 'the package is configured with "answers: in-order"';
+  if (one.dependsOn.length > 0 || namesWithDependents(cluster.packages).has(one.name))
+    return 'the package moves together with other packages (dependsOn)';
+  return null;
+}
+
+const namesWithDependents = memoizeByObject(
+  (packages: readonly Package[]) => new Set(packages.flatMap(({ dependsOn }) => dependsOn)),
+);
+
+/**
+ * Returns why a move between these nodes cannot be relayed, or null if it can. Every known node must support relays,
+ * because any of them may become the coordinator. Only the given nodes need the kernel features.
+ */
+function whyNodesCannotRelay(world: NodeContext, state: MembershipState, nodes: readonly string[]): string | null {
+  for (const node of otherNodeNames(world)) {
+    const peer = state.peers[node];
+    if (peer?.standing && !peer.abilities.knowsRelays) return `${node} runs baton ${peer.abilities.version}`;
+    if (peer?.abilities.kernelRefusesRelays && nodes.includes(node))
+      return `the kernel of ${node} lacks the nftables features for forwarding`;
+  }
+  if (state.relayError === undefined || !nodes.includes(world.self.name)) return null;
+  return `the kernel of ${world.self.name} lacks the nftables features for forwarding (${state.relayError})`;
+}
+
+export function canRelayMove(
+  world: NodeContext,
+  state: MembershipState,
+  one: Package,
+  nodes: readonly string[],
+): boolean {
+  return whyConfigForbidsRelay(world, one) === null && whyNodesCannotRelay(world, state, nodes) === null;
+}
+
+/**
+ * Returns why the package's planned moves are not relayed although an operator would expect that, because it has only
+ * addresses or asks for a drain. Returns null otherwise.
+ */
+export function describeMoveFallback(world: NodeContext, state: MembershipState, one: Package): string | null {
+  const forbidden = whyConfigForbidsRelay(world, one);
+  if (forbidden !== null) return one.drainMs === undefined ? null : forbidden;
+  return one.nodes.length < 2 ? null : whyNodesCannotRelay(world, state, one.nodes);
+}

@@ -1,0 +1,79 @@
+/** Decides when a move is relayed, and what happens to a package that has to move again before its relay has ended. */
+import type { Cluster, Package } from '../../config/cluster.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { Ms } from '../input.js';
+import { compareVersions } from '../membership/cluster-state.js';
+import { describeCheckFailure } from './check-results.js';
+import { canFollowOrders, packageNetsDownOrUnknown, type Placements } from './eligibility.js';
+import type { ClusterSnapshot } from './state.js';
+import { isOperatorCause, type PlacementVerdict, type PlacementVerdictCause } from './verdict.js';
+
+/** The causes of moves that leave a working node, and that can therefore take their time. */
+const RELAYED_CAUSES: readonly PlacementVerdictCause[] = ['operator', 'failback', 'node-halted', 'node-leaving'];
+
+/**
+ * Returns the longest time that drains can add to a move of these packages. A move first waits for a drain that is in
+ * progress, and may then have its own. The packages drain at the same time.
+ */
+export function maxMoveDelayFromDrainsMs(packages: readonly Package[]): Ms {
+  return 2 * packages.reduce((longest, { drainMs = 0 }) => Math.max(longest, drainMs), 0);
+}
+
+export const totalMoveDelayFromDrainsMs = memoizeByObject(({ packages }: Cluster): Ms =>
+  maxMoveDelayFromDrainsMs(packages),
+);
+
+/**
+ * Returns whether the package can be relayed from its node to `to`. The result is `soon` if the package has just
+ * returned to its node and is about to run there.
+ */
+export function mayRelay(
+  snapshot: ClusterSnapshot,
+  candidate: Package,
+  to: string,
+  cause: PlacementVerdictCause,
+): boolean | 'soon' {
+  const { name } = candidate;
+  const { node: from, epoch } = snapshot.document.placements[name]!;
+  if (from === null || !RELAYED_CAUSES.includes(cause) || !isUsableSource(snapshot, candidate, from)) return false;
+  if (!snapshot.canRelay(candidate, [from, to])) return false;
+  const job = snapshot.nodes[from]!.jobs[name];
+  if (job?.state === 'running' && (job.epoch === null || compareVersions(job.epoch, epoch) === 0)) return true;
+  return job?.held === true && !snapshot.lasts(`resuming ${name}@${from}`, snapshot.netDownMs) ? 'soon' : false;
+}
+
+/** Returns whether the node can go on serving the package for a while. */
+function isUsableSource(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
+  return (
+    snapshot.nodes[node]?.health === 'alive' &&
+    canFollowOrders(snapshot, node) &&
+    describeCheckFailure(snapshot, candidate, node) === null &&
+    packageNetsDownOrUnknown(snapshot, candidate, node, false).length === 0
+  );
+}
+
+/**
+ * Returns the next placement of a package whose source node has not released it yet, or null if it stays as it is. A
+ * further planned move waits for the relay and its drain. If the destination node fails, the package first returns to
+ * the source node, which still has the addresses and the connections. A stop order that keeps `giver` applies only to
+ * the destination node.
+ */
+export function nextPlacementDuringRelay(
+  snapshot: ClusterSnapshot,
+  candidate: Package,
+  verdict: Exclude<PlacementVerdict, { to: 'as-is' }>,
+): Placements[string] | null {
+  const { node, state, giver } = snapshot.document.placements[candidate.name]!;
+  if (giver?.relay !== 'run' || node === null) return null;
+  if (verdict.to === 'rest') return { node, state: 'halt' };
+  if (verdict.node === node && state === 'run') return null;
+  // Rule M7: `sourceNodes` names the source node only once the destination node has released the package or lost its
+  // lease, because its kernel may have begun to answer without its daemon.
+  if (snapshot.sourceNodes[candidate.name])
+    return isUsableSource(snapshot, candidate, giver.node)
+      ? { node: giver.node, state: 'run' }
+      : { node, state: 'halt' };
+  if (state !== 'run' || RELAYED_CAUSES.includes(verdict.cause) || !canFollowOrders(snapshot, node)) return null;
+  if (snapshot.nodes[node]!.health === 'suspect' && !isOperatorCause(verdict.cause)) return null;
+  return { node, state: 'halt', giver: { node: giver.node, relay: 'run' } };
+}

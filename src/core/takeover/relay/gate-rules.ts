@@ -1,0 +1,71 @@
+/** Translates the relayed moves into the rules that the gate needs for them. */
+import type { GateRelay } from '../../relay.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage } from '../floating-address.js';
+import { isJobServing } from '../floating/job.js';
+import { areAddressesInPlace } from '../floating/placing.js';
+import { activeNicForNet } from '../own-nets.js';
+import { areProgramsUp } from '../program/start-order.js';
+import { relayId, type IncomingRelay, type OutgoingRelay } from './state.js';
+import { rulesIn } from './written-rules.js';
+
+type Rule = Pick<GateRelay, 'step' | 'drains'>;
+
+export function netsOfPackage({ world }: TakeoverContext, name: string): string[] {
+  return [...new Set(floatingAddressesOfPackage(world.cluster, name).map(({ net }) => net))];
+}
+
+/** Returns this node's active interface on the network with its MAC address, or null if there is none. */
+export function activeInterface(context: TakeoverContext, net: string): { nic: string; mac: string } | null {
+  const nic = activeNicForNet(context, net);
+  return nic === null ? null : { nic, mac: context.world.host[nic]!.mac };
+}
+
+function sourceRule({ step, drainMs }: OutgoingRelay): Rule | null {
+  if (step === 'offered') return null;
+  if (step === 'tracking' || step === 'listing') return { step: 'tracking', drains: true };
+  return { step: 'forwarding', drains: drainMs !== undefined && step !== 'forwarding' };
+}
+
+function destinationRule(context: TakeoverContext, name: string, { peerStep, drainMs }: IncomingRelay): Rule | null {
+  const { world } = context;
+  const drains = drainMs !== undefined;
+  if (!isJobServing(world.jobs[name]!)) return null;
+  if (peerStep === 'switched' && drains) return { step: 'returning', drains };
+  if (peerStep !== 'offered' || !areProgramsUp(context, name)) return null;
+  const isReady = areAddressesInPlace(context, floatingAddressesOfPackage(world.cluster, name));
+  return isReady ? { step: 'armed', drains } : null;
+}
+
+/** Returns the relay rules that the gate should have now. */
+export function desiredGateRelays(context: TakeoverContext): GateRelay[] {
+  const { world, state } = context;
+  const wanted: GateRelay[] = [];
+  const add = (name: string, relay: OutgoingRelay | IncomingRelay, rule: Rule | null): void => {
+    if (rule === null || relay.isRefused) return;
+    const all = floatingAddressesOfPackage(world.cluster, name);
+    for (const net of netsOfPackage(context, name)) {
+      const own = activeInterface(context, net);
+      const peerMac = relay.peerMacs[net];
+      if (own === null || peerMac === undefined || peerMac === own.mac) continue;
+      const addresses = all.filter((one) => one.net === net).map(({ prefix }) => prefix.address);
+      wanted.push({ id: relayId(name, relay), ...rule, addresses, ...own, peerMac });
+    }
+  };
+  for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {})) add(name, relay, sourceRule(relay));
+  for (const [name, relay] of Object.entries(state.relays?.incoming ?? {}))
+    add(name, relay, destinationRule(context, name, relay));
+  return wanted;
+}
+
+/** Returns whether the kernel has confirmed this step of the move on all of the package's networks. */
+export function isStepInEffect(
+  context: TakeoverContext,
+  name: string,
+  relay: OutgoingRelay | IncomingRelay,
+  step: GateRelay['step'],
+): boolean {
+  const id = relayId(name, relay);
+  const rules = rulesIn(context.state.floating.gate.known, name).filter((rule) => rule.id === id && rule.step === step);
+  return rules.length === netsOfPackage(context, name).length;
+}

@@ -1,0 +1,115 @@
+/**
+ * The entry point for relayed moves, which the floating addresses' evaluation calls. `state.relays` exists only while
+ * this node has something to do with such a move.
+ */
+import type { Input, Ms } from '../../input.js';
+import { compareVersions } from '../../membership/cluster-state.js';
+import { relayedMoves } from '../../membership/relayed-move.js';
+import type { GateRelay } from '../../relay.js';
+import { retainEntries } from '../../removed-names.js';
+import { startAnnouncementBurst } from '../announce/announce.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage } from '../floating-address.js';
+import { activeNicForNet } from '../own-nets.js';
+import type { TakeoverState } from '../state.js';
+import { handleConnectionsCounted, handleDrainHookExited } from './drain.js';
+import { incomingRelay, recordRelayReports, sendRelayReports } from './reports.js';
+import { advanceOutgoingRelay, FORWARDING_AT_STOP_MS, offerIfDue, outgoingRelayDeadlines } from './source.js';
+import { initialRelayState, isBeforeSwitch, packageOfRelayId, type RelayState } from './state.js';
+
+/** Records what the input reports about relayed moves. Call it before the gate's state is updated from the input. */
+export function applyInputToRelays(context: TakeoverContext, input: Input): void {
+  const { world, state, now } = context;
+  if (world.heard.length > 0 && recordRelayReports(context)) state.floating.lookAt = now;
+  if (input.kind === 'agent-exited') handleDrainHookExited(context, input);
+  if (input.kind === 'connections-counted') {
+    handleConnectionsCounted(context, input);
+    state.floating.lookAt = now;
+  }
+  if (input.kind === 'gate-written' && !input.outcome.ok && input.outcome.why === 'failed')
+    markAsRefused(context, state.floating.gate.pending.find(({ id }) => id === input.id)?.relays ?? []);
+}
+
+/** Gives up the relays of a failed write, so that they cannot keep the gate from renewing the lease. */
+function markAsRefused({ state, now }: TakeoverContext, rules: readonly GateRelay[]): void {
+  for (const { id, step } of rules) {
+    const side = step === 'armed' || step === 'returning' ? 'incoming' : 'outgoing';
+    const relay = state.relays?.[side][packageOfRelayId(id)];
+    if (relay !== undefined) relay.isRefused = true;
+    state.floating.lookAt = now;
+  }
+}
+
+/** Advances the relays, and marks the packages whose addresses are on this node without being held by its gate. */
+export function advanceRelays(context: TakeoverContext): void {
+  const { world, state, servingPermission } = context;
+  const { document } = servingPermission;
+  const moves = document?.digest === world.cluster.digest ? relayedMoves(document) : [];
+  if (moves.length === 0 && state.relays === undefined) return;
+  const relays = (state.relays ??= initialRelayState());
+  endIncomingRelays(context, relays);
+  for (const [name, move] of moves) {
+    if (move.node === world.self.name) incomingRelay(relays, name, move);
+    else if (move.giver.node === world.self.name) offerIfDue(context, relays, name, move);
+  }
+  retainEntries(relays.outgoing, (name, relay) => advanceOutgoingRelay(context, name, relay));
+  for (const [name, job] of Object.entries(world.jobs)) {
+    const outgoing = relays.outgoing[name];
+    if (relays.incoming[name]?.peerStep === 'offered') job.relay = 'incoming';
+    else if (outgoing !== undefined && !isBeforeSwitch(outgoing) && outgoing.step !== 'forwarding')
+      job.relay = 'outgoing';
+    else if (job.relay !== undefined) delete job.relay;
+  }
+  if (moves.length + Object.keys(relays.outgoing).length + Object.keys(relays.incoming).length === 0)
+    delete state.relays;
+}
+
+/** Forgets the moves whose source node has left the placement. */
+function endIncomingRelays(context: TakeoverContext, relays: RelayState): void {
+  const placements = context.servingPermission.document?.placements ?? {};
+  for (const [name, { epoch, drainMs }] of Object.entries(relays.incoming)) {
+    const placement = placements[name];
+    if (placement?.giver !== undefined && compareVersions(placement.epoch, epoch) === 0) continue;
+    delete relays.incoming[name];
+    if (drainMs !== undefined && context.world.jobs[name]!.state === 'running') announceAfterDrain(context, name);
+  }
+}
+
+/**
+ * Announces the addresses again, because a client that still sends to the source node has lost its forwarding. The
+ * source node's IPv6 neighbor solicitations can also have pointed a client back there.
+ */
+function announceAfterDrain(context: TakeoverContext, name: string): void {
+  const { world, state, now } = context;
+  for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, name)) {
+    const nic = activeNicForNet(context, net);
+    if (nic !== null)
+      startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'drained' });
+  }
+}
+
+/** Reports this node's progress to the other nodes. Call it after the floating addresses have been evaluated. */
+export function reportRelayProgress(context: TakeoverContext): void {
+  if (context.state.relays !== undefined) sendRelayReports(context, context.state.relays);
+}
+
+/** Returns the next time at which `advanceRelays` must run, or Infinity if only an input can advance a relay. */
+export function nextRelayStepAt(context: TakeoverContext): Ms {
+  let next = Infinity;
+  for (const [name, relay] of Object.entries(context.state.relays?.outgoing ?? {}))
+    for (const at of outgoingRelayDeadlines(context, name, relay)) if (at > context.now) next = Math.min(next, at);
+  return next;
+}
+
+/** Returns whether a stopping daemon must stay, because clients may not have learned the new MAC address yet. */
+export function isRelayDelayingStop({ relays }: TakeoverState, now: Ms): boolean {
+  return Object.values(relays?.outgoing ?? {}).some(
+    (relay) => !isBeforeSwitch(relay) && (relay.step !== 'forwarding' || now < relay.since + FORWARDING_AT_STOP_MS),
+  );
+}
+
+/** Ends all relays, because a new configuration may have changed the packages and their addresses. */
+export function forgetRelays({ world, state }: Pick<TakeoverContext, 'world' | 'state'>): void {
+  delete state.relays;
+  for (const job of Object.values(world.jobs)) delete job.relay;
+}

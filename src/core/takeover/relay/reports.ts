@@ -1,0 +1,171 @@
+/** Sends this node's progress in relayed moves to the other nodes, and records theirs. */
+import type { Ms } from '../../input.js';
+import { packageIndex } from '../../lookup.js';
+import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/cluster-state.js';
+import { isRelayed, relayedMoves, type RelayedPlacement } from '../../membership/relayed-move.js';
+import { otherNodeNames } from '../../membership/state.js';
+import { PART_KIND } from '../../wire/part.js';
+import {
+  decodeRelayReport,
+  encodeRelayReport,
+  isSourceStep,
+  SOURCE_STEPS,
+  type DestinationStep,
+  type RelayReport,
+  type ReportedPackage,
+  type SourceStep,
+} from '../../wire/relay-report.js';
+import type { TakeoverContext } from '../context.js';
+import { isJobServing } from '../floating/job.js';
+import { countDroppedInput } from '../state.js';
+import { activeInterface, isStepInEffect, netsOfPackage } from './gate-rules.js';
+import { mayHoldAddresses, silenceTimeoutMs } from './source.js';
+import { initialRelayState, isBeforeSwitch, relayId, type IncomingRelay, type RelayState } from './state.js';
+import { possibleRules } from './written-rules.js';
+
+/** Returns the record of a move to this node, and creates it if necessary. */
+export function incomingRelay(relays: RelayState, name: string, { epoch, giver }: RelayedPlacement): IncomingRelay {
+  const known = relays.incoming[name];
+  if (known !== undefined && compareVersions(known.epoch, epoch) === 0) return known;
+  const { node: peer, drainMs } = giver;
+  return (relays.incoming[name] = {
+    epoch,
+    peer,
+    peerMacs: {},
+    peerStep: null,
+    ...(drainMs !== undefined && { drainMs }),
+  });
+}
+
+/** Records the reports in the heartbeats that came with this input. Returns whether one of them brought news. */
+export function recordRelayReports(context: TakeoverContext): boolean {
+  const { world, state } = context;
+  let hasNews = false;
+  for (const { node, parts } of world.heard) {
+    for (const { kind, bytes } of parts) {
+      if (kind !== PART_KIND.relay) continue;
+      const report = decodeRelayReport(bytes);
+      if (report === null) countDroppedInput(state, 'relay-report-malformed');
+      for (const entry of report?.packages ?? []) if (recordReport(context, node, report!, entry)) hasNews = true;
+    }
+  }
+  return hasNews;
+}
+
+function recordReport(context: TakeoverContext, node: string, report: RelayReport, entry: ReportedPackage): boolean {
+  const { world, state, now, servingPermission } = context;
+  const { step, epoch } = report;
+  const [index, connections, remainingMs] = entry;
+  const name = world.cluster.packages[index]?.name ?? '';
+  const placement = servingPermission.document?.placements[name];
+  if (!isRelayed(placement) || compareVersions(placement.epoch, epoch) !== 0) return false;
+  const relays = (state.relays ??= initialRelayState());
+  if (isSourceStep(step)) {
+    if (node !== placement.giver.node) return false;
+    if (connections !== undefined) relays.drains[name] = { epoch, connections, endsAt: now + remainingMs! };
+    if (placement.node !== world.self.name) return false;
+    const relay = incomingRelay(relays, name, placement);
+    if (relay.peerStep !== null && SOURCE_STEPS.indexOf(step) < SOURCE_STEPS.indexOf(relay.peerStep)) return false;
+    const isNew = step !== relay.peerStep;
+    relay.peerStep = step;
+    return recordMacs(context, relay.peerMacs, report) || isNew;
+  }
+  const relay = relays.outgoing[name];
+  if (relay?.peer !== node || compareVersions(relay.epoch, epoch) !== 0) return false;
+  // After the switch, nobody answers ARP until the destination node serves, so only that report counts as progress.
+  if (isBeforeSwitch(relay) || step === 'serving') relay.giveUpAt = now + silenceTimeoutMs(context);
+  const isNew = step !== relay.peerStep;
+  relay.peerStep = step;
+  return recordMacs(context, relay.peerMacs, report) || isNew;
+}
+
+/** Copies the reported MAC addresses into `known`. Returns whether one has changed. */
+function recordMacs({ world }: TakeoverContext, known: Record<string, string>, { macs }: RelayReport): boolean {
+  let hasChanged = false;
+  for (const [index, mac] of Object.entries(macs)) {
+    const net = world.cluster.nets[Number(index)]?.name;
+    if (net === undefined || known[net] === mac) continue;
+    known[net] = mac;
+    hasChanged = true;
+  }
+  return hasChanged;
+}
+
+/** Returns what this node can report as the source node of the move, or null if there is nothing to report yet. */
+function sourceStep(context: TakeoverContext, name: string, { epoch }: RelayedPlacement): SourceStep | null {
+  const { world, state, servingPermission } = context;
+  const known = state.relays?.outgoing[name];
+  const relay = known !== undefined && compareVersions(known.epoch, epoch) === 0 ? known : undefined;
+  const rules = possibleRules(state.floating.gate, name);
+  // A frame from this node opens an armed gate, so no rule of an earlier move may still forward one.
+  if (relay !== undefined && (isBeforeSwitch(relay) || relay.step === 'switching'))
+    return rules.every(({ id }) => id === relayId(name, relay)) ? 'offered' : null;
+  // Rule M3: report the switch only when the kernel has confirmed it, and when it can no longer be undone.
+  if (mayHoldAddresses(context, name) || isJobServing(world.jobs[name]!)) return null;
+  if (relay === undefined && !servingPermission.isCommitted(epoch)) return null;
+  return rules.some(({ drains }) => drains) ? 'switched' : 'released';
+}
+
+function destinationStep(context: TakeoverContext, name: string, relay: IncomingRelay): DestinationStep | null {
+  const job = context.world.jobs[name]!;
+  if (relay.peerStep === null || relay.peerStep === 'released' || !isJobServing(job)) return null;
+  if (relay.isRefused) return 'declined';
+  if (job.state === 'running') return 'serving';
+  return isStepInEffect(context, name, relay, 'armed') ? 'armed' : 'starting';
+}
+
+/** Collects the reports that are due for each node. Packages with the same step and epoch share a report. */
+function collectReports(context: TakeoverContext, relays: RelayState): Map<string, RelayReport & { to: string }> {
+  const { world, now, servingPermission } = context;
+  const reports = new Map<string, RelayReport & { to: string }>();
+  const add = (
+    to: string,
+    step: RelayReport['step'],
+    epoch: StateVersion,
+    name: string,
+    drain?: [number, Ms],
+  ): void => {
+    const key = `${to} ${step} ${formatStateVersion(epoch)}`;
+    const report = reports.get(key) ?? { to, step, epoch, macs: {}, packages: [] };
+    reports.set(key, report);
+    const index = packageIndex(world.cluster, name);
+    report.packages.push(drain === undefined ? [index] : [index, ...drain]);
+    for (const net of netsOfPackage(context, name)) {
+      const mac = activeInterface(context, net)?.mac;
+      if (mac !== undefined) report.macs[world.cluster.nets.findIndex((one) => one.name === net)] = mac;
+    }
+  };
+  for (const [name, move] of servingPermission.document === null ? [] : relayedMoves(servingPermission.document)) {
+    const step = move.giver.node === world.self.name && name in world.jobs ? sourceStep(context, name, move) : null;
+    if (step === null) continue;
+    const relay = relays.outgoing[name];
+    if (step !== 'switched' || relay?.step !== 'draining') add(move.node, step, move.epoch, name);
+    else {
+      // Every node gets the progress of a drain, for its status output.
+      const remainingMs = Math.max(0, Math.round(relay.since + relay.drainMs! - now));
+      for (const node of otherNodeNames(world)) add(node, step, move.epoch, name, [relay.connections, remainingMs]);
+    }
+  }
+  for (const [name, relay] of Object.entries(relays.incoming)) {
+    const step = destinationStep(context, name, relay);
+    if (step !== null) add(relay.peer, step, relay.epoch, name);
+  }
+  return reports;
+}
+
+/**
+ * Sends the reports if a step or a MAC address has changed, or if they are due to be repeated. Only the reports of a
+ * drain that is under way can wait for a whole heartbeat interval.
+ */
+export function sendRelayReports(context: TakeoverContext, relays: RelayState): void {
+  const { world, now, peers } = context;
+  const reports = [...collectReports(context, relays)];
+  const summary = JSON.stringify(reports.map(([key, { macs, packages }]) => [key, macs, packages.map(([at]) => at)]));
+  if (summary === relays.reported && now < (relays.repeatAt ?? Infinity)) return;
+  for (const [, { to, ...report }] of reports) for (const part of encodeRelayReport(report)) peers.tell(to, part);
+  const isSteady =
+    reports.every(([, { step }]) => step === 'switched' || step === 'serving') &&
+    Object.values(relays.outgoing).every(({ step, peerStep }) => step === 'forwarding' || peerStep === 'serving');
+  relays.reported = summary;
+  relays.repeatAt = reports.length === 0 ? null : now + world.cluster.timing.heartbeatMs / (isSteady ? 1 : 4);
+}

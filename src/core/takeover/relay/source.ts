@@ -1,0 +1,235 @@
+/**
+ * Runs the source node's side of a relayed move. The switch is the gate write that stops holding the addresses and
+ * starts forwarding them (rule M2).
+ *
+ *   offered ──destination armed──▶ switching ──written──▶ lingering ───────────────▶ forwarding ──▶ done
+ *      │ with drain                    ▲            │                                   ▲   ▲
+ *      └──▶ tracking ──▶ listing ──────┘            └───▶ draining ──none left──────────┘   │
+ *                                                             └──deadline──▶ resetting ─────┘
+ *
+ * Before the switch, the node can abandon the relay and release the package as in an ordinary move.
+ */
+import type { Cause } from '../../cause.js';
+import { compareVersions } from '../../membership/cluster-state.js';
+import type { RelayedPlacement } from '../../membership/relayed-move.js';
+import type { Ms } from '../../input.js';
+import { findPackage } from '../../lookup.js';
+import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
+import { RELAY_LINGER_MS } from '../../relay.js';
+import { logEvent } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage } from '../floating-address.js';
+import { mayPassGate } from '../floating/gate-request.js';
+import { setJobState } from '../floating/job.js';
+import { findNetConfig } from '../own-nets.js';
+import { hasShutdownHandoverEnded, hasValidLease, isPlacedHere } from '../serving-permission.js';
+import { askAboutConnections, runDrainHook } from './drain.js';
+import { isStepInEffect, netsOfPackage } from './gate-rules.js';
+import { isBeforeSwitch, type OutgoingRelay, type RelayState } from './state.js';
+
+/** How long packets are forwarded after the addresses have left. It covers three rounds of announcements. */
+const FORWARDING_MS: Ms = 1500;
+/** How long a stopping daemon keeps forwarding. It covers two rounds of announcements. */
+export const FORWARDING_AT_STOP_MS: Ms = 300;
+/** How long the driver may take to reset the connections that remain at the end of a drain. */
+const RESET_TIMEOUT_MS: Ms = 3000;
+
+/**
+ * Returns how long the source node waits for a silent destination node. The coordinator declares a dead node lost
+ * sooner than that, and so returns the package while the source node still has it.
+ */
+export function silenceTimeoutMs({ world }: TakeoverContext): Ms {
+  return 1.5 * world.cluster.timing.nodeTimeoutMs;
+}
+
+/**
+ * Rule M1: offers a running package once the membership stage no longer allows serving it, which means that the move is
+ * stored here and committed.
+ */
+export function offerIfDue(context: TakeoverContext, relays: RelayState, name: string, move: RelayedPlacement): void {
+  const { world, now, servingPermission } = context;
+  const { node: peer, epoch, giver } = move;
+  const job = world.jobs[name]!;
+  if (name in relays.outgoing || job.state !== 'running' || compareVersions(job.epoch!, giver.epoch) !== 0) return;
+  if (giver.relay !== 'run' || name in servingPermission.may || !servingPermission.isCommitted(epoch)) return;
+  relays.outgoing[name] = {
+    epoch,
+    peer,
+    peerMacs: {},
+    ...(giver.drainMs !== undefined && { drainMs: giver.drainMs }),
+    step: 'offered',
+    since: now,
+    peerStep: null,
+    giveUpAt: now + silenceTimeoutMs(context),
+    connections: 0,
+    countAt: now,
+  };
+}
+
+/** Advances one relay. Returns false if it has ended. */
+export function advanceOutgoingRelay(context: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
+  const { world, now, servingPermission } = context;
+  const job = world.jobs[name]!;
+  const granted = servingPermission.may[name];
+  if (granted !== undefined && compareVersions(granted, relay.epoch) > 0) {
+    // The package has returned. Its addresses and programs are still here, so it resumes without stopping first.
+    if (job.relay === 'outgoing' && servingPermission.document?.placements[name]?.giver === undefined)
+      setJobState(context, name, 'suspended', 'resumed');
+    return false;
+  }
+  if (relay.step === 'forwarding')
+    return mayContinue(context, relay) && now < relay.since + forwardingMs(context, name);
+  if (!mayContinue(context, relay) || job.failure !== undefined)
+    return abandon(context, name, relay, whyNodeCannotContinue(context, relay));
+  const problem = whyMoveCannotContinue(context, name, relay);
+  if (problem !== null && isBeforeSwitch(relay)) return abandon(context, name, relay, problem);
+  if (problem !== null && relay.step === 'draining') {
+    abandon(context, name, relay, problem);
+    resetConnections(context, name, relay);
+  } else takeNextStep(context, name, relay);
+  return true;
+}
+
+function mayContinue(context: TakeoverContext, { isRefused }: OutgoingRelay): boolean {
+  return hasValidLease(context) && !hasShutdownHandoverEnded(context) && !isRefused;
+}
+
+function whyNodeCannotContinue(context: TakeoverContext, { isRefused }: OutgoingRelay): string {
+  if (isRefused) return 'the kernel refused the nftables rules for it';
+  if (!hasValidLease(context)) return 'the lease of this node has expired';
+  return hasShutdownHandoverEnded(context) ? 'batond is stopping' : 'a program of the package has failed';
+}
+
+/** Returns why the relay must end early although this node could continue it, or null if it goes on. */
+function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: OutgoingRelay): string | null {
+  const placement = context.servingPermission.document?.placements[name];
+  const isOrdered = placement?.giver?.relay === 'run' && compareVersions(placement.epoch, relay.epoch) === 0;
+  const isReturning = isPlacedHere(context, name) && placement!.giver === undefined;
+  if (!isOrdered && !isReturning) return 'the move was canceled';
+  if (isOrdered && relay.peerStep === 'declined')
+    return `the kernel of ${relay.peer} refused the nftables rules for it`;
+  if (context.now >= relay.since + stepTimeoutMs(context, name) && isBeforeSwitch(relay))
+    return `${relay.peer} did not get ready in time`;
+  // A destination node that was told to stop is silent, and the package will return once it has stopped.
+  const isExpected = isOrdered && placement.state === 'run';
+  return isExpected && context.now >= relay.giveUpAt ? `${relay.peer} does not respond` : null;
+}
+
+/**
+ * Returns the longest time of a step before the switch. It exceeds the time after which the coordinator declares the
+ * start on the destination node failed and returns the package.
+ */
+function stepTimeoutMs({ world: { cluster } }: TakeoverContext, name: string): Ms {
+  return 1000 + 4 * cluster.timing.nodeTimeoutMs + maxMoveDelayFromProgramsMs(findPackage(cluster, name)!);
+}
+
+function takeNextStep(context: TakeoverContext, name: string, relay: OutgoingRelay): void {
+  const { now } = context;
+  switch (relay.step) {
+    case 'offered':
+      if (maySwitch(context, name, relay))
+        enter(context, relay, relay.drainMs === undefined ? 'switching' : 'tracking');
+      return;
+    case 'tracking':
+      // The kernel records new connections from now on, so a list of the sockets completes the record.
+      if (!isStepInEffect(context, name, relay, 'tracking')) return;
+      enter(context, relay, 'listing');
+      return askAboutConnections(context, name, relay, 'keep');
+    case 'listing':
+      if (relay.countAt !== null && maySwitch(context, name, relay)) enter(context, relay, 'switching');
+      return;
+    case 'switching':
+      if (!mayHoldAddresses(context, name)) finishSwitch(context, name, relay);
+      return;
+    case 'lingering':
+      if (now >= relay.since + RELAY_LINGER_MS) enter(context, relay, 'forwarding');
+      return;
+    case 'draining':
+      return advanceDrain(context, name, relay);
+    case 'resetting':
+      if (relay.countAt !== null || now >= relay.since + RESET_TIMEOUT_MS) enter(context, relay, 'forwarding');
+      return;
+    case 'forwarding':
+      return;
+  }
+}
+
+/** Rule M2: the source node switches only when the destination node's kernel is ready to accept the packets. */
+function maySwitch({ servingPermission }: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
+  const { node, state } = servingPermission.document!.placements[name]!;
+  return relay.peerStep === 'armed' && node === relay.peer && state === 'run';
+}
+
+/** Returns whether the gate may still hold an address of the package, so that this node would answer ARP for it. */
+export function mayHoldAddresses({ world, state }: TakeoverContext, name: string): boolean {
+  const { gate } = state.floating;
+  if (gate.known === null) return true;
+  return floatingAddressesOfPackage(world.cluster, name).some(({ prefix }) => mayPassGate(gate, prefix.address));
+}
+
+function finishSwitch(context: TakeoverContext, name: string, relay: OutgoingRelay): void {
+  const { drainMs, connections } = relay;
+  relay.giveUpAt = context.now + silenceTimeoutMs(context);
+  logRelay(context, name, relay, 'switched', drainMs === undefined ? {} : { drainMs, connections });
+  enter(context, relay, drainMs === undefined ? 'lingering' : 'draining');
+  if (drainMs === undefined) return;
+  // Connections may have been opened since the list was made, so only the next count can end the drain.
+  relay.connections = Math.max(connections, 1);
+  relay.countAt = context.now + RELAY_LINGER_MS;
+  runDrainHook(context, name, relay);
+}
+
+function advanceDrain(context: TakeoverContext, name: string, relay: OutgoingRelay): void {
+  const { now } = context;
+  const tookMs = Math.round(now - relay.since);
+  if (relay.connections === 0) {
+    logRelay(context, name, relay, 'drained', { tookMs });
+    enter(context, relay, 'forwarding');
+  } else if (now >= relay.since + relay.drainMs!) {
+    logRelay(context, name, relay, 'drain-timeout', { tookMs, connections: relay.connections });
+    resetConnections(context, name, relay);
+  } else if (relay.countAt !== null && now >= relay.countAt) askAboutConnections(context, name, relay, 'keep');
+}
+
+/** Aborts the remaining connections while the gate still lets their resets reach the clients. */
+function resetConnections(context: TakeoverContext, name: string, relay: OutgoingRelay): void {
+  enter(context, relay, 'resetting');
+  askAboutConnections(context, name, relay, 'reset');
+}
+
+function enter({ now }: TakeoverContext, relay: OutgoingRelay, step: OutgoingRelay['step']): void {
+  relay.step = step;
+  relay.since = now;
+}
+
+function abandon(context: TakeoverContext, name: string, relay: OutgoingRelay, text: string): false {
+  logRelay(context, name, relay, 'abandoned', { text, step: relay.step });
+  return false;
+}
+
+function logRelay(
+  context: TakeoverContext,
+  name: string,
+  { peer }: OutgoingRelay,
+  cause: Cause,
+  evidence: Record<string, unknown>,
+): void {
+  logEvent(context, { event: 'relay', package: name, peer, cause, evidence });
+}
+
+/** Returns how long to forward. A network's `announceRate` delays the last announcement, and so extends that time. */
+function forwardingMs(context: TakeoverContext, name: string): Ms {
+  const frames = 2 * floatingAddressesOfPackage(context.world.cluster, name).length;
+  const rates = netsOfPackage(context, name).map((net) => findNetConfig(context.world, net)?.announceRate ?? Infinity);
+  return FORWARDING_MS + (1000 * frames) / Math.min(...rates);
+}
+
+/** Returns the times at which the relay must be advanced even without any input. */
+export function outgoingRelayDeadlines(context: TakeoverContext, name: string, relay: OutgoingRelay): Ms[] {
+  const { step, since, giveUpAt, countAt, drainMs = 0 } = relay;
+  if (isBeforeSwitch(relay)) return [giveUpAt, since + stepTimeoutMs(context, name)];
+  if (step === 'lingering') return [since + RELAY_LINGER_MS];
+  if (step === 'draining') return [giveUpAt, since + drainMs, countAt ?? Infinity];
+  if (step === 'resetting') return [since + RESET_TIMEOUT_MS];
+  return step === 'forwarding' ? [since + FORWARDING_AT_STOP_MS, since + forwardingMs(context, name)] : [];
+}

@@ -1,0 +1,74 @@
+/** Defines this node's state for the relayed moves that it takes part in, as plain data. */
+import type { Ms } from '../../input.js';
+import type { StateVersion } from '../../membership/cluster-state.js';
+import type { DestinationStep, SourceStep } from '../../wire/relay-report.js';
+
+interface Relay {
+  /** The epoch of the placement on the destination node, which identifies the move. */
+  epoch: StateVersion;
+  /** The other node of the move. */
+  peer: string;
+  /** The MAC address that the other node has reported for each network. */
+  peerMacs: Record<string, string>;
+  drainMs?: Ms;
+  /** Set if the kernel has refused a write that contained this relay's rules. */
+  isRefused?: true;
+}
+
+/** A package that this node hands to another one. `source.ts` describes the steps. */
+export interface OutgoingRelay extends Relay {
+  step: 'offered' | 'tracking' | 'listing' | 'switching' | 'lingering' | 'draining' | 'resetting' | 'forwarding';
+  /** The time at which the current step began. */
+  since: Ms;
+  /** The destination node's latest step, or null if it has reported none. */
+  peerStep: DestinationStep | null;
+  /** The time at which this node stops waiting for the destination node to make progress. */
+  giveUpAt: Ms;
+  /** The number of connections that were open at the last count. */
+  connections: number;
+  /** The time of the next count of the connections, or null while the driver is counting. */
+  countAt: Ms | null;
+  /** The reason why the last count failed. It is absent if that count succeeded. */
+  countError?: string;
+}
+
+/** A package that this node receives from another one. */
+export interface IncomingRelay extends Relay {
+  /** The furthest step that the source node has reported, or null if it has reported none. */
+  peerStep: SourceStep | null;
+}
+
+/** The progress of a drain on another node, as that node last reported it. */
+export interface ReportedDrain {
+  epoch: StateVersion;
+  connections: number;
+  endsAt: Ms;
+}
+
+export interface RelayState {
+  outgoing: Record<string, OutgoingRelay>;
+  incoming: Record<string, IncomingRelay>;
+  drains: Record<string, ReportedDrain>;
+  /** A summary of the reports that were last sent, so that a change is reported immediately. */
+  reported: string;
+  /** The time at which the reports are repeated, or null if there are none. */
+  repeatAt: Ms | null;
+}
+
+export function initialRelayState(): RelayState {
+  return { outgoing: {}, incoming: {}, drains: {}, reported: '', repeatAt: null };
+}
+
+/** Returns whether the source node still serves the package at this step of the relay. */
+export function isBeforeSwitch({ step }: OutgoingRelay): boolean {
+  return step === 'offered' || step === 'tracking' || step === 'listing';
+}
+
+/** Returns the ID under which the gate knows the move. */
+export function relayId(name: string, { epoch }: Relay): string {
+  return `${name} ${epoch.term}.${epoch.revision}`;
+}
+
+export function packageOfRelayId(id: string): string {
+  return id.slice(0, id.lastIndexOf(' '));
+}
