@@ -44,7 +44,7 @@ export function wrapSystemctlCommandInScript(
 let cachedUnit: string | undefined;
 
 /** Returns the name of the service that this process belongs to. */
-function ownUnit(): string {
+export function ownUnit(): string {
   return (cachedUnit ??=
     /^\d+:(?:name=systemd)?:.*\/([^/\n]+\.service)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '');
 }

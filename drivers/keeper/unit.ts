@@ -70,7 +70,7 @@ export async function forbidManualStopOfOldKeepers(): Promise<void> {
   }
 }
 
-async function runSystemdTool(tool: string, ...args: string[]): Promise<string> {
+export async function runSystemdTool(tool: string, ...args: string[]): Promise<string> {
   const options = { timeout: SYSTEMD_ANSWERS_WITHIN_MS, env: { PATH: process.env['PATH'] } };
   return (await promisify(execFile)(tool, args, options)).stdout;
 }

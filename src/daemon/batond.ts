@@ -286,9 +286,9 @@ class Daemon {
     this.#log.info({ how }, 'asked to end');
     const withinMs = Math.min(stopTimeoutMs(this.#cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
     if (then === 'exit') notifySystemd('STOPPING=1');
-    // Ask systemd to extend the stop timeout, because the packages' programs may take longer to stop than the unit's
-    // TimeoutStopSec.
-    if (packagesWithPrograms(this.#cluster).length > 0)
+    // Ask systemd to extend the stop timeout, because stopping programs and draining connections may take longer than
+    // the unit's TimeoutStopSec.
+    if (packagesWithPrograms(this.#cluster).length > 0 || this.#cluster.packages.some(({ drainMs }) => drainMs))
       notifySystemd(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
     setTimeout(() => {
       this.#log.error(`batond did not finish stopping within ${withinMs} ms, and exits now`);

@@ -17,6 +17,8 @@ import type { EngineHandle } from './engine/engine-handle.js';
 import { watchPrerequisites } from '../host/prerequisites.js';
 import type { DaemonOptions } from './startup/preflight.js';
 import { runConfigReaderProcess } from './startup/reader.js';
+import { stopBeforeServicesAtShutdown } from './startup/shutdown-order.js';
+import { isSystemdService } from './startup/systemd-notify.js';
 import type { MainThreadActionRunner } from './runners.js';
 
 export interface MainThreadContext extends DaemonOptions {
@@ -55,7 +57,9 @@ export class MainThreadServices {
       this.#arbiterClient = createArbiterClient({ cluster, node, keys: keys() });
     }
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
-    if (!shadow && cluster.fenceAgents.length > 0) runners.openLauncher();
+    const drained = cluster.packages.filter(({ drainMs, nodes }) => drainMs !== undefined && nodes.includes(node));
+    if (!shadow && (cluster.fenceAgents.length > 0 || drained.some(({ onDrain }) => onDrain))) runners.openLauncher();
+    if (!shadow && drained.length > 0 && isSystemdService()) this.#orderShutdown();
     if (!isDeepEqual(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
     this.#roleGroups?.applyConfig(cluster);
     this.#configureCompanion();
@@ -94,6 +98,14 @@ export class MainThreadServices {
     const cluster = this.#cluster;
     if (shadow || cluster === null || this.#server === null) return;
     this.#companion.applyConfig({ cluster, node, config, runDir, stateDir });
+  }
+
+  #orderShutdown(): void {
+    stopBeforeServicesAtShutdown().catch((error: Error) =>
+      this.#context
+        .log()
+        .warn(`a reboot may stop this host's services before their connections are drained: ${error.message.trim()}`),
+    );
   }
 
   /** Reads the fence agents' metadata in the background, because the agents can be slow to answer. */
