@@ -29,6 +29,10 @@ export interface ClientProbeReport {
   gaps: { fromMs: Ms; toMs: Ms }[];
   sent: number;
   answered: number;
+  /** The probes that got no reply. A probe is counted 1024 probes after it was sent. Only the kernel lab reports it. */
+  lost?: number;
+  /** The replies to probes that had already been answered. Only the kernel lab reports it. */
+  duplicated?: number;
 }
 
 export interface TcpConnectionReport {

@@ -69,6 +69,8 @@ interface ProberLine {
   dark?: number;
   sent?: number;
   answered?: number;
+  lost?: number;
+  duplicated?: number;
   state?: string;
   lastIn?: number;
   round?: number;
@@ -92,6 +94,8 @@ interface Gap {
 interface Probed {
   sent: number;
   answered: number;
+  lost?: number;
+  duplicated?: number;
   gaps: Gap[];
   unreachableSince: number | null;
 }
@@ -181,7 +185,8 @@ export class NetworkProbeProcess {
       if (report.to - report.from! > GAP_MIN_MS) probed.gaps.push({ from: report.from!, to: report.to });
       probed.unreachableSince = null;
     }
-    if (report.sent !== undefined) Object.assign(probed, { sent: report.sent, answered: report.answered });
+    const { sent, answered, lost, duplicated } = report;
+    if (sent !== undefined) Object.assign(probed, { sent, answered, lost, duplicated });
   }
 
   #handleConnection(address: string, report: ProberLine): void {
@@ -192,13 +197,12 @@ export class NetworkProbeProcess {
 
   /** Returns the ping results since `zero`, with times in milliseconds relative to it. */
   probes(zero: number): ClientProbeReport[] {
-    return Object.entries(this.#probed).map(([address, { sent, answered, gaps, unreachableSince }]) => {
+    return Object.entries(this.#probed).map(([address, { gaps, unreachableSince, ...counts }]) => {
       const open = unreachableSince === null ? [] : [{ from: unreachableSince, to: monotonicMs() }];
       return {
         client: this.#owner,
         address,
-        sent,
-        answered,
+        ...counts,
         gaps: since(zero, [...gaps, ...open]).map(({ from, to }) => ({ fromMs: from, toMs: to })),
       };
     });

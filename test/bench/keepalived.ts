@@ -4,6 +4,7 @@
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
@@ -110,8 +111,11 @@ export class Keepalived {
   }
 
   #configuration(): string {
-    const lines = (addresses: readonly string[]): string => addresses.map((text) => `    ${text}/32`).join('\n');
-    const excluded = this.#addresses.slice(ADVERTISED_MAX);
+    const lines = (addresses: readonly string[]): string =>
+      addresses.map((text) => `    ${text}/${isIPv6(text) ? 128 : 32}`).join('\n');
+    // An advertisement holds addresses of only one family.
+    const advertised = this.#addresses.filter((text) => !isIPv6(text)).slice(0, ADVERTISED_MAX);
+    const excluded = this.#addresses.filter((text) => !advertised.includes(text));
     return `global_defs {
   vrrp_version 3
 }
@@ -125,7 +129,7 @@ vrrp_instance web {
   priority ${PRIORITIES[this.#place.rank]}
   advert_int ${this.#intervalS}
   virtual_ipaddress {
-${lines(this.#addresses.slice(0, ADVERTISED_MAX))}
+${lines(advertised)}
   }
 ${excluded.length > 0 ? `  virtual_ipaddress_excluded {\n${lines(excluded)}\n  }\n` : ''}  track_file {
     weight weight 1

@@ -43,8 +43,8 @@ interface Fixture {
 
 async function takeoverFixture(part: Exclude<Part, 'local-switch'>, variant: Variant): Promise<Fixture> {
   const [timing] = takeover.takeoverTimings();
-  const contender = await takeover.startBatonCluster(timing!, 1, variant === 'mac' ? MAC : undefined);
   const addresses = floatingAddresses(1);
+  const contender = await takeover.startBatonCluster(timing!, addresses, variant === 'mac' ? MAC : undefined);
   return {
     lab: contender.lab,
     address: addresses[0]!,

@@ -91,27 +91,36 @@ export function floatingAddresses(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `10.77.${1 + (i >> 8)}.${i & 255}`);
 }
 
+/** Returns `count` virtual IPs, of which the first half are IPv4 addresses and the others are IPv6 addresses. */
+export function dualStackAddresses(count: number): string[] {
+  const ipv6 = Array.from({ length: count >> 1 }, (_, i) => `fd77::1:${i.toString(16)}`);
+  return [...floatingAddresses(count - ipv6.length), ...ipv6];
+}
+
 /**
  * client 10.77.0.254/16, pings every floating address
  *       │
  *     ┌─┴──── left ────────┐        ┌──── heart ───────┐
  *     eth0     eth0     eth0        hb0     hb0     hb0
  *     alpha    beta     gamma       alpha   beta    gamma
+ *
+ * `addresses` is a list of virtual IPs, or a number of IPv4 ones. The hosts have IPv6 addresses if a virtual IP needs them.
  */
 export function takeoverNetwork(
   timing: TakeoverTiming,
-  addresses: number,
+  addresses: number | readonly string[],
   mac?: string,
   nodes = ['alpha', 'beta', 'gamma'],
 ): Scenario {
-  const floating = floatingAddresses(addresses);
+  const floating = typeof addresses === 'number' ? floatingAddresses(addresses) : addresses;
+  const ipv6 = (address: string): string[] => (floating.some((one) => one.includes(':')) ? [address] : []);
   const resources = floating.map((address) => ({ address, net: 'public', ...(mac !== undefined && { mac }) }));
   return scenario(
     'takeover',
     {
       switches: ['left', 'heart'],
       nodes: Object.fromEntries(nodes.map((name) => [name, { eth0: 'left', hb0: 'heart' }])),
-      clients: { client: { switch: 'left', addresses: ['10.77.0.254/16'], probes: floating } },
+      clients: { client: { switch: 'left', addresses: ['10.77.0.254/16', ...ipv6('fd77::fe/64')], probes: floating } },
     },
     {
       timing: timing.cluster,
@@ -120,7 +129,7 @@ export function takeoverNetwork(
         nodes.map((name, n) => [
           name,
           {
-            public: { primary: 'eth0', address: `10.77.0.${n + 1}/16` },
+            public: { primary: 'eth0', address: [`10.77.0.${n + 1}/16`, ...ipv6(`fd77::${n + 1}/64`)] },
             private1: { primary: 'hb0', address: `10.78.0.${n + 1}/24` },
           },
         ]),

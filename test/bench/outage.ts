@@ -45,7 +45,7 @@ export function switchCases(): SwitchCase[] {
 }
 
 /** The labs that are currently up, so that an interrupted benchmark can destroy them. */
-export const activeLabs = new Set<ScenarioTestEnvironment>();
+export const activeLabs = new Set<Pick<ScenarioTestEnvironment, 'destroy'>>();
 
 export async function startBenchLab(network: Scenario, daemons: boolean): Promise<NamespacesLab> {
   const lab = new NamespacesLab();

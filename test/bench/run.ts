@@ -22,12 +22,14 @@ import { simulatorBench } from './simulator.js';
 import { takeoverBench } from './takeover-bench.js';
 import { storageBench } from './storage.js';
 import { packagesBench } from './packages.js';
+import { movesBench } from './moves.js';
 import { memoryBench } from './memory.js';
 
 const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
+  moves: movesBench,
   change: configChangeBench,
   footprint: footprintBench,
   console: webConsoleBench,

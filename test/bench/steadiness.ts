@@ -71,7 +71,7 @@ export async function measureFalseFailovers(
     ...{ program, timing: timing.name, idleS, stressS },
     ...{ idleMoves: NaN, stressMoves: NaN, cpuPercent: NaN, rssMb: NaN, twoHoldersMs: NaN },
   };
-  const contender = await startBenchCluster(program, timing, 1);
+  const contender = await startBenchCluster(program, timing, floatingAddresses(1));
   try {
     const { lab } = contender;
     await waitUntilAddressesStable(lab, floatingAddresses(1));

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';
 import { whyKeepalivedUnavailable } from './keepalived.js';
+import { dualStackAddresses, floatingAddresses } from './network.js';
 import { measureFalseFailovers, type FalseFailoverFigures } from './steadiness.js';
 import { formatSpread, formatBenchTable } from './table.js';
 import {
@@ -18,6 +19,7 @@ const OPTIONS = {
   only: { type: 'string' },
   timing: { type: 'string' },
   addresses: { type: 'string' },
+  ipv6: { type: 'boolean' },
   idle: { type: 'string' },
   stress: { type: 'string' },
   json: { type: 'boolean' },
@@ -36,7 +38,8 @@ function read(words: readonly string[]) {
       runs: parseCountOption('runs', values.runs, 5),
       parts: parseChoiceOption('only', values.only, PARTS),
       timing: parseChoiceOption('timing', values.timing, TIMINGS),
-      counts,
+      // With --ipv6, each IPv4 address gets an IPv6 address beside it.
+      addressSets: counts.map((count) => (values.ipv6 ? dualStackAddresses(2 * count) : floatingAddresses(count))),
       idleS: parseCountOption('idle', values.idle, 600),
       stressS: parseCountOption('stress', values.stress, 60),
     };
@@ -46,9 +49,9 @@ function read(words: readonly string[]) {
 }
 
 export const takeoverBench: Bench = {
-  usage: `[--runs N] [--only ${PARTS.join(',')}] [--timing ${TIMINGS.join(',')}] [--addresses 1,100,500] [--idle S] [--stress S] [--json]`,
+  usage: `[--runs N] [--only ${PARTS.join(',')}] [--timing ${TIMINGS.join(',')}] [--addresses 1,100,500] [--ipv6] [--idle S] [--stress S] [--json]`,
   async run(words, say) {
-    const { runs, parts, timing, counts, idleS, stressS } = read(words);
+    const { runs, parts, timing, addressSets, idleS, stressS } = read(words);
     const refusal = whyKeepalivedUnavailable();
     if (refusal !== null) throw new UsageError(refusal);
     const chosen = takeoverTimings().filter((_, i) => timing.includes(TIMINGS[i]!));
@@ -56,7 +59,7 @@ export const takeoverBench: Bench = {
     const takeovers: TakeoverFigures[] = [];
     const steadiness: FalseFailoverFigures[] = [];
     for (const each of chosen) {
-      for (const addresses of faults.length > 0 ? counts : [])
+      for (const addresses of faults.length > 0 ? addressSets : [])
         for (const program of PROGRAMS)
           takeovers.push(...(await measureTakeovers(program, each, addresses, faults, runs, say)));
       if (parts.includes('steadiness'))

@@ -12,7 +12,7 @@ import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { advertIntervalSeconds, Keepalived, masterDownMs } from './keepalived.js';
-import { takeoverNetwork, floatingAddresses, type TakeoverTiming } from './network.js';
+import { takeoverNetwork, type TakeoverTiming } from './network.js';
 import { activeLabs, destroyLab } from './outage.js';
 
 export type FailoverTrigger = 'power-off' | 'planned-move' | 'orderly-stop' | 'killed' | 'frozen';
@@ -72,14 +72,14 @@ export interface TakeoverFigures {
 export function startBenchCluster(
   program: 'baton' | 'keepalived',
   timing: TakeoverTiming,
-  count: number,
+  addresses: readonly string[],
 ): Promise<BenchCluster> {
-  return program === 'baton' ? startBatonCluster(timing, count) : startKeepalivedCluster(timing, count);
+  return program === 'baton' ? startBatonCluster(timing, addresses) : startKeepalivedCluster(timing, addresses);
 }
 
-async function raise(scenario: Scenario, count: number): Promise<NamespacesLab> {
+async function raise(scenario: Scenario, addresses: readonly string[]): Promise<NamespacesLab> {
   const lab = new NamespacesLab();
-  lab.watchOnly(floatingAddresses(count).filter((_, i) => i % WATCH_EVERY === 0 || i === count - 1));
+  lab.watchOnly(addresses.filter((_, i) => i % WATCH_EVERY === 0 || i === addresses.length - 1));
   activeLabs.add(lab);
   await lab.build(scenario);
   return lab;
@@ -87,7 +87,7 @@ async function raise(scenario: Scenario, count: number): Promise<NamespacesLab> 
 
 export async function startBatonCluster(
   timing: TakeoverTiming,
-  addresses: number,
+  addresses: readonly string[],
   mac?: string,
 ): Promise<BenchCluster> {
   const lab = await raise(takeoverNetwork(timing, addresses, mac), addresses);
@@ -115,7 +115,7 @@ export async function startBatonCluster(
       if (trigger === 'orderly-stop') await lab.clearFault({ fault: 'stop', node: HOME });
       if (trigger === 'killed') await lab.clearFault({ fault: 'kill', node: HOME });
       const deadline = lab.now() + HEALTHY_WITHIN_MS;
-      while (lab.currentOwner(floatingAddresses(1)[0]!) !== HOME) {
+      while (lab.currentOwner(addresses[0]!) !== HOME) {
         await lab.runCommand(HOME, ['package', 'move', 'web', '--to', HOME]);
         if (lab.now() > deadline) throw new Error('the package does not go home');
         await sleep(100);
@@ -125,12 +125,12 @@ export async function startBatonCluster(
   };
 }
 
-async function startKeepalivedCluster(timing: TakeoverTiming, addresses: number): Promise<BenchCluster> {
+async function startKeepalivedCluster(timing: TakeoverTiming, addresses: readonly string[]): Promise<BenchCluster> {
   const lab = await raise(takeoverNetwork(timing, addresses), addresses);
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
   const nodes = NODES.map((node, rank) => {
     const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
-    return new Keepalived(place, timing.keepalivedS, floatingAddresses(addresses));
+    return new Keepalived(place, timing.keepalivedS, addresses);
   });
   const [home] = nodes as [Keepalived];
   lab.begin();
@@ -154,7 +154,10 @@ async function startKeepalivedCluster(timing: TakeoverTiming, addresses: number)
     },
     async repair(trigger) {
       if (trigger === 'power-off') {
-        await runIpBatch(lab.namespaceOf(HOME), ['address flush dev eth0 to 10.77.1.0/24']);
+        await runIpBatch(lab.namespaceOf(HOME), [
+          'address flush dev eth0 to 10.77.1.0/24',
+          'address flush dev eth0 to fd77::1:0/112',
+        ]);
         for (const fault of LINKS) await lab.clearFault(fault);
       }
       if (trigger === 'planned-move') home.setDemoted(false);
@@ -255,18 +258,18 @@ export function timelineSince(lab: ScenarioTestEnvironment, since: number): stri
 export async function measureTakeovers(
   program: 'baton' | 'keepalived',
   timing: TakeoverTiming,
-  count: number,
+  addresses: readonly string[],
   triggers: readonly FailoverTrigger[],
   runs: number,
   say: (line: string) => void,
 ): Promise<TakeoverFigures[]> {
-  const addresses = floatingAddresses(count);
+  const count = addresses.length;
   const detectionMs = program === 'baton' ? timing.nodeTimeoutMs : masterDownMs(timing.keepalivedS);
   const all = triggers.map((trigger): TakeoverFigures => ({
     ...{ blow: trigger, program, timing: timing.name, detectionMs, addresses: count },
     ...{ outagesMs: [], shortestMs: [], spreadMs: [], twoHoldersMs: [], runs: 0, failures: [] },
   }));
-  const contender = await startBenchCluster(program, timing, count);
+  const contender = await startBenchCluster(program, timing, addresses);
   try {
     for (const figures of all)
       for (let run = 1; run <= runs; run++) {

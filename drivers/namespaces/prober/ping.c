@@ -26,6 +26,8 @@ struct echo {
  * leave a CPU for the daemons.
  */
 enum { TARGETS_MAX = 1024, PER_TICK = 16, OUTAGE_THRESHOLD_MS = 5 };
+/* A probe counts as lost if it has no reply when this many further probes have been sent. */
+enum { WINDOW = 1024 };
 
 static struct target {
     struct address address;
@@ -33,7 +35,9 @@ static struct target {
     /* The send time of the first probe since the last reply, or 0 if none has been sent. */
     double unanswered_since;
     int dark;
-    unsigned long sent, answered;
+    unsigned long sent, answered, lost, duplicated;
+    /* Whether each of the last WINDOW probes has been answered, indexed by its sequence number. */
+    uint8_t replied[WINDOW];
 } targets[TARGETS_MAX];
 static int target_count;
 /* The number of ticks between two probes of the same address. */
@@ -69,8 +73,12 @@ static struct target *target_of(const struct sockaddr_storage *from) {
     return NULL;
 }
 
-static void record_reply(struct target *target, double at) {
+static void record_reply(struct target *target, uint16_t sequence, double at) {
     target->answered++;
+    if ((uint16_t)(target->sequence - sequence) <= WINDOW) {
+        target->duplicated += target->replied[sequence % WINDOW];
+        target->replied[sequence % WINDOW] = 1;
+    }
     /* A reply that was read late belongs to a probe older than the outstanding ones, so it is ignored. */
     if (target->unanswered_since == 0 || at < target->unanswered_since)
         return;
@@ -99,7 +107,7 @@ static void drain(void *self, uint32_t events) {
         struct echo *echo = (struct echo *)(bytes + skip);
         struct target *target = target_of(&from);
         if (target && echo->id == htons(getpid() & 0xffff))
-            record_reply(target, arrival_ms(&message));
+            record_reply(target, ntohs(echo->sequence), arrival_ms(&message));
     }
 }
 
@@ -144,6 +152,9 @@ void ping_add(const char *text) {
 
 static void send_echo(struct target *target, double now) {
     int family = target->address.socket.ss_family;
+    if (target->sent >= WINDOW && !target->replied[target->sequence % WINDOW])
+        target->lost++;
+    target->replied[target->sequence % WINDOW] = 0;
     struct echo echo = {.type = family == AF_INET ? ICMP_ECHO : ICMP6_ECHO_REQUEST,
                         .id = htons(getpid() & 0xffff), .sequence = htons(target->sequence++)};
     if (family == AF_INET)
@@ -174,6 +185,6 @@ void ping_tick(double now) {
 
 void ping_report(double now) {
     for (int i = 0; i < target_count; i++)
-        say("{\"probe\":\"%s\",\"at\":%.3f,\"sent\":%lu,\"answered\":%lu}", targets[i].address.text, now, targets[i].sent,
-            targets[i].answered);
+        say("{\"probe\":\"%s\",\"at\":%.3f,\"sent\":%lu,\"answered\":%lu,\"lost\":%lu,\"duplicated\":%lu}",
+            targets[i].address.text, now, targets[i].sent, targets[i].answered, targets[i].lost, targets[i].duplicated);
 }

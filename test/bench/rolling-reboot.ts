@@ -1,0 +1,126 @@
+/** Reboots two HAProxy nodes one after the other, under wrk and with downloads in progress, and counts what clients notice. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { waitUpToAMinute } from '../daemon/systemd.js';
+import { LoadBalancerPair, VIRTUAL_IPS } from '../deb/load-balancers.js';
+import type { DebianMachine } from '../deb/machine.js';
+import type { DownloadCounts } from './downloads.js';
+import { activeLabs } from './outage.js';
+
+const FAMILIES = ['ipv4', 'ipv6'] as const;
+const WRK_CONNECTIONS = 20;
+/** The time under load before each reboot. */
+const STEADY_MS = 3000;
+/** The clients end by themselves after this time, even if the benchmark was killed. */
+const CLIENT_LIFETIME_S = 900;
+
+type Family = (typeof FAMILIES)[number];
+
+export interface ClientCounts {
+  requests: number;
+  /** The socket errors, timeouts and error responses that wrk reports. */
+  errors: number;
+  /** The TCP resets that arrived from the virtual IP. */
+  resets: number;
+  downloads: DownloadCounts;
+}
+
+export interface RebootFigures extends Record<Family, ClientCounts> {
+  program: 'baton' | 'keepalived';
+  /** How long each node took to shut down. */
+  shutdownsMs: number[];
+}
+
+const COUNT_RESETS = `table inet resets {
+  counter ipv4 {}
+  counter ipv6 {}
+  chain input {
+    type filter hook input priority 0;
+    ip saddr ${VIRTUAL_IPS.ipv4} tcp flags & rst == rst counter name ipv4
+    ip6 saddr ${VIRTUAL_IPS.ipv6} tcp flags & rst == rst counter name ipv6
+  }
+}`;
+
+/** Extracts the number of requests and the sum of all kinds of errors from the report of wrk. */
+function parseWrkReport(report: string): Pick<ClientCounts, 'requests' | 'errors'> {
+  const requests = /(\d+) requests in/.exec(report)?.[1];
+  if (requests === undefined) throw new Error(`wrk printed no result: ${report}`);
+  const errors = report.match(/(?<=(?:connect|read|write|timeout|responses:) )\d+/g) ?? [];
+  return { requests: Number(requests), errors: errors.reduce((sum, count) => sum + Number(count), 0) };
+}
+
+/** Waits until the node could take over, as an operator would before rebooting the other node. */
+async function waitUntilStandbyReady(program: RebootFigures['program'], node: DebianMachine): Promise<void> {
+  const ready =
+    program === 'baton'
+      ? `baton package move web --to ${node.name} --dry-run`
+      : 'systemctl is-active keepalived && systemctl is-active haproxy';
+  await waitUpToAMinute(`${node.name} is ready`, async () => (await node.tryAsync(ready)).ok);
+}
+
+export async function measureRollingReboot(
+  program: RebootFigures['program'],
+  say: (line: string) => void,
+): Promise<RebootFigures> {
+  const pair = new LoadBalancerPair(program);
+  const { lan, alpha, beta } = pair.site;
+  const clients: ChildProcess[] = [];
+  const startClient = (...words: string[]): { child: ChildProcess; output: Promise<string> } => {
+    const child = spawn('ip', ['netns', 'exec', lan.name, ...words], { stdio: ['pipe', 'pipe', 'inherit'] });
+    clients.push(child);
+    return { child, output: text(child.stdout) };
+  };
+  const lab = {
+    async destroy(): Promise<void> {
+      await Promise.all(clients.filter((child) => child.kill('SIGKILL')).map((child) => once(child, 'exit')));
+      await pair.remove();
+    },
+  };
+  activeLabs.add(lab);
+  try {
+    await Promise.all(pair.nodes.map((node) => pair.boot(node)));
+    const holds = async (node: DebianMachine): Promise<boolean> =>
+      (await node.tryAsync(`ip -o address | grep -F ' ${VIRTUAL_IPS.ipv6}/'`)).ok;
+    await waitUpToAMinute('a node has the addresses', async () => (await holds(alpha)) || holds(beta));
+    await sleep(STEADY_MS);
+    const order = (await holds(alpha)) ? [alpha, beta] : [beta, alpha];
+
+    lan.run('nft', COUNT_RESETS);
+    const downloads = startClient(process.execPath, fileURLToPath(new URL('downloads.js', import.meta.url)));
+    const wrks = [VIRTUAL_IPS.ipv4, `[${VIRTUAL_IPS.ipv6}]`].map((host) =>
+      startClient('nice', 'wrk', '-t1', `-c${WRK_CONNECTIONS}`, `-d${CLIENT_LIFETIME_S}s`, `http://${host}:80/`),
+    );
+    const shutdownsMs: number[] = [];
+    for (const [i, node] of order.entries()) {
+      await waitUntilStandbyReady(program, order[1 - i]!);
+      await sleep(STEADY_MS);
+      if (!(await holds(node))) throw new Error(`${node.name} does not have the addresses before its reboot`);
+      const begun = performance.now();
+      await pair.shutDown(node);
+      shutdownsMs.push(performance.now() - begun);
+      say(`${program}: ${node.name} shut down in ${(shutdownsMs[i]! / 1000).toFixed(1)} s`);
+      await pair.boot(node);
+    }
+    await waitUntilStandbyReady(program, order[1]!);
+
+    downloads.child.stdin!.end();
+    const downloaded = JSON.parse(await downloads.output) as Record<Family, DownloadCounts>;
+    // The resets are read first, because wrk causes some when it abandons its connections.
+    const resets = FAMILIES.map((name) => /packets (\d+)/.exec(lan.run('nft', `list counter inet resets ${name}`))![1]);
+    for (const { child } of wrks) child.kill('SIGINT');
+    const reports = await Promise.all(wrks.map(({ output }) => output));
+    const [ipv4, ipv6] = FAMILIES.map((family, i): ClientCounts => {
+      return { ...parseWrkReport(reports[i]!), resets: Number(resets[i]), downloads: downloaded[family] };
+    });
+    const isClean = [ipv4!, ipv6!].every(({ errors, resets, downloads }) => errors + resets + downloads.broken === 0);
+    if (program === 'baton' && !isClean)
+      for (const node of order) say(node.try('journalctl --output short-precise -u batond -u haproxy').text);
+    return { program, shutdownsMs, ipv4: ipv4!, ipv6: ipv6! };
+  } finally {
+    activeLabs.delete(lab);
+    await lab.destroy();
+  }
+}
