@@ -21,7 +21,7 @@ import type { AgentChannelInput, AgentChannel } from '../agent/agent-port.js';
 import type { ArbiterRequestChannel, ArbiterInput } from '../arbiter/arbiter-port.js';
 import type { Driver } from '../driver.js';
 import type { HeartbeatAddress } from './heartbeat-sockets.js';
-import type { GateAction, FirewallGateChannel, GateInput } from './gate-port.js';
+import { drainWithoutGate, type GateAction, type FirewallGateChannel, type GateInput } from './gate-port.js';
 import { isFileWriteSupersededByNext, type NetlinkWorkerPort, type NetlinkWorkerInput } from './netlink-worker-port.js';
 import { enableRealTimeScheduling } from './priority.js';
 import { isAnyDescriptorReady, pauseWhenSpinning } from './socket.js';
@@ -318,6 +318,9 @@ export class LinuxDriver implements Driver {
         return this.#options.arbiter ? this.#options.arbiter.post(action) : this.#drop('ask-nobody');
       case 'write-gate':
         return this.#writeGate(action);
+      case 'drain-connections':
+        if (this.#options.gate) return this.#options.gate.post(action);
+        return queueMicrotask(() => this.#receive(drainWithoutGate(action)));
       case 'run-program':
       case 'end-program':
       case 'forget-program':

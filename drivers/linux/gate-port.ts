@@ -5,13 +5,17 @@
  *   engine ──write-gate─▶ gate   armed, checked and written; only the newest of several queued requests
  *          ◀─gate-written─       the result of that newest request
  *          ◀─gate-lost────       the tables were altered externally; they are restored, closed, and need a write-gate
+ *          ◀─relay-probed─       sent once: whether the kernel accepts the rules of a relayed move
+ *          ──drain-connections─▶ handled in small steps, between the writes
+ *          ◀─connections-counted─
  */
 import type { Action } from '../../src/core/action.js';
 import type { Input, Ms } from '../../src/core/input.js';
+import type { DrainAction, RelayInput } from '../../src/core/relay.js';
 import type { ThreadPort } from './thread-port.js';
 
 export type GateAction = Extract<Action, { kind: 'write-gate' }>;
-export type GateInput = Extract<Input, { kind: 'gate-written' | 'gate-lost' }>;
+export type GateInput = Extract<Input, { kind: 'gate-written' | 'gate-lost' }> | RelayInput;
 
 /**
  * The configuration of the gate (the nftables rules that block floating addresses without a lease). It starts closed,
@@ -38,4 +42,9 @@ export interface GateConfig {
  */
 export type GateConfigUpdate = { kind: 'mind-file' } & GateConfig;
 
-export type FirewallGateChannel = ThreadPort<GateAction | GateConfigUpdate, GateInput>;
+/** Returns the answer to `drain-connections` on a node without a gate. */
+export function drainWithoutGate({ relay, does }: DrainAction): GateInput {
+  return { kind: 'connections-counted', relay, does, count: 0, error: 'this node has no gate' };
+}
+
+export type FirewallGateChannel = ThreadPort<GateAction | DrainAction | GateConfigUpdate, GateInput>;

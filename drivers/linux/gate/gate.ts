@@ -8,9 +8,11 @@
  *   netlink worker ──real server addresses──▶
  */
 import type { Ms } from '../../../src/core/input.js';
+import type { DrainAction } from '../../../src/core/relay.js';
 import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from '../gate-port.js';
 import { NetlinkError } from '../netlink/message.js';
 import { monotonicMs } from '../wake-timer.js';
+import { ConnectionDrainer } from './drain.js';
 import { GateTableWriter, type GatekeeperOptions } from './gatekeeper.js';
 import { NftablesChangeWatcher } from './watch.js';
 
@@ -21,6 +23,8 @@ const CHECK_DELAY_MS: Ms = 5;
  * engine's time.
  */
 const CHECK_PAUSE_MAX_MS: Ms = 100;
+/** The kernel's support for relayed moves is tested this long after the tables exist, so as not to delay the startup. */
+const PROBE_DELAY_MS: Ms = 50;
 const RETRY_MS: Ms = 20;
 const RETRY_MAX_MS: Ms = 1000;
 
@@ -29,6 +33,7 @@ type Task = () => Promise<void> | void;
 
 export class Gate implements FirewallGateChannel {
   readonly #keeper: GateTableWriter;
+  readonly #drainer: ConnectionDrainer;
   readonly #queue: (GateAction | Task)[] = [];
   #isWorking = false;
   #handleInput: (input: GateInput) => void = () => undefined;
@@ -45,6 +50,7 @@ export class Gate implements FirewallGateChannel {
   #realServerRetry: NodeJS.Timeout | undefined;
   #retryMs: Ms = RETRY_MS;
   #lastError = '';
+  #isProbeScheduled = false;
 
   /**
    * Starts creating baton's nftables tables, or adopting the ones that an earlier run left. Throws if a netlink socket
@@ -52,6 +58,7 @@ export class Gate implements FirewallGateChannel {
    */
   constructor(data: GateConfig, options: GatekeeperOptions = {}) {
     this.#keeper = new GateTableWriter(data, options);
+    this.#drainer = new ConnectionDrainer(this.#keeper.relays, (work) => this.#inTurn(work));
     this.#enqueue(() => this.#establish());
   }
 
@@ -63,7 +70,8 @@ export class Gate implements FirewallGateChannel {
     this.#log = handler;
   }
 
-  post(action: GateAction | GateConfigUpdate): void {
+  post(action: GateAction | DrainAction | GateConfigUpdate): void {
+    if (action.kind === 'drain-connections') return void this.#drain(action);
     this.#enqueue(action.kind === 'mind-file' ? () => this.#applyConfig(action) : action);
   }
 
@@ -84,6 +92,18 @@ export class Gate implements FirewallGateChannel {
   #enqueue(work: GateAction | Task): void {
     this.#queue.push(work);
     if (!this.#isWorking) void this.#work();
+  }
+
+  #inTurn<T>(work: () => Promise<T> | T): Promise<T> {
+    return new Promise((resolve, reject) => this.#enqueue(() => Promise.resolve().then(work).then(resolve, reject)));
+  }
+
+  async #drain(action: DrainAction): Promise<void> {
+    const result = await this.#drainer.perform(action).then(
+      (count) => ({ count }),
+      (error: unknown) => ({ count: 0, error: errorText(error) }),
+    );
+    this.#handleInput({ kind: 'connections-counted', relay: action.relay, does: action.does, ...result });
   }
 
   async #work(): Promise<void> {
@@ -148,6 +168,8 @@ export class Gate implements FirewallGateChannel {
       this.#retryMs = RETRY_MS;
       this.#lastError = '';
       this.#watchIfNeeded();
+      if (!this.#isProbeScheduled) setTimeout(() => this.#enqueue(() => this.#probeRelays()), PROBE_DELAY_MS);
+      this.#isProbeScheduled = true;
       if (tableState.is === 'adopted' && tableState.leftMs > 0) {
         const held = tableState.held.length === 0 ? 'no virtual IP' : tableState.held.join(', ');
         this.#log(
@@ -163,6 +185,11 @@ export class Gate implements FirewallGateChannel {
       this.#checkAfter(this.#retryMs);
       this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
     }
+  }
+
+  async #probeRelays(): Promise<void> {
+    const error = await this.#keeper.relays.probe().then(() => null, errorText);
+    this.#handleInput({ kind: 'relay-probed', error });
   }
 
   async #restoreTables(what: string): Promise<void> {

@@ -4,6 +4,7 @@
  * before the next one starts.
  */
 import type { GateOutcome, Ms } from '../../../src/core/input.js';
+import type { GateRelay } from '../../../src/core/relay.js';
 import {
   generateGateTransactions,
   type GateTransactionResult,
@@ -21,9 +22,12 @@ import {
   inspectGateTables,
   readGateLists,
   readGateLease,
+  tableExists,
   type GateInspection,
 } from './inspection.js';
-import { closeGateBatch, expireLeaseBatch, LeaseRenewalBatches } from './renewal.js';
+import { RELAY_TABLE } from './relay-rules.js';
+import { RelayWriter } from './relay-writer.js';
+import { closeGateBatch, expireLeaseBatch, LeaseRenewalBatches, RENEWAL_MESSAGES } from './renewal.js';
 import {
   addToGateList,
   repairGateTable,
@@ -55,6 +59,8 @@ export interface GatekeeperOptions {
   /** If this is false, the tables get no owner, as on a kernel before 6.9. */
   owned?: boolean;
   now?: () => Ms;
+  /** Replaces the size of the sets in which the kernel records the connections of a drain. */
+  cachedFlowsMax?: number;
   /**
    * A hook that is called at the three points of a lease write where the process may be suspended: after adding the
    * token, after checking the lease, and after the commit.
@@ -72,6 +78,7 @@ export class GateTableWriter {
   #lists: GateConfigLists;
   readonly #session = new NftablesSession(GATE_THREAD_NAME);
   readonly #renewal: LeaseRenewalBatches;
+  readonly relays: RelayWriter;
   #renewLateMaxMs: Ms;
   readonly #now: () => Ms;
   readonly #between: NonNullable<GatekeeperOptions['between']>;
@@ -105,6 +112,10 @@ export class GateTableWriter {
     this.#lists = this.#configuredLists;
     this.#renewLateMaxMs = renewLateMaxMs;
     this.#renewal = new LeaseRenewalBatches();
+    this.relays = new RelayWriter(
+      { session: this.#session, commit: (drafts) => this.#commit(drafts), flags: () => (this.#isOwner ? OWNED : 0) },
+      options.cachedFlowsMax,
+    );
     this.#offerOwner = options.owned ?? true;
     this.#now = options.now ?? monotonicMs;
     this.#between = options.between ?? (() => undefined);
@@ -131,8 +142,10 @@ export class GateTableWriter {
     if (start === 'adopt' && found.tables.some(({ table }) => table === INET_GATE_TABLE))
       this.#lists = await this.#listsWithLeftovers();
     const fits = found.tables.length === GATE_TABLES.length && found.tables.every(({ lacks }) => lacks !== null);
+    this.relays.forget();
     if (start === 'adopt' && fits) return this.#adopt(found);
     const old = found.tables.map(({ table }) => deleteTable(table));
+    if (await tableExists(this.#session, RELAY_TABLE)) old.push(deleteTable(RELAY_TABLE));
     this.#tablesExist = false;
     const real = this.#real ?? [];
     await this.#withFlags((flags) =>
@@ -140,6 +153,7 @@ export class GateTableWriter {
     );
     this.#tablesExist = true;
     this.#held = addressSetKey([]);
+    this.relays.cleared();
     return { is: old.length === 0 ? 'made' : 'replaced' };
   }
 
@@ -263,6 +277,8 @@ export class GateTableWriter {
       !(await gateListMatchesKernelSets(this.#session, 'held', this.#held.split(' ')))
     )
       wrong.push('the nftables set of active virtual IPs was changed');
+    if (wrong.length === 0 && !(await this.relays.matchesKernel()))
+      wrong.push('the nftables rules of a relayed move were changed');
     this.#tablesExist = wrong.length === 0;
     return wrong.length === 0 ? null : wrong.join('; ');
   }
@@ -302,50 +318,70 @@ export class GateTableWriter {
   async #transact(asked: GateTransaction): Promise<GateTransactionResult> {
     switch (asked.do) {
       case 'arm':
-        if (addressSetKey(asked.held) !== this.#held) await this.#prepare(asked.held);
+        await this.#prepare(asked.held, asked.relays);
         await this.#session.commit(this.#renewal.arm(asked.forMs));
         this.commits++;
         this.#between('armed');
         return 'done';
       case 'act': {
         this.#between('checked');
-        const answer = await this.#act(asked.held, Math.floor(asked.forMs));
+        const answer = await this.#act(asked.held, asked.relays, Math.floor(asked.forMs));
         this.#between('acted');
         return answer;
       }
       case 'close':
         await this.#session.commit(closeGateBatch());
         this.#held = addressSetKey([]);
+        await this.relays.clear();
         await this.#dropLeftovers();
         return 'done';
       case 'expire':
-        await this.#session.commit(expireLeaseBatch());
+        await this.#session.commit(expireLeaseBatch(this.relays.hasTable));
         return 'done';
     }
   }
 
-  async #prepare(held: readonly string[]): Promise<void> {
+  async #prepare(held: readonly string[], relays: readonly GateRelay[]): Promise<void> {
+    await this.relays.clearIfUnknown();
+    const isHeldNew = addressSetKey(held) !== this.#held;
     // A load balancer's real server may use an address without a lease. Addresses that this node holds are removed from
     // that exemption, because the active node may answer only while its lease lasts.
-    const others = this.#real?.filter((address) => !held.includes(address));
+    const others = isHeldNew ? this.#real?.filter((address) => !held.includes(address)) : undefined;
     if (others !== undefined) await this.setRealServerAddresses(others);
-    this.#renewal.prepare(held);
+    this.#renewal.prepare(isHeldNew ? held : null, this.relays.prepare(relays));
   }
 
-  async #act(held: readonly string[], remainderMs: Ms): Promise<GateTransactionResult> {
+  async #act(held: readonly string[], relays: readonly GateRelay[], remainderMs: Ms): Promise<GateTransactionResult> {
     const wanted = addressSetKey(held);
-    const batch = this.#renewal.act(remainderMs, wanted === this.#held ? null : held);
+    const batch = this.#renewal.act(remainderMs, wanted === this.#held ? null : held, this.relays.prepare(relays));
     try {
       await this.#session.commit(batch);
     } catch (error) {
-      if (!(error instanceof NftTransactionError) || !error.isOnly(0, 'ENOENT')) throw error;
-      this.refusals++;
-      return 'token-over';
+      if (error instanceof NftTransactionError && error.isOnly(0, 'ENOENT')) {
+        this.refusals++;
+        return 'token-over';
+      }
+      throw await this.#explainFailedWrite(error);
     }
     this.commits++;
     this.#held = wanted;
+    this.relays.written(held);
     await this.#dropLeftovers();
     return 'done';
+  }
+
+  /**
+   * Returns the error to report for a lease write. If the kernel rejected only the relays, the result is an ordinary
+   * error, because ENOENT then means a missing interface and must not cause the gate to be recreated closed.
+   */
+  async #explainFailedWrite(error: unknown): Promise<unknown> {
+    if (!this.relays.isInvolved) return error;
+    const isRejected = error instanceof NftTransactionError;
+    if (!isRejected || !(await this.relays.matchesKernel().catch(() => false))) this.relays.forget();
+    // The first message is the token, which may have expired as well.
+    const ofRelays = isRejected ? error.refusals.find(({ at }) => at !== 0) : undefined;
+    if (ofRelays === undefined || ofRelays.at < RENEWAL_MESSAGES) return error;
+    return new Error(`the kernel rejected the rules of a relayed move: ${ofRelays.error.message}`);
   }
 
   #failed(error: unknown): GateOutcome {

@@ -17,14 +17,15 @@ import {
   NFT_MSG_GETSETELEM,
   NFT_MSG_GETTABLE,
   type DumpedSetElement,
+  type NftChain,
   type NftTable,
 } from '../netlink/nftables.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
+import { LEASE_ETHERTYPES } from './rule-parts.js';
 import {
   ARP_GATE_TABLE,
   INET_GATE_TABLE,
   nicNameFromSetKey,
-  LEASE_ETHERTYPES,
   nftSetsForGateList,
   GATE_TABLES,
   type GateConfigLists,
@@ -62,6 +63,21 @@ export async function inspectGateTables(session: Dumping): Promise<GateInspectio
     wrong.push(...words);
   }
   return { tables, wrong };
+}
+
+export async function tableExists(session: Dumping, table: NftTable): Promise<boolean> {
+  const found = await session.dump(NFT_MSG_GETTABLE, encodeFamilyDump(table), (payload) => decodeTable(payload, table));
+  return found.length > 0;
+}
+
+/** Returns whether each chain of the table has as many rules as its definition. Throws `NetlinkError`. */
+export async function ruleCountsMatch(
+  session: Dumping,
+  table: NftTable,
+  chains: readonly NftChain[],
+): Promise<boolean> {
+  const found = await session.dump(NFT_MSG_GETRULE, encodeRuleDump(table), (payload) => decodeRule(payload, table));
+  return text(found.map(({ chain }) => chain)) === text(chains.flatMap(({ name, rules }) => rules.map(() => name)));
 }
 
 async function differences(

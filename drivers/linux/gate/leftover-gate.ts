@@ -4,13 +4,22 @@
  * forever, so this removes them. The engine requests that once the old floating addresses are off the NICs.
  */
 import type { GateOutcome } from '../../../src/core/input.js';
-import type { GateAction, FirewallGateChannel, GateInput, GateConfigUpdate } from '../gate-port.js';
+import type { DrainAction } from '../../../src/core/relay.js';
+import {
+  drainWithoutGate,
+  type GateAction,
+  type FirewallGateChannel,
+  type GateInput,
+  type GateConfigUpdate,
+} from '../gate-port.js';
 import { encodeNftBatch } from '../netlink/batch.js';
-import { decodeTable, deleteTable, encodeFamilyDump, NFT_MSG_GETTABLE } from '../netlink/nftables.js';
+import { deleteTable, type NftTable } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
 import { monotonicMs } from '../wake-timer.js';
 import { GATE_THREAD_NAME } from './gatekeeper.js';
-import { GATE_TABLES, type GateTable } from './rules.js';
+import { tableExists } from './inspection.js';
+import { RELAY_TABLE } from './relay-rules.js';
+import { GATE_TABLES } from './rules.js';
 
 export class LeftoverGateRemover implements FirewallGateChannel {
   #handleInput: (input: GateInput) => void = () => undefined;
@@ -18,7 +27,8 @@ export class LeftoverGateRemover implements FirewallGateChannel {
   /** A promise that resolves when all posted actions are done. */
   #work: Promise<void> = Promise.resolve();
 
-  post(action: GateAction | GateConfigUpdate): void {
+  post(action: GateAction | DrainAction | GateConfigUpdate): void {
+    if (action.kind === 'drain-connections') queueMicrotask(() => this.#handleInput(drainWithoutGate(action)));
     if (action.kind === 'write-gate') this.#work = this.#work.then(() => this.#remove(action));
   }
 
@@ -51,13 +61,8 @@ async function removeGateTables(): Promise<GateOutcome> {
   let session: NftablesSession | undefined;
   try {
     session = new NftablesSession(GATE_THREAD_NAME);
-    const tables: GateTable[] = [];
-    for (const table of GATE_TABLES) {
-      const found = await session.dump(NFT_MSG_GETTABLE, encodeFamilyDump(table), (payload) =>
-        decodeTable(payload, table),
-      );
-      if (found.length > 0) tables.push(table);
-    }
+    const tables: NftTable[] = [];
+    for (const table of [...GATE_TABLES, RELAY_TABLE]) if (await tableExists(session, table)) tables.push(table);
     if (tables.length > 0) await session.commit(encodeNftBatch(tables.map(deleteTable)));
     return { ok: true };
   } catch (error) {

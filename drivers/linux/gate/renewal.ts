@@ -6,15 +6,10 @@
 import type { Ms } from '../../../src/core/input.js';
 import { randomBytes } from '../crypto.js';
 import { encodeNftBatch, type NftBatch } from '../netlink/batch.js';
-import { addElements, deleteElements, flushSet, type NftMessage } from '../netlink/nftables.js';
-import {
-  addToGateList,
-  ARP_GATE_TABLE,
-  flushGateList,
-  INET_GATE_TABLE,
-  LEASE_ETHERTYPES,
-  GATE_TOKEN_KEY_BYTES,
-} from './rules.js';
+import { addElements, deleteElements, flushSet, type NftMessage, type NftSetElement } from '../netlink/nftables.js';
+import { RELAY_TABLE } from './relay-rules.js';
+import { LEASE_ETHERTYPES } from './rule-parts.js';
+import { addToGateList, ARP_GATE_TABLE, flushGateList, INET_GATE_TABLE, GATE_TOKEN_KEY_BYTES } from './rules.js';
 
 /** Placeholder values that are searched for in the encoded batch, to find the offsets of the real values. */
 const KEY_MARK = Buffer.from('b1e55edc0ffe', 'hex');
@@ -22,13 +17,28 @@ const TIMEOUT_MARK_MS = 0x0001_6b5a_1c3d_2e4f;
 
 const flushLeases = (): NftMessage[] => [flushSet(ARP_GATE_TABLE, 'lease'), flushSet(INET_GATE_TABLE, 'lease')];
 
+/** What a lease write does for the relayed moves. The batch is encoded again whenever this is a different object. */
+export interface RelayMessages {
+  /** The messages that create the relay table and its `lease` set. */
+  create: readonly NftMessage[];
+  /** Whether the relay table exists after the write, so that its lease is renewed too. */
+  hasLease: boolean;
+  update: readonly NftMessage[];
+}
+
+/** The messages of a write that changes no relay, with and without a relay table. */
+export const RELAYS_UNCHANGED: Record<'withTable' | 'withoutTable', RelayMessages> = {
+  withTable: { create: [], hasLease: true, update: [] },
+  withoutTable: { create: [], hasLease: false, update: [] },
+};
+
+const ipLeases = (timeoutMs: Ms): NftSetElement[] =>
+  [LEASE_ETHERTYPES.ip, LEASE_ETHERTYPES.ip6].map((key) => ({ key, timeoutMs }));
+
 function addLeases(timeoutMs: Ms): NftMessage[] {
   return [
     ...addElements(ARP_GATE_TABLE, 'lease', [{ key: LEASE_ETHERTYPES.arp, timeoutMs }]),
-    ...addElements(INET_GATE_TABLE, 'lease', [
-      { key: LEASE_ETHERTYPES.ip, timeoutMs },
-      { key: LEASE_ETHERTYPES.ip6, timeoutMs },
-    ]),
+    ...addElements(INET_GATE_TABLE, 'lease', ipLeases(timeoutMs)),
   ];
 }
 
@@ -38,7 +48,11 @@ function addLeases(timeoutMs: Ms): NftMessage[] {
  */
 export const closeGateBatch = (): NftBatch => encodeNftBatch([...flushLeases(), ...flushGateList('held')]);
 /** Returns the transaction that blocks all floating addresses immediately by removing the lease. */
-export const expireLeaseBatch = (): NftBatch => encodeNftBatch(flushLeases());
+export const expireLeaseBatch = (hasRelayTable: boolean): NftBatch =>
+  encodeNftBatch([...flushLeases(), ...(hasRelayTable ? [flushSet(RELAY_TABLE, 'lease')] : [])]);
+
+/** The number of messages at the start of a lease write that consume the token and renew the permanent tables. */
+export const RENEWAL_MESSAGES = 5;
 
 /** An encoded transaction with placeholders for the token key and the timeout. */
 class BatchTemplate {
@@ -72,8 +86,8 @@ function findOffsets(mark: Buffer, bytes: Buffer): number[] {
 export class LeaseRenewalBatches {
   readonly #arming: BatchTemplate;
   readonly #acting: BatchTemplate;
-  /** The cached template that also replaces the held addresses. `text` identifies those addresses. */
-  #changing: { text: string; form: BatchTemplate } | null = null;
+  /** The cached template that does more than `#acting`. `text` identifies the held addresses that it writes. */
+  #changing: { text: string | undefined; relays: RelayMessages; form: BatchTemplate } | null = null;
   readonly #key = randomBytes(GATE_TOKEN_KEY_BYTES);
   #count = randomBytes(4).readUInt32BE();
 
@@ -81,24 +95,34 @@ export class LeaseRenewalBatches {
     this.#arming = new BatchTemplate(
       addElements(INET_GATE_TABLE, 'token', [{ key: KEY_MARK, timeoutMs: TIMEOUT_MARK_MS }]),
     );
-    this.#acting = new BatchTemplate(LeaseRenewalBatches.#act());
+    this.#acting = new BatchTemplate(LeaseRenewalBatches.#act(RELAYS_UNCHANGED.withoutTable));
   }
 
-  static #act(): NftMessage[] {
-    return [deleteElements(INET_GATE_TABLE, 'token', [KEY_MARK]), ...flushLeases(), ...addLeases(TIMEOUT_MARK_MS)];
+  /** An element's timeout starts when the kernel reads its message, so the leases closely follow the token. */
+  static #act({ create, hasLease }: RelayMessages): NftMessage[] {
+    return [
+      deleteElements(INET_GATE_TABLE, 'token', [KEY_MARK]),
+      ...flushLeases(),
+      ...addLeases(TIMEOUT_MARK_MS),
+      ...create,
+      ...(hasLease
+        ? [flushSet(RELAY_TABLE, 'lease'), ...addElements(RELAY_TABLE, 'lease', ipLeases(TIMEOUT_MARK_MS))]
+        : []),
+    ];
   }
 
   /**
-   * Encodes the transaction for a new set of held addresses. Call this before `arm` creates the short-lived token that
+   * Encodes the transaction for new held addresses or relays. Call this before `arm` creates the short-lived token that
    * the transaction needs, because on a busy host encoding hundreds of addresses takes longer than the token lives.
    */
-  prepare(held: readonly string[]): BatchTemplate {
-    const text = held.join(' ');
-    if (this.#changing?.text !== text)
-      this.#changing = {
-        text,
-        form: new BatchTemplate(LeaseRenewalBatches.#act(), [...flushGateList('held'), ...addToGateList('held', held)]),
-      };
+  prepare(held: readonly string[] | null, relays = RELAYS_UNCHANGED.withoutTable): BatchTemplate {
+    if (held === null && relays === RELAYS_UNCHANGED.withoutTable) return this.#acting;
+    const text = held?.join(' ');
+    if (this.#changing?.relays !== relays || this.#changing.text !== text) {
+      const ofHeld = held === null ? [] : [...flushGateList('held'), ...addToGateList('held', held)];
+      const form = new BatchTemplate(LeaseRenewalBatches.#act(relays), [...ofHeld, ...relays.update]);
+      this.#changing = { text, relays, form };
+    }
     return this.#changing.form;
   }
 
@@ -119,7 +143,7 @@ export class LeaseRenewalBatches {
    * expired, the kernel rejects the first message, and no other, with ENOENT. `held` is the new set of allowed
    * addresses, or null to keep the current one.
    */
-  act(remainderMs: Ms, held: readonly string[] | null): NftBatch {
-    return (held === null ? this.#acting : this.prepare(held)).fill(this.#key, remainderMs);
+  act(remainderMs: Ms, held: readonly string[] | null, relays = RELAYS_UNCHANGED.withoutTable): NftBatch {
+    return this.prepare(held, relays).fill(this.#key, remainderMs);
   }
 }

@@ -20,6 +20,8 @@
  * announce it. Such addresses are in the `real` sets as long as they are on none of the networks' NICs
  * (`real-server.ts`). Their packets pass, but ARP and neighbor advertisements do not.
  *
+ * During a relayed move, some IP packets pass although their address is not in `held` (`relay-exemptions.ts`).
+ *
  * Conntrack could provide the same information, but a conntrack rule would enable it for every packet on a host that
  * may not need it, and IPVS translates without it.
  */
@@ -33,21 +35,41 @@ import {
   newRule,
   newSet,
   newTable,
-  NFT_SET_EVAL,
-  NFT_SET_TIMEOUT,
   type NftChain,
   type NftMessage,
   type NftSet,
   type NftTable,
 } from '../netlink/nftables.js';
 import {
-  NFT_PAYLOAD_BASE,
   NFT_META_KEY,
   nftUserDataForPayloadSet,
   nftUserDataForIfnameSet,
   type NftExpression,
   type NftPayloadField,
 } from '../netlink/nftables-expression.js';
+import { EXEMPTION_CHAINS, EXEMPTION_SETS, jumpToExemptions } from './relay-exemptions.js';
+import {
+  drop,
+  dynamic,
+  equal,
+  field,
+  flow4,
+  flow6,
+  ICMP6_TYPE,
+  IPV4,
+  IPV6,
+  isIn,
+  isNotIn,
+  LEASE_SET,
+  meta,
+  ofIcmp6,
+  ofIp,
+  ofIp6,
+  plain,
+  setOfFlows,
+  timed,
+  TYPE,
+} from './rule-parts.js';
 
 export interface GateTableContents {
   sets: readonly NftSet[];
@@ -56,17 +78,6 @@ export interface GateTableContents {
 
 export type GateTable = NftTable & GateTableContents;
 
-/** The elements of the `lease` sets, which are EtherTypes in network byte order. */
-export const LEASE_ETHERTYPES = {
-  arp: Buffer.from('0806', 'hex'),
-  ip: Buffer.from('0800', 'hex'),
-  ip6: Buffer.from('86dd', 'hex'),
-};
-
-/** The data type numbers of nft(8), which it needs in order to list a set. */
-const TYPE = { integer: 4, ipv4: 7, ipv6: 8, mac: 9, etherType: 10, port: 13, nicName: 41 } as const;
-/** Returns the nft(8) type number of a key that concatenates several fields. */
-const typeOfKey = (...types: number[]): number => types.reduce((all, type) => (all << 6) | type, 0);
 const HOOK = { arpOutput: 1, inetPrerouting: 0, inetForward: 2, inetOutput: 3, inetPostrouting: 4 } as const;
 /**
  * The key length of the expiring set element (token) that guards a lease write. The key has the MAC address type,
@@ -87,65 +98,26 @@ const PASSING_MS = 1000;
  */
 const PASSING_MAX = 65_536;
 
-/** The offsets of header fields, from RFC 791, RFC 8200, RFC 826 (Ethernet and IPv4) and RFC 4861 section 4.4. */
-const field = {
-  senderOfArp: payload(NFT_PAYLOAD_BASE.network, 14, 4),
-  source4: payload(NFT_PAYLOAD_BASE.network, 12, 4),
-  destination4: payload(NFT_PAYLOAD_BASE.network, 16, 4),
-  source6: payload(NFT_PAYLOAD_BASE.network, 8, 16),
-  destination6: payload(NFT_PAYLOAD_BASE.network, 24, 16),
-  icmpType: payload(NFT_PAYLOAD_BASE.transport, 0, 1),
-  target: payload(NFT_PAYLOAD_BASE.transport, 8, 16),
-};
-/**
- * A flow key consists of both addresses and both ports (or whatever the protocol has at those offsets), because a
- * client may have one connection to the active node and an old one to a service behind this host. The registers are the
- * ones that nft(8) uses.
- */
-const flow4: NftExpression[] = [
-  field.source4,
-  { ...field.destination4, into: 9 },
-  { ...payload(NFT_PAYLOAD_BASE.transport, 0, 2), into: 10 },
-  { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 11 },
-];
-const flow6: NftExpression[] = [
-  field.source6,
-  { ...field.destination6, into: 2 },
-  { ...payload(NFT_PAYLOAD_BASE.transport, 0, 2), into: 3 },
-  { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 17 },
-];
-const NFPROTO = { ip: '02', ip6: '0a' } as const;
-const IPPROTO_ICMPV6 = '3a';
-const NEIGHBOUR_ADVERTISEMENT = '88';
 /** RTN_LOCAL in host byte order, because it is compared with a value that the kernel puts into a register. */
 const RTN_LOCAL = Buffer.from(Uint32Array.of(2).buffer).toString('hex');
-
-function payload(base: number, offset: number, length: number): NftPayloadField {
-  return { do: 'payload', base, offset, length };
-}
-
-const meta = (key: number): NftExpression => ({ do: 'meta', key });
-const equal = (bytes: string): NftExpression => ({ do: 'equal', bytes });
-const isIn = (set: string): NftExpression => ({ do: 'lookup', set, not: false });
-const isNotIn = (set: string): NftExpression => ({ do: 'lookup', set, not: true });
-const drop: NftExpression[] = [{ do: 'count' }, { do: 'drop' }];
 
 /** The suffix of the nftables sets that an address field is looked up in, such as the 4 in `floating4` and `held4`. */
 type SetSuffix = 4 | 6 | '6raw';
 
 /**
  * Returns two rules that drop a packet with a floating address in this field: one if this node does not hold the
- * address, and one if it has no lease.
+ * address, and one if it has no lease. `ifNotHeld` replaces the verdict of the first rule.
  */
 function dropUnlessLeased(
   before: NftExpression[],
   address: NftPayloadField,
   keys: SetSuffix,
   after: NftExpression[] = [],
+  ifNotHeld: NftExpression[] = drop,
 ): NftExpression[][] {
   const concerned = [...before, address, isIn(`floating${keys}`)];
   return [
-    [...concerned, address, isNotIn(`held${keys}`), ...after, ...drop],
+    [...concerned, address, isNotIn(`held${keys}`), ...after, ...ifNotHeld],
     [...concerned, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...after, ...drop],
   ];
 }
@@ -153,39 +125,28 @@ function dropUnlessLeased(
 /** Matches only if this host is not a load balancer's real server for the address. */
 const unlessReal = (address: NftPayloadField, keys: 4 | 6): NftExpression[] => [address, isNotIn(`real${keys}`)];
 
-const ofIp = [meta(NFT_META_KEY.nfproto), equal(NFPROTO.ip)];
-const ofIp6 = [meta(NFT_META_KEY.nfproto), equal(NFPROTO.ip6)];
 /**
  * Matches neighbor advertisements. A saved firewall is loaded atomically, so nft(8) must be able to reload what it
  * lists. The advertisement's target field has no name in nft 1.0.6, but in 1.1.3 it has a name and a different key
  * type. If it is matched before the protocol is known, neither version names it.
  */
-const ofAdvertisement = [...ofIp6, field.icmpType, equal(NEIGHBOUR_ADVERTISEMENT)];
-const ofIcmp6 = [meta(NFT_META_KEY.l4proto), equal(IPPROTO_ICMPV6)];
+const ofAdvertisement = [...ofIp6, field.icmpType, equal(ICMP6_TYPE.advertisement)];
 const byMacvlan = [meta(NFT_META_KEY.outNic), equal(Buffer.from(MACVLAN_PREFIX).toString('hex'))];
 const toNets = [meta(NFT_META_KEY.outNic), isIn('nic')];
 const remember = (set: string): NftExpression => ({ do: 'remember', set, forMs: PASSING_MS });
 const toThisHost: NftExpression[] = [{ do: 'type-of-destination' }, equal(RTN_LOCAL)];
 
-const plain = (name: string, keyType: number, keyLength: number): NftSet => ({ name, flags: 0, keyType, keyLength });
-const timed = (name: string, keyType: number, keyLength: number): NftSet => ({
-  ...plain(name, keyType, keyLength),
-  flags: NFT_SET_TIMEOUT,
-});
-const sets4 = [plain('floating4', TYPE.ipv4, 4), plain('held4', TYPE.ipv4, 4), timed('lease', TYPE.etherType, 2)];
+const sets4 = [plain('floating4', TYPE.ipv4, 4), plain('held4', TYPE.ipv4, 4), LEASE_SET];
 const nameless = (name: string): NftSet => ({
   ...plain(name, TYPE.integer, 16),
   userData: nftUserDataForPayloadSet(field.target),
 });
 const sets6 = [plain('floating6', TYPE.ipv6, 16), plain('held6', TYPE.ipv6, 16)];
 const setsOfTargets = [nameless('floating6raw'), nameless('held6raw')];
-const passing = (name: string, ip: number, bytes: number): NftSet => ({
-  ...timed(name, typeOfKey(ip, ip, TYPE.port, TYPE.port), 2 * bytes + 8),
-  flags: NFT_SET_TIMEOUT | NFT_SET_EVAL,
-  size: PASSING_MAX,
-});
 const setsOfReal = [plain('real4', TYPE.ipv4, 4), plain('real6', TYPE.ipv6, 16)];
-const setsOfPassing = [passing('passing4', TYPE.ipv4, 4), passing('passing6', TYPE.ipv6, 16)];
+const setsOfPassing = [setOfFlows('passing4', IPV4), setOfFlows('passing6', IPV6)].map((set) =>
+  dynamic(set, PASSING_MAX),
+);
 const setOfNics: NftSet = { ...plain('nic', TYPE.nicName, NIC_NAME_BYTES), userData: nftUserDataForIfnameSet() };
 
 export const ARP_GATE_TABLE: GateTable = {
@@ -204,6 +165,7 @@ export const INET_GATE_TABLE: GateTable = {
     ...setsOfTargets,
     ...setsOfReal,
     ...setsOfPassing,
+    ...EXEMPTION_SETS,
     setOfNics,
     timed('token', TYPE.mac, GATE_TOKEN_KEY_BYTES),
   ],
@@ -213,8 +175,20 @@ export const INET_GATE_TABLE: GateTable = {
       hook: HOOK.inetPrerouting,
       priority: -400,
       rules: [
-        ...dropUnlessLeased(ofIp, field.destination4, 4, [...unlessReal(field.destination4, 4), ...toThisHost]),
-        ...dropUnlessLeased(ofIp6, field.destination6, 6, [...unlessReal(field.destination6, 6), ...toThisHost]),
+        ...dropUnlessLeased(
+          ofIp,
+          field.destination4,
+          4,
+          [...unlessReal(field.destination4, 4), ...toThisHost],
+          jumpToExemptions('in'),
+        ),
+        ...dropUnlessLeased(
+          ofIp6,
+          field.destination6,
+          6,
+          [...unlessReal(field.destination6, 6), ...toThisHost],
+          jumpToExemptions('in'),
+        ),
       ],
     },
     {
@@ -232,8 +206,8 @@ export const INET_GATE_TABLE: GateTable = {
       hook: HOOK.inetOutput,
       priority: -400,
       rules: [
-        ...dropUnlessLeased(ofIp, field.source4, 4, unlessReal(field.source4, 4)),
-        ...dropUnlessLeased(ofIp6, field.source6, 6, unlessReal(field.source6, 6)),
+        ...dropUnlessLeased(ofIp, field.source4, 4, unlessReal(field.source4, 4), jumpToExemptions('out')),
+        ...dropUnlessLeased(ofIp6, field.source6, 6, unlessReal(field.source6, 6), jumpToExemptions('out')),
         ...dropUnlessLeased(ofAdvertisement, field.target, '6raw', ofIcmp6),
         [...byMacvlan, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...drop],
       ],
@@ -244,20 +218,23 @@ export const INET_GATE_TABLE: GateTable = {
       // This priority runs after source NAT (NF_IP_PRI_NAT_SRC, 100).
       priority: 400,
       rules: [
-        ...dropUnlessLeased(ofIp, field.source4, 4, [
-          ...unlessReal(field.source4, 4),
-          ...toNets,
-          ...flow4,
-          isNotIn('passing4'),
-        ]),
-        ...dropUnlessLeased(ofIp6, field.source6, 6, [
-          ...unlessReal(field.source6, 6),
-          ...toNets,
-          ...flow6,
-          isNotIn('passing6'),
-        ]),
+        ...dropUnlessLeased(
+          ofIp,
+          field.source4,
+          4,
+          [...unlessReal(field.source4, 4), ...toNets, ...flow4, isNotIn('passing4')],
+          jumpToExemptions('out'),
+        ),
+        ...dropUnlessLeased(
+          ofIp6,
+          field.source6,
+          6,
+          [...unlessReal(field.source6, 6), ...toNets, ...flow6, isNotIn('passing6')],
+          jumpToExemptions('out'),
+        ),
       ],
     },
+    ...EXEMPTION_CHAINS,
   ],
 };
 

@@ -35,36 +35,57 @@ export type NftExpression =
   | { do: 'remember'; set: string; forMs: Ms }
   /** Matches if the register starts with these bytes, given in hex. */
   | { do: 'equal'; bytes: string }
+  /** Matches unless the register starts with these bytes, given in hex. */
+  | { do: 'unequal'; bytes: string }
+  /** Clears the bits of the register that are not set in these bytes, given in hex. */
+  | { do: 'mask'; bytes: string }
+  /** Loads these bytes, given in hex. */
+  | { do: 'constant'; bytes: string }
+  /** Copies the register into the link-layer header. */
+  | { do: 'write-link-header'; offset: number; length: number }
+  /** Sends the frame, or a copy of it, through the interface whose index is in the register. */
+  | { do: 'fwd' | 'dup' }
   /** Loads the route type (RTN_*) of the destination address on this host, in host byte order. */
   | { do: 'type-of-destination' }
   | { do: 'count' }
-  | { do: 'drop' }
+  | { do: 'drop' | 'accept' | 'return' }
+  | { do: 'jump' | 'goto'; chain: string }
   /** Represents any other expression that appears in a dump. */
   | { do: 'other'; name: string; bytes: string };
 
-export const NFT_META_KEY = { protocol: 1, outNic: 7, nfproto: 15, l4proto: 16 } as const;
-export const NFT_PAYLOAD_BASE = { network: 1, transport: 2 } as const;
+export const NFT_META_KEY = {
+  protocol: 1,
+  inIndex: 4,
+  outNic: 7,
+  inType: 8,
+  nfproto: 15,
+  l4proto: 16,
+  packetType: 19,
+} as const;
+export const NFT_PAYLOAD_BASE = { link: 0, network: 1, transport: 2 } as const;
 
 const NFTA_LIST_ELEM = 1;
 const NFTA_EXPR = { name: 1, data: 2 } as const;
 const NFTA_META = { dreg: 1, key: 2 } as const;
-const NFTA_PAYLOAD = { dreg: 1, base: 2, offset: 3, length: 4 } as const;
+const NFTA_PAYLOAD = { dreg: 1, base: 2, offset: 3, length: 4, sreg: 5 } as const;
 const NFTA_LOOKUP = { set: 1, sreg: 2, flags: 5 } as const;
 const NFTA_DYNSET = { set: 1, op: 3, sreg: 4, timeout: 6, flags: 9 } as const;
 const NFTA_CMP = { sreg: 1, op: 2, data: 3 } as const;
 const NFTA_FIB = { dreg: 1, result: 2, flags: 3 } as const;
 const NFTA_IMMEDIATE = { dreg: 1, data: 2 } as const;
 const NFTA_DATA = { value: 1, verdict: 2 } as const;
-const NFTA_VERDICT_CODE = 1;
+const NFTA_VERDICT = { code: 1, chain: 2 } as const;
+const NFTA_BITWISE = { sreg: 1, dreg: 2, length: 3, mask: 4, xor: 5, op: 6 } as const;
+const NFTA_SREG_DEV = { fwd: 1, dup: 2 } as const;
 
 const REGISTER_VERDICT = 0;
 const REGISTER = 1;
 const LOOKUP_NOT = 1;
 const UPDATE = 1;
-const COMPARE_EQUAL = 0;
+const COMPARE = { equal: 0, unequal: 1 } as const;
 const FIB_ADDRESS_TYPE = 3;
 const FIB_DESTINATION = 2;
-const DROP = 0;
+const VERDICT = { drop: 0, accept: 1, jump: -3, goto: -4, return: -5 } as const;
 
 /** The type numbers in the user data that nft(8) stores with a set. */
 const UDATA_SET = { keyByteOrder: 0, keyTypeOf: 3 } as const;
@@ -74,6 +95,9 @@ const BIG_ENDIAN = 2;
 const PAYLOAD = 7;
 
 const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
+
+const dataValue = (type: number, hex: string): Buffer =>
+  nest(type, [attribute(NFTA_DATA.value, Buffer.from(hex, 'hex'))]);
 
 const item = (type: number, value: Buffer): Buffer => Buffer.concat([Buffer.of(type, value.length), value]);
 function number(type: number, value: number): Buffer {
@@ -144,10 +168,40 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
           attributeBe32(NFTA_DYNSET.flags, 0),
         ],
       ];
-    case 'equal': {
-      const data = nest(NFTA_CMP.data, [attribute(NFTA_DATA.value, Buffer.from(expression.bytes, 'hex'))]);
-      return ['cmp', [attributeBe32(NFTA_CMP.sreg, REGISTER), attributeBe32(NFTA_CMP.op, COMPARE_EQUAL), data]];
+    case 'equal':
+    case 'unequal': {
+      const op = attributeBe32(NFTA_CMP.op, COMPARE[expression.do]);
+      return ['cmp', [attributeBe32(NFTA_CMP.sreg, REGISTER), op, dataValue(NFTA_CMP.data, expression.bytes)]];
     }
+    case 'mask':
+      return [
+        'bitwise',
+        [
+          attributeBe32(NFTA_BITWISE.sreg, REGISTER),
+          attributeBe32(NFTA_BITWISE.dreg, REGISTER),
+          attributeBe32(NFTA_BITWISE.length, expression.bytes.length / 2),
+          dataValue(NFTA_BITWISE.mask, expression.bytes),
+          dataValue(NFTA_BITWISE.xor, '0'.repeat(expression.bytes.length)),
+        ],
+      ];
+    case 'constant':
+      return [
+        'immediate',
+        [attributeBe32(NFTA_IMMEDIATE.dreg, REGISTER), dataValue(NFTA_IMMEDIATE.data, expression.bytes)],
+      ];
+    case 'write-link-header':
+      return [
+        'payload',
+        [
+          attributeBe32(NFTA_PAYLOAD.sreg, REGISTER),
+          attributeBe32(NFTA_PAYLOAD.base, NFT_PAYLOAD_BASE.link),
+          attributeBe32(NFTA_PAYLOAD.offset, expression.offset),
+          attributeBe32(NFTA_PAYLOAD.length, expression.length),
+        ],
+      ];
+    case 'fwd':
+    case 'dup':
+      return [expression.do, [attributeBe32(NFTA_SREG_DEV[expression.do], REGISTER)]];
     case 'type-of-destination':
       return [
         'fib',
@@ -159,8 +213,15 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
       ];
     case 'count':
       return ['counter', []];
-    case 'drop': {
-      const verdict = nest(NFTA_DATA.verdict, [attributeBe32(NFTA_VERDICT_CODE, DROP)]);
+    case 'drop':
+    case 'accept':
+    case 'return':
+    case 'jump':
+    case 'goto': {
+      const verdict = nest(NFTA_DATA.verdict, [
+        attributeBe32(NFTA_VERDICT.code, VERDICT[expression.do]),
+        ...('chain' in expression ? [attributeString(NFTA_VERDICT.chain, expression.chain)] : []),
+      ]);
       return [
         'immediate',
         [attributeBe32(NFTA_IMMEDIATE.dreg, REGISTER_VERDICT), nest(NFTA_IMMEDIATE.data, [verdict])],
@@ -173,7 +234,7 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
 
 /**
  * Decodes an NFTA_RULE_EXPRESSIONS attribute. An expression that is not exactly what `encodeExpressions` produces is
- * decoded as `other`.
+ * decoded as `other`. So are the expressions that alter or send a frame, because no rule with them is ever compared.
  */
 export function decodeExpressions(list: Buffer): NftExpression[] {
   if (decodeCache.size > DECODE_CACHE_MAX) decodeCache.clear();
@@ -212,6 +273,8 @@ function decodeKnownExpression(name: string, data: Buffer): NftExpression | null
   // Accept the decoded expression only if it re-encodes to the same attributes, because an unknown flag could invert
   // the rule's meaning.
   const [, parts] = encodeExpression(guess);
+  // Linux 5.6 and later also report the bitwise operation, which is 0 for a mask.
+  if (guess.do === 'mask' && attributes.has(NFTA_BITWISE.op)) parts.push(attributeBe32(NFTA_BITWISE.op, 0));
   return sameAttributes(data, Buffer.concat(parts)) ? guess : null;
 }
 
@@ -244,13 +307,24 @@ function guessExpression(
       return { do: 'remember', set: readStringAttribute(attributes.get(NFTA_DYNSET.set)) ?? '', forMs };
     }
     case 'cmp':
-      return { do: 'equal', bytes: (inside(NFTA_CMP.data, NFTA_DATA.value) ?? Buffer.alloc(0)).toString('hex') };
+      return {
+        do: value(NFTA_CMP.op) === COMPARE.unequal ? 'unequal' : 'equal',
+        bytes: inside(NFTA_CMP.data, NFTA_DATA.value)?.toString('hex') ?? '',
+      };
+    case 'bitwise':
+      return { do: 'mask', bytes: inside(NFTA_BITWISE.mask, NFTA_DATA.value)?.toString('hex') ?? '' };
     case 'fib':
       return { do: 'type-of-destination' };
     case 'counter':
       return { do: 'count' };
-    case 'immediate':
-      return { do: 'drop' };
+    case 'immediate': {
+      const verdict = attributeMap(inside(NFTA_IMMEDIATE.data, NFTA_DATA.verdict) ?? Buffer.alloc(0));
+      const bytes = verdict.get(NFTA_VERDICT.code);
+      const code = bytes?.length === 4 ? bytes.readInt32BE(0) : undefined;
+      const chain = readStringAttribute(verdict.get(NFTA_VERDICT.chain));
+      if (chain !== undefined) return { do: code === VERDICT.goto ? 'goto' : 'jump', chain };
+      return { do: code === VERDICT.accept ? 'accept' : code === VERDICT.return ? 'return' : 'drop' };
+    }
     default:
       return null;
   }

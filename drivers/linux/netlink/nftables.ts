@@ -27,17 +27,19 @@ export const NFT_MSG_GETTABLE = nft(1);
 export const NFT_MSG_DELTABLE = nft(2);
 export const NFT_MSG_NEWCHAIN = nft(3);
 export const NFT_MSG_GETCHAIN = nft(4);
+export const NFT_MSG_DELCHAIN = nft(5);
 export const NFT_MSG_NEWRULE = nft(6);
 export const NFT_MSG_GETRULE = nft(7);
 export const NFT_MSG_DELRULE = nft(8);
 export const NFT_MSG_NEWSET = nft(9);
 export const NFT_MSG_GETSET = nft(10);
+export const NFT_MSG_DELSET = nft(11);
 export const NFT_MSG_NEWSETELEM = nft(12);
 export const NFT_MSG_GETSETELEM = nft(13);
 export const NFT_MSG_DELSETELEM = nft(14);
 export const NFT_MSG_NEWGEN = nft(15);
 
-export const NFT_FAMILY = { inet: 1, arp: 3 } as const;
+export const NFT_FAMILY = { inet: 1, arp: 3, netdev: 5 } as const;
 export type NftFamily = keyof typeof NFT_FAMILY;
 
 /** With this flag, only the socket that created the table may change it (Linux 5.12). */
@@ -50,7 +52,7 @@ export const NFT_SET_EVAL = 0x20;
 
 const NFTA_TABLE = { name: 1, flags: 2, owner: 7 } as const;
 const NFTA_CHAIN = { table: 1, name: 3, hook: 4, policy: 5, type: 7 } as const;
-const NFTA_HOOK = { number: 1, priority: 2 } as const;
+const NFTA_HOOK = { number: 1, priority: 2, device: 3 } as const;
 const NFTA_RULE = { table: 1, chain: 2, expressions: 4 } as const;
 const NFTA_SET = {
   table: 1,
@@ -71,7 +73,7 @@ const ACCEPT = 1;
 /** The size of struct nfgenmsg. */
 const NFGENMSG_BYTES = 4;
 /** The maximum number of elements per message. The element list is one attribute, which is limited to 65,535 bytes. */
-const ELEMENTS_MAX = 1000;
+export const ELEMENTS_MAX = 1000;
 
 /** One message of an nf_tables transaction, before its netlink header is added. */
 export interface NftMessage {
@@ -87,9 +89,14 @@ export interface NftTable {
 
 export interface NftChain {
   name: string;
-  /** The netfilter hook, as an NF_INET_* or NF_ARP_* number. */
-  hook: number;
-  priority: number;
+  /**
+   * The netfilter hook, as an NF_INET_*, NF_ARP_* or NF_NETDEV_* number. A chain without a hook is reached only from
+   * other chains.
+   */
+  hook?: number;
+  priority?: number;
+  /** The interface of a hook in the netdev family. */
+  device?: string;
   rules: NftExpression[][];
 }
 
@@ -143,19 +150,29 @@ export function deleteTable(table: NftTable): NftMessage {
   return nftMessage(NFT_MSG_DELTABLE, table, 0, [attributeString(NFTA_TABLE.name, table.name)]);
 }
 
-/** Returns the message that creates a base chain of type filter with the policy accept. */
-export function newChain(table: NftTable, chain: NftChain): NftMessage {
+const chainParts = (table: NftTable, chain: string): Buffer[] => [
+  attributeString(NFTA_CHAIN.table, table.name),
+  attributeString(NFTA_CHAIN.name, chain),
+];
+
+/** Returns the message that creates a chain. A chain with a hook has the type filter and the policy accept. */
+export function newChain(table: NftTable, { name, hook, priority = 0, device }: NftChain): NftMessage {
+  if (hook === undefined) return nftMessage(NFT_MSG_NEWCHAIN, table, NLM_F_CREATE, chainParts(table, name));
   return nftMessage(NFT_MSG_NEWCHAIN, table, NLM_F_CREATE, [
-    attributeString(NFTA_CHAIN.table, table.name),
-    attributeString(NFTA_CHAIN.name, chain.name),
+    ...chainParts(table, name),
     nest(NFTA_CHAIN.hook, [
-      attributeBe32(NFTA_HOOK.number, chain.hook),
-      attributeBe32(NFTA_HOOK.priority, chain.priority),
+      attributeBe32(NFTA_HOOK.number, hook),
+      attributeBe32(NFTA_HOOK.priority, priority),
+      ...(device === undefined ? [] : [attributeString(NFTA_HOOK.device, device)]),
     ]),
     attributeBe32(NFTA_CHAIN.policy, ACCEPT),
     attributeString(NFTA_CHAIN.type, 'filter'),
   ]);
 }
+
+/** Returns the message that deletes a chain, to which no rule may refer. */
+export const deleteChain = (table: NftTable, chain: string): NftMessage =>
+  nftMessage(NFT_MSG_DELCHAIN, table, 0, chainParts(table, chain));
 
 export function newRule(table: NftTable, chain: string, rule: readonly NftExpression[]): NftMessage {
   return nftMessage(NFT_MSG_NEWRULE, table, NLM_F_CREATE | NLM_F_APPEND, [
@@ -165,9 +182,16 @@ export function newRule(table: NftTable, chain: string, rule: readonly NftExpres
   ]);
 }
 
-/** Returns the message that deletes the rules of all chains in the table. */
-export function flushRules(table: NftTable): NftMessage {
-  return nftMessage(NFT_MSG_DELRULE, table, 0, [attributeString(NFTA_RULE.table, table.name)]);
+/** Returns the message that deletes the rules of one chain, or else of all chains in the table. */
+export function flushRules(table: NftTable, chain?: string): NftMessage {
+  const ofChain = chain === undefined ? [] : [attributeString(NFTA_RULE.chain, chain)];
+  return nftMessage(NFT_MSG_DELRULE, table, 0, [attributeString(NFTA_RULE.table, table.name), ...ofChain]);
+}
+
+/** Returns the message that deletes a set, to which no rule may refer. */
+export function deleteSet(table: NftTable, set: string): NftMessage {
+  const parts = [attributeString(NFTA_SET.table, table.name), attributeString(NFTA_SET.name, set)];
+  return nftMessage(NFT_MSG_DELSET, table, 0, parts);
 }
 
 /** Returns the message that creates a set. `id` can be any number that is unique within the transaction. */
@@ -277,7 +301,7 @@ export function decodeChain(payload: Buffer, table: NftTable): { name: string; f
 }
 
 export const chainSignature = ({ hook, priority }: NftChain): string =>
-  formatChainSignature(hook, priority, 'filter', ACCEPT);
+  hook === undefined ? formatChainSignature() : formatChainSignature(hook, priority, 'filter', ACCEPT);
 
 function formatChainSignature(...[hook, priority, type, policy]: (number | string | undefined)[]): string {
   const signed = typeof priority === 'number' ? priority | 0 : priority;

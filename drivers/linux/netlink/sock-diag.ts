@@ -27,7 +27,7 @@ const INET_DIAG_BC_JMP = 1;
 const INET_DIAG_BC_S_COND = 7;
 const HEADER_BYTES = 16;
 /** The offsets of the fields of struct inet_diag_msg, and its size. The socket's ID extends from `localPort` to `idEnd`. */
-const FIELD = {
+export const FIELD = {
   family: 0,
   state: 1,
   localPort: 4,
@@ -47,7 +47,7 @@ const ADDRESSES_PER_REQUEST = 2000;
 const DESTROYS_PER_REQUEST = 64;
 
 /** The states that are listed, by the kernel's number. LISTEN, TIME_WAIT and CLOSE are left out. */
-const STATES = {
+export const STATES = {
   1: 'established',
   2: 'syn-sent',
   3: 'syn-recv',
@@ -240,7 +240,7 @@ function decodeConnection(reply: Buffer, at: number): TcpConnection {
   };
 }
 
-function isIpv4Mapped(reply: Buffer, at: number): boolean {
+export function isIpv4Mapped(reply: Buffer, at: number): boolean {
   const local = at + FIELD.localAddress;
   return (
     reply[at + FIELD.family] === AF.inet6 &&

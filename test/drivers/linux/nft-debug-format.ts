@@ -7,7 +7,7 @@ import type { NftExpression } from '../../../drivers/linux/netlink/nftables-expr
 export function formatAsNftDebug(expression: NftExpression): string {
   switch (expression.do) {
     case 'meta':
-      return `[ meta load ${{ 1: 'protocol', 7: 'oifname', 15: 'nfproto', 16: 'l4proto' }[expression.key]} => reg 1 ]`;
+      return `[ meta load ${{ 1: 'protocol', 7: 'oifname', 8: 'iiftype', 15: 'nfproto', 16: 'l4proto' }[expression.key]} => reg 1 ]`;
     case 'payload': {
       const header = ['link', 'network', 'transport'][expression.base];
       return `[ payload load ${expression.length}b @ ${header} header + ${expression.offset} => reg ${expression.into ?? 1} ]`;
@@ -18,14 +18,21 @@ export function formatAsNftDebug(expression: NftExpression): string {
       return `[ dynset update reg_key 1 set ${expression.set} timeout ${expression.forMs}ms ]`;
     case 'equal':
       return `[ cmp eq reg 1 ${toHostWords(expression.bytes).join(' ')} ]`;
+    case 'unequal':
+      return `[ cmp neq reg 1 ${toHostWords(expression.bytes).join(' ')} ]`;
+    case 'mask':
+      return `[ bitwise reg 1 = ( reg 1 & ${toHostWords(expression.bytes).join(' ')} ) ^ 0x00000000 ]`;
     case 'type-of-destination':
       return '[ fib daddr type => reg 1 ]';
     case 'count':
       return '[ counter pkts 0 bytes 0 ]';
     case 'drop':
-      return '[ immediate reg 0 drop ]';
-    case 'other':
-      return expression.name;
+    case 'return':
+      return `[ immediate reg 0 ${expression.do} ]`;
+    case 'jump':
+      return `[ immediate reg 0 jump -> ${expression.chain} ]`;
+    default:
+      throw new RangeError(`the permanent tables do not use ${JSON.stringify(expression)}`);
   }
 }
 

@@ -5,23 +5,26 @@
 import type { GatekeeperOptions } from '../../../../drivers/linux/gate/gatekeeper.js';
 import { Gate } from '../../../../drivers/linux/gate/gate.js';
 import { inspectGateTables, readGateLease } from '../../../../drivers/linux/gate/inspection.js';
+import { CACHED_FLOWS_MAX } from '../../../../drivers/linux/gate/relay-rules.js';
 import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
 import { monotonicMs } from '../../../../drivers/linux/wake-timer.js';
 import type { GateAction, GateConfig, GateInput, GateConfigUpdate } from '../../../../drivers/linux/gate-port.js';
 import type { MessageFromThread, MessageToThread } from '../../../../drivers/linux/thread-port.js';
+import type { DrainAction, GateRelay } from '../../../../src/core/relay.js';
 
 type Place = Parameters<NonNullable<GatekeeperOptions['between']>>[0];
 
 export interface WriterSetting extends GateConfig {
   owned: boolean;
+  cachedFlowsMax?: number;
 }
 /**
  * A request to the gate writer. The lease ends `forMs` after the request is received. `stopAt` is the step at which the
  * process suspends itself once.
  */
 export type ToWriter =
-  | { ask: 'write'; id: number; held: string[]; forMs: number | null; stopAt?: Place }
-  | { ask: 'burst'; orders: MessageToThread<GateAction | GateConfigUpdate>[] }
+  | { ask: 'write'; id: number; held: string[]; forMs: number | null; relays?: GateRelay[]; stopAt?: Place }
+  | { ask: 'burst'; orders: MessageToThread<GateAction | DrainAction | GateConfigUpdate>[] }
   /** Sets the addresses for which this host is a load balancer's real server, as the netlink worker would. */
   | { ask: 'serve-for'; addresses: string[] }
   | { ask: 'inspect' };
@@ -38,7 +41,7 @@ export type FromWriter =
 
 const say = (message: unknown): void => void process.send?.(message);
 
-function writer({ owned, ...data }: WriterSetting): void {
+function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSetting): void {
   const session = new NftablesSession('looker');
   let stop: { at: Place; leaseEnd: number } | undefined;
   const between = (place: Place): void => {
@@ -49,7 +52,7 @@ function writer({ owned, ...data }: WriterSetting): void {
     // Wait long enough for the signal to take effect. The suspension then extends this wait.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);
   };
-  const gate = new Gate(data, { owned, between });
+  const gate = new Gate(data, { owned, cachedFlowsMax, between });
   gate.onInput(say);
   gate.onNote((text) => say({ kind: 'noted', text }));
   const settled = (): Promise<void> => new Promise((resolve) => gate.settle(resolve));
@@ -71,10 +74,10 @@ function writer({ owned, ...data }: WriterSetting): void {
         else gate.post(order);
       return;
     }
-    const { id, held, forMs, stopAt } = message;
+    const { id, held, forMs, relays = [], stopAt } = message;
     const leaseEnd = forMs === null ? null : monotonicMs() + forMs;
     if (stopAt !== undefined) stop = { at: stopAt, leaseEnd: leaseEnd ?? 0 };
-    gate.post({ kind: 'write-gate', id, held, leaseEnd });
+    gate.post({ kind: 'write-gate', id, held, leaseEnd, relays });
     if (leaseEnd === null) return;
     await settled();
     const before = monotonicMs();

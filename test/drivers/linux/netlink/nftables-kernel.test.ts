@@ -9,9 +9,9 @@ import {
   ARP_GATE_TABLE,
   createGateTables,
   INET_GATE_TABLE,
-  LEASE_ETHERTYPES,
   GATE_TABLES,
 } from '../../../../drivers/linux/gate/rules.js';
+import { LEASE_ETHERTYPES } from '../../../../drivers/linux/gate/rule-parts.js';
 import { LeaseRenewalBatches } from '../../../../drivers/linux/gate/renewal.js';
 import { encodeNftBatch, NftTransactionError } from '../../../../drivers/linux/netlink/batch.js';
 import {
@@ -102,7 +102,22 @@ describe.skipIf(!littleEndian)('nftables encoding compared with nft(8) (on a lit
   });
 });
 
+const HOOKED_RULES = GATE_TABLES.flatMap(({ chains }) =>
+  chains.flatMap(({ hook, rules }) => (hook === undefined ? [] : rules)),
+);
+/** A jump leads to the exemptions of relayed moves, which drop every other packet. */
+const isDropping = (rule: readonly NftExpression[]): boolean => ['drop', 'jump'].includes(rule.at(-1)!.do);
+
 describe('nftables transactions', () => {
+  it('G1: a chain of exemptions ends by dropping the packet, and never accepts one, so that the lease is still checked', () => {
+    const chains = INET_GATE_TABLE.chains.filter(({ hook }) => hook === undefined);
+    expect(chains.map(({ name }) => name)).toEqual(['relay_in', 'relay_out']);
+    for (const { rules } of chains) {
+      expect(rules.at(-1)).toEqual([{ do: 'count' }, { do: 'drop' }]);
+      for (const rule of rules.slice(0, -1)) expect(['return', 'remember']).toContain(rule.at(-1)!.do);
+    }
+  });
+
   it('a transaction is enclosed in batch begin and end messages, and only its last message requests an acknowledgment', () => {
     const { bytes: batch, starts } = encodeNftBatch(
       createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'] }, 0),
@@ -117,8 +132,7 @@ describe('nftables transactions', () => {
   });
 
   it("G1: every baton nftables chain drops traffic for a virtual IP that is not owned or has no lease, except on a load balancer's back end, and all macvlan traffic without a lease", () => {
-    const all = GATE_TABLES.flatMap(({ chains }) => chains.flatMap((chain) => chain.rules));
-    const dropping = all.filter((rule) => rule.at(-1)?.do === 'drop');
+    const dropping = HOOKED_RULES.filter(isDropping);
     const isOfMacvlans = ([first]: readonly NftExpression[]): boolean =>
       first?.do === 'meta' && first.key === NFT_META_KEY.outNic;
     const [ofMacvlans, ...others] = dropping.filter(isOfMacvlans);
@@ -145,8 +159,7 @@ describe('nftables transactions', () => {
   });
 
   it('G1: transit traffic with a virtual IP as its source is recorded in a set and otherwise left alone', () => {
-    const rules = GATE_TABLES.flatMap(({ chains }) => chains.flatMap((chain) => chain.rules));
-    const others = rules.filter((rule) => rule.at(-1)?.do !== 'drop');
+    const others = HOOKED_RULES.filter((rule) => !isDropping(rule));
     expect(others).toEqual(INET_GATE_TABLE.chains.find(({ name }) => name === 'through')!.rules);
     expect(
       others.map((rule) => rule.filter(({ do: what }) => what !== 'payload' && what !== 'meta' && what !== 'equal')),
@@ -221,11 +234,10 @@ describe('decoding of nftables dumps', () => {
   function leavesOf(list: Buffer): Buffer[] {
     return decodeAttributes(list).flatMap(({ value }) => {
       const [name, data] = decodeAttributes(value) as [NetlinkAttribute, NetlinkAttribute];
-      const inner = name.value.toString().startsWith('cmp') ? 3 : name.value.toString().startsWith('immediate') ? 2 : 0;
       const deep = (bytes: Buffer): Buffer[] =>
         decodeAttributes(bytes).flatMap((each) => (each.rawType & 0x8000 ? deep(each.value) : [each.value]));
       const values = decodeAttributes(data.value);
-      return [name.value, ...values.flatMap((each) => (each.type === inner ? deep(each.value) : [each.value]))];
+      return [name.value, ...values.flatMap((each) => (each.rawType & 0x8000 ? deep(each.value) : [each.value]))];
     });
   }
 

@@ -1,0 +1,146 @@
+/** The header fields, matches and set types from which the gate's nftables rules are built. */
+import { NFT_SET_EVAL, NFT_SET_TIMEOUT, type NftSet } from '../netlink/nftables.js';
+import {
+  NFT_META_KEY,
+  NFT_PAYLOAD_BASE,
+  type NftExpression,
+  type NftPayloadField,
+} from '../netlink/nftables-expression.js';
+
+export type Rule = NftExpression[];
+
+/** The elements of the `lease` sets, which are EtherTypes in network byte order. */
+export const LEASE_ETHERTYPES = {
+  arp: Buffer.from('0806', 'hex'),
+  ip: Buffer.from('0800', 'hex'),
+  ip6: Buffer.from('86dd', 'hex'),
+};
+
+/** The data type numbers of nft(8), which it needs in order to list a set. */
+export const TYPE = { integer: 4, ipv4: 7, ipv6: 8, mac: 9, etherType: 10, port: 13, nicName: 41 } as const;
+/** Returns the nft(8) type number of a key that concatenates several fields. */
+export const typeOfKey = (...types: number[]): number => types.reduce((all, type) => (all << 6) | type, 0);
+
+/** The offsets of header fields, from RFC 791, RFC 8200, RFC 826 (Ethernet and IPv4) and RFC 4861 section 4.4. */
+export const field = {
+  sourceMac: payload(NFT_PAYLOAD_BASE.link, 6, 6),
+  senderOfArp: payload(NFT_PAYLOAD_BASE.network, 14, 4),
+  source4: payload(NFT_PAYLOAD_BASE.network, 12, 4),
+  destination4: payload(NFT_PAYLOAD_BASE.network, 16, 4),
+  source6: payload(NFT_PAYLOAD_BASE.network, 8, 16),
+  destination6: payload(NFT_PAYLOAD_BASE.network, 24, 16),
+  icmpType: payload(NFT_PAYLOAD_BASE.transport, 0, 1),
+  target: payload(NFT_PAYLOAD_BASE.transport, 8, 16),
+};
+/**
+ * A flow key consists of both addresses and both ports (or whatever the protocol has at those offsets), because a
+ * client may have one connection to the active node and an old one to a service behind this host. The registers are the
+ * ones that nft(8) uses.
+ */
+export const flow4: NftExpression[] = [
+  field.source4,
+  { ...field.destination4, into: 9 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 0, 2), into: 10 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 11 },
+];
+export const flow6: NftExpression[] = [
+  field.source6,
+  { ...field.destination6, into: 2 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 0, 2), into: 3 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 17 },
+];
+
+function payload(base: number, offset: number, length: number): NftPayloadField {
+  return { do: 'payload', base, offset, length };
+}
+
+export const meta = (key: number): NftExpression => ({ do: 'meta', key });
+export const equal = (bytes: string): NftExpression => ({ do: 'equal', bytes });
+export const isIn = (set: string): NftExpression => ({ do: 'lookup', set, not: false });
+export const isNotIn = (set: string): NftExpression => ({ do: 'lookup', set, not: true });
+export const drop: NftExpression[] = [{ do: 'count' }, { do: 'drop' }];
+
+export const unequal = (bytes: string): NftExpression => ({ do: 'unequal', bytes });
+
+export const ICMP6_TYPE = { tooBig: '02', solicitation: '87', advertisement: '88' } as const;
+export const TCP_FLAG = { syn: '02', synAndAck: '12' } as const;
+/** ARPHRD_ETHER in host byte order, because it is compared with a value that the kernel puts into a register. */
+const ARPHRD_ETHER = Buffer.from(Uint16Array.of(1).buffer).toString('hex');
+
+export const ofIp: Rule = [meta(NFT_META_KEY.nfproto), equal('02')];
+export const ofIp6: Rule = [meta(NFT_META_KEY.nfproto), equal('0a')];
+export const ofEthernet: Rule = [meta(NFT_META_KEY.inType), equal(ARPHRD_ETHER)];
+export const ofTcp: Rule = [meta(NFT_META_KEY.l4proto), equal('06')];
+export const ofIcmp6: Rule = [meta(NFT_META_KEY.l4proto), equal('3a')];
+export const ofIcmp6Type = (type: string): Rule => [...ofIcmp6, field.icmpType, equal(type)];
+/** Loads the TCP flags that are set in `mask`. */
+export const tcpFlags = (mask: string): Rule => [
+  payload(NFT_PAYLOAD_BASE.transport, 13, 1),
+  { do: 'mask', bytes: mask },
+];
+
+/** What differs between the rules for IPv4 and for IPv6. */
+export interface IpFamily {
+  /** The suffix of the family's sets and chains. */
+  version: 4 | 6;
+  addressType: number;
+  addressBytes: number;
+  /** Matches the family in an inet table. */
+  inInet: Rule;
+  /** Matches the family in a netdev table. */
+  inNetdev: Rule;
+  source: NftPayloadField;
+  destination: NftPayloadField;
+  flow: Rule;
+  /** Matches the ICMP error of path MTU discovery. */
+  tooBig: Rule;
+}
+
+export const IPV4: IpFamily = {
+  version: 4,
+  addressType: TYPE.ipv4,
+  addressBytes: 4,
+  inInet: ofIp,
+  inNetdev: [meta(NFT_META_KEY.protocol), equal(LEASE_ETHERTYPES.ip.toString('hex'))],
+  source: field.source4,
+  destination: field.destination4,
+  flow: flow4,
+  // Type 3 with code 4 is "fragmentation needed" (RFC 792).
+  tooBig: [
+    meta(NFT_META_KEY.l4proto),
+    equal('01'),
+    field.icmpType,
+    equal('03'),
+    payload(NFT_PAYLOAD_BASE.transport, 1, 1),
+    equal('04'),
+  ],
+};
+export const IPV6: IpFamily = {
+  version: 6,
+  addressType: TYPE.ipv6,
+  addressBytes: 16,
+  inInet: ofIp6,
+  inNetdev: [meta(NFT_META_KEY.protocol), equal(LEASE_ETHERTYPES.ip6.toString('hex'))],
+  source: field.source6,
+  destination: field.destination6,
+  flow: flow6,
+  tooBig: ofIcmp6Type(ICMP6_TYPE.tooBig),
+};
+export const IP_FAMILIES = [IPV4, IPV6] as const;
+
+export const plain = (name: string, keyType: number, keyLength: number): NftSet => ({
+  name,
+  flags: 0,
+  keyType,
+  keyLength,
+});
+export const timed = (name: string, keyType: number, keyLength: number): NftSet => ({
+  ...plain(name, keyType, keyLength),
+  flags: NFT_SET_TIMEOUT,
+});
+/** Returns the set as one to which rules may add up to `size` elements with timeouts. */
+export const dynamic = (set: NftSet, size: number): NftSet => ({ ...set, flags: NFT_SET_TIMEOUT | NFT_SET_EVAL, size });
+export const setOfAddresses = (name: string, ip: IpFamily): NftSet => plain(name, ip.addressType, ip.addressBytes);
+export const setOfFlows = (name: string, { addressType, addressBytes }: IpFamily): NftSet =>
+  plain(name, typeOfKey(addressType, addressType, TYPE.port, TYPE.port), 2 * addressBytes + 8);
+export const LEASE_SET: NftSet = timed('lease', TYPE.etherType, 2);
