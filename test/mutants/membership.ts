@@ -79,7 +79,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/proposal.ts',
-        find: '  return now >= Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));',
+        find: '  return now >= lostWithLeasesExpiredAt(world, state, election, node);',
         replace: '  return now >= nodeLostAt(world, state, election, node);',
       },
     ],

@@ -11,7 +11,7 @@ import { isFenced, fencingAllowsLeaseGrant, waitsForFence } from './fence.js';
 import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
 import { localHealthFlags } from './node-fitness.js';
 import { mayServeAfterLeaseExpires } from './maintenance.js';
-import { hasStoredCommittedState, isPackageFreeToMove, nodeLostAt } from './proposal.js';
+import { hasStoredCommittedState, isPackageFreeToMove, lostWithLeasesExpiredAt, nodeLostAt } from './proposal.js';
 import { isRelayed } from './relayed-move.js';
 import { otherNodeNames, type MembershipState } from './state.js';
 
@@ -37,6 +37,11 @@ export interface CoordinatorViewOfNode {
   answers: boolean;
   /** Whether the node has stored the committed cluster state. Only the coordinator can know this. */
   hasStored: boolean;
+  /**
+   * For a suspect node, the time at which only `margin` is left of the coordinator's wait for it (rule C6b). Only the
+   * coordinator knows this. It is absent if the node's packages must not be placed elsewhere ahead of time.
+   */
+  leaseEndsAt?: Ms;
   /** The state that the node reports for each package. */
   jobs: Record<string, ReportedPackageState>;
 }
@@ -79,9 +84,18 @@ export function buildCoordinatorViewOfNode(
     isBeingShut,
     ...reported,
     ...known,
+    ...(health === 'suspect' && leaseEndOfSuspect(world, state, node)),
     ...(!isOff && restart),
     jobs,
   };
+}
+
+function leaseEndOfSuspect(world: NodeContext, state: MembershipState, node: string): { leaseEndsAt: Ms } | null {
+  const { election } = state;
+  if (election.role !== 'coordinator' || mayServeAfterLeaseExpires(state, node)) return null;
+  // A node is fenced only if it is lost while it has packages, so they must not leave it before then.
+  if (fenceAgentsForNode(world.cluster, node).length > 0) return null;
+  return { leaseEndsAt: lostWithLeasesExpiredAt(world, state, election, node) - world.cluster.timing.marginMs };
 }
 
 /** Returns a peer's baton version and whether it is restarting, for the status output. */

@@ -176,7 +176,17 @@ function isLostWithLeasesExpired(
   election: CoordinatorState,
   node: string,
 ): boolean {
-  return now >= Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));
+  return now >= lostWithLeasesExpiredAt(world, state, election, node);
+}
+
+/** Returns the time at which rule C6b frees the node's packages if it sends no further reply. */
+export function lostWithLeasesExpiredAt(
+  world: NodeContext,
+  state: MembershipState,
+  election: CoordinatorState,
+  node: string,
+): Ms {
+  return Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));
 }
 
 /** Returns the time at which the node counts as lost if it sends no further reply. */
@@ -200,7 +210,7 @@ export function nextPackageReleaseAt({ world, state, now }: MembershipContextWit
   if (election.role !== 'coordinator' || record.document === null) return FAR_FUTURE;
   const deadlines = nodesWithPlacements(record.document)
     .filter((node) => node !== world.self.name)
-    .map((node) => Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node)));
+    .map((node) => lostWithLeasesExpiredAt(world, state, election, node));
   for (const name of exclusivePackages(world.cluster).keys()) {
     const placement = record.document.placements[name];
     if (placement?.node != null)

@@ -23,6 +23,7 @@ import {
 } from './eligibility.js';
 import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { chooseAnyUsableNode } from './choice.js';
+import { canBePrepared, mayFailOverEarly } from './early-failover.js';
 import {
   bannedNodeText,
   disabledPackageText,
@@ -219,7 +220,8 @@ function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdi
     return { ...stay, why: [`batond on ${node} is restarting`] };
   if (owner.leaving) return leaveOrStop(one, node, 'node-leaving', [`batond on ${node} is stopping`]);
   if (owner.health === 'left') return decidePackageMoveOffNode(one, node, 'node-left', [nodeHealthText(node, 'left')]);
-  if (owner.health === 'lost') return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'lost')]);
+  if (owner.health === 'lost' || mayFailOverEarly(picture, node))
+    return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'lost')]);
   if (owner.health === 'unheard')
     return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'unheard')]);
   const unable = whyNodeIsUnavailable(picture, node);
@@ -411,6 +413,8 @@ function nextPlacement(
   // that may have died in the meantime.
   const waits = goes !== null && canFollowOrders(snapshot, node) && isStoreConfirmationPending(snapshot, goes);
   if (goes !== null && snapshot.released[name] === true) return waits ? null : { node: goes, state: 'run' };
+  if (goes !== null && state === 'run' && giver === undefined && mayFailOverEarly(snapshot, node))
+    return isFreeOfOppositeMoves(placements, node, goes) ? { node: goes, state: 'run', giver: { node } } : null;
   if (state !== 'run' || (isSuspect(snapshot, node) && !isOperatorCause(verdict.cause))) return null;
   const isRelayed = goes !== null && mayRelay(snapshot, candidate, goes, verdict.cause);
   if (isRelayed !== false) {
@@ -423,22 +427,23 @@ function nextPlacement(
   return canFollowOrders(snapshot, node) || goes === null ? { node, state: 'halt' } : null;
 }
 
-/**
- * Returns whether the new node can store the order before the old one releases the package (rule C7). Packages with
- * dependencies or dependents move one after another instead.
- */
+/** Returns whether the new node can store the order before the old one releases the package (rule C7). */
 function isPreparable(
   snapshot: ClusterSnapshot,
   placements: Placements,
-  { name, dependsOn }: Package,
+  { name }: Package,
   from: string,
   to: string,
 ): boolean {
-  if (snapshot.nodes[from]?.health !== 'alive' || !canFollowOrders(snapshot, from) || !snapshot.mayPrepare(name))
-    return false;
-  if (dependsOn.length > 0 || directDependents(snapshot.packages, name).length > 0) return false;
-  // A node must not give up one package and receive another by prepared moves at the same time, because the coordinator
-  // delays its commit notices to a node that is giving one up.
+  if (snapshot.nodes[from]?.health !== 'alive' || !canFollowOrders(snapshot, from)) return false;
+  return canBePrepared(snapshot, name) && isFreeOfOppositeMoves(placements, from, to);
+}
+
+/**
+ * Returns whether neither node would give up one package and receive another by prepared moves at the same time. That
+ * must not happen, because the coordinator delays its commit notices to a node that is giving one up.
+ */
+function isFreeOfOppositeMoves(placements: Placements, from: string, to: string): boolean {
   return !Object.values(placements).some(
     ({ node, giver }) => giver && !giver.relay && (giver.node === to || node === from),
   );
