@@ -60,7 +60,7 @@ export function adaptClusterStateToLocalConfig(world: NodeContext, document: Clu
     for (const { name, nodes, exclusive } of packages) {
       const placement = placements[name];
       if (!exclusive && placement?.node != null && placement.state === 'run' && !nodes.includes(placement.node))
-        placements[name] = { ...placement, node: null };
+        placements[name] = { node: null, epoch: placement.epoch, state: 'run' };
     }
   // The package's owner may be running either configuration, so a watchdog counts only if both have one, and then with
   // the longer timeout.

@@ -15,7 +15,13 @@ import type { ClusterSnapshot, RequestPlan } from './state.js';
  * For each package, the nodes on which it is stopped and started, and the same for its warm programs, which also run on
  * standby nodes.
  */
-type PlannedMoves = Record<string, Record<PlannedStep['does'], { moving: string[]; warm: string[] }>>;
+type PlannedMoves = Record<
+  string,
+  Record<PlannedStep['does'], { moving: string[]; warm: string[] }> & {
+    /** Set if the package stops on its old node only after it has started on the new one. */
+    drains?: true;
+  }
+>;
 
 export interface PlannedStep {
   node: string;
@@ -55,7 +61,9 @@ export function packageStopsAndStartsInPlan(
           );
     const halt = { moving: moving(from), warm: warm(snapshot.document.orders, orders) };
     const start = { moving: moving(to), warm: warm(orders, snapshot.document.orders) };
-    if (to !== from || halt.warm.length + start.warm.length > 0) ways[name] = { halt, start };
+    const drains = one.drainMs !== undefined && from !== null && to !== null && snapshot.canRelay(one, [from, to]);
+    if (to !== from || halt.warm.length + start.warm.length > 0)
+      ways[name] = { halt, start, ...(drains && { drains }) };
   }
   return snapshot.packages.some(({ name, resources }) => name in ways && resources.some(isProgram)) ? { ways } : {};
 }
@@ -70,7 +78,9 @@ export function addDryRunStepsToAnswer({ packages }: Cluster, answer: OperatorAn
         nodes.flatMap((node) => resources.map((resource) => ({ node, package: one.name, does, resource })));
       return [...on(warm, warmOrder(one)), ...on(moving, startOrder(one))];
     });
-  const steps = [...each('halt').reverse(), ...each('start')];
+  const stops = each('halt').reverse();
+  const isLate = (step: PlannedStep): boolean => ways[step.package]!.drains === true;
+  const steps = [...stops.filter((step) => !isLate(step)), ...each('start'), ...stops.filter(isLate)];
   const lines = steps.map(
     ({ node, does, resource, package: name }, i) =>
       `  ${i + 1}. on ${node}: ${does === 'halt' ? 'stop' : 'start'} ${resource} of ${name}`,

@@ -154,8 +154,8 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
 }
 
 /**
- * Sends the reports if a step or a MAC address has changed, or if they are due to be repeated. Only the reports of a
- * drain that is under way can wait for a whole heartbeat interval.
+ * Sends the reports if a step or a MAC address has changed, or if they are due to be repeated. Only the unchanged
+ * reports of a drain can wait for a whole heartbeat interval.
  */
 export function sendRelayReports(context: TakeoverContext, relays: RelayState): void {
   const { world, now, peers } = context;
@@ -164,6 +164,7 @@ export function sendRelayReports(context: TakeoverContext, relays: RelayState): 
   if (summary === relays.reported && now < (relays.repeatAt ?? Infinity)) return;
   for (const [, { to, ...report }] of reports) for (const part of encodeRelayReport(report)) peers.tell(to, part);
   const isSteady =
+    summary === relays.reported &&
     reports.every(([, { step }]) => step === 'switched' || step === 'serving') &&
     Object.values(relays.outgoing).every(({ step, peerStep }) => step === 'forwarding' || peerStep === 'serving');
   relays.reported = summary;
