@@ -1,11 +1,12 @@
 /**
- * The outage that a client of a floating address sees when the primary interface of the active node loses carrier.
- * baton moves the address to the standby interface. keepalived has no standby interface, so it fails over to the other node.
+ * The outage that a client of an IPv4 and an IPv6 floating address sees when the active node's primary interface loses carrier.
+ * baton moves the addresses to the standby interface. keepalived has no standby interface, so it fails over to the other node.
  *
  * Every run builds a new cluster. That keeps the default flap limit out of the way, and it measures a daemon's first
  * interface failover, which is the one that users normally get.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { mountSmallStateDisk } from '../../drivers/namespaces/disk.js';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
 import { parseChoiceOption, parseCountOption, parseBenchOptions, UsageError, type Bench } from './bench.js';
@@ -24,10 +25,17 @@ import { waitUntilAddressesStable } from './takeover.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
 const PROGRAMS = ['baton', 'keepalived'] as const;
-const [FLOATING] = floatingAddresses(1) as [string];
+/** The floating addresses of a dual-stack `standbyNetwork`. */
+const FLOATING = [floatingAddresses(1)[0]!, 'fd77::100'] as const;
+const NODES = ['alpha', 'beta'];
 const WITHIN_MS = 20_000;
 /** The client keeps pinging for this long after the failover, so that a second gap is not missed. */
 const OBSERVE_MS = 1200;
+
+interface Outages {
+  ipv4Ms: number;
+  ipv6Ms: number;
+}
 
 interface CarrierCase {
   name: string;
@@ -51,13 +59,13 @@ const CASES: Record<(typeof PROGRAMS)[number], CarrierCase[]> = {
   ],
 };
 
-/** Cuts the primary interface of alpha, waits for the failover and returns the client's longest gap in milliseconds. */
+/** Cuts the primary interface of alpha, waits for the failover and returns the client's longest gaps. */
 async function cutPrimary(
   lab: NamespacesLab,
   { cards }: CarrierCase,
   hasFailedOver: (since: number) => boolean,
-): Promise<number> {
-  await waitUntilAddressesStable(lab, [FLOATING]);
+): Promise<Outages> {
+  await waitUntilAddressesStable(lab, FLOATING);
   if (cards === 'physical') await provokeCarrierEventDelay(lab);
   // Without a random delay, every run would cut the link in the same phase of the daemon's timers.
   else await sleep(Math.random() * 1000);
@@ -67,26 +75,34 @@ async function cutPrimary(
   await sleep(OBSERVE_MS);
   if (lab.probes().some((probe) => probe.gaps.some((gap) => gap.toMs > lab.now() - OBSERVE_MS / 4)))
     throw new Error('the client still loses packets after the failover');
-  return outageSince(lab, cutAt, FLOATING);
+  return { ipv4Ms: outageSince(lab, cutAt, FLOATING[0]), ipv6Ms: outageSince(lab, cutAt, FLOATING[1]) };
 }
 
-async function measureBaton(lab: NamespacesLab, bench: CarrierCase): Promise<number> {
+const isOwner = (lab: NamespacesLab, node: string): boolean =>
+  FLOATING.every((address) => lab.currentOwner(address) === node);
+
+async function measureBaton(lab: NamespacesLab, bench: CarrierCase): Promise<Outages> {
+  for (const node of NODES) {
+    // An interface failover first writes to the run directory, which is in memory on a real host (/run).
+    await mountSmallStateDisk(lab.pathOf(node, 'run'));
+    await lab.startDaemon(node);
+  }
   await waitForLabCondition('a ready standby interface', lab, WITHIN_MS, async () => {
     await sleep(100);
     const standby = (await lab.status('alpha'))?.nics.find((nic) => nic.name === 'eth1');
     return standby?.health === 'up' && standby.ready?.ok === true;
   });
-  const outageMs = await cutPrimary(lab, bench, (since) => hasSwitchedTo(lab, 'eth1', since));
-  if (lab.currentOwner(FLOATING) !== 'alpha') throw new Error('the floating address did not stay on its node');
-  return outageMs;
+  const outages = await cutPrimary(lab, bench, (since) => hasSwitchedTo(lab, 'eth1', since));
+  if (!isOwner(lab, 'alpha')) throw new Error('the floating addresses did not stay on their node');
+  return outages;
 }
 
-async function measureOnce(bench: CarrierCase): Promise<number> {
-  const lab = await startBenchLab(standbyNetwork(bench.cards, 'ipv4'), bench.advertisementS === undefined);
+async function measureOnce(bench: CarrierCase): Promise<Outages> {
+  const lab = await startBenchLab(standbyNetwork(bench.cards, 'dual-stack'), false);
   try {
     if (bench.advertisementS === undefined) return await measureBaton(lab, bench);
-    return await withKeepalived(lab, ['alpha', 'beta'], bench.advertisementS, [FLOATING], () =>
-      cutPrimary(lab, bench, () => lab.currentOwner(FLOATING) === 'beta'),
+    return await withKeepalived(lab, NODES, bench.advertisementS, FLOATING, () =>
+      cutPrimary(lab, bench, () => isOwner(lab, 'beta')),
     );
   } finally {
     await destroyLab(lab);
@@ -104,22 +120,28 @@ export const floatingSwitchBench: Bench = {
 
     const cases = programs
       .flatMap((program) => CASES[program])
-      .map((bench) => ({ ...bench, outagesMs: [] as number[] }));
+      .map((bench) => ({ ...bench, outagesMs: [] as number[], ipv6OutagesMs: [] as number[] }));
     const missed: string[] = [];
     for (let run = 1; run <= runs; run++)
       for (const bench of cases)
         try {
-          const outageMs = await measureOnce(bench);
-          bench.outagesMs.push(outageMs);
-          say(`${bench.name}: run ${run} of ${runs}, outage ${outageMs.toFixed(1)} ms`);
+          const { ipv4Ms, ipv6Ms } = await measureOnce(bench);
+          bench.outagesMs.push(ipv4Ms);
+          bench.ipv6OutagesMs.push(ipv6Ms);
+          say(`${bench.name}: run ${run} of ${runs}, IPv4 ${ipv4Ms.toFixed(1)} ms, IPv6 ${ipv6Ms.toFixed(1)} ms`);
         } catch (error) {
           missed.push(`${bench.name}, run ${run}: ${error instanceof Error ? error.message : String(error)}`);
           say(missed.at(-1)!);
         }
 
-    const rows = cases.map(({ name, outagesMs }) => [name, formatSpread(outagesMs), `${outagesMs.length}`]);
-    const title = 'Carrier loss, seen by a client that pings the floating address every millisecond: median (range)';
-    const text = ['', title, '', ...formatBenchTable([['case', 'outage ms', 'runs'], ...rows])];
+    const rows = cases.map(({ name, outagesMs, ipv6OutagesMs }) => [
+      name,
+      formatSpread(outagesMs),
+      formatSpread(ipv6OutagesMs),
+      `${outagesMs.length}`,
+    ]);
+    const title = 'Carrier loss, seen by a client that pings each floating address every millisecond: median (range)';
+    const text = ['', title, '', ...formatBenchTable([['case', 'IPv4 outage ms', 'IPv6 outage ms', 'runs'], ...rows])];
     return { figures: { floatingSwitch: cases }, text, missed };
   },
 };
