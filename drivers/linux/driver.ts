@@ -270,6 +270,10 @@ export class LinuxDriver implements Driver {
     input: NetlinkWorkerInput | GateInput | ArbiterInput | AgentChannelInput | SerialInput | StateWriteCompletedInput,
   ): void {
     this.#wake.check();
+    if (input.kind === 'joined-results') {
+      for (const result of input.results.slice(0, -1)) this.#deliver({ ...result, hasMore: true });
+      return this.#receive(input.results.at(-1)!);
+    }
     // The sockets are rebound before the state machine gets the input, so that its first message from a new NIC has a
     // socket.
     if (input.kind === 'host-observed') this.#wire.datagrams.updateAddresses(input.nics, input.missing);

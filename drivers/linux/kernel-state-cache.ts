@@ -71,6 +71,7 @@ export class KernelStateCache {
   #routesChanged = true;
   /** Whether any NIC may have changed since the last flush. */
   #touched = true;
+  #hasLostCarrier = false;
 
   constructor(session: RtnetlinkSession, options: KernelStateCacheOptions) {
     this.#session = session;
@@ -94,6 +95,11 @@ export class KernelStateCache {
 
   get hasPendingChanges(): boolean {
     return this.#touched;
+  }
+
+  /** Whether a monitored NIC has lost carrier since the last flush, without having been set down. */
+  get hasUnreportedCarrierLoss(): boolean {
+    return this.#hasLostCarrier;
   }
 
   /** Marks all cached state as stale. */
@@ -180,6 +186,7 @@ export class KernelStateCache {
     const monitored = this.#byIndex.get(link.ifindex);
     // A NIC that is set down or moved to a VRF loses routes and addresses, some of them without a notification.
     if (monitored && (before?.admin !== link.admin || before.master !== link.master)) markAll(monitored);
+    if (monitored && before?.carrier && !link.carrier && link.admin) this.#hasLostCarrier = true;
     this.#resolveName(before?.name);
     this.#resolveName(link.name);
   }
@@ -268,6 +275,7 @@ export class KernelStateCache {
     this.#refreshNeighbours(present);
     this.#refreshFiles(present);
     this.#touched = false;
+    this.#hasLostCarrier = false;
     return this.#collectChanges(new Set(again));
   }
 

@@ -2,7 +2,7 @@
  * The messages between the engine thread and the netlink worker (`netlink-worker.ts`).
  *
  *   engine ──NetlinkWorkerAction──▶ worker      change-host, persist, observe: performed in order
- *          ◀──NetlinkWorkerInput───             started, host-observed, host-changed
+ *          ◀──NetlinkWorkerInput───             started, host-observed, host-changed, joined-results
  */
 import type { MessagePort } from 'node:worker_threads';
 import type { Action, RunDirectoryRecord } from '../../src/core/action.js';
@@ -10,7 +10,12 @@ import type { Input } from '../../src/core/input.js';
 import type { MessageFromThread, ThreadPort, MessageToThread } from './thread-port.js';
 
 export type NetlinkWorkerAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' }>;
-export type NetlinkWorkerInput = Extract<Input, { kind: 'started' | 'host-observed' | 'host-changed' }>;
+export type HostChanged = Extract<Input, { kind: 'host-changed' }>;
+export type NetlinkWorkerInput =
+  | Extract<Input, { kind: 'started' | 'host-observed' }>
+  | HostChanged
+  /** The results of the changes that `reportWithNext` has joined, in order. */
+  | { kind: 'joined-results'; results: HostChanged[] };
 
 /** The NICs and addresses that the netlink worker must watch under a new configuration file. */
 export type WatchedNicsAndAddressesUpdate = { kind: 'watch-file'; floating: readonly string[] } & Pick<

@@ -12,6 +12,7 @@ import type { KernelNetworkChange } from '../../src/core/action.js';
 import type { Ms, KernelStepFailure } from '../../src/core/input.js';
 import type {
   FromNetlinkWorker,
+  HostChanged,
   NetlinkWorkerAction,
   NetlinkWorkerConfig,
   ToNetlinkWorker,
@@ -36,6 +37,11 @@ import { monotonicMs } from './wake-timer.js';
 
 /** A burst of netlink notifications causes a single scan, this long after the first notification. */
 const COALESCE_MS: Ms = 1;
+/**
+ * A carrier loss is reported without that delay, because clients wait for the interface failover. Further losses within
+ * this time are coalesced as usual, because hundreds of NICs can lose carrier together.
+ */
+const CARRIER_LOSS_PAUSE_MS: Ms = 100;
 /**
  * The delay before the scan that confirms address changes. A failover proceeds on the kernel's acknowledgment alone,
  * and an immediate scan would slow it down.
@@ -71,8 +77,12 @@ export class NetlinkWorker {
   readonly #notifyGate: (addresses: string[]) => void;
   /** The NICs to include in the next report even if they have not changed. */
   readonly #forcedNics = new Set<string>();
+  /** The changes with `reportWithNext` that wait for the next one, which the engine has sent in the same step. */
+  readonly #joinedChanges: ChangeHost[] = [];
   #scanTimer: NodeJS.Timeout | undefined;
+  #queuedScan: NodeJS.Immediate | undefined;
   #scanTookMs: Ms = 0;
+  #scanForCarrierLossAt: Ms = -Infinity;
   #retryMs: Ms = RETRY_MS;
   #pollCursor = 0;
 
@@ -141,23 +151,32 @@ export class NetlinkWorker {
     return { durable, damaged };
   }
 
-  #changeHost(action: ChangeHost): void {
-    if (action.record) this.#persist(action.record);
+  #changeHost(last: ChangeHost): void {
+    this.#joinedChanges.push(last);
+    if (last.reportWithNext) return;
+    const actions = this.#joinedChanges.splice(0);
     // Pending notifications are read first, because interface names may have changed since the last event loop
     // iteration.
     this.#monitor.drain();
-    const failed = this.#performAll(action.steps, action.undo === undefined);
-    const undone = failed !== undefined && action.undo !== undefined && this.#undo(action.undo, failed.step);
-    this.#post({ kind: 'host-changed', id: action.id, ...(failed && { failed }), undone });
-    const steps = [...action.steps, ...(action.undo ?? [])];
-    const mayWait = action.undo === undefined && steps.every(isAddressStep);
+    const results = actions.map((action) => this.#applyChange(action));
+    // The results share one message. A message wakes the engine, which may take the processor away from this thread.
+    this.#post(results.length === 1 ? results[0]! : { kind: 'joined-results', results });
+    const steps = actions.flatMap((action) => [...action.steps, ...(action.undo ?? [])]);
+    const mayWait = actions.every(({ undo }) => undo === undefined) && steps.every(isAddressStep);
     // Schedule the delayed scan before reading the netlink notifications that these changes caused, because those would
     // schedule an earlier scan.
     if (mayWait && this.#scanTimer === undefined) this.#scanAfter(AFTER_ADDRESSES_MS);
     this.#monitor.drain();
     this.#mirror.invalidateAddresses6(steps.filter((step) => step.do === 'add-address').map(stepNic));
     this.#forceReport(steps.map(stepNic));
-    if (!mayWait) this.#scanNow();
+    if (!mayWait) this.#scanAfterQueuedChanges();
+  }
+
+  #applyChange({ id, steps, undo, record }: ChangeHost): HostChanged {
+    if (record) this.#persist(record);
+    const failed = this.#performAll(steps, undo === undefined);
+    const undone = failed !== undefined && undo !== undefined && this.#undo(undo, failed.step);
+    return { kind: 'host-changed', id, ...(failed && { failed }), undone };
   }
 
   /**
@@ -216,6 +235,10 @@ export class NetlinkWorker {
   }
 
   #scanSoon(): void {
+    if (this.#mirror.hasUnreportedCarrierLoss && monotonicMs() - this.#scanForCarrierLossAt >= CARRIER_LOSS_PAUSE_MS) {
+      this.#scanForCarrierLossAt = monotonicMs();
+      this.#scanAfterQueuedChanges();
+    }
     if ((!this.#mirror.hasPendingChanges && this.#realServer?.isStale !== true) || this.#scanTimer !== undefined)
       return;
     this.#scanAfter(this.#scanTookMs > SLOW_SCAN_MS ? this.#scanTookMs : COALESCE_MS);
@@ -226,13 +249,22 @@ export class NetlinkWorker {
     this.#scanTimer = setTimeout(() => this.#scanNow(), ms);
   }
 
+  /**
+   * Scans once the engine's queued messages have been handled. An interface failover may be followed by a change that
+   * moves many floating addresses, and their clients must not wait for a scan.
+   */
+  #scanAfterQueuedChanges(): void {
+    this.#queuedScan ??= setImmediate(() => this.#scanNow());
+  }
+
   #forceReport(nics: readonly string[]): void {
     for (const nic of nics) if (this.#mirror.isMonitored(nic)) this.#forcedNics.add(nic);
   }
 
   #scanNow(again: readonly string[] = []): void {
     clearTimeout(this.#scanTimer);
-    this.#scanTimer = undefined;
+    clearImmediate(this.#queuedScan);
+    this.#scanTimer = this.#queuedScan = undefined;
     this.#forceReport(again);
     const begin = monotonicMs();
     try {

@@ -20,8 +20,7 @@ export function writeRunDirectoryFiles(directory: string, record: RunDirectoryRe
     const path = join(directory, FILES[name]);
     const fresh = `${path}.new`;
     try {
-      rmSync(fresh, { force: true });
-      const file = openSync(fresh, 'wx', 0o600);
+      const file = createAnew(fresh);
       try {
         writeWhole(file, Buffer.from(`${JSON.stringify(record[name])}\n`));
       } finally {
@@ -32,6 +31,16 @@ export function writeRunDirectoryFiles(directory: string, record: RunDirectoryRe
       rmSync(fresh, { force: true });
       throw error;
     }
+  }
+}
+
+/** Creates a file, replacing a leftover. It does not look for one first, because an interface failover waits for this. */
+function createAnew(path: string): number {
+  try {
+    return openSync(path, 'wx', 0o600);
+  } catch {
+    rmSync(path, { force: true });
+    return openSync(path, 'wx', 0o600);
   }
 }
 

@@ -140,8 +140,8 @@ export class SimulatorDriver implements Driver {
       mayChange,
       made,
       observe: (nics) => this.#observe(nics.filter((nic) => this.#watched.includes(nic))),
-      changed: (id, failed, undone, nics) => {
-        this.#deliver({ kind: 'host-changed', id, ...(failed === undefined ? {} : { failed }), undone });
+      changed: (results, nics) => {
+        for (const result of results) this.#deliver(result);
         this.#observe(nics.filter((nic) => this.#watched.includes(nic)));
       },
     });

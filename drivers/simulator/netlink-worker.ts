@@ -3,13 +3,14 @@
  * each with a realistic delay.
  */
 import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../src/core/action.js';
-import type { KernelStepFailure } from '../../src/core/input.js';
+import type { Input, KernelStepFailure } from '../../src/core/input.js';
 import type { Host } from './host.js';
 import { applySimulatedKernelChange, ERROR_TEXT, affectedNics, isAlreadyApplied } from './kernel.js';
 import type { Random } from './random.js';
 import type { Errno } from './routes.js';
 
 export type NetlinkWorkerAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' }>;
+type HostChanged = Extract<Input, { kind: 'host-changed' }>;
 
 /** The duration of one netlink request. The next constant is the time to write and rename one record. */
 const STEP_MS = { from: 0.05, to: 0.3 };
@@ -22,8 +23,8 @@ export interface NetlinkWorkerOptions {
   host: Host;
   random: Random;
   runDirectory: RunDirectory;
-  /** Called when all steps of a change have been applied, or one has failed. */
-  changed: (id: number, failed: KernelStepFailure | undefined, undone: boolean, nics: string[]) => void;
+  /** Called with the result of a change, or the results of the changes that `reportWithNext` has joined. */
+  changed: (results: HostChanged[], nics: string[]) => void;
   observe: (nics: string[]) => void;
   /** Called before each kernel change. It returns false if the daemon was killed at this point. */
   mayChange: () => boolean;
@@ -33,6 +34,7 @@ export interface NetlinkWorkerOptions {
 export class SimulatedNetlinkWorker {
   readonly #options: NetlinkWorkerOptions;
   readonly #queue: NetlinkWorkerAction[] = [];
+  readonly #unreported: { result: HostChanged; nics: string[] }[] = [];
   #busy = false;
   #ended = false;
   #frozen = false;
@@ -154,8 +156,16 @@ export class SimulatedNetlinkWorker {
     failed: KernelStepFailure | undefined,
     undone: boolean,
   ): void {
-    const nics = [...new Set(action.steps.flatMap(affectedNics))];
-    this.#options.changed(action.id, failed, undone, nics);
+    const { id, steps, reportWithNext } = action;
+    this.#unreported.push({
+      result: { kind: 'host-changed', id, ...(failed && { failed }), undone, ...(reportWithNext && { hasMore: true }) },
+      nics: steps.flatMap(affectedNics),
+    });
+    if (!reportWithNext) {
+      const done = this.#unreported.splice(0);
+      const results = done.map(({ result }) => result);
+      this.#options.changed(results, [...new Set(done.flatMap(({ nics }) => nics))]);
+    }
     this.#next();
   }
 }

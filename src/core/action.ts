@@ -165,6 +165,11 @@ export type Action =
       steps: KernelNetworkChange[];
       undo?: KernelNetworkChange[];
       record?: RunDirectoryRecord;
+      /**
+       * Whether the worker's next action is a `change-host` whose result belongs with this one. Both changes are then
+       * applied first, and succeed or fail independently. The first result is delivered with `hasMore`.
+       */
+      reportWithNext?: true;
     }
   /**
    * Saves the state that a restarted daemon needs (any address move in progress, and the kernel objects that baton

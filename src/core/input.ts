@@ -275,7 +275,7 @@ export interface ProgramRun {
  */
 export type PackagePrerequisites = Record<string, string | null>;
 
-/** A result that the driver may deliver as part of a batch (`batching.ts`). */
+/** A result that the driver may deliver as part of a batch (`batching.ts`, or `reportWithNext` of `change-host`). */
 interface Batchable {
   /** Whether another input follows immediately, so that this one only needs to be recorded. */
   hasMore?: true;
@@ -327,7 +327,7 @@ export type Input =
    * The result of `change-host`. `failed` identifies the step that failed, if any, and `undone` is whether the
    * completed steps were rolled back.
    */
-  | { kind: 'host-changed'; id: number; failed?: KernelStepFailure; undone: boolean }
+  | ({ kind: 'host-changed'; id: number; failed?: KernelStepFailure; undone: boolean } & Batchable)
   /** Delivers one UDP datagram from the address `from`, received on the heartbeat socket of that NIC and local address. */
   | { kind: 'datagram-received'; nic: string; to: string; from: string; bytes: Uint8Array }
   /** Delivers one frame with a valid checksum from the serial line. */

@@ -193,7 +193,7 @@ export class Node {
     const world = this.#world;
     if ('hasMore' in input) {
       if (input.kind !== 'check-answered')
-        takeover.recordProgramReport(world, state.takeover, now, state.health, state.membership, input, out);
+        takeover.recordResult(world, state.takeover, now, state.health, state.membership, input, out);
       return true;
     }
     if (input.kind !== 'datagram-received' || !usesBatching(world.cluster) || world.mail.length > 0) return false;

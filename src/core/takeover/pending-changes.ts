@@ -29,6 +29,17 @@ export function requestKernelChange(
   return id;
 }
 
+/**
+ * If the last request of this step is an interface failover, has its result reported together with that of the change
+ * that the caller requests next. The addresses of both are then announced in one step.
+ */
+export function joinInterfaceFailover({ state, out }: TakeoverContext): void {
+  const last = out.findLast(({ kind }) => kind === 'change-host' || kind === 'persist' || kind === 'observe');
+  if (last?.kind !== 'change-host') return;
+  const requester = state.pending[last.id];
+  if (requester?.for === 'net' && state.nets[requester.net]?.change?.kind === 'switch') last.reportWithNext = true;
+}
+
 /** Removes a pending change and returns its requester. Returns undefined if this run of the daemon did not request it. */
 export function popPendingChange({ pending }: TakeoverState, id: number): KernelChangeRequester | undefined {
   const requester = pending[id];

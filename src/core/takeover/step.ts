@@ -264,7 +264,7 @@ function markReplacedNics(context: TakeoverContext, nics: (Input & { kind: 'host
 }
 
 /** Passes the result of a kernel change to its requester. */
-function handleHostChanged(context: TakeoverContext, input: Input & { kind: 'host-changed' }): void {
+export function handleHostChanged(context: TakeoverContext, input: Input & { kind: 'host-changed' }): void {
   const { world, state } = context;
   const { id, failed, undone } = input;
   const requester = popPendingChange(state, id);

@@ -21,13 +21,13 @@ import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } fro
 import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
 import type { NodeContext } from '../world.js';
 import { isRelevantFrame } from './frame-filter.js';
-import type { PermissionToServePackages, PeerLookupAndMessaging } from './context.js';
+import type { PermissionToServePackages, PeerLookupAndMessaging, TakeoverContext } from './context.js';
 import { initializePackageJobs } from './floating/job.js';
 import { isSamePermissionToServe, isPermissionToServeUnexpired } from './floating/last-permission.js';
 import { netsAffectedByInput } from './own-nets.js';
 import { initialTakeoverState, type TakeoverState } from './state.js';
 import { canSkipNetEvaluation } from './switch/interface-failover.js';
-import { nextTakeoverStepAt, runTakeoverStep } from './step.js';
+import { handleHostChanged, nextTakeoverStepAt, runTakeoverStep } from './step.js';
 import { findPackage } from '../lookup.js';
 import { applyInputToPrograms } from './program/inputs.js';
 
@@ -79,23 +79,26 @@ export function handleInput(
     state.floating.lastPermission = null;
 }
 
-/** Records a report about a program, and makes an evaluation due. The last input of the batch performs it. */
-export function recordProgramReport(
+/**
+ * Records a report about a program or the result of a kernel change, and makes an evaluation due. The last input of the
+ * batch performs it.
+ */
+export function recordResult(
   world: NodeContext,
   state: TakeoverState,
   now: Ms,
   health: HealthState,
   membership: member.MembershipState,
-  input: KeeperInput,
+  input: KeeperInput | (Input & { kind: 'host-changed' }),
   out: Action[],
 ): void {
   if (state.stopping?.phase === 'done') return;
   const servingPermission = new CurrentPermission(world, now, health, membership, false);
   const peers = buildPeerAccess(world, health, membership, now, out);
-  applyInputToPrograms(
-    { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out },
-    input,
-  );
+  const verdict: TakeoverContext['verdict'] = (nic) => nicVerdict(health, nic);
+  const context = { world, state, now, verdict, servingPermission, peers, out };
+  if (input.kind === 'host-changed') handleHostChanged(context, input);
+  else applyInputToPrograms(context, input);
   if (world.cluster.packages.length > 0) state.floating.lookAt = now;
 }
 

@@ -73,6 +73,28 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
     expect(run.left).toEqual({ switch: null, ledger: ['x'] });
   });
 
+  it('joined changes are reported in one message, and a failure of the second does not undo the first', async () => {
+    const { said, addresses } = await call('failoverWithFloatingAddress', true, true);
+    expect(said[0]).toEqual({
+      kind: 'joined-results',
+      results: [
+        { kind: 'host-changed', id: 1, undone: false },
+        { kind: 'host-changed', id: 2, undone: false, failed: expect.objectContaining({ code: 'EINVAL' }) as unknown },
+      ],
+    });
+    expect(addresses).toEqual(['inet 10.7.0.1/24', 'inet6 fd07::1/64']);
+  });
+
+  it('a change that is queued behind an interface failover does not wait for a scan of the host', async () => {
+    const { said, addresses } = await call('failoverWithFloatingAddress', false, false);
+    expect(said.slice(0, 3).map(({ kind }) => kind)).toEqual(['host-changed', 'host-changed', 'host-observed']);
+    expect(addresses).toEqual(['inet 10.7.0.1/24', 'inet 10.7.0.100/24', 'inet6 fd07::1/64']);
+  });
+
+  it('the netlink worker reports a carrier loss without waiting for further notifications', async () => {
+    expect(await call('carrierLossWithoutTimers')).toBe(true);
+  });
+
   it("the netlink worker rolls back earlier steps when a step fails, and reports the kernel's error message", async () => {
     const { before, after, words, arpIgnore, note } = await call('failures');
     const [rolledBack, noUndo, stuck, nonsense, badText, sysctl, noFile, noRecord] = words;

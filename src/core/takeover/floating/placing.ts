@@ -31,7 +31,7 @@ import {
 } from '../dependent-addresses.js';
 import { hasFailedDad } from '../identity.js';
 import { targetInterfaceFor } from '../mac/target-interface.js';
-import { requestKernelChange } from '../pending-changes.js';
+import { joinInterfaceFailover, requestKernelChange } from '../pending-changes.js';
 import { floatingInterfaceNames } from '../floating-interfaces.js';
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
@@ -44,6 +44,11 @@ const RETRY_FIRST: Ms = 50;
 const RETRY_LONGEST: Ms = 10_000;
 /** If the kernel's state of a changed NIC has not been reported within this time, it is read explicitly. */
 const OBSERVATION_TIMEOUT_MS: Ms = 1000;
+/**
+ * The most address changes that are done before an interface failover is announced, which is enough to move eight
+ * addresses. More would noticeably delay the node's own addresses, so those are then announced first.
+ */
+const STEPS_WITH_FAILOVER_MAX = 16;
 
 /** Returns the key of the alarm about the kernel refusing a change to that address. */
 function refusalKey(address: string): string {
@@ -212,6 +217,8 @@ function requestSteps(context: TakeoverContext, steps: KernelNetworkChange[]): v
   if (steps.length === 0) return;
   const { state, now } = context;
   const { floating } = state;
+  const isQuick = steps.length <= STEPS_WITH_FAILOVER_MAX && steps.every((step) => 'address' in step);
+  if (isQuick && steps.some((step) => step.do === 'add-address')) joinInterfaceFailover(context);
   const id = requestKernelChange(
     context,
     { for: 'floating' },

@@ -107,6 +107,44 @@ export async function wholeSwitch() {
 }
 
 /**
+ * Queues an interface failover and a change that adds a floating address, and returns the worker's next messages.
+ * `isRefused` makes the second change fail.
+ */
+export async function failoverWithFloatingAddress(isJoined: boolean, isRefused: boolean) {
+  buildNics();
+  const said: FromNetlinkWorker[] = [];
+  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const worker = new NetlinkWorker({ nics: ['eth0', 'eth1'], peers: [], settings: [], runDir }, (one) =>
+    said.push(one),
+  );
+  said.length = 0;
+  const floating = address(isRefused ? '10.7.0.100/33' : '10.7.0.100/24');
+  const failover = { ...interfaceFailoverSteps('eth0', 'eth1'), ...(isJoined && { reportWithNext: true as const }) };
+  worker.handleInput({ kind: 'change-host', id: 1, ...failover });
+  worker.handleInput({ kind: 'change-host', id: 2, steps: [{ do: 'add-address', nic: 'eth1', address: floating }] });
+  while (!said.some(({ kind }) => kind === 'host-observed')) await sleep(5);
+  rmSync(runDir, { recursive: true });
+  return { said, addresses: addressesOf('eth1') };
+}
+
+/** Cuts the carrier of eth0 while timers never fire, and returns whether the worker reports the loss anyway. */
+export async function carrierLossWithoutTimers() {
+  buildNics();
+  while (!ip('link show eth0').includes('state UP')) await sleep(10);
+  let isReported = false;
+  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const realSetTimeout = setTimeout;
+  Object.assign(globalThis, { setTimeout: () => realSetTimeout(() => undefined, 60_000) });
+  new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir }, (said) => {
+    if (said.kind === 'host-observed') isReported = said.nics[0]?.carrier === false;
+  });
+  ip('link set p-eth0 down');
+  for (let i = 0; i < 500 && !isReported; i++) await new Promise((resolve) => realSetTimeout(resolve, 10));
+  rmSync(runDir, { recursive: true });
+  return isReported;
+}
+
+/**
  * Fails over between two NICs many times, and measures the milliseconds from request to response as the engine sees
  * them.
  */
