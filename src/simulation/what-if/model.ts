@@ -83,6 +83,7 @@ export function buildSimulationModel(situation: WhatIfClusterInput): SimulationM
       neighbours: {},
       firewall: {},
       asking: {},
+      ...(situation.noRelays && { noRelays: situation.noRelays }),
       addressesAtBoot: true,
     },
     cluster: {

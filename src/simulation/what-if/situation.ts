@@ -65,6 +65,8 @@ export interface WhatIfClusterInput {
   file: Record<string, unknown>;
   cluster: Cluster;
   wiring: InferredWiring;
+  /** The nodes of the packages whose planned moves are not relayed, according to the status. */
+  noRelays?: string[];
   standing: DeviationsFromHealthyCluster;
 }
 
@@ -118,11 +120,14 @@ function assumedReplicas({ name, nodes, checks = [] }: Package): FailingCheck[] 
 export function whatIfInputFromStatus(text: string, path: string, status: NodeStatus): WhatIfClusterInput {
   const configured = whatIfInputFromConfig(text, path);
   const hearing = status.nets.flatMap((net) => net.hearing);
+  const unrelayed = status.packages.flatMap(({ name, moveFallback }) => (moveFallback === undefined ? [] : [name]));
+  const noRelays = configured.cluster.packages.flatMap(({ name, nodes }) => (unrelayed.includes(name) ? nodes : []));
   return {
     ...configured,
     from: 'live',
     node: status.node,
     wiring: inferWiring(configured.cluster, hearing),
+    ...(noRelays.length > 0 && { noRelays: [...new Set(noRelays)] }),
     standing: conditionFromStatus(configured.cluster, status),
   };
 }
