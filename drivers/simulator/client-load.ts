@@ -11,6 +11,7 @@ import type { Random } from './random.js';
 import type { Packet, Segment } from './wire.js';
 
 const REQUEST_EVERY_MS: Ms = 4;
+const STEP_REQUEST_AFTER_MS: Ms = 0.05;
 /** The longest time that a server needs to answer a request. A source node can still send such an answer (rule M4). */
 const SERVICE_MAX_MS: Ms = 0.8 * RELAY_LINGER_MS;
 /** The time after which a request or a SYN counts as lost. */
@@ -48,6 +49,8 @@ export class ClientLoad {
   readonly #random: Random;
   /** Maps each connection to the function that handles its incoming segments. */
   readonly #receivers = new Map<string, (segment: Segment) => void>();
+  /** Maps each destination to the client's source address for it. */
+  readonly #sources = new Map<string, string | null>();
   #port = 0;
 
   constructor(host: Host, servers: ReadonlyMap<string, Host>) {
@@ -57,8 +60,28 @@ export class ClientLoad {
     host.onSegment = (segment) => this.#receivers.get(segment.connection)?.(segment);
   }
 
-  /** Sends requests to the address until the simulation ends. */
+  /**
+   * Sends requests to the address until the simulation ends. An extra request follows each step of a relayed move, so
+   * that even a gap between two periodic requests is noticed.
+   */
   request(address: string): void {
+    const { world } = this.#host;
+    const repeat = (): void => {
+      this.#requestOnce(address);
+      world.clock.after(REQUEST_EVERY_MS, repeat);
+    };
+    let steps = '';
+    world.onChanged(() => {
+      const before = steps;
+      steps = '';
+      for (const { name, gate } of this.#servers.values())
+        for (const { step } of gate.relays) steps += `${name} ${step} `;
+      if (steps !== before) world.clock.after(STEP_REQUEST_AFTER_MS, () => this.#requestOnce(address));
+    });
+    repeat();
+  }
+
+  #requestOnce(address: string): void {
     const { world } = this.#host;
     const sentAt = world.clock.now;
     const timeout = world.clock.after(ANSWER_TIMEOUT_MS, () => {
@@ -67,7 +90,6 @@ export class ClientLoad {
     });
     const serviceMs = SERVICE_MAX_MS * this.#random.unit() ** 2;
     this.#send(address, { what: 'echo', serviceMs }, () => (timeout.cancelled = true));
-    world.clock.after(REQUEST_EVERY_MS, () => this.request(address));
   }
 
   keepOpen(plan: SessionPlan): void {
@@ -123,9 +145,10 @@ export class ClientLoad {
 
   #send(destination: string, content: Pick<Packet, 'what' | 'segment' | 'serviceMs'>, answered = (): void => {}): void {
     const host = this.#host;
-    const route = host.routes.lookup(destination);
-    const source = route ? host.sourceFor(route.nic, route.gateway) : null;
-    if (source === null) return;
+    const route = this.#sources.has(destination) ? null : host.routes.lookup(destination);
+    if (route) this.#sources.set(destination, host.sourceFor(route.nic, route.gateway));
+    const source = this.#sources.get(destination);
+    if (source == null) return;
     const trace = { answered, chance: null, counted: [] };
     host.send({ family: ipFamily(destination), source, destination, ...content, trace });
   }

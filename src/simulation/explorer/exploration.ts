@@ -217,7 +217,7 @@ class Exploration {
       stableSince = wrong.length > 0 ? null : (stableSince ?? at);
       if (
         stableSince !== null &&
-        at - stableSince >= STABLE_FOR_MS &&
+        at - stableSince >= (this.#schedule.stableForMs ?? STABLE_FOR_MS) &&
         (last.length === 0 || this.#schedule.endsInSteadyState)
       )
         break;

@@ -22,6 +22,8 @@ export interface InjectionSchedule {
   healsAll?: boolean;
   /** Whether the run ends as soon as the cluster is in a steady state, skipping the remaining cleanup commands. */
   endsInSteadyState?: true;
+  /** How long the steady state must last, if the default is longer than the strategy needs. */
+  stableForMs?: Ms;
   /**
    * The random process pauses to inject: `effect` before a daemon performs an action, and `gate` between two steps of
    * an update to its nftables rules.

@@ -32,6 +32,7 @@ const SIZES = [
 ] as const;
 /** The number of attempts to generate a configuration file that the parser accepts. */
 const TRIES = 50;
+const DRAIN_SHARE = 0.08;
 
 export interface GeneratedCluster {
   scenario: Scenario;
@@ -84,6 +85,7 @@ function generateCandidate(seed: number, random: Random): GeneratedCluster {
   const isBeside = arbiter === 'etcd' && chance(random.stream('storage'), 0.3);
   const storage = isBeside ? addStorageNetToTopology(wiring.switches, wiring.nics) : null;
   const guest = generateGuest(random.stream('guest'), file, nodes, wiring.switches[0]!);
+  const sessions = addDrain(random.stream('drain'), file);
   const scenario = scenarioSchema.parse({
     title: `explored, seed ${seed}`,
     topology: {
@@ -91,7 +93,7 @@ function generateCandidate(seed: number, random: Random): GeneratedCluster {
       trunks: wiring.trunks,
       nodes: storage?.nodes ?? wiring.nics,
       clients: {
-        ...clientsOf(wiring, arbiter !== null),
+        ...clientsOf(wiring, arbiter !== null, sessions),
         ...(storage && { etcd: storage.etcd }),
         ...guest?.clients,
       },
@@ -133,14 +135,28 @@ function generateGuest(random: Random, file: Record<string, unknown>, nodes: rea
   return { clients: { guest: { switch: at, addresses: [own], gateway } }, masquerading: [node] };
 }
 
-function clientsOf({ switches }: GeneratedWiring, hasArbiter: boolean): Record<string, unknown> {
+/** Sometimes gives the first package a drain. Returns the connections that a client keeps open to it, if it does. */
+function addDrain(random: Random, file: Record<string, unknown>): object[] | null {
+  type Written = { drain?: string; resources: { address?: string; net?: string }[] };
+  const [first] = Object.values(file['packages'] as Record<string, Written>);
+  const to = first?.resources.find(({ net }) => net === 'public')?.address;
+  if (first === undefined || to === undefined || !chance(random, DRAIN_SHARE)) return null;
+  first.drain = pick(random, ['1s', '3s']);
+  return [{ to, count: 2, every: '100ms', lasts: '1500ms' }, ...(chance(random, 0.5) ? [{ to, every: '200ms' }] : [])];
+}
+
+function clientsOf(
+  { switches }: GeneratedWiring,
+  hasArbiter: boolean,
+  sessions: object[] | null,
+): Record<string, unknown> {
   const [at] = switches;
   const client = ({ four, six }: { four: string; six: string }) => ({
     switch: at,
     addresses: [`${four}/24`, `${six}/64`],
   });
   return {
-    router: client(ROUTER_ADDRESSES),
+    router: { ...client(ROUTER_ADDRESSES), ...(sessions && { sessions }) },
     printer: client(SECOND_PING_TARGET_ADDRESSES),
     ...(hasArbiter && { etcd: client(ETCD_ADDRESSES) }),
   };

@@ -36,6 +36,9 @@ export class LosslessMoveInvariant implements Invariant {
   /** Maps each address to its latest move. */
   readonly #moves = new Map<string, Move>();
 
+  /** Maps each address to the time at which the last lost packet was sent to it. */
+  readonly #lostAt = new Map<string, Ms>();
+
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
@@ -69,6 +72,7 @@ export class LosslessMoveInvariant implements Invariant {
 
   traffic(event: TrafficEvent): void {
     if ('packet' in event) return;
+    if (event.kind === 'lost') this.#lostAt.set(event.address, event.sentAt);
     const move = this.#moves.get(event.address);
     if (move === undefined || !this.#isUndisturbed(move)) return;
     const now = this.#facts.now();
@@ -88,7 +92,9 @@ export class LosslessMoveInvariant implements Invariant {
     const one = packageOfAddress(this.#lab, node, address);
     const [source] = facts.answering(address);
     const settledMs = SETTLED_TIMEOUTS * facts.cluster.timing.nodeTimeoutMs;
+    // A client that missed an announcement during an earlier fault can go on losing packets long after it.
     const isFaultFree =
+      (this.#lostAt.get(address) ?? -Infinity) < facts.now() - 2 * ANSWER_TIMEOUT_MS &&
       this.#lab.faultFreeSince() <= facts.now() - settledMs &&
       this.#lab.activeFaults.every((fault) => fault.fault !== 'stop' || fault.node === (source ?? node));
     const move: Move = {

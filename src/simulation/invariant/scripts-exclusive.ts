@@ -28,9 +28,7 @@ function isExclusive({ packages }: Cluster, name: string): boolean {
 /** Returns the node from which the package is being relayed to this one, or undefined if there is no such move. */
 export function relaySource({ cluster, options, state }: Node, name: string): string | undefined {
   const { node, giver } = state.membership.record.document?.placements[name] ?? {};
-  return node === options.node && giver !== undefined && 'relay' in giver && !isExclusive(cluster, name)
-    ? giver.node
-    : undefined;
+  return node === options.node && giver?.relay !== undefined && !isExclusive(cluster, name) ? giver.node : undefined;
 }
 
 /**

@@ -14,14 +14,17 @@ import {
   buildClusterFromSpec,
   buildSchedule,
   FAULT_DURATION_UNTIL_RECOVERY_MS,
-  FIRST_INJECTION_MS,
   ROUTER_ADDRESS,
   type FaultInjectionStrategy,
   type GeneratedClusterAndSchedule,
   type StrategyClusterSpec,
 } from './fixture.js';
 
-const TIMING = { poll: '1s', heartbeat: '100ms', nodeTimeout: '600ms', margin: '30ms' };
+const TIMING = { poll: '1s', heartbeat: '140ms', nodeTimeout: '600ms', margin: '30ms' };
+/** The time by which the cluster runs its packages and the client has connected. */
+const RUNNING_BY_MS: Ms = 1000;
+/** The time after the last injection at which all faults are healed. It lets a lease expire and a failover finish. */
+const HEALED_AFTER_MS: Ms = 1050;
 const DRAIN_MS: Ms = 1000;
 const ADDRESS_LISTS = [['10.77.0.100'], ['10.77.0.100'], ['fd77::100'], ['10.77.0.100', 'fd77::100']];
 const MAIL_ADDRESS = '10.77.0.110';
@@ -117,7 +120,7 @@ function startMove({ how, source, destination }: MovePlan, at: Ms): Injection[] 
     case 'stop':
       return [faultAt(at, `stop ${source}`, FAULT_DURATION_UNTIL_RECOVERY_MS)];
     case 'failback':
-      return [faultAt(FIRST_INJECTION_MS, `kill ${destination}`, at - FIRST_INJECTION_MS)];
+      return [faultAt(RUNNING_BY_MS, `kill ${destination}`, at - RUNNING_BY_MS)];
   }
 }
 
@@ -135,14 +138,14 @@ function slowDown(random: Random, { source, destination }: MovePlan, at: Ms): In
   return faultAt(at, pick(random, faults), FAULT_DURATION_UNTIL_RECOVERY_MS);
 }
 
-function nodeFault(random: Random, plan: MovePlan, at: Ms): Injection {
+function nodeFault(random: Random, plan: MovePlan, at: Ms): Injection[] {
   const { source, destination } = plan;
   const node = pick(random, [source, source, destination, destination, COORDINATOR_PLACEHOLDER]);
   const other = node === source ? destination : source;
   const forMs = chance(random, 0.3) ? randomDuration(random, [5, 500]) : randomDuration(random, [500, 2500]);
   const lasting = (fault: string): Injection => faultAt(at, fault, forMs);
   const once = (fault: string): Injection => faultAt(at, fault);
-  return pickWeighted(random, [
+  const fault = pickWeighted(random, [
     [4, lasting(`power-off ${node}`)],
     [4, lasting(`kill ${node}`)],
     [4, lasting(`freeze ${node}`)],
@@ -153,10 +156,14 @@ function nodeFault(random: Random, plan: MovePlan, at: Ms): Injection {
     [2, lasting(`block ${node} ${other}`)],
     [1, lasting(`close-port ${node}`)],
     [plan.hasStandby ? 8 : 1, lasting(`cut ${node}.eth0`)],
-    [plan.hasStandby ? 2 : 0, lasting(`delete ${pick(random, [source, destination])}.eth0`)],
+    [
+      plan.hasStandby ? 2 : 0,
+      faultAt(at, `delete ${pick(random, [source, destination])}.eth0`, FAULT_DURATION_UNTIL_RECOVERY_MS),
+    ],
     [1, once(`flush-firewall ${node}`)],
     [plan.hasProgram ? 3 : 0, once(`program-die ${node} web 1`)],
   ]);
+  return [fault];
 }
 
 function operatorAction(random: Random, { order, source, destination }: MovePlan, at: Ms): Injection[] {
@@ -174,6 +181,16 @@ function operatorAction(random: Random, { order, source, destination }: MovePlan
     [2, [ask(at, { ask: 'cluster-keep' }), command(randomDuration(random, [50, 1500]), 'cluster run')]],
     [1, [command(0, `apply ${pick(random, ['reordered', 'drain'])}`)]],
   ]);
+}
+
+/** Makes the destination node unreachable, and asks for the package back while that node still has its lease. */
+function moveBackUnheard(random: Random, { source, destination }: MovePlan, at: Ms): Injection[] {
+  const fault = `${pick(random, ['freeze', 'kill', 'close-port'])} ${destination}`;
+  const request = { ask: 'package-move', package: 'web', to: source } as const;
+  return [
+    faultAt(at, fault, randomDuration(random, [300, 2000])),
+    { at: at + randomDuration(random, [1, 200]), do: 'ask', node: source, request },
+  ];
 }
 
 /** Adds the configuration files that an operator may apply during the move. */
@@ -195,29 +212,33 @@ function disturbance(random: Random, plan: MovePlan, at: Ms): Injection[] {
   const withinMs = STEP_WITHIN_MS + (plan.how === 'failback' ? 6000 : 0);
   return [
     ...(step === null ? [] : [{ at, do: 'await', step, withinMs } as const]),
-    ...(chance(random, 0.2) ? operatorAction(random, plan, at + laterMs) : [nodeFault(random, plan, at + laterMs)]),
+    ...pickWeighted(random, [
+      [72, nodeFault],
+      [20, operatorAction],
+      [8, moveBackUnheard],
+    ])(random, plan, at + laterMs),
   ];
 }
 
 function relayedMoves(random: Random): GeneratedClusterAndSchedule {
   const plan = planMove(random.stream('plan'));
   const drawn = clusterFor(random.stream('cluster'), plan);
-  const at = FIRST_INJECTION_MS + (plan.how === 'failback' ? 900 : 0) + Math.floor(random.between(0, 100));
-  const isFaultFree = chance(random, 0.1);
+  const at = RUNNING_BY_MS + (plan.how === 'failback' ? 900 : 0) + Math.floor(random.between(0, 100));
+  const isFaultFree = chance(random, 0.15);
   const injections = [...(!isFaultFree && chance(random, 0.3) ? [slowDown(random, plan, at - 50)] : [])];
   injections.push(...startMove(plan, at));
   if (!isFaultFree) injections.push(...disturbance(random.stream('first'), plan, at));
   if (!isFaultFree && chance(random, 0.3)) {
     const next = injections.at(-1)!.at + randomDuration(random, [1, 900]);
     const second = random.stream('second');
-    injections.push(...(chance(second, 0.3) ? operatorAction(second, plan, next) : [nodeFault(second, plan, next)]));
+    injections.push(...(chance(second, 0.3) ? operatorAction : nodeFault)(second, plan, next));
   }
   const applies = injections.some((one) => one.do === 'command' && one.command.startsWith('apply'));
   const driftPpm = Object.fromEntries(plan.order.map((node) => [node, pick(random, [0, 0, -1000, 1000])]));
-  const endsAt = Math.max(...injections.map((one) => one.at)) + (isFaultFree ? DRAIN_MS + 1200 : 1300);
+  const endsAt = Math.max(...injections.map((one) => one.at)) + (isFaultFree ? DRAIN_MS + 1200 : HEALED_AFTER_MS);
   return {
     drawn: applies ? withFiles(drawn, plan) : drawn,
-    schedule: buildSchedule(injections, { endsAt, driftPpm, endsInSteadyState: true }),
+    schedule: buildSchedule(injections, { endsAt, driftPpm, endsInSteadyState: true, stableForMs: 500 }),
   };
 }
 
