@@ -168,6 +168,15 @@ const expectation = z.strictObject({
   answers: z.array(z.string()).optional(),
   /** Maps a client and address, such as `client 10.77.0.100`, to the MAC that must be in that client's neighbor table. */
   neighbour: z.record(z.string(), z.string()).optional(),
+  /**
+   * The exact numbers of the clients' `requests` that are lost, and of their `sessions` that are reset, after the step.
+   * It works only in the simulator.
+   */
+  traffic: z.strictObject({ lost: z.number().int().optional(), reset: z.number().int().optional() }).optional(),
+  /** Maps a node and package, such as `beta.web`, to the number of draining connections in its status, or to null. */
+  draining: z.record(z.string(), z.number().int().nullable()).optional(),
+  /** Maps a node and package to the text with which its reported reason for not relaying moves must begin. */
+  moveFallback: z.record(z.string(), z.string()).optional(),
   /** The addresses for which no node may answer. */
   dark: z.array(z.string()).optional(),
   /** Maps a package to the node that must answer for all its addresses on the wire, or to null for no node. */

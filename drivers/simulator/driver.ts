@@ -18,6 +18,7 @@ import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/core/wi
 import { ipFamily } from '../../src/core/wire/ip.js';
 import type { ArbiterAnswer } from '../../src/core/membership/arbiter-record.js';
 import type { NicCounters, Input, Ms } from '../../src/core/input.js';
+import { DRAIN_HOOK_PREFIX } from '../../src/core/relay.js';
 import { passesArpFilter, type ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
 import type { AgentChannel, FenceAgentAction, RunHealthCheckAction } from '../agent/agent-port.js';
 import type { Driver } from '../driver.js';
@@ -538,9 +539,13 @@ export class SimulatorDriver implements Driver {
 
   #runAgent(action: FenceAgentAction): void {
     const { agents, host } = this.#options;
-    if (agents) return agents.post(action);
+    // A simulated `onDrain` command succeeds at once and has no effect on the connections.
+    const isHook = action.id.startsWith(DRAIN_HOOK_PREFIX);
+    if (agents && !isHook) return agents.post(action);
     if (action.kind === 'end-agent') return;
-    const outcome = { how: 'refused', text: 'there is no such program' } as const;
+    const outcome = isHook
+      ? ({ how: 'exited', code: 0 } as const)
+      : ({ how: 'refused', text: 'there is no such program' } as const);
     const exited: Input = { kind: 'agent-exited', id: action.id, outcome, output: '', tookMs: 0 };
     host.world.clock.after(0, () => this.#deliver(exited));
   }

@@ -405,6 +405,13 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     return this.#clients((client) => client.connections.map((connection) => connection.report()));
   }
 
+  /** Returns how many requests were lost, and how many sessions were reset, since that scenario time. */
+  trafficSince(from: Ms): { lost: number; reset: number } {
+    const count = (kind: 'lostAt' | 'resetAt'): number =>
+      this.#clients(({ load }) => load?.[kind] ?? []).filter((at) => at - this.#zero >= from).length;
+    return { lost: count('lostAt'), reset: count('resetAt') };
+  }
+
   announcements(): ObservedAnnouncement[] {
     const seen = this.#clients((client) => client.announcements);
     return seen.map((one) => ({ ...one, at: one.at - this.#zero })).sort((a, b) => a.at - b.at);

@@ -9,8 +9,9 @@ import type {
   ClientProbeReport,
 } from '../../drivers/lab.js';
 import { originalRouteText } from '../../drivers/route-text.js';
+import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/input.js';
-import type { JournalEntry } from '../core/status.js';
+import type { JournalEntry, PackageStatus } from '../core/status.js';
 import { floatingAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
 import { formatConvergenceProblem, findConvergenceProblems } from './invariant/convergence.js';
 import { checkSplitBrainLimit } from './invariant/single-owner.js';
@@ -49,8 +50,8 @@ export interface ScenarioBaseline {
 }
 
 /**
- * Returns a description of each part of the expectation that does not hold now. `events` are counted only when `final`
- * is set.
+ * Returns a description of each part of the expectation that does not hold now. `events` and `traffic` are counted only
+ * when `final` is set.
  */
 export async function checkExpectation(
   lab: ScenarioTestEnvironment,
@@ -105,7 +106,7 @@ export async function checkExpectation(
     const got = lab.multicastReceived(node, lab.now() - 300) > 0;
     if (got !== expected.multicast) wrong.push(`the multicast stream ${got ? 'arrives' : 'does not arrive'}`);
   }
-  if (final) wrong.push(...checkEventCounts(lab, expected, pending));
+  if (final) wrong.push(...checkEventCounts(lab, expected, pending), ...checkTraffic(lab, pending));
   return wrong;
 }
 
@@ -176,6 +177,39 @@ function checkEventCounts(lab: ScenarioTestEnvironment, expected: Expectation, p
   });
 }
 
+function checkTraffic(lab: ScenarioTestEnvironment, { expected: { traffic }, from }: PendingExpectation): string[] {
+  if (traffic === undefined) return [];
+  if (lab.name !== 'simulator') return ['the expectation "traffic" works only in the simulator'];
+  const { lost, reset } = (lab as SimulatorLab).trafficSince(from);
+  return [
+    ...(lost === (traffic.lost ?? lost) ? [] : [`${lost} requests were lost, expected ${traffic.lost}`]),
+    ...(reset === (traffic.reset ?? reset) ? [] : [`${reset} connections were reset, expected ${traffic.reset}`]),
+  ];
+}
+
+/** Checks what the nodes report about drains and about moves that cannot be relayed. */
+async function checkRelayStatus(
+  lab: ScenarioTestEnvironment,
+  { draining, moveFallback }: Expectation,
+): Promise<string[]> {
+  const wrong: string[] = [];
+  const statusOf = async (where: string): Promise<PackageStatus | undefined> => {
+    const [node = '', name] = where.split('.');
+    return (await lab.status(node))?.packages.find((one) => one.name === name);
+  };
+  for (const [where, wanted] of Object.entries(draining ?? {})) {
+    const found = (await statusOf(where))?.drain?.connections ?? null;
+    if (found !== wanted)
+      wrong.push(`${where} reports ${found ?? 'no'} draining connections, expected ${wanted ?? 'no drain'}`);
+  }
+  for (const [where, wanted] of Object.entries(moveFallback ?? {})) {
+    const found = (await statusOf(where))?.moveFallback ?? 'nothing';
+    if (!found.startsWith(wanted))
+      wrong.push(`${where} reports "${found}" as its reason for not relaying moves, expected "${wanted}"`);
+  }
+  return wrong;
+}
+
 /** Checks what the nodes report about each other, and which node answers for each package. */
 async function checkClusterStatus(
   lab: ScenarioTestEnvironment,
@@ -212,7 +246,7 @@ async function checkClusterStatus(
     const found = (await lab.status(node))?.gate ?? 'missing from the status';
     if (found !== wanted) wrong.push(`the gate of ${node} is ${found}, expected ${wanted}`);
   }
-  wrong.push(...(await checkVoters(lab, expected)));
+  wrong.push(...(await checkVoters(lab, expected)), ...(await checkRelayStatus(lab, expected)));
   return wrong;
 }
 

@@ -338,7 +338,8 @@ class ScenarioRun {
   async #checkExpectations(nextAt = -Infinity): Promise<void> {
     const still: PendingExpectation[] = [];
     for (const pending of this.#pending) {
-      const waits = pending.expected.throughout || pending.expected.events !== undefined;
+      const { throughout, events, traffic } = pending.expected;
+      const waits = throughout || events !== undefined || traffic !== undefined;
       const over = this.#lab.now() >= pending.until || (waits && pending.dueAt <= nextAt);
       const wrong = await checkExpectation(this.#lab, this.#scenario, pending, this.#baseline, over);
       if (wrong.length > 0 && (over || pending.expected.throughout)) this.#fail(pending, wrong);

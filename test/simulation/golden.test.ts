@@ -32,6 +32,7 @@ const TIMED: readonly string[] = [
   'home-serviced',
   'host-slow',
   'mac-switched',
+  'move-drained',
   'node-off',
   'node-off-dual',
   'package-moved',

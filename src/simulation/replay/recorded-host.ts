@@ -135,9 +135,10 @@ export class RecordedHost implements ActualHostState {
     this.#observe(nics, []);
     const common = (leaseEnd: Ms | null): Ms => (leaseEnd === null ? -Infinity : leaseEnd + clockOffsetMs);
     this.#held = new Set(gate.known?.held);
+    this.#relays = gate.known?.relays ?? [];
     this.#endsAt = common(gate.known?.leaseEnd ?? null);
-    for (const { id, held, leaseEnd } of gate.pending)
-      this.#writes.set(id, { held, relays: [], endsAt: common(leaseEnd) });
+    for (const { id, held, relays = [], leaseEnd } of gate.pending)
+      this.#writes.set(id, { held, relays, endsAt: common(leaseEnd) });
   }
 
   /** Handles the exit of the daemon. The kernel state remains. */
