@@ -1,8 +1,8 @@
 /**
  * Defines the table `netdev baton`, which passes frames between the two nodes of a relayed move (rules M2, M5, M6). It
  * exists only while a move needs it, and does nothing without the lease. Each interface has an ingress chain, which
- * selects a further chain by the destination address. Moves without a drain share one such chain per peer. A drain has
- * its own chains, and these sets of TCP connections:
+ * selects a further chain by the destination address. Moves with the same step and peer share that chain, so the number
+ * of rules does not grow with the number of packages. Drains use these sets of TCP connections:
  *
  *   kept       source        connections with a socket on this node, written by batond (`drain.ts`)
  *   recent     source        connections seen shortly before the flip, which `kept` may not contain yet
@@ -56,18 +56,33 @@ export interface RelayTableContents {
 }
 
 export interface RelayTableOptions {
-  /** Returns the number that stands for a move, an interface or a peer in the names of sets and chains. */
+  /** Returns the number that stands for an interface or a group of moves in the names of sets and chains. */
   numberOf: (key: string) => number;
+  /** Returns the number of the sets that record this move's connections. */
+  generationOf: (id: string) => number;
   cachedFlowsMax: number;
 }
 
 type FlowSet = 'kept' | 'recent' | 'relayed' | 'accepted';
 
-export const flowSetName = (set: FlowSet, ip: IpFamily, move: number): string => `${set}${ip.version}_${move}`;
+export const flowSetName = (set: FlowSet, ip: IpFamily, generation: number): string =>
+  `${set}${ip.version}_${generation}`;
+
+/** Caches the parsed addresses, because one write looks each of them up for several sets. */
+const keysByAddress = new Map<string, Buffer | null>();
+const CACHED_ADDRESSES_MAX = 8192;
 
 /** Encodes those of the addresses that belong to the family. */
-export const addressKeys = (addresses: readonly string[], ip: IpFamily): Buffer[] =>
-  addresses.flatMap((address) => ipTextToBytes(address) ?? []).filter(({ length }) => length === ip.addressBytes);
+export function addressKeys(addresses: readonly string[], ip: IpFamily): Buffer[] {
+  if (keysByAddress.size > CACHED_ADDRESSES_MAX) keysByAddress.clear();
+  const keys: Buffer[] = [];
+  for (const address of addresses) {
+    if (!keysByAddress.has(address)) keysByAddress.set(address, ipTextToBytes(address));
+    const key = keysByAddress.get(address);
+    if (key?.length === ip.addressBytes) keys.push(key);
+  }
+  return keys;
+}
 
 /** Throws a RangeError unless the text is an Ethernet address. */
 export function macKey(text: string): Buffer {
@@ -76,7 +91,7 @@ export function macKey(text: string): Buffer {
   return bytes;
 }
 
-function flowSetsOf({ step, drains }: GateRelay): FlowSet[] {
+export function flowSetsOf({ step, drains }: GateRelay): FlowSet[] {
   if (step === 'tracking') return ['kept', 'recent'];
   if (!drains) return [];
   return step === 'forwarding' ? ['kept', 'recent', 'relayed'] : ['accepted'];
@@ -140,12 +155,14 @@ const recordAnd = (decision: Rule, match: Rule, record: Rule): Rule[] => [
 ];
 
 /** Merges the relays that can share a chain, and omits those that need no rules in this table. */
-function groupRelays(relays: readonly GateRelay[]): Map<string, GateRelay> {
+function groupRelays(relays: readonly GateRelay[], generationOf: (id: string) => number): Map<string, GateRelay> {
   const groups = new Map<string, GateRelay>();
   for (const relay of relays) {
-    const isOfDrain = flowSetsOf(relay).length > 0;
-    if (!isOfDrain && relay.step !== 'forwarding') continue;
-    const key = JSON.stringify([isOfDrain ? relay.id : null, relay.nic, relay.mac, relay.peerMac]);
+    const flowSets = flowSetsOf(relay);
+    if (flowSets.length === 0 && relay.step !== 'forwarding') continue;
+    // Two steps have the same rules if they use the same sets.
+    const generation = flowSets.length > 0 ? generationOf(relay.id) : 0;
+    const key = [...flowSets, generation, relay.nic, relay.mac, relay.peerMac].join(' ');
     if (!groups.has(key)) groups.set(key, { ...relay, addresses: [] });
     groups.get(key)!.addresses.push(...relay.addresses);
   }
@@ -155,7 +172,7 @@ function groupRelays(relays: readonly GateRelay[]): Map<string, GateRelay> {
 /** Returns the sets and chains that these relays need. Without chains, no table is needed. */
 export function relayTableContents(
   relays: readonly GateRelay[],
-  { numberOf, cachedFlowsMax }: RelayTableOptions,
+  { numberOf, generationOf, cachedFlowsMax }: RelayTableOptions,
 ): RelayTableContents {
   const { sets, chains }: RelayTableContents = { sets: new Map(), chains: new Map() };
   const ingressOf = (device: string): NftChain => {
@@ -167,11 +184,11 @@ export function relayTableContents(
     if (!chains.has(name)) chains.set(name, { name, ...INGRESS, device, rules });
     return chains.get(name)!;
   };
-  for (const [key, relay] of groupRelays(relays))
+  for (const [key, relay] of groupRelays(relays, generationOf))
     for (const ip of IP_FAMILIES) {
       const keys = addressKeys(relay.addresses, ip);
       if (keys.length === 0) continue;
-      const nameOf = (set: FlowSet): string => flowSetName(set, ip, numberOf(relay.id));
+      const nameOf = (set: FlowSet): string => flowSetName(set, ip, generationOf(relay.id));
       for (const kind of flowSetsOf(relay)) {
         const set = setOfFlows(nameOf(kind), ip);
         sets.set(set.name, { set: kind === 'kept' ? set : dynamic(set, cachedFlowsMax), keys: [] });

@@ -9,15 +9,10 @@ import { deleteTable, newSet, newTable, type NftMessage, type NftTable } from '.
 import type { NftablesSession } from '../netlink/nftables-session.js';
 import { ruleCountsMatch, tableExists } from './inspection.js';
 import { changeRelayTable, resetOpened, writeExemptions } from './relay-changes.js';
-import {
-  CACHED_FLOWS_MAX,
-  flowSetName,
-  RELAY_TABLE,
-  relayTableContents,
-  type RelayTableContents,
-} from './relay-rules.js';
+import { RelayRecords, type KeptConnections } from './relay-records.js';
+import { CACHED_FLOWS_MAX, RELAY_TABLE, relayTableContents, type RelayTableContents } from './relay-rules.js';
 import { RELAYS_UNCHANGED, type RelayMessages } from './renewal.js';
-import { IP_FAMILIES, LEASE_SET } from './rule-parts.js';
+import { LEASE_SET } from './rule-parts.js';
 
 export interface RelayKernelAccess {
   session: NftablesSession;
@@ -25,16 +20,6 @@ export interface RelayKernelAccess {
   commit: (drafts: readonly NftMessage[]) => Promise<void>;
   /** Returns the ownership flags of baton's tables. */
   flags: () => number;
-}
-
-/** A move's `kept` set for one address family. */
-export interface KeptSet {
-  name: string;
-  keyLength: number;
-  /** The number of times that the sockets have been listed. */
-  listings: number;
-  /** The set's elements, each with the number of the last listing that contained it. */
-  flows: Map<string, number>;
 }
 
 interface RelayState {
@@ -67,7 +52,7 @@ export class RelayWriter {
   /** The change that `prepare` returned last, until it is written. */
   #prepared: { state: RelayState; messages: RelayMessages } | null = null;
   readonly #numbers = new Map<string, number>();
-  readonly #kept = new Map<string, KeptSet>();
+  readonly records = new RelayRecords();
 
   constructor(kernel: RelayKernelAccess, cachedFlowsMax = CACHED_FLOWS_MAX) {
     this.#kernel = kernel;
@@ -95,7 +80,7 @@ export class RelayWriter {
     this.#held = [];
     this.#prepared = null;
     this.#numbers.clear();
-    this.#kept.clear();
+    this.records.written([]);
   }
 
   /** Removes all relays from the kernel. Throws `NetlinkError`. */
@@ -130,7 +115,12 @@ export class RelayWriter {
   }
 
   #contentsOf(relays: readonly GateRelay[]): RelayTableContents {
-    return relayTableContents(relays, { numberOf: (key) => this.#numberOf(key), cachedFlowsMax: this.#cachedFlowsMax });
+    this.records.assignGenerations(relays);
+    return relayTableContents(relays, {
+      numberOf: (key) => this.#numberOf(key),
+      generationOf: (id) => this.records.generationOf(id),
+      cachedFlowsMax: this.#cachedFlowsMax,
+    });
   }
 
   #numberOf(key: string): number {
@@ -160,24 +150,12 @@ export class RelayWriter {
     this.#state = this.#prepared.state;
     this.#prepared = null;
     if (!this.hasTable) this.#numbers.clear();
-    for (const name of this.#kept.keys()) if (!this.#state.contents.sets.has(name)) this.#kept.delete(name);
+    this.records.written(this.#state.relays);
   }
 
-  /** Returns the `kept` sets that the kernel has for this move. */
-  keptSetsOf(id: string): KeptSet[] {
-    const move = this.#numbers.get(id);
-    return IP_FAMILIES.flatMap((ip) => {
-      const set = move === undefined ? undefined : this.#state?.contents.sets.get(flowSetName('kept', ip, move))?.set;
-      if (set === undefined) return [];
-      const { name, keyLength } = set;
-      if (!this.#kept.has(name)) this.#kept.set(name, { name, keyLength, listings: 0, flows: new Map() });
-      return [this.#kept.get(name)!];
-    });
-  }
-
-  /** Commits changes to the elements of a `kept` set. Throws if that fails, or if a write has removed the set. */
-  async changeKept(kept: KeptSet, messages: readonly NftMessage[]): Promise<void> {
-    if (this.#kept.get(kept.name) !== kept) throw new Error('the rules of this drain were removed');
+  /** Commits changes to a `kept` set. Throws if that fails, or if a write has ended the move's drain. */
+  async changeKept(id: string, kept: KeptConnections, messages: readonly NftMessage[]): Promise<void> {
+    if (!this.records.keptOf(id).includes(kept)) throw new Error('the rules of this drain were removed');
     await this.#kernel.commit(messages);
   }
 

@@ -15,6 +15,6 @@ export function diagnoseSavedGateTables({ savedGates }: HostFacts): Diagnosis[] 
     what: 'saved-gate',
     severity: 'error',
     text: `${path} contains a saved copy of baton's nftables tables. Loading the file will fail, and may leave this host without any firewall`,
-    fix: `Remove the tables from the file (docs/configuring/gate.md explains how to save a ruleset without them). Run: sed -i '/^table \\(arp\\|inet\\) baton {/,/^}/d' ${path} && nft -c -f ${path}`,
+    fix: `Remove the tables from the file (docs/configuring/gate.md explains how to save a ruleset without them). Run: sed -i '/^table \\(arp\\|inet\\|netdev\\) baton {/,/^}/d' ${path} && nft -c -f ${path}`,
   }));
 }

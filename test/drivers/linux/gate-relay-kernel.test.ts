@@ -102,7 +102,6 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     await network.start();
     const relayed = [a.relay('forwarding', false)];
     const received = (): Promise<number[]> => client.call('countReceived');
-    await client.call('receive', CLIENT_IPS);
     await a.call('pour', VIPS, CLIENT_IPS);
     await expect.poll(async () => Math.min(...(await received()))).toBeGreaterThan(0);
     await a.write([], relayed);
@@ -191,6 +190,23 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
       ]);
   });
 
+  it('a second drain of an address does not see the connections that an earlier drain recorded', async () => {
+    await network.start();
+    // The drain of another package keeps the table and its sets in existence.
+    const other = a.relay('forwarding', true, { id: 'db 1', addresses: ['10.77.9.201', 'fd77:9::201'] });
+    const same = targets(20_000);
+    await b.write([], [b.relay('armed', true)]);
+    await a.write([], [other, a.relay('forwarding', true)]);
+    expect(await ask(same)).toBe('b');
+    await client.call('abort', same);
+    await a.write(VIPS, [other]);
+    expect(await ask(same)).toBe('a');
+    await a.write(VIPS, [other, a.relay('tracking', true)]);
+    expect(await a.drain('keep')).toBe(4);
+    await a.write([], [other, a.relay('forwarding', true)]);
+    expect(await ask(same)).toBe('a');
+  });
+
   it('a relay that the kernel rejects leaves the gate open, and a restarted daemon removes the relays of the previous one', async () => {
     await network.start();
     const refused = async (): Promise<void> => {
@@ -213,7 +229,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     const many = Array.from({ length: 500 }, (_, i) => `10.78.${i >> 8}.${i & 255}`);
     await network.start({ owned: false, addresses: [...VIPS, ...many] });
     const moves = (node: Host, step: 'armed' | 'forwarding') => [
-      ...many.map((address) => node.relay(step, false, { id: address, addresses: [address] })),
+      ...many.map((address, i) => node.relay(step, i % 2 === 0, { id: address, addresses: [address] })),
       node.relay(step, true),
     ];
     expect(await ask(targets(20_000))).toBe('a');

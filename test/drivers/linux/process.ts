@@ -16,7 +16,7 @@ export class NamespaceProcess<In, Out> {
   #ended: Promise<void>;
   #hasExited = false;
 
-  constructor(namespace: Namespace, program: URL, ...args: string[]) {
+  constructor(namespace: Pick<Namespace, 'name'>, program: URL, ...args: string[]) {
     const file = fileURLToPath(program);
     const node = [process.execPath, ...(file.endsWith('.ts') ? ['--import', loader] : []), file, ...args];
     this.#child = spawn('ip', ['netns', 'exec', namespace.name, ...node], {

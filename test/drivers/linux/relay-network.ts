@@ -1,5 +1,5 @@
 /** Builds the network for the tests of relayed moves: a source node `a`, a destination node `b` and a client on one switch. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
 import type { GateOutcome } from '../../../src/core/input.js';
 import type { DrainAction, GateRelay } from '../../../src/core/relay.js';
@@ -14,9 +14,35 @@ export const VIPS = ['10.77.9.200', 'fd77:9::200'];
 export const CLIENT_IPS = ['10.77.9.3', 'fd77:9::3'];
 export const MAC = { a: '02:00:00:00:09:01', b: '02:00:00:00:09:02', client: '02:00:00:00:09:03' } as const;
 
+/**
+ * Gives a process real-time priority, as batond has it. On a busy host, an answer could otherwise take longer than the
+ * linger time.
+ */
+function prioritize(pid: number): void {
+  spawnSync('chrt', ['--all-tasks', '--fifo', '--pid', '1', String(pid)]);
+}
+
+/** The process `relay-traffic.js`, which is a server or a client. */
+export class Traffic extends NamespaceProcess<unknown[], { result: unknown }> {
+  #isPrioritized = false;
+
+  constructor(namespace: string) {
+    super({ name: namespace }, TRAFFIC);
+  }
+
+  async call<T>(request: string, ...args: unknown[]): Promise<T> {
+    this.send([request, ...args]);
+    const { result } = await this.next(() => true);
+    // The process starts at normal priority, so that loading its modules does not hold up the host.
+    if (!this.#isPrioritized) prioritize(this.pid);
+    this.#isPrioritized = true;
+    return result as T;
+  }
+}
+
 export class Host {
   readonly ns: Namespace;
-  readonly #traffic: NamespaceProcess<unknown[], { result: unknown }>;
+  readonly #traffic: Traffic;
   #gate: NamespaceProcess<ToWriter, FromWriter> | undefined;
 
   constructor(
@@ -31,13 +57,11 @@ export class Host {
     this.ns.ip('link set eth0 up');
     const addresses = [`10.77.9.${number}/24`, `fd77:9::${number}/64`, ...(name === 'client' ? [] : VIPS)];
     for (const address of addresses) this.ns.ip(`addr add ${address} dev eth0${address.includes(':') ? ' nodad' : ''}`);
-    this.#traffic = new NamespaceProcess(this.ns, TRAFFIC);
+    this.#traffic = new Traffic(this.ns.name);
   }
 
-  /** Calls one of the requests of `relay-traffic.js`. */
-  async call<T>(request: string, ...args: unknown[]): Promise<T> {
-    this.#traffic.send([request, ...args]);
-    return (await this.#traffic.next(() => true)).result as T;
+  call<T>(request: string, ...args: unknown[]): Promise<T> {
+    return this.#traffic.call(request, ...args);
   }
 
   /** Starts the gate's process, after killing the previous one. */
@@ -46,6 +70,7 @@ export class Host {
     const all: WriterSetting = { addresses: VIPS, nics: ['eth0'], renewLateMaxMs: 20, owned: true, ...setting };
     this.#gate = new NamespaceProcess(this.ns, WRITER, JSON.stringify(all));
     expect(await this.next('relay-probed')).toEqual({ kind: 'relay-probed', error: null });
+    prioritize(this.#gate.pid);
   }
 
   next<K extends FromWriter['kind']>(kind: K): Promise<Extract<FromWriter, { kind: K }>> {
@@ -106,6 +131,7 @@ export class RelayNetwork {
     await Promise.all(
       [this.a, this.b].flatMap((node) => [node.startGate(setting), node.call('serve', node.name, VIPS)]),
     );
+    await this.client.call('receive', CLIENT_IPS);
     await this.a.write(VIPS);
     this.client.sendTo(this.a);
   }

@@ -1,0 +1,104 @@
+/** Moves packages between two real daemons while a client uses their virtual IPs over IPv4 and IPv6. */
+import { execFileSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { Control } from '../../src/client/control.js';
+import { parseScenario } from '../../src/simulation/load.js';
+import { Traffic } from '../drivers/linux/relay-network.js';
+
+const NODES = ['alpha', 'beta'];
+const DNS = ['10.77.0.100', 'fd77::100'];
+const WEB = ['10.77.0.101', 'fd77::101'];
+const PATIENTLY = { timeout: 20_000 };
+
+const resources = (addresses: string[]): string =>
+  JSON.stringify(addresses.map((address) => ({ address, net: 'public' })));
+const scenario = parseScenario(
+  `
+title: relayed
+topology:
+  switches: [left]
+  nodes:
+    alpha: { eth0: left }
+    beta: { eth0: left }
+  clients:
+    client: { switch: left, addresses: [10.77.0.254/24, 'fd77::fe/64'] }
+cluster:
+  quorum: none
+  nets:
+    public: { heartbeat: public, targets: [10.77.0.254], upDelay: 200ms }
+  nodes:
+    alpha: { public: { primary: eth0, address: [10.77.0.1/24, 'fd77::1/64'] } }
+    beta: { public: { primary: eth0, address: [10.77.0.2/24, 'fd77::2/64'] } }
+  packages:
+    dns: { nodes: [alpha, beta], resources: ${resources(DNS)} }
+    web: { nodes: [alpha, beta], drain: 4s, resources: ${resources(WEB)} }
+steps: []
+until: 1s
+`,
+  'relayed.yaml',
+);
+
+const reason = kernelLabUnavailableReason(scenario);
+
+describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ?? ''}`, { timeout: 60_000 }, () => {
+  const lab = new NamespacesLab();
+  const processes: Traffic[] = [];
+  let client: Traffic;
+  let control: Control;
+
+  const inside = (node: string, ...words: string[]): string =>
+    execFileSync('ip', ['netns', 'exec', lab.namespaceOf(node), ...words], { encoding: 'utf8' });
+  const start = (host: string): Traffic => processes[processes.push(new Traffic(lab.namespaceOf(host))) - 1]!;
+  const connections = (hosts: string[], localPort: number): object[] =>
+    hosts.map((host) => ({ host, port: 7001, localPort }));
+  const ask = (on: object[]): Promise<string[]> => client.call('ask', on, 5000);
+  const move = async (name: string): Promise<void> =>
+    expect(await control.ask({ ask: 'package-move', package: name, to: 'beta' })).toMatchObject({ ok: true });
+  const drain = async (): Promise<unknown> =>
+    (await lab.status('beta'))?.packages.find(({ name }) => name === 'web')?.drain;
+  const holds = (node: string, addresses: string[]): boolean =>
+    addresses.every((address, i) => inside(node, 'nft', `list set inet baton held${[4, 6][i]}`).includes(address));
+  const relayTables = (): string[] => NODES.filter((node) => inside(node, 'nft', 'list tables').includes('netdev'));
+
+  beforeAll(async () => {
+    lab.watchOnly([]);
+    await lab.build(scenario);
+    client = start('client');
+    for (const node of NODES)
+      inside(node, 'sysctl', '-qw', 'net/ipv4/ip_nonlocal_bind=1', 'net/ipv6/ip_nonlocal_bind=1');
+    await Promise.all(
+      NODES.flatMap((node) => [lab.startDaemon(node), start(node).call('serve', node, [...DNS, ...WEB])]),
+    );
+    lab.begin();
+    control = await Control.connect(lab.pathOf('alpha', 'run'));
+    await vi.waitUntil(() => holds('alpha', DNS) && holds('alpha', WEB), PATIENTLY);
+  }, 60_000);
+  afterAll(async () => {
+    control?.close();
+    await Promise.all(processes.map((each) => each.end()));
+    await lab.destroy();
+  });
+
+  it('a move loses and duplicates no datagram, and leaves no relay table behind', async () => {
+    expect(await ask(connections(DNS, 20_000))).toEqual(['alpha', 'alpha']);
+    await client.call('startStreams', DNS);
+    await sleep(100);
+    await move('dns');
+    await expect.poll(() => holds('beta', DNS) && relayTables().length === 0, PATIENTLY).toBe(true);
+    expect(await client.call('endStreams')).toEqual(DNS.map(() => ['alpha', 'beta']));
+  });
+
+  it('a drain keeps the old connections on the source node until its deadline, and then resets them', async () => {
+    const [old, fresh] = [connections(WEB, 20_001), connections(WEB, 20_002)];
+    expect(await ask(old)).toEqual(['alpha', 'alpha']);
+    const moved = move('web');
+    await expect.poll(drain, PATIENTLY).toMatchObject({ node: 'alpha', connections: 2 });
+    expect(await ask([...old, ...fresh])).toEqual(['alpha', 'alpha', 'beta', 'beta']);
+    expect(await client.call('listen', old, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
+    await moved;
+    await expect.poll(relayTables, PATIENTLY).toEqual([]);
+    expect(await ask(fresh)).toEqual(['beta', 'beta']);
+  });
+});
