@@ -10,6 +10,8 @@ export type Secrecy =
   | 'public'
   /** The whole value is secret. */
   | 'secret'
+  /** The value may only be the word `none`. Any other value is a mistake that may hold a secret. */
+  | 'only-none'
   /** The value is an SNMP community. It is always masked, but the default community does not count as a password. */
   | 'community'
   /** The value is a URL in which everything but the origin is secret. */
@@ -162,6 +164,7 @@ export const CONFIG_FILE_SECRECY_RULES: SecrecyRulesByField = {
   timing: publicFields('poll', 'pollMisses', 'carrierPoll', 'heartbeat', 'nodeTimeout', 'margin', 'renewLateMax'),
   quorum: {
     arbiter: { etcd: { endpoints: ['url'], ...publicFields('ca', 'cert', 'key') }, disk: 'public' },
+    [SHORTHAND_VALUE_RULE_KEY]: 'only-none',
     ...publicFields('onArbiterLoss', 'startWait'),
   },
   commandsFrom: 'public',

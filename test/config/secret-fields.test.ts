@@ -104,6 +104,12 @@ test.each([
   expect(redactNotifySecretsInText(text) + textWithoutSecrets(text)).not.toContain('Hunter2');
 });
 
+test('quorum: none is not masked, because baton plan and baton apply parse the masked file', () => {
+  const withQuorum = (value: string): string => TWO_NODE_CONFIG.replace(/^quorum: .*$/m, `quorum: ${value}`);
+  expect(parseCluster(textWithoutSecrets(withQuorum('none'))).quorum).toBe('none');
+  expect(textWithoutSecrets(withQuorum('http://me:Hunter2@etcd'))).not.toContain('Hunter2');
+});
+
 test('a command under a misspelled key is masked', () => {
   const text = TWO_NODE_CONFIG.replace('resources: [', `resources: [{ exce: { start: ${COMMAND} } }, `);
   expect(textWithoutSecrets(text)).toContain('exce');

@@ -128,6 +128,7 @@ export function hasSecrets(rule: SecrecyRule): boolean {
 const REDACTORS: Readonly<Record<Secrecy, (value: never) => unknown>> = {
   public: (value: unknown) => value,
   secret: () => REDACTED_PLACEHOLDER,
+  'only-none': (value: unknown) => (value === 'none' ? value : REDACTED_PLACEHOLDER),
   community: () => REDACTED_PLACEHOLDER,
   url: (url: string | unknown[]) => (Array.isArray(url) ? REDACTED_PLACEHOLDER : redactUrl(url)),
   query: (url?: string) => url && redactUrlQuery(url),
