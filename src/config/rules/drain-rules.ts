@@ -29,10 +29,15 @@ export function warnUnusableDrains(cluster: Cluster): ConfigFinding[] {
   });
 }
 
-function whyDrainIsUnusable({ fence, packages }: Cluster, { name, resources, dependsOn }: Package): string | null {
+function whyDrainIsUnusable(
+  { fence, packages }: Cluster,
+  { name, resources, dependsOn, answers }: Package,
+): string | null {
   if (fence !== 'gate') return `it needs the nftables rules of fence: gate, and this cluster has fence: ${fence}`;
   if (resources.some((resource) => resource.kind === 'address' && resource.mac !== undefined))
     return `a virtual IP of package ${name} has its own MAC address, which only one node can use at a time; remove the mac key or the drain key`;
+  if (answers === 'in-order')
+    return 'the virtual IPs can only be relayed together, and answers: in-order starts them one by one; remove one of the two keys';
   const dependent = packages.find((other) => other.dependsOn.includes(name));
   const [upper, lower] = dependent ? [dependent.name, name] : [name, dependsOn[0]];
   if (lower === undefined) return null;

@@ -47,6 +47,7 @@ test.each<[string, TextReplacement[]]>([
 test.each<[string, TextReplacement[]]>([
   ['this cluster has fence: none', [['packages:', 'fence: none\npackages:']]],
   ['has its own MAC address', [['net: public }', 'net: public, mac: "02:00:5e:00:01:01" }']]],
+  ['starts them one by one', [keys('exclusive: false, answers: in-order'), PROGRAM]],
   ['package db depends on package web', [addPackage('dependsOn: web, ')]],
   ['package web depends on package db', [addPackage(''), keys('dependsOn: db')]],
 ])('a drain that cannot work gets a warning: %s', (text, changes) => {
