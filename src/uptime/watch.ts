@@ -7,7 +7,7 @@ import type { Action } from '../core/action.js';
 import type { Package } from '../config/cluster.js';
 import { nodeOfMac } from '../core/health/monitor.js';
 import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';
-import { formatStateVersion } from '../core/membership/cluster-state.js';
+import { formatStateVersion, type StateVersion } from '../core/membership/cluster-state.js';
 import { knownCoordinator, placementReasons } from '../core/membership/member.js';
 import type { Node } from '../core/node.js';
 import { ChangedPackageTracker } from './changed-packages.js';
@@ -37,6 +37,8 @@ interface PackageTrack {
   /** Whether the cluster state requires that node to release the package. */
   isLeaving: boolean;
   isUnheard: boolean;
+  /** The epoch of the relayed move that takes the package away from `server`, if there has been one. */
+  relayEpoch?: StateVersion;
   /**
    * The first gratuitous ARP or neighbor advertisement for one of the package's addresses from a node other than
    * `server`.
@@ -142,7 +144,10 @@ export class PackageAvailabilityLogger {
 
   #updateTrack(track: PackageTrack): void {
     const server = sight.servingNode(this.#node, track.one);
-    if (track.phase === 'served' && server?.node !== track.server?.node) this.#endService(track);
+    if (track.phase === 'served' && server?.node !== track.server?.node) {
+      if (!this.#isServedThroughRelay(track)) this.#endService(track);
+      else if (server === null) return;
+    }
     if (server === null) return this.#updateUnserved(track);
     if (track.phase !== 'served' || !sight.isSameEpoch(server.epoch, track.server?.epoch))
       this.#beginService(track, server);
@@ -152,6 +157,17 @@ export class PackageAvailabilityLogger {
     if (heard === undefined || (isLeaving && !track.isLeaving && heard.health === 'alive')) track.sureAt = this.#now;
     else track.sureAt = Math.max(track.sureAt, heard.heardAt);
     track.isLeaving = isLeaving;
+    if (placement?.giver?.relay === 'run') track.relayEpoch = placement.epoch;
+  }
+
+  /**
+   * Returns whether a relayed move covers the time since the source node last served the package. The destination node
+   * answers forwarded packets before it reports that it runs the package. If that report is late, the relay has failed.
+   */
+  #isServedThroughRelay({ one, relayEpoch, sureAt }: PackageTrack): boolean {
+    const placement = sight.currentPlacement(this.#node, one.name);
+    if (placement?.state !== 'run' || this.#now - sureAt > this.#node.cluster.timing.nodeTimeoutMs / 2) return false;
+    return placement.giver?.relay === 'run' || sight.isSameEpoch(placement.epoch, relayEpoch);
   }
 
   #beginService(track: PackageTrack, server: sight.ServingNode): void {

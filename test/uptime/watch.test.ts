@@ -36,7 +36,14 @@ test.each<[string, object, FaultScript, string, string]>([
   ['the active node loses power', {}, healed(off('alpha')), '?no-daemon', 'at-most node-lost'],
   ['the daemon on the active node hangs', {}, hang, '?own-stall', 'at-most node-lost'],
   ['the daemon on the active node restarts slowly', {}, restart, '?no-daemon', '?unheard'],
-  ['the daemon on the active node is stopped', {}, stop, 'about node-leaving, ?no-daemon', 'about node-leaving'],
+  ['the daemon on the active node is stopped', {}, stop, '?no-daemon', ''],
+  [
+    'the daemon on the active node is stopped, and the package has a program',
+    SERVICE,
+    stop,
+    'about node-leaving, ?no-daemon',
+    'about node-leaving',
+  ],
   ['a cable is pulled', {}, healed(cut('eth0')), 'at-least local-switch', ''],
   [
     'the active node is cut off from the network',

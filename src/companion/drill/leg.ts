@@ -31,6 +31,8 @@ const POLL_INTERVAL_MS: Ms = 50;
  * new owner several heartbeats before this node does.
  */
 const POLLS_MAX = 200;
+/** After this many polls, the `service` entry of a move is assumed to have been pushed out of the event log. */
+const POLLS_FOR_ENTRY_MAX = 40;
 /** The maximum number of programs to list, because an event log entry has limited space. */
 const PROGRAMS_MAX = 12;
 
@@ -54,10 +56,13 @@ export async function runAndMeasureDrillMove(
       // Only this daemon run's entries are used, because entries from an earlier boot have a different clock.
       const ofThisRun = journal.slice(journal.findLastIndex(({ event }) => event === 'node-started') + 1);
       const lines = ofThisRun.filter((line) => line.package === name && line.at >= askedAt);
-      return {
-        leg: { from, to, ...measureDrillMove(lines, askedAt, status.now) },
-        epoch: findPackageStatus(status, name)!.epoch,
-      };
+      // During a relayed move, the status names the new node before that node has reported that it serves the package.
+      const isLogged = lines.some((line) => line.event === 'service' && line.peer === to);
+      if (isLogged || polls >= POLLS_FOR_ENTRY_MAX)
+        return {
+          leg: { from, to, ...measureDrillMove(lines, askedAt, status.now) },
+          epoch: findPackageStatus(status, name)!.epoch,
+        };
     }
     await environment.sleep(POLL_INTERVAL_MS);
   }
@@ -82,7 +87,8 @@ export function measureDrillMove(
     serviceEvents.findLast(({ to }) => to === 'served'),
   ];
   const servedAt = at(end, doneAt);
-  const stoppedAt = Math.min(at(stop, askedAt), servedAt);
+  // In a relayed move, the package passes from one node to the other without leaving the state `served`.
+  const stoppedAt = Math.min(at(stop, end?.from === 'served' ? servedAt : askedAt), servedAt);
   const startedAt = Math.min(Math.max(at(start, servedAt), stoppedAt), servedAt);
   const stepOf = (
     step: DrillMoveMeasurement['steps'][number]['step'],
