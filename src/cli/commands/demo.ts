@@ -8,7 +8,7 @@ import { colorizerFor } from '../../render/text/colors.js';
 export default class Demo extends BatonCommand {
   static override summary = 'Watch a demo cluster recover from cable, link, daemon and server failures';
   static override description =
-    'Builds three servers, their switches and a client from network namespaces, injects faults, and shows the outages that the client measured. The namespaces are removed afterwards, and no system service is needed. If you are not root, the same scenario runs in the simulator.';
+    'Builds three servers, their switches and a client from network namespaces, injects faults, and shows the outages that the client measured. It ends with a planned move that drains connections. The namespaces are removed afterwards, and no system service is needed. If you are not root, the same scenario runs in the simulator.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --simulator',

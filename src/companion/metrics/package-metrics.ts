@@ -84,6 +84,11 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
       }),
   },
   {
+    name: 'baton_package_draining_connections',
+    help: 'Number of TCP connections that remain on the node that the package has left. It is 0 if no drain is in progress.',
+    samples: samplesPerPackage(({ drain }, labels) => [[labels, drain?.connections ?? 0]]),
+  },
+  {
     name: 'baton_program_state',
     help: 'The state of the program on this node: 1 for the current state, 0 for the others.',
     samples: samplesPerProgram(({ state }, labels) => stateSetSamples(labels, 'state', PROGRAM_STATES, state)),

@@ -14,6 +14,7 @@ import type {
   ProgramStatus,
 } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
+import { drainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
 import { nextNodeFailureWarnings, lockAndMaintenanceTexts } from './findings.js';
 import { alarmMentionsNode } from './subject.js';
 import { formatTable } from './table.js';
@@ -216,6 +217,8 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
   return [
     ...formatTable(columns, rows, paint.dim),
     ...here,
+    ...packages.flatMap(({ name, drain }) => (drain ? `${name} is draining: ${drainText(drain)}` : [])),
+    ...moveFallbackNotes(packages),
     ...nextNodeFailureWarnings(status).map((text) => paint.warn(text)),
   ];
 }
@@ -245,6 +248,8 @@ export function packageDetailText(one: PackageStatus, status: NodeStatus, paint:
     ...(service.state === 'up' ? [] : [`  ${serviceSentence(service)}`]),
     `  addresses ${one.addresses.join(' ') || 'none'}`,
     `  placement ${one.epoch === null ? 'none yet' : `decided in cluster state version ${one.epoch}`}`,
+    ...(one.drain === undefined ? [] : [`  draining  ${drainText(one.drain)}`]),
+    ...(one.moveFallback === undefined ? [] : [`  moves     ${moveFallbackText(one.moveFallback)}`]),
     ...(one.checks === undefined ? [] : [`  checks    ${checksText(one.checks, paint)}`]),
     ...(one.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(one.programs, paint)}`]),
     ...(one.barred === undefined

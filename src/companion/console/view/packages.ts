@@ -3,6 +3,7 @@
  * could take over.
  */
 import { serviceSentence, type ServiceState } from '../../../core/alarm/service-state.js';
+import { drainText, moveFallbackText } from '../../../render/text/relay-text.js';
 import { pluralize } from '../../../render/text/words.js';
 import { isNodeOnline } from '../../../core/alarm/heard.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
@@ -40,7 +41,7 @@ export function packagesView(snapshot: ConsoleSnapshot, services: readonly Servi
 }
 
 function card(snapshot: ConsoleSnapshot, one: PackageStatus, service: ServiceState): Markup {
-  const { name, node, addresses, ready, checks = {}, reasons = [], barred = [] } = one;
+  const { name, node, addresses, ready, checks = {}, reasons = [], barred = [], drain, moveFallback } = one;
   const programs = reportedPrograms(snapshot, one);
   const isUp = service.state === 'up';
   const caveat = isUp ? runningPackageWarning(one) : null;
@@ -48,7 +49,10 @@ function card(snapshot: ConsoleSnapshot, one: PackageStatus, service: ServiceSta
   const tone = service.severity === null ? defaultTone : colorForSeverity(service.severity);
   // Show the uptime only if the service is really up. `since` dates the package's internal state, which can be
   // `running` while clients are not served.
-  const note = isUp ? markup`up for ${elapsedTime(one.since)}${caveat === null ? null : `, ${caveat}`}` : service.state;
+  const remarks = [drain && `draining ${pluralize(drain.connections, 'connection')}`, caveat].map((it) =>
+    it ? `, ${it}` : '',
+  );
+  const note = isUp ? markup`up for ${elapsedTime(one.since)}${remarks.join('')}` : service.state;
   const others = snapshot.cluster.packages.find((it) => it.name === name)?.nodes.filter((it) => it !== node) ?? [];
   const more = addresses.length > ADDRESSES_SHOWN ? ` and ${addresses.length - ADDRESSES_SHOWN} more` : '';
   const checked = Object.entries(checks).map(([where, { passes, fails, isReplica }]) =>
@@ -88,6 +92,7 @@ function card(snapshot: ConsoleSnapshot, one: PackageStatus, service: ServiceSta
             .join(', ') + more,
         ],
   )}
+${detailRow('Draining', drain ? [drainText(drain)] : [])}${detailRow('Planned moves', moveFallback ? [moveFallbackText(moveFallback)] : [])}
 ${detailRow('Programs', programChips(one, programs))}${detailRow('Health checks', checked)}${detailRow('Standby', standby)}
 ${detailRow(
   'Banned from',
