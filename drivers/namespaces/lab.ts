@@ -41,6 +41,7 @@ import {
 } from './names.js';
 import { bootNode, powerOffNode } from './power.js';
 import { macsThatMoveBetweenNics, SwitchPortObserver } from './port-watch.js';
+import { tcpClientArguments } from './tcp-clients.js';
 import { NetworkProbeProcess, compileProber, monotonicMs, type AddressOwnerProbeReport } from './prober.js';
 import { kernelLabUnavailableReason } from './prerequisites.js';
 import { runningProgramPids, installLabProgram, injectProgramFault } from './programs.js';
@@ -241,7 +242,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       const args = [
         ...['hear', CLIENT_NIC],
         ...client.probes.flatMap((address) => ['ping', address]),
-        ...client.tcp.flatMap((address) => ['tcp', address]),
+        ...tcpClientArguments(client),
         ...(multicast?.from === name ? ['send', multicast.group, CLIENT_NIC] : []),
       ];
       this.#probers.push(await NetworkProbeProcess.start(program, this.namespaceOf(name), name, args));
@@ -250,7 +251,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
 
   async #startReceiver(scenario: Scenario, program: string, node: string): Promise<void> {
     const { clients, multicast, asking } = scenario.topology;
-    const tcp = Object.values(clients).some((client) => client.tcp.length > 0);
+    const tcp = Object.values(clients).some((client) => tcpClientArguments(client).length > 0);
     const args = [
       ...(tcp ? ['echo'] : []),
       ...(multicast?.node === node ? ['receive', multicast.group, multicast.nic] : []),

@@ -27,7 +27,7 @@ const client = z.strictObject({
   requests: z.array(z.string()).optional(),
   /**
    * Groups of `count` TCP connections to the address `to`, which only the node that accepted them can serve. Each sends
-   * a segment at the interval `every`, closes after at most `lasts`, and is then replaced. It works only in the simulator.
+   * a segment at the interval `every`, closes after at most `lasts`, and is then replaced. On the kernel, `every` is always 10 ms.
    */
   sessions: z
     .array(

@@ -1,5 +1,6 @@
 # This is the scenario behind `baton demo`. A cable, a heartbeat link, a daemon and a server fail in turn, and a client
-# measures each outage. Every server has two interfaces on the public network and one on a private heartbeat network.
+# measures each outage. Finally, a planned move drains the client's connections.
+# Every server has two interfaces on the public network and one on a private heartbeat network.
 # gamma runs no package, but provides the third vote, so the cluster needs no arbiter.
 #
 #            client
@@ -23,6 +24,7 @@ topology:
       addresses: [10.77.0.254/24, 'fd77::254/64']
       probes: [10.77.0.100, 'fd77::100', 10.77.0.101]
       tcp: [10.77.0.1]
+      sessions: [{ to: 10.77.0.101, count: 5, every: 100ms, lasts: 2s }]
 cluster:
   nets:
     public: { heartbeat: public, targets: [10.77.0.254], upDelay: 500ms }
@@ -45,6 +47,7 @@ cluster:
         - { address: 'fd77::100', net: public }
     mail:
       nodes: [beta, alpha]
+      drain: 10s
       resources: [{ address: 10.77.0.101, net: public }]
 steps:
   - at: 0s
@@ -111,13 +114,13 @@ steps:
       coordinator: any
       holder: { web: alpha, mail: alpha }
   - at: 31s
-    say: An operator moves mail back to beta.
+    say: An operator moves mail back to beta, with a drain.
     do: 'alpha: package move mail --to beta'
     expect:
-      within: 2s
+      within: 3s
       holder: { web: alpha, mail: beta }
       answers: [10.77.0.101]
-until: 34s
+until: 35s
 always:
   outage:
     10.77.0.100: { simulator: 1200ms, kernel: 2500ms }

@@ -1,6 +1,7 @@
 /** Turns the events and measurements of one step of the demo into plain sentences. */
 import type { OwnershipInterval, ClientProbeReport } from '../../drivers/lab.js';
 import type { Ms } from '../core/input.js';
+import { pluralize } from '../render/text/words.js';
 import type { TimelineLine } from './report.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import type { ScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
@@ -49,7 +50,11 @@ export function findPackageForEvent({ packages }: ScenarioLayout, entry: Entry):
 export function describeActions(step: DemoStep): NarrationSentence[] {
   const entries = step.lines.flatMap(({ entry }) => entry ?? []);
   const fromEvents = entries.flatMap((entry) => {
-    const text = interfaceSentence(entry, step) ?? clusterSentence(entry, step) ?? packageSentence(entry, step);
+    const text =
+      interfaceSentence(entry, step) ??
+      clusterSentence(entry, step) ??
+      relaySentence(entry) ??
+      packageSentence(entry, step);
     return text === undefined ? [] : [{ at: entry.at, text }];
   });
   return [...describeSelfFencing(step), ...fromEvents]
@@ -90,6 +95,14 @@ function clusterSentence(entry: Entry, { lines }: DemoStep): string | undefined 
     default:
       return undefined;
   }
+}
+
+function relaySentence({ event, node, peer, package: name, cause, evidence = {} }: Entry): string | undefined {
+  if (event !== 'relay') return undefined;
+  const connections = pluralize(Number(evidence['connections'] ?? 0), 'open connection');
+  if (cause === 'switched') return `${node} began to forward ${name} to ${peer}, and kept serving its ${connections}.`;
+  if (cause === 'drained') return `The last connection to ${name} on ${node} ended by itself.`;
+  return cause === 'drain-timeout' ? `The drain time was over, so ${node} reset its ${connections}.` : undefined;
 }
 
 function packageSentence(entry: Entry, { lines, setting }: DemoStep): string | undefined {

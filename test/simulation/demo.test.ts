@@ -68,6 +68,16 @@ describe('the demo', () => {
     ]);
   });
 
+  it('the demo ends with a drained move that the client does not notice', () => {
+    expect(textsOf(steps.at(-1)!)).toEqual([
+      expect.stringMatching(/^alpha began to forward mail to beta, and kept serving its \d open connections\.$/),
+      'beta took over mail (10.77.0.101) from alpha.',
+      'The last connection to mail on alpha ended by itself.',
+      'alpha released mail (10.77.0.101).',
+    ]);
+    expect(describeClientOutages(steps.at(-1)!)).toEqual(['The client saw no outage.']);
+  });
+
   it('the demo narrates only what was recorded', () => {
     const step = stepOf('freeze alpha');
     const lines = step.lines.filter(({ entry }) => entry === undefined);

@@ -1,4 +1,7 @@
-/* A TCP echo server, and clients that each keep one connection open and write a line every 10 ms. */
+/*
+ * A TCP echo server, and clients that each keep one connection open and write a line every 10 ms. A session is a client
+ * that only causes load: it reports nothing, closes its connection after a while, and replaces each one that ends.
+ */
 #define _GNU_SOURCE
 #include "prober.h"
 
@@ -10,7 +13,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-enum { CLIENTS_MAX = 8, WRITE_EACH_MS = 10, CONNECT_WAIT_MS = 250, PAUSE_MS = 20 };
+enum { CLIENTS_MAX = 256, WRITE_EACH_MS = 10, CONNECT_WAIT_MS = 250, CLOSE_WAIT_MS = 1000, PAUSE_MS = 20 };
 
 static struct client {
     struct address address;
@@ -18,20 +21,23 @@ static struct client {
      * The state is `IDLE` until the first connection succeeds, and permanently `LOST` once an established connection
      * breaks.
      */
-    enum { IDLE, CONNECTING, ALIVE, LOST } state;
+    enum { IDLE, CONNECTING, ALIVE, LOST, CLOSING } state;
     int fd;
     struct watch watch;
     double retry_at, write_at, last_in;
     unsigned lines;
+    /* The longest life of a session's connection, which may be infinite. It is 0 for other clients. */
+    double lasts_ms, close_at;
 } clients[CLIENTS_MAX];
 static int client_count;
 static const char *STATE_NAMES[] = {"idle", "connecting", "alive", "lost"};
 
 static void closed(struct client *client, int error) {
     close(client->fd);
-    if (client->state == ALIVE)
+    int is_lost = client->state == ALIVE && !client->lasts_ms;
+    if (is_lost)
         say("{\"tcp\":\"%s\",\"lost\":%.3f,\"why\":\"%s\"}", client->address.text, now_ms(), error ? strerror(error) : "closed by the node");
-    client->state = client->state == ALIVE ? LOST : IDLE;
+    client->state = is_lost ? LOST : IDLE;
     client->retry_at = now_ms() + 50;
 }
 
@@ -45,7 +51,10 @@ static void connected(struct client *client) {
     client->state = ALIVE;
     client->last_in = client->write_at = now_ms();
     watch(client->fd, &client->watch, EPOLLIN);
-    say("{\"tcp\":\"%s\",\"connected\":%.3f}", client->address.text, client->last_in);
+    if (client->lasts_ms)
+        client->close_at = client->last_in + client->lasts_ms * (1 + drand48()) / 2;
+    else
+        say("{\"tcp\":\"%s\",\"connected\":%.3f}", client->address.text, client->last_in);
 }
 
 static void client_ready(void *self, uint32_t events) {
@@ -60,18 +69,19 @@ static void client_ready(void *self, uint32_t events) {
     if (length <= 0)
         return closed(client, length < 0 ? errno : 0);
     double now = now_ms();
-    if (now - client->last_in > PAUSE_MS)
+    if (now - client->last_in > PAUSE_MS && !client->lasts_ms)
         say("{\"tcp\":\"%s\",\"from\":%.3f,\"to\":%.3f}", client->address.text, client->last_in, now);
     client->last_in = now;
 }
 
-void connection_add(const char *text) {
+void connection_add(const char *text, double lasts_ms) {
     if (client_count == CLIENTS_MAX) {
         errno = E2BIG;
         die("tcp");
     }
     struct client *client = &clients[client_count++];
     client->address = parse_address(text, ECHO_PORT);
+    client->lasts_ms = lasts_ms;
     client->watch = (struct watch){client_ready, client};
 }
 
@@ -89,11 +99,15 @@ static void connect_again(struct client *client, double now) {
 void connection_tick(double now) {
     for (int i = 0; i < client_count; i++) {
         struct client *client = &clients[i];
-        if (client->state == CONNECTING && now >= client->retry_at)
+        if ((client->state == CONNECTING || client->state == CLOSING) && now >= client->retry_at)
             closed(client, ETIMEDOUT);
         else if (client->state == IDLE && now >= client->retry_at)
             connect_again(client, now);
-        else if (client->state == ALIVE && now >= client->write_at) {
+        else if (client->state == ALIVE && client->lasts_ms && now >= client->close_at) {
+            shutdown(client->fd, SHUT_WR);
+            client->state = CLOSING;
+            client->retry_at = now + CLOSE_WAIT_MS;
+        } else if (client->state == ALIVE && now >= client->write_at) {
             char line[16];
             int length = snprintf(line, sizeof line, "%07u\n", client->lines++ % 10000000);
             client->write_at = now + WRITE_EACH_MS;
@@ -105,8 +119,9 @@ void connection_tick(double now) {
 
 void connection_report(double now) {
     for (int i = 0; i < client_count; i++)
-        say("{\"tcp\":\"%s\",\"at\":%.3f,\"state\":\"%s\",\"lastIn\":%.3f}", clients[i].address.text, now,
-            STATE_NAMES[clients[i].state], clients[i].last_in);
+        if (!clients[i].lasts_ms)
+            say("{\"tcp\":\"%s\",\"at\":%.3f,\"state\":\"%s\",\"lastIn\":%.3f}", clients[i].address.text, now,
+                STATE_NAMES[clients[i].state], clients[i].last_in);
 }
 
 struct served {

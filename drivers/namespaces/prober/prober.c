@@ -153,6 +153,7 @@ static const char *USAGE =
     "usage: prober WORD...\n"
     "  ping ADDRESS        ask it each millisecond (of many: in turn, 25 each millisecond)\n"
     "  tcp ADDRESS         keep a connection to its echo server\n"
+    "  session ADDRESS MS  the same, but replace the connection after at most MS milliseconds, and report nothing\n"
     "  hear NIC            tell announcements that arrive\n"
     "  send GROUP NIC      a datagram each 20 ms\n"
     "  echo                be an echo server\n"
@@ -181,7 +182,9 @@ static void handle_command(char **words) {
         else if (!strcmp(verb, "ping"))
             ping_add(what);
         else if (!strcmp(verb, "tcp"))
-            connection_add(what);
+            connection_add(what, 0);
+        else if (!strcmp(verb, "session"))
+            connection_add(what, strtod(next_word(&words), NULL));
         else if (!strcmp(verb, "hear"))
             announcements_hear(what);
         else if (!strcmp(verb, "send"))

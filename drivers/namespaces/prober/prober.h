@@ -76,7 +76,7 @@ void ping_tick(double now);
 void ping_report(double now);
 
 void connection_serve(void);
-void connection_add(const char *text);
+void connection_add(const char *text, double lasts_ms);
 void connection_tick(double now);
 void connection_report(double now);
 
