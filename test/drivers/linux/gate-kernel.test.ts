@@ -485,6 +485,7 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     await write(first, [V4], 60_000);
     await first.end();
     nft(a, 'delete chain inet baton through; flush table inet baton; delete set inet baton passing4');
+    nft(a, 'delete chain inet baton relay_in; delete chain inet baton relay_out; delete set inet baton opened4');
     const second = await startWriter();
     second.send({ ask: 'inspect' });
     expect(await second.next(is('inspected'))).toMatchObject({ wrong: [], held: [V4] });

@@ -75,7 +75,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
   });
   afterEach(() => network.end());
 
-  it('a flip loses and duplicates no datagram, and only a node that holds an address answers neighbor requests', async () => {
+  it('M2: a flip loses and duplicates no datagram, and only a node that holds an address answers neighbor requests', async () => {
     await network.start();
     await b.write([], [b.relay('armed', false)]);
     expect(await resolved()).toEqual([MAC.a, MAC.a]);
@@ -98,7 +98,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     expect(await streams()).toEqual(both(''));
   });
 
-  it('the source node stops sending after the linger time, later writes do not extend that time, and all relaying ends with the lease', async () => {
+  it('M4: the source node stops sending after the linger time, later writes do not extend that time, and all relaying ends with the lease', async () => {
     await network.start();
     const relayed = [a.relay('forwarding', false)];
     const received = (): Promise<number[]> => client.call('countReceived');
@@ -126,7 +126,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     expect(hasRelayTable(a)).toBe(false);
   });
 
-  it('a drain keeps old connections on the source node, gives new ones to the destination node, and ends with resets', async () => {
+  it('M5: a drain keeps old connections on the source node, gives new ones to the destination node, and ends with resets', async () => {
     await network.start();
     const [idle, reused, late, relayed, direct] = [20_000, 20_010, 20_020, 20_030, 20_040].map(targets) as [
       Target[],
@@ -166,7 +166,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     expect(await ask([...reused, ...relayed, ...direct])).toBe('b');
   });
 
-  it('a drain works while the sets of connections are full, and both nodes receive the errors of path MTU discovery', async () => {
+  it('M6: a drain works while the sets of connections are full, and both nodes receive the errors of path MTU discovery', async () => {
     await network.start({ cachedFlowsMax: 1 });
     const old = targets(20_000);
     expect(await ask(old)).toBe('a');
