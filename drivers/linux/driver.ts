@@ -181,6 +181,12 @@ export class LinuxDriver implements Driver {
     if (!this.#inBatch) this.#wire.flush();
   }
 
+  /** Sends datagrams that do not come from the state machine. Unlike `perform`, it still works after `exit`. */
+  sendDatagrams(datagrams: readonly { nic: string; from: string; to: string; bytes: Uint8Array }[]): void {
+    for (const { nic, from, to, bytes } of datagrams) this.#wire.datagrams.send(nic, from, to, bytes);
+    this.#wire.datagrams.flush();
+  }
+
   wakeAt(deadline: Ms): void {
     this.#deadline = deadline;
     if (this.#isStarted && !this.#inBatch) this.#rearm();
@@ -196,8 +202,13 @@ export class LinuxDriver implements Driver {
     return this.#dropped;
   }
 
-  async close(): Promise<void> {
+  /** Delivers no further input, but leaves the sockets open. */
+  stopInputs(): void {
     this.#handleInput = null;
+  }
+
+  async close(): Promise<void> {
+    this.stopInputs();
     this.#wake.close();
     this.#wire.close();
     // The close is not awaited, because a hung disk must not prevent the daemon from exiting.

@@ -143,6 +143,8 @@ export type JournalEvent =
    */
   | CompanionServiceName
   | 'announce-confirmed'
+  /** This node tickled the clients of a package that it took over, or destroyed the sockets of one that it gave up. */
+  | 'connections-reset'
   | 'address-conflict'
   | 'rival';
 

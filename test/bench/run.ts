@@ -8,6 +8,7 @@ import { availableParallelism, loadavg, release } from 'node:os';
 import { kernelLabUnavailableReason as refusalOfLab } from '../../drivers/namespaces/lab.js';
 import { UsageError, type Bench } from './bench.js';
 import { configChangeBench } from './change.js';
+import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
 import { floatingSwitchBench } from './floating-switch.js';
 import { footprintBench } from './footprint.js';
@@ -30,6 +31,7 @@ const BENCHES: Record<string, Bench> = {
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
   moves: movesBench,
+  connections: connectionsBench,
   change: configChangeBench,
   footprint: footprintBench,
   console: webConsoleBench,

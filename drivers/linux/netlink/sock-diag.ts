@@ -3,7 +3,8 @@
  * its whole table of connections for each listing. The caller's event loop only decodes the replies, 64 KiB at a time.
  */
 import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
-import { AF, startNetlinkRequestThread } from '../socket.js';
+import { KEY_BYTES, type ConnectionKey } from '../connection-key.js';
+import { AF } from '../socket.js';
 import { readU16, readU32, writeU16, writeU32 } from './host-order.js';
 import {
   attribute,
@@ -15,7 +16,7 @@ import {
   NLM_F_DUMP,
   NLM_F_REQUEST,
 } from './message.js';
-import { openNetlinkSocket } from './session.js';
+import { withThreadedSession } from './threaded-session.js';
 
 const NETLINK_SOCK_DIAG = 4;
 /** Unlike SOCK_DIAG_BY_FAMILY, this request returns the sockets of both families from one walk of the table. */
@@ -102,7 +103,7 @@ export async function scanTcpSockets(
   visit: (reply: Buffer, at: number) => void,
 ): Promise<void> {
   if (addresses.length === 0) return;
-  await withSession(async (ask) => {
+  await withThreadedSession(NETLINK_SOCK_DIAG, async (ask) => {
     for (let from = 0; from < addresses.length; from += ADDRESSES_PER_REQUEST) {
       let reply = await ask(encodeListRequest(addresses.slice(from, from + ADDRESSES_PER_REQUEST)));
       while (!visitReply(reply, visit)) reply = await ask(new Uint8Array(0));
@@ -116,7 +117,7 @@ export async function scanTcpSockets(
  */
 export async function destroyTcpConnections(connections: readonly TcpConnection[]): Promise<number> {
   if (connections.length === 0) return 0;
-  return withSession(async (ask) => {
+  return withThreadedSession(NETLINK_SOCK_DIAG, async (ask) => {
     let destroyed = 0;
     for (let from = 0; from < connections.length; from += DESTROYS_PER_REQUEST) {
       const batch = connections.slice(from, from + DESTROYS_PER_REQUEST);
@@ -136,29 +137,6 @@ function throwUnlessGone(error: NetlinkError, connection: TcpConnection | undefi
   // Older kernels also give this answer for a socket that has been closed and only waits for its timer.
   if (connection?.state !== 'established') return;
   throw new NetlinkError('EOPNOTSUPP', 'the kernel cannot destroy sockets, because it lacks CONFIG_INET_DIAG_DESTROY');
-}
-
-async function withSession<T>(use: (ask: (request: Uint8Array) => Promise<Buffer>) => Promise<T>): Promise<T> {
-  const socket = openNetlinkSocket(NETLINK_SOCK_DIAG);
-  try {
-    let deliver: (answer: Buffer | number) => void;
-    const thread = startNetlinkRequestThread(socket, 'baton-sockets', (answer) => deliver(answer));
-    try {
-      return await use(async (request) => {
-        const answer = await new Promise<Buffer | number>((resolve) => {
-          deliver = resolve;
-          thread.ask(request);
-        });
-        if (typeof answer === 'number') throw NetlinkError.fromErrno(answer);
-        if (answer.length === 0) throw new NetlinkError('ENODATA', 'the kernel did not answer a sock_diag request');
-        return answer;
-      });
-    } finally {
-      thread.close();
-    }
-  } finally {
-    socket.close();
-  }
 }
 
 /** Visits the sockets in a part of a dump, and returns whether the dump is complete. */
@@ -238,6 +216,20 @@ function decodeConnection(reply: Buffer, at: number): TcpConnection {
     cookie: (BigInt(readU32(record, FIELD.cookie + 4)) << 32n) | BigInt(readU32(record, FIELD.cookie)),
     record,
   };
+}
+
+const keyBuffer = Buffer.alloc(KEY_BYTES.ipv6);
+
+/** Returns the addresses and ports of the struct inet_diag_msg at offset `at`. */
+export function readConnectionKey(reply: Buffer, at: number): ConnectionKey {
+  const skipped = isIpv4Mapped(reply, at) ? 12 : 0;
+  const length = skipped > 0 || reply[at + FIELD.family] === AF.inet ? 4 : 16;
+  for (let i = 0; i < length; i++) {
+    keyBuffer[i] = reply[at + FIELD.localAddress + skipped + i]!;
+    keyBuffer[length + i] = reply[at + FIELD.remoteAddress + skipped + i]!;
+  }
+  for (let i = 0; i < 4; i++) keyBuffer[2 * length + i] = reply[at + FIELD.localPort + i]!;
+  return keyBuffer.toString('latin1', 0, 2 * length + 4);
 }
 
 export function isIpv4Mapped(reply: Buffer, at: number): boolean {

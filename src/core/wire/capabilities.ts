@@ -9,6 +9,7 @@ import { PART_KIND, type HeartbeatPart } from './part.js';
 const HANDS_OVER = 1;
 const OBEYS_LOCKS = 2;
 const AWAITS_RESTARTS = 4;
+const TAKES_CONNECTION_LISTS = 8;
 const KNOWS_RELAYS = 16;
 const KERNEL_REFUSES_RELAYS = 32;
 
@@ -22,6 +23,8 @@ export interface NodeCapabilities {
   obeysLocks: boolean;
   /** Whether the node, as coordinator, waits for a node that has announced a restart (rule U2). */
   awaitsRestarts: boolean;
+  /** Whether the node accepts lists of TCP connections on the heartbeat port. */
+  takesConnectionLists: boolean;
   /** Whether the node's daemon supports relayed moves (rules M1 to M7). */
   knowsRelays: boolean;
   /** Whether the node has found that its kernel lacks a feature that relayed moves need. */
@@ -33,6 +36,7 @@ export const NO_CAPABILITIES: NodeCapabilities = {
   handsOver: false,
   obeysLocks: false,
   awaitsRestarts: false,
+  takesConnectionLists: false,
   knowsRelays: false,
   kernelRefusesRelays: false,
   version: '0.1.0',
@@ -44,7 +48,12 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
   const relays = KNOWS_RELAYS | (kernelRefusesRelays ? KERNEL_REFUSES_RELAYS : 0);
   return {
     kind: PART_KIND.abilities,
-    bytes: Uint8Array.of(HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | relays, major, minor, patch),
+    bytes: Uint8Array.of(
+      HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | relays,
+      major,
+      minor,
+      patch,
+    ),
   };
 }
 
@@ -56,6 +65,7 @@ export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabil
     handsOver: (flags & HANDS_OVER) !== 0,
     obeysLocks: (flags & OBEYS_LOCKS) !== 0,
     awaitsRestarts: (flags & AWAITS_RESTARTS) !== 0,
+    takesConnectionLists: (flags & TAKES_CONNECTION_LISTS) !== 0,
     knowsRelays: (flags & KNOWS_RELAYS) !== 0,
     kernelRefusesRelays: (flags & KERNEL_REFUSES_RELAYS) !== 0,
     version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,

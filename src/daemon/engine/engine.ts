@@ -28,6 +28,8 @@ import { startSystemdWatchdog } from '../startup/systemd-notify.js';
 import { suppressActionsInShadowMode, type ReplyToSuppressedAction } from './shadow.js';
 import { ResultBatcher } from '../../../drivers/agent/result-batcher.js';
 import { batchIntervalMs } from '../../core/batching.js';
+import { ConnectionResets } from '../connections/connection-resets.js';
+import { isListDatagram } from '../connections/list-datagram.js';
 
 class Engine {
   readonly #settings: EngineSettings;
@@ -36,6 +38,8 @@ class Engine {
   readonly #node: Node;
   /** Records whether each package is being served. It is null in shadow mode, in which baton only observes. */
   readonly #watch: PackageAvailabilityLogger | null;
+  /** Resets the TCP connections of packages that have moved. It is null in shadow mode. */
+  readonly #resets: ConnectionResets | null;
   #journal: JournalEntry[] = [];
   #agentExited: (input: AgentChannelInput) => void = () => undefined;
   #arbiterAnswered: (input: ArbiterInput) => void = () => undefined;
@@ -84,6 +88,14 @@ class Engine {
     const { seal, cipher } = this.#calls.whileRecording(this.#keyring, () => this.#recording);
     this.#node = new Node({ cluster, file, version, node, incarnation, seed, seal, cipher, keys }, this.#startedAt);
     this.#watch = settings.shadow ? null : new PackageAvailabilityLogger(this.#node);
+    this.#resets = settings.shadow
+      ? null
+      : new ConnectionResets(this.#node, {
+          cipher: this.#keyring.cipher,
+          send: (datagrams) => this.#driver.sendDatagrams(datagrams),
+          log: (entry) => say({ say: 'journal', entries: [entry] }),
+          note,
+        });
   }
 
   #viewFor(cluster: Cluster): NodeConfigView {
@@ -136,7 +148,7 @@ class Engine {
     switch (message.ask) {
       case 'status': {
         const status = this.#node.status(this.#driver.now());
-        const dropped = { ...status.dropped, ...this.#driver.dropped() };
+        const dropped = { ...status.dropped, ...this.#driver.dropped(), ...this.#resets?.dropped };
         this.#sendToMain({
           say: 'status',
           id: message.id,
@@ -179,6 +191,9 @@ class Engine {
   }
 
   #handleInput(input: Input): void {
+    // Connection lists share the heartbeat port, but reach neither the state machine nor the flight recorder.
+    if (input.kind === 'datagram-received' && isListDatagram(input.bytes))
+      return this.#resets?.receive(input.from, input.bytes);
     this.#inputs++;
     const now = this.#driver.now();
     this.#perform(now, input, this.#node.step(now, input));
@@ -203,6 +218,7 @@ class Engine {
       });
     }
     if (this.#watch) this.#journal.push(...this.#watch.observeStep(now, input, actions));
+    this.#resets?.observeStep(now, actions);
     if (this.#journal.length > 0) this.#sendToMain({ say: 'journal', entries: this.#journal.splice(0) });
     for (const { input: answer, afterMs } of answers) setTimeout(() => this.#handleInput(answer), afterMs);
   }
@@ -225,9 +241,16 @@ class Engine {
         this.#sendToMain({ say: 'file', action });
         break;
       case 'exit':
-        void this.#driver.close().then(() => this.#sendToMain({ say: 'exit', code: action.code }));
+        void this.#exit(action.code);
         break;
     }
+  }
+
+  async #exit(code: number): Promise<void> {
+    this.#driver.stopInputs();
+    await this.#resets?.finish();
+    await this.#driver.close();
+    this.#sendToMain({ say: 'exit', code });
   }
 
   #fail(text: string): void {

@@ -91,6 +91,12 @@ const ADDRESSES: Sentences = {
     `Announced ${address} on ${nic} by ${address.includes(':') ? 'neighbor advertisement' : 'gratuitous ARP'}${because}`,
   'announce-confirmed': ({ name, node }) =>
     `Another node confirmed that the virtual IPs of package ${name} now lead to ${node}`,
+  'connections-reset': ({ name, cause, fact }) => {
+    const connections = `${fact('count')} TCP connection${fact('count') === '1' ? '' : 's'}`;
+    return cause === 'takeover'
+      ? `Prompted the clients of package ${name} to reset ${connections} from before the takeover`
+      : `Closed ${connections} that package ${name} left behind when it moved to another node`;
+  },
   'address-conflict': ({ address, nic, fact }) =>
     `A host outside the cluster (MAC address ${fact('mac')}) is also using ${address}, as seen on ${nic}`,
   rival: ({ address, peer }) => `Node ${peer} is also answering for virtual IP ${address}`,

@@ -5,7 +5,7 @@ import { PART_KIND } from '../../../src/core/wire/part.js';
 const said = (...bytes: number[]) => decodeCapabilities([{ kind: PART_KIND.abilities, bytes: Uint8Array.from(bytes) }]);
 
 it("a node's capabilities and version are encoded to the expected bytes and decoded back", () => {
-  expect(encodeCapabilities('1.2.3-rc.1')).toEqual({ kind: 24, bytes: Uint8Array.of(23, 1, 2, 3) });
+  expect(encodeCapabilities('1.2.3-rc.1')).toEqual({ kind: 24, bytes: Uint8Array.of(31, 1, 2, 3) });
   expect(said(7, 1, 2, 3)).toMatchObject({ handsOver: true, obeysLocks: true, awaitsRestarts: true, version: '1.2.3' });
 });
 
@@ -14,6 +14,11 @@ it('a node reports that it supports relayed moves, and whether its kernel has re
   expect(decoded(false)).toMatchObject({ knowsRelays: true, kernelRefusesRelays: false });
   expect(decoded(true)).toMatchObject({ knowsRelays: true, kernelRefusesRelays: true });
   expect(said(7, 0, 2, 0).knowsRelays).toBe(false);
+});
+
+it('a node reports that it accepts connection lists, which 0.2.0 does not', () => {
+  expect(decodeCapabilities([encodeCapabilities('0.3.0')]).takesConnectionLists).toBe(true);
+  expect(said(7, 0, 2, 0).takesConnectionLists).toBe(false);
 });
 
 it('a peer that sends no version is assumed to be 0.1.0, and unknown flags and bytes from later versions are ignored', () => {

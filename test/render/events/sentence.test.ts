@@ -26,6 +26,14 @@ test.each<[LoggedEvent, string]>([
     },
     'Health check tcp 80 of package web is failing on beta: refused',
   ],
+  [
+    { event: 'connections-reset', package: 'db', cause: 'takeover', evidence: { count: 201 } },
+    'Prompted the clients of package db to reset 201 TCP connections from before the takeover',
+  ],
+  [
+    { event: 'connections-reset', package: 'db', cause: 'placed-elsewhere', evidence: { count: 1 } },
+    'Closed 1 TCP connection that package db left behind when it moved to another node',
+  ],
   [{ event: 'node-started', cause: 'started' }, 'batond started on this node'],
 ])('the event %j is rendered as a readable sentence', (entry, sentence) => expect(eventSentence(entry)).toBe(sentence));
 

@@ -1,0 +1,184 @@
+/**
+ * Resets the TCP connections of packages that have moved, so that blocked clients reconnect at once and the old node's
+ * servers release their locks. It runs in the engine thread, and reads the state machine without influencing it.
+ *
+ *   active node    ListPublisher ──┐                     ┌─▶ ReceivedLists ──takeover──▶ Tickler      new node
+ *   old node       StaleSockets ───┴──▶ ListTransport ───┘
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ConnectionKey } from '../../../drivers/linux/connection-key.js';
+import { isConnectionTrackingStrict, sendTickles } from '../../../drivers/linux/tickle.js';
+import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import type { Action } from '../../core/action.js';
+import type { Ms } from '../../core/input.js';
+import type { ClusterState } from '../../core/membership/cluster-state.js';
+import type { Node } from '../../core/node.js';
+import type { JournalEntry } from '../../core/status.js';
+import { mayTickle, mustShareList, peerThatRuns, resetPackages, type ResetPackage } from './duties.js';
+import type { ListPage } from './list-datagram.js';
+import { ListPublisher } from './list-publisher.js';
+import { ListTransport, type ListTransportOptions } from './list-transport.js';
+import { ReceivedLists } from './received-lists.js';
+import { StaleSockets } from './stale-sockets.js';
+import { Tickler } from './tickler.js';
+
+/** The packages are reviewed this often, and also after any event that concerns them. */
+const REVIEW_INTERVAL_MS: Ms = 250;
+/** Older lists are kept this long after another node has taken over, in case it fails before it has tickled them. */
+const OBSOLETE_AFTER_MS: Ms = 3000;
+/** How long an exiting daemon waits for its final lists to be sent and its stale sockets to be destroyed. */
+const FINISH_WITHIN_MS: Ms = 500;
+
+export interface ConnectionResetsOptions extends Omit<ListTransportOptions, 'drop'> {
+  /** Adds an entry to the event log. */
+  log: (entry: JournalEntry) => void;
+  /** Writes a line to the daemon's log. */
+  note: (text: string) => void;
+}
+
+const concernsPackages = (action: Action): boolean =>
+  action.kind === 'journal' && (action.entry.event === 'package' || action.entry.event === 'announced');
+
+export class ConnectionResets {
+  /** The number of datagrams and connections that were dropped or left out, by reason. */
+  readonly dropped: Record<string, number> = {};
+  readonly #node: Node;
+  readonly #options: ConnectionResetsOptions;
+  readonly #lists = new ReceivedLists();
+  readonly #transport: ListTransport;
+  readonly #publisher: ListPublisher;
+  readonly #stale: StaleSockets;
+  readonly #tickler: Tickler;
+  /** For each package with lists, the peer that runs it, and since when. */
+  #runners = new Map<string, { node: string; since: Ms }>();
+  readonly #notes = new Set<string>();
+  #document: ClusterState | null = null;
+  #reviewAt: Ms = 0;
+  #isReviewScheduled = false;
+  #ownPages = 0;
+  #isSendingFinalList = false;
+  #isClosed = false;
+
+  constructor(node: Node, options: ConnectionResetsOptions) {
+    this.#node = node;
+    this.#options = options;
+    const drop = (reason: string): void => this.#drop(reason);
+    this.#transport = new ListTransport(node, { ...options, drop });
+    this.#publisher = new ListPublisher(this.#transport, { drop, fail: (error) => this.#noteFailure('list', error) });
+    this.#stale = new StaleSockets(node, {
+      send: (pages) => {
+        this.#isSendingFinalList = true;
+        if (!this.#isClosed) this.#transport.send(pages);
+      },
+      keep: (pages) => pages.forEach((page) => this.#store(node.options.node, page(), ++this.#ownPages)),
+      report: (name, count) => this.#log(name, 'placed-elsewhere', count),
+      fail: (what, error) => this.#noteFailure(what, error),
+      done: () => this.#review(monotonicMs()),
+    });
+    this.#tickler = new Tickler(this.#lists, {
+      now: monotonicMs,
+      epochOf: (name) => JSON.stringify(node.state.jobs[name]?.epoch),
+      tickle: (keys) => this.#tickle(keys),
+      report: (name, count) => this.#log(name, 'takeover', count),
+    });
+  }
+
+  /** Must be called after each step of the state machine. */
+  observeStep(now: Ms, actions: readonly Action[]): void {
+    const { document } = this.#node.state.membership.record;
+    if (document !== this.#document || (actions.length > 0 && actions.some(concernsPackages))) this.#reviewSoon();
+    else if (now >= this.#reviewAt) this.#review(now);
+    this.#document = document;
+  }
+
+  /** Handles a datagram for which `isListDatagram` is true. */
+  receive(from: string, bytes: Uint8Array): void {
+    const received = this.#transport.receive(from, bytes);
+    if (received === null) return;
+    const { source, page, order } = received;
+    if (!resetPackages(this.#node.cluster).has(page.package)) return this.#drop('connections-unknown-package');
+    this.#store(source, page, order);
+    if (this.#node.state.jobs[page.package]?.state === 'running') this.#reviewSoon();
+  }
+
+  /** Completes the work for packages that this node has just given up, and then stops. */
+  async finish(): Promise<void> {
+    const deadline = monotonicMs() + FINISH_WITHIN_MS;
+    this.#stale.update(resetPackages(this.#node.cluster).values());
+    const isBusy = (): boolean => !this.#stale.isIdle || (this.#isSendingFinalList && !this.#transport.isIdle);
+    while (isBusy() && monotonicMs() < deadline) await sleep(2);
+    this.#isClosed = true;
+    this.#tickler.update([]);
+    this.#transport.close();
+  }
+
+  /** The timer lets the step's own frames leave first, and makes one review serve many steps. */
+  #reviewSoon(): void {
+    if (this.#isReviewScheduled) return;
+    this.#isReviewScheduled = true;
+    setTimeout(() => {
+      this.#isReviewScheduled = false;
+      this.#review(monotonicMs());
+    }, 0);
+  }
+
+  #review(now: Ms): void {
+    this.#reviewAt = now + REVIEW_INTERVAL_MS;
+    if (this.#isClosed) return;
+    if (this.#transport.isIdle) this.#isSendingFinalList = false;
+    const { cluster, state } = this.#node;
+    const packages = resetPackages(cluster);
+    this.#discardObsoleteLists(now, packages);
+    this.#tickler.update(
+      this.#lists
+        .packages()
+        .map((name) => packages.get(name)!)
+        .filter((one) => mayTickle(state, one)),
+    );
+    this.#stale.update(packages.values());
+    const shared: ResetPackage[] = [];
+    for (const one of packages.values()) if (one.nodes.length > 1 && mustShareList(state, one.name)) shared.push(one);
+    this.#publisher.update(now, shared);
+  }
+
+  #discardObsoleteLists(now: Ms, packages: ReadonlyMap<string, ResetPackage>): void {
+    const before = this.#runners;
+    this.#runners = new Map();
+    for (const name of this.#lists.packages()) {
+      if (!packages.has(name)) this.#lists.discard(name);
+      const node = peerThatRuns(this.#node.state, name);
+      if (node === undefined) continue;
+      const runner = before.get(name)?.node === node ? before.get(name)! : { node, since: now };
+      this.#runners.set(name, runner);
+      if (now - runner.since >= OBSOLETE_AFTER_MS) this.#lists.discard(name, ({ source }) => source !== node);
+    }
+  }
+
+  #store(source: string, page: ListPage, order: number): void {
+    if (!this.#lists.store(source, page, order)) this.#drop('connections-no-room');
+  }
+
+  #tickle(keys: readonly ConnectionKey[]): void {
+    const unsent = sendTickles(keys, isConnectionTrackingStrict());
+    if (unsent.length > 0) this.#drop('connections-tickle-unsent', unsent.length);
+  }
+
+  #log(name: string, cause: 'takeover' | 'placed-elsewhere', count: number): void {
+    this.#options.log({ at: monotonicMs(), event: 'connections-reset', package: name, cause, evidence: { count } });
+  }
+
+  /** Logs each kind of failure once, because it usually means that the kernel lacks a feature. */
+  #noteFailure(what: 'list' | 'destroy', error: unknown): void {
+    const reason = error instanceof Error ? error.message : String(error);
+    const text =
+      what === 'list'
+        ? `cannot list TCP connections, so their clients will not be reset after a failover: ${reason}`
+        : `cannot destroy the stale TCP sockets of a package that has moved: ${reason}`;
+    if (!this.#notes.has(text)) this.#options.note(text);
+    this.#notes.add(text);
+  }
+
+  #drop(reason: string, count = 1): void {
+    this.dropped[reason] = (this.dropped[reason] ?? 0) + count;
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Decides what this node must do about a package's TCP connections. The decisions depend only on the current state, not
+ * on the events that led to it, so they also hold after a hang, a partition or a restart of the daemon.
+ */
+import { addressKeyOf } from '../../../drivers/linux/connection-key.js';
+import type { Cluster } from '../../config/cluster.js';
+import { memoizeByObject } from '../../core/computed-once.js';
+import { compareVersions, type Placement } from '../../core/membership/cluster-state.js';
+import type { NodeState } from '../../core/node.js';
+import { burstKey } from '../../core/takeover/announce/burst-order.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+
+/** A package whose connections are reset when it moves. */
+export interface ResetPackage {
+  name: string;
+  nodes: readonly string[];
+  addresses: string[];
+  /** The addresses in the form that they have in a `ConnectionKey`. */
+  addressKeys: ReadonlySet<string>;
+  burstKeys: string[];
+}
+
+/** Returns the packages that have virtual IPs and have not turned `resetConnections` off, by name. */
+export const resetPackages = memoizeByObject((cluster: Cluster): ReadonlyMap<string, ResetPackage> => {
+  const packages = new Map<string, ResetPackage>();
+  for (const { name, nodes, resetConnections } of cluster.packages) {
+    const floating = floatingAddressesOfPackage(cluster, name);
+    if (resetConnections === false || floating.length === 0) continue;
+    const addresses = floating.map(({ prefix }) => prefix.address);
+    const burstKeys = floating.map(({ net, prefix }) => burstKey(net, prefix.address));
+    packages.set(name, { name, nodes, addresses, addressKeys: new Set(addresses.map(addressKeyOf)), burstKeys });
+  }
+  return packages;
+});
+
+function placementOf({ membership }: NodeState, name: string): Placement | undefined {
+  return membership.record.document?.placements[name];
+}
+
+/** Returns whether clients can reach the package's sockets on this node, so that its list must be kept current. */
+export function mustShareList(state: NodeState, name: string): boolean {
+  const job = state.jobs[name];
+  if (job === undefined || !job.held) return false;
+  if (job.state === 'starting' || job.state === 'running') return true;
+  return job.state === 'halting' && (job.draining === 'answering' || job.relay === 'outgoing');
+}
+
+/** Returns whether the package has stopped here and its addresses are gone. A lease that has only lapsed does not count. */
+export function hasReleasedAddresses(state: NodeState, name: string): boolean {
+  const job = state.jobs[name];
+  return (job?.state === 'halting' || job?.state === 'halted') && (!job.held || job.isUnreachable === true);
+}
+
+/** Returns whether nothing of the package is left here, and the cluster has committed its placement on another node. */
+export function mustDestroySockets(state: NodeState, self: string, name: string): boolean {
+  const placement = placementOf(state, name);
+  if (state.jobs[name]?.held !== false || !placement?.node || placement.node === self) return false;
+  const { lease, record } = state.membership;
+  return lease.term === record.document!.version.term && compareVersions(placement.epoch, lease.committed) <= 0;
+}
+
+/** Returns whether the clients' answers to a tickle would reach this node, and no other node still serves them. */
+export function mayTickle(state: NodeState, { name, burstKeys }: ResetPackage): boolean {
+  const job = state.jobs[name];
+  if (job?.state !== 'running' || job.isUntold) return false;
+  // The source node of a relayed move still finishes its replies, or drains its connections.
+  if (placementOf(state, name)?.giver?.relay !== undefined) return false;
+  const { bursts } = state.takeover.announcer;
+  // Announcements with another cause repeat what the clients already know.
+  return burstKeys.every((key) => bursts[key]?.round !== 0 || bursts[key].cause !== 'takeover');
+}
+
+/** Returns the peer that has completed its takeover of the package, which makes the lists of other nodes obsolete. */
+export function peerThatRuns(state: NodeState, name: string): string | undefined {
+  const { node = null, giver } = placementOf(state, name) ?? {};
+  const peer = node === null || giver !== undefined ? undefined : state.membership.peers[node];
+  return peer?.health === 'alive' && peer.standing?.jobs[name]?.state === 'running' ? node! : undefined;
+}

@@ -1,0 +1,153 @@
+/**
+ * Tickles the connections in the lists of packages that this node has taken over. Each page is tickled in several
+ * rounds, and a page that arrives late gets its own rounds.
+ */
+import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
+import type { Ms } from '../../core/input.js';
+import type { ResetPackage } from './duties.js';
+import { decodeEntries } from './list-datagram.js';
+import type { ReceivedLists, StoredPage } from './received-lists.js';
+
+/** The pause before each repetition. Linux answers at most one such segment per connection in 500 ms. */
+const REPEAT_PAUSES_MS: readonly Ms[] = [600, 1500, 4000];
+/** This many connections are tickled at once, with a pause after them in which the engine does its other work. */
+const CONNECTIONS_AT_ONCE = 32;
+const SLICE_PAUSE_MS: Ms = 2;
+/** For this long after the last round, a late list of the same takeover does not tickle the same connections again. */
+const REMEMBER_FOR_MS: Ms = 60_000;
+
+export interface TicklerOptions {
+  now: () => Ms;
+  /** Returns a value that identifies the package's current placement on this node. */
+  epochOf: (name: string) => string;
+  /** Sends the segments for some connections. */
+  tickle: (keys: readonly ConnectionKey[]) => void;
+  /** Reports how many connections of a package have been tickled since the last report. */
+  report: (name: string, count: number) => void;
+}
+
+interface Takeover {
+  one: ResetPackage;
+  epoch: string;
+  pages: WeakSet<StoredPage>;
+  /** The connections that have been tickled, which keeps overlapping lists from doubling the work and the count. */
+  tickled: Set<ConnectionKey>;
+  reported: number;
+  /** The number of this takeover's slices in the queues. */
+  slices: number;
+}
+
+interface Slice {
+  takeover: Takeover;
+  /** A page is decoded only when its turn comes. */
+  keys: ConnectionKey[] | StoredPage;
+  dueAt: Ms;
+}
+
+export class Tickler {
+  readonly #lists: ReceivedLists;
+  readonly #options: TicklerOptions;
+  readonly #takeovers = new Map<string, Takeover>();
+  readonly #ended = new Map<string, Takeover>();
+  /** The slices that wait for each round, in the order in which they are due. */
+  readonly #rounds: Slice[][] = [[], ...REPEAT_PAUSES_MS.map(() => [])];
+  #timer: NodeJS.Timeout | undefined;
+  #restUntil: Ms = 0;
+
+  constructor(lists: ReceivedLists, options: TicklerOptions) {
+    this.#lists = lists;
+    this.#options = options;
+  }
+
+  /**
+   * Sets the packages that may be tickled now, and queues their new pages. The rounds of any other package stop. Its
+   * lists are kept for another attempt only if the second round had not begun.
+   */
+  update(packages: readonly ResetPackage[]): void {
+    if (packages.length === 0 && this.#takeovers.size === 0) return;
+    const names = new Set(packages.map(({ name }) => name));
+    for (const [name, takeover] of this.#takeovers) {
+      if (names.has(name)) continue;
+      if (takeover.reported > 0) this.#end(takeover);
+      else this.#report(takeover);
+      this.#takeovers.delete(name);
+    }
+    for (const one of packages) {
+      const takeover = this.#takeovers.get(one.name) ?? this.#begin(one);
+      for (const page of this.#lists.pagesOf(one.name)) {
+        if (!takeover.pages.has(page)) this.#enqueue(0, { takeover, keys: page, dueAt: 0 });
+        takeover.pages.add(page);
+      }
+    }
+    this.#schedule();
+  }
+
+  #begin(one: ResetPackage): Takeover {
+    const epoch = this.#options.epochOf(one.name);
+    const ended = this.#ended.get(one.name);
+    const tickled = ended?.epoch === epoch ? ended.tickled : new Set<ConnectionKey>();
+    const takeover = { one, epoch, pages: new WeakSet(), tickled, reported: tickled.size, slices: 0 };
+    this.#takeovers.set(one.name, takeover);
+    return takeover;
+  }
+
+  #enqueue(round: number, slice: Slice): void {
+    this.#rounds[round]!.push(slice);
+    slice.takeover.slices++;
+  }
+
+  #schedule(): void {
+    clearTimeout(this.#timer);
+    const dueAt = Math.max(this.#restUntil, Math.min(...this.#rounds.map(([first]) => first?.dueAt ?? Infinity)));
+    if (dueAt < Infinity) this.#timer = setTimeout(() => this.#run(), Math.max(0, dueAt - this.#options.now())).unref();
+  }
+
+  #run(): void {
+    const now = this.#options.now();
+    let work = 0;
+    for (const [round, queue] of this.#rounds.entries())
+      while (work < CONNECTIONS_AT_ONCE && queue.length > 0 && queue[0]!.dueAt <= now)
+        work += 1 + this.#runSlice(now, round, queue.shift()!);
+    this.#restUntil = this.#options.now() + SLICE_PAUSE_MS;
+    this.#schedule();
+  }
+
+  /** Returns the number of connections that were tickled. */
+  #runSlice(now: Ms, round: number, { takeover, keys }: Slice): number {
+    const { one, tickled } = takeover;
+    if (this.#takeovers.get(one.name) !== takeover) return 0;
+    const all = Array.isArray(keys) ? keys : decodeEntries(keys.entries);
+    const due = round > 0 ? all : all.filter((key) => !tickled.has(key) && one.addressKeys.has(localAddressKey(key)));
+    const rest = due.splice(CONNECTIONS_AT_ONCE);
+    if (rest.length > 0) {
+      this.#rounds[0]!.unshift({ takeover, keys: rest, dueAt: 0 });
+      takeover.slices++;
+    }
+    // The report waits for the second round, so that it includes the final list of a planned move.
+    if (round === 1 && this.#rounds[0]!.length === 0) this.#report(takeover);
+    if (due.length > 0) {
+      for (const key of due) tickled.add(key);
+      this.#options.tickle(due);
+      const pauseMs = REPEAT_PAUSES_MS[round];
+      if (pauseMs !== undefined) this.#enqueue(round + 1, { takeover, keys: due, dueAt: now + pauseMs });
+    }
+    if (--takeover.slices === 0) this.#end(takeover);
+    return due.length;
+  }
+
+  #end(takeover: Takeover): void {
+    const { name } = takeover.one;
+    this.#report(takeover);
+    this.#takeovers.delete(name);
+    this.#ended.set(name, takeover);
+    setTimeout(() => this.#ended.get(name) === takeover && this.#ended.delete(name), REMEMBER_FOR_MS).unref();
+    // A page that has arrived since the last update still needs its rounds.
+    if (this.#lists.pagesOf(name).every((page) => takeover.pages.has(page))) this.#lists.discard(name);
+  }
+
+  #report(takeover: Takeover): void {
+    const count = takeover.tickled.size - takeover.reported;
+    takeover.reported = takeover.tickled.size;
+    if (count > 0) this.#options.report(takeover.one.name, count);
+  }
+}

@@ -1,0 +1,62 @@
+import { expect, it } from 'vitest';
+import type { NodeState } from '../../../src/core/node.js';
+import type { LocalPackageState } from '../../../src/core/world.js';
+import {
+  hasReleasedAddresses,
+  mayTickle,
+  mustDestroySockets,
+  mustShareList,
+  type ResetPackage,
+} from '../../../src/daemon/connections/duties.js';
+
+const BURST = 'public 10.77.0.100';
+const WEB: ResetPackage = { name: 'web', nodes: [], addresses: [], addressKeys: new Set(), burstKeys: [BURST] };
+const version = (revision: number) => ({ term: 1, revision });
+const HALTED = { state: 'halted', held: false } as const;
+const RUNNING = { state: 'running', held: true } as const;
+const HALTING = { state: 'halting', held: true } as const;
+
+/** Returns what alpha does. Revision 5 of the cluster state is committed. */
+function duties(job: Partial<LocalPackageState>, placement: object, burst?: object): string {
+  const document = { version: version(6), placements: { web: { epoch: version(5), state: 'run', ...placement } } };
+  const state = {
+    jobs: { web: job },
+    membership: { record: { document }, lease: { term: 1, committed: version(5) } },
+    takeover: { announcer: { bursts: { [BURST]: burst } } },
+  } as unknown as NodeState;
+  return [
+    mustShareList(state, 'web') && 'share',
+    mayTickle(state, WEB) && 'tickle',
+    hasReleasedAddresses(state, 'web') && 'final',
+    mustDestroySockets(state, 'alpha', 'web') && 'destroy',
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+it.each<[string, string, Partial<LocalPackageState>, object, object?]>([
+  ['runs the package', 'share tickle', RUNNING, { node: 'alpha' }],
+  ['is starting it', 'share', { state: 'starting', held: true }, { node: 'alpha' }],
+  ['has not announced it yet', 'share', RUNNING, { node: 'alpha' }, { round: 0, cause: 'takeover' }],
+  ['has announced it once', 'share tickle', RUNNING, { node: 'alpha' }, { round: 1, cause: 'takeover' }],
+  ['announced it on a dead interface', 'share', { ...RUNNING, isUntold: true }, { node: 'alpha' }],
+  ['receives it in a prepared move', 'share tickle', RUNNING, { node: 'alpha', giver: { node: 'beta' } }],
+  ['receives it in a relayed move', 'share', RUNNING, { node: 'alpha', giver: { node: 'beta', relay: 'run' } }],
+  [
+    'is draining it',
+    'share',
+    { ...HALTING, relay: 'outgoing' },
+    { node: 'beta', giver: { node: 'alpha', relay: 'run' } },
+  ],
+  ['is releasing it', '', HALTING, { node: 'beta', giver: { node: 'alpha' } }],
+  ['stops programs behind its addresses', 'share', { ...HALTING, draining: 'answering' }, { node: 'alpha' }],
+  ['has only programs left', 'final', { ...HALTING, isUnreachable: true }, { node: 'beta' }],
+  ['has lost its lease', '', { state: 'suspended', held: false }, { node: 'alpha' }],
+  ['has yet to adopt it', '', { state: 'halted', held: true }, { node: 'alpha' }],
+  ['has stopped it on an order', 'final', HALTED, { node: 'alpha', state: 'halt' }],
+  ['sees it placed nowhere', 'final', HALTED, { node: null }],
+  ['sees an uncommitted placement elsewhere', 'final', HALTED, { node: 'beta', epoch: version(6) }],
+  ['sees it placed elsewhere', 'final destroy', HALTED, { node: 'beta' }],
+])('a node that %s has the duties "%s"', (_, expected, job, placement, burst = undefined) => {
+  expect(duties(job, placement, burst)).toBe(expected);
+});
