@@ -64,20 +64,22 @@ export function advanceRelays(context: TakeoverContext): void {
     delete state.relays;
 }
 
-/** Forgets the moves whose source node has left the placement. */
+/** Notices the end of each drain, and forgets the moves whose source node has left the placement. */
 function endIncomingRelays(context: TakeoverContext, relays: RelayState): void {
   const placements = context.servingPermission.document?.placements ?? {};
-  for (const [name, { epoch, drainMs }] of Object.entries(relays.incoming)) {
+  for (const [name, relay] of Object.entries(relays.incoming)) {
     const placement = placements[name];
-    if (placement?.giver !== undefined && compareVersions(placement.epoch, epoch) === 0) continue;
-    delete relays.incoming[name];
-    if (drainMs !== undefined && context.world.jobs[name]!.state === 'running') announceAfterDrain(context, name);
+    const isOver = placement?.giver === undefined || compareVersions(placement.epoch, relay.epoch) !== 0;
+    if (isOver) delete relays.incoming[name];
+    if (relay.drainMs === undefined || !(isOver || relay.peerStep === 'released')) continue;
+    delete relay.drainMs;
+    if (context.world.jobs[name]!.state === 'running') announceAfterDrain(context, name);
   }
 }
 
 /**
- * Announces the addresses again, because a client that still sends to the source node has lost its forwarding. The
- * source node's IPv6 neighbor solicitations can also have pointed a client back there.
+ * Announces the addresses again, because the source node will soon stop forwarding, and its IPv6 neighbor
+ * solicitations may have pointed a client back to it.
  */
 function announceAfterDrain(context: TakeoverContext, name: string): void {
   const { world, state, now } = context;

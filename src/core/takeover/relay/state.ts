@@ -10,6 +10,7 @@ interface Relay {
   peer: string;
   /** The MAC address that the other node has reported for each network. */
   peerMacs: Record<string, string>;
+  /** The time limit of the drain. It is absent without a drain, and on the destination node once the drain is over. */
   drainMs?: Ms;
   /** Set if the kernel has refused a write that contained this relay's rules. */
   isRefused?: true;
