@@ -7,7 +7,11 @@
  */
 const { once } = require('node:events');
 const { connect, createServer } = require('node:net');
+const { setPriority } = require('node:os');
 const { setInterval, setTimeout } = require('node:timers');
+
+// A stack trace for each reset would take longer than the reset itself.
+Error.stackTraceLimit = 0;
 
 const sockets = [];
 
@@ -27,7 +31,8 @@ async function read(host, port, count, replacedPerSecond) {
   const open = () => once(sockets[sockets.push(watch(connect(port, host))) - 1], 'connect');
   while (sockets.length < count) await Promise.all(Array.from({ length: Math.min(100, count - sockets.length) }, open));
   console.log('ready');
-  if (replacedPerSecond === 0) return;
+  // The times must show when the resets arrive, not when a busy machine lets this process run.
+  if (replacedPerSecond === 0) return setPriority(-20);
   setInterval(() => {
     for (let i = 0; i < replacedPerSecond / 10; i++) {
       sockets.splice(Math.floor(Math.random() * (count / 2)), 1)[0].resetAndDestroy();
