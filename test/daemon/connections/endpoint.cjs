@@ -8,7 +8,7 @@
 const { once } = require('node:events');
 const { connect, createServer } = require('node:net');
 const { setPriority } = require('node:os');
-const { setInterval, setTimeout } = require('node:timers');
+const { setInterval } = require('node:timers');
 
 // A stack trace for each reset would take longer than the reset itself.
 Error.stackTraceLimit = 0;
