@@ -3,6 +3,7 @@ import type { Cluster } from '../../config/cluster.js';
 import type { RecordedInput } from '../../core/recording.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
 import type { Ms } from '../../core/input.js';
+import type { GateRelay } from '../../core/relay.js';
 import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { allInvariants, type InvariantOptions } from '../invariant/all.js';
@@ -62,7 +63,20 @@ export class RecordedClusterView implements ClusterViewForInvariants {
   }
 
   answering(address: string): readonly string[] {
-    return this.nodes.filter((name) => this.host(name).has(address) && this.host(name).lets(address));
+    return this.nodes.filter(
+      (name) => this.host(name).has(address) && (this.host(name).lets(address) || this.#isOpened(name, address)),
+    );
+  }
+
+  /**
+   * Returns whether a relay has opened the node's gate for the address. A recording does not show the frame that does
+   * so, and it is assumed to arrive as soon as the source node forwards.
+   */
+  #isOpened(node: string, address: string): boolean {
+    const find = (name: string, step: GateRelay['step']): GateRelay | undefined =>
+      this.host(name).relays.find((relay) => relay.step === step && relay.addresses.includes(address));
+    const armed = find(node, 'armed');
+    return armed !== undefined && this.nodes.some((name) => find(name, 'forwarding')?.id === armed.id);
   }
 
   calmSince(): Ms {

@@ -19,9 +19,10 @@ const ask = (at: WhatIfClusterInput, ...faults: string[]) =>
 async function liveSituation(
   existingFaults: readonly string[],
   commands: readonly string[][] = [],
+  noRelays: string[] = [],
 ): Promise<WhatIfClusterInput> {
   const lab = new SimulatorLab({ seed: 7 });
-  await lab.build(buildWhatIfScenario(sampleSituation(), []).scenario);
+  await lab.build(buildWhatIfScenario({ ...sampleSituation(), noRelays }, []).scenario);
   for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
   await lab.runUntil(lab.now() + 5000);
   for (const command of commands) expect(await lab.runCommand('beta', command)).toMatchObject({ code: 0 });
@@ -44,6 +45,14 @@ describe('what-if', () => {
     expect(timeline[0]).toEqual({ at: 0, what: 'fault', text: 'power-off alpha' });
     expect(timeline.some(({ text }) => /placed alpha → beta \(node-lost\)/.test(text))).toBe(true);
   });
+
+  it('what-if predicts a relayed move for an orderly stop, unless the status reports a fallback', async () => {
+    const isRelayed = async (noRelays: string[]): Promise<boolean> => {
+      const { timeline } = await ask(await liveSituation([], [], noRelays), 'stop alpha');
+      return timeline.some(({ text }) => text.includes('relay (switched)'));
+    };
+    expect([await isRelayed([]), await isRelayed(['alpha'])]).toEqual([true, false]);
+  }, 120_000);
 
   it('what-if predicts that a failed health check moves a package, unless it also fails on the other node', async () => {
     const checked = sampleSituation(TWO_SWITCH_CONFIG, [
