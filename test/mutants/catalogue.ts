@@ -6,6 +6,7 @@ import { MEMBERSHIP_MUTANTS } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PACKAGE_MUTANTS } from './package.js';
 import { PROGRAM_MUTANTS } from './programs.js';
+import { RELAY_MUTANTS } from './relay.js';
 import { STORAGE_MUTANTS } from './storage.js';
 import { TAKEOVER_MUTANTS } from './takeover.js';
 
@@ -18,4 +19,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...PROGRAM_MUTANTS,
   ...STORAGE_MUTANTS,
   ...CHANGE_MUTANTS,
+  ...RELAY_MUTANTS,
 ];

@@ -128,7 +128,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S4', 'S9', 'S11'],
     aim: 'proposal-lost',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'answer-counted-on-arrival',
@@ -304,6 +304,6 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S9', 'S11'],
     aim: 'move-countermanded',
-    seed: 17,
+    seed: 20,
   },
 ];

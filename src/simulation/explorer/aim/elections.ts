@@ -11,6 +11,7 @@ import {
   FAULT_DURATION_UNTIL_RECOVERY_MS,
   FAST_ELECTION_TIMING,
   buildSchedule,
+  sometimesWithoutRelays,
   type GeneratedClusterAndSchedule,
 } from './fixture.js';
 
@@ -60,7 +61,7 @@ function votersShrink(random: Random): GeneratedClusterAndSchedule {
  * knowing of the placement.
  */
 function proposalLost(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('proposal-lost', { nodes: 5 });
+  const drawn = buildClusterFromSpec('proposal-lost', sometimesWithoutRelays(random, { nodes: 5 }));
   const deaf = FIRST_INJECTION_MS + random.between(15, 50);
   const rest = ['third', 'fourth', 'fifth'];
   return {

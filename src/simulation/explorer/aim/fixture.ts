@@ -132,6 +132,12 @@ export function buildClusterFromSpec(name: string, fixture: StrategyClusterSpec)
   };
 }
 
+/** Makes the kernels refuse relays in half of the seeds, so that planned moves of addresses are also tested without them. */
+export function sometimesWithoutRelays(random: Random, spec: StrategyClusterSpec): StrategyClusterSpec {
+  if (random.stream('relays').unit() < 0.5) return spec;
+  return { ...spec, topology: { ...spec.topology, noRelays: NODES.slice(0, spec.nodes) } };
+}
+
 function addressText(address: unknown): string {
   return typeof address === 'string' ? address : (address as { address: string }).address;
 }

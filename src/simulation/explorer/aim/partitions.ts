@@ -12,6 +12,7 @@ import {
   LEASE_MS,
   FAULT_DURATION_UNTIL_RECOVERY_MS,
   buildSchedule,
+  sometimesWithoutRelays,
   TWO_PACKAGES,
   ONE_PACKAGE,
   type GeneratedClusterAndSchedule,
@@ -152,7 +153,10 @@ function movesWithStops(random: Random): GeneratedClusterAndSchedule {
  * next coordinator receives conflicting commands while the source's lease is still running.
  */
 function moveCountermanded(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('move-countermanded', { nodes: pick(random, [3, 3, 4]) });
+  const drawn = buildClusterFromSpec(
+    'move-countermanded',
+    sometimesWithoutRelays(random, { nodes: pick(random, [3, 3, 4]) }),
+  );
   const source = pick(random, ['first', 'first', 'second']);
   const asks = ['package-move', 'package-move', 'package-halt', 'package-start'] as const;
   const injections = [
@@ -174,7 +178,10 @@ function moveCountermanded(random: Random): GeneratedClusterAndSchedule {
 
 /** Moves packages by operator command, without any fault. */
 function plainMoves(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('plain-moves', { nodes: 3, packages: TWO_PACKAGES });
+  const drawn = buildClusterFromSpec(
+    'plain-moves',
+    sometimesWithoutRelays(random, { nodes: 3, packages: TWO_PACKAGES }),
+  );
   const to = (): string => pick(random, ['first', 'second', 'third']);
   return {
     drawn,
