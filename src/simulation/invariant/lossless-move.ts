@@ -39,6 +39,9 @@ export class LosslessMoveInvariant implements Invariant {
   /** Maps each address to the time at which the last lost packet was sent to it. */
   readonly #lostAt = new Map<string, Ms>();
 
+  /** The packages that were placed on a node after the last command or configuration change. */
+  readonly #placed = new Set<string>();
+
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
@@ -61,12 +64,14 @@ export class LosslessMoveInvariant implements Invariant {
   }
 
   stepping(_node: string, { kind }: Input): void {
-    if (kind === 'operator-asked' || kind === 'file-taken')
-      for (const move of this.#moves.values()) move.disturbances = null;
+    if (kind !== 'operator-asked' && kind !== 'file-taken') return;
+    this.#placed.clear();
+    for (const move of this.#moves.values()) move.disturbances = null;
   }
 
-  journalled({ event, package: name, from, to }: NodeEvent): void {
+  journalled({ event, package: name = '', from, to }: NodeEvent): void {
     if (event !== 'placed' || from === to) return;
+    if (to !== undefined) this.#placed.add(name);
     for (const move of this.#moves.values()) if (move.package === name) move.disturbances = null;
   }
 
@@ -94,6 +99,7 @@ export class LosslessMoveInvariant implements Invariant {
     const settledMs = SETTLED_TIMEOUTS * facts.cluster.timing.nodeTimeoutMs;
     // A client that missed an announcement during an earlier fault can go on losing packets long after it.
     const isFaultFree =
+      this.#placed.has(one?.name ?? '') &&
       (this.#lostAt.get(address) ?? -Infinity) < facts.now() - 2 * ANSWER_TIMEOUT_MS &&
       this.#lab.faultFreeSince() <= facts.now() - settledMs &&
       this.#lab.activeFaults.every((fault) => fault.fault !== 'stop' || fault.node === (source ?? node));
