@@ -71,7 +71,8 @@ export class LosslessMoveInvariant implements Invariant {
 
   journalled({ event, package: name = '', from, to }: NodeEvent): void {
     if (event !== 'placed' || from === to) return;
-    if (to !== undefined) this.#placed.add(name);
+    if (this.#facts.nodes.some((node) => node === to)) this.#placed.add(name);
+    else this.#placed.delete(name);
     for (const move of this.#moves.values()) if (move.package === name) move.disturbances = null;
   }
 

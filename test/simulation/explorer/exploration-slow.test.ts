@@ -78,3 +78,15 @@ test('a random fault simulation saved as a scenario file reproduces the same tra
     all.split('\n').filter((line) => /^ *-?\d/.test(line) && !line.includes('"fault":"pause"'));
   expect(told(trace)).toEqual(told(text));
 }, 300_000);
+
+test('a fault that waited for a step of a relay is saved at its actual time, together with the connections', async () => {
+  const { story, text } = await exploreSeed(40, 'relayed-moves');
+  expect(text).toContain('"cause":"switched"');
+  const scenario = parseScenario(formatScenarioYaml(toScenario({ ...story, peace: null })), 'seed-40.yaml');
+  const lab = new SimulatorLab({ seed: scenario.world!.seed });
+  let trace = '';
+  lab.destroy = async () => void (trace = lab.trace());
+  await runScenario(scenario, lab);
+  const timed = (all: string): string[] => all.split('\n').filter((line) => /^ *-?\d/.test(line));
+  expect(timed(trace)).toEqual(timed(text));
+}, 300_000);
