@@ -186,6 +186,7 @@ const inUrl = (url: string): string[] => /^(?:\w+:\/\/)?[^:/]*:([^/]+)@/.exec(ur
 const FIND_PASSWORDS: Readonly<Record<Secrecy, (value: never) => string[]>> = {
   public: () => [],
   secret: (secret: string) => [secret],
+  'only-none': (value: string) => (value === 'none' ? [] : [value]),
   community: (community: string) => (community === 'public' ? [] : [community]),
   url: (url: string) => [...new Set([...inUrl(url), ...findUrlTokens(url), ...secretsInUrls(url)])],
   query: findUrlTokens,
