@@ -124,7 +124,7 @@ export class InvalidInputIgnoredInvariant implements Invariant {
     // Skip the check if a timer is due, because the input would then only trigger the overdue work.
     if (why === null || machine.deadline() <= at || !this.#isSampled(node)) return;
     const state = copyOf(machine.state);
-    const twin = new Node(machine.options, at, state);
+    const twin = new Node({ ...machine.options, cluster: machine.cluster }, at, state);
     this.#comparisons.set(node, { twin, at, noise: emptied(input), what: `${why} ${input.kind}` });
   }
 
