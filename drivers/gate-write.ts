@@ -15,7 +15,7 @@ import type { GateRelay } from '../src/core/relay.js';
  */
 const SLACK_MS: Ms = 2;
 /**
- * The shortest lease timeout that is written to nftables. The slowest kernels (HZ 100) would round a shorter one up to
+ * The shortest timeout that is written to nftables. The slowest kernels (HZ 100) would round a shorter one up to
  * this tick length.
  */
 const REMAINDER_MIN_MS: Ms = 10;
@@ -51,7 +51,7 @@ export type GateTransactionResult = 'done' | 'token-over';
 
 export interface GateWriteOptions {
   /**
-   * The lifetime (`renewLateMax`) of the nftables token that each lease write needs. It limits how long after the lease
+   * The longest lifetime (`renewLateMax`) of the nftables token that each lease write needs. It limits how long after the lease
    * check a write can still take effect.
    */
   tokenMs: Ms;
@@ -67,9 +67,12 @@ export interface GateWriteOptions {
  */
 export function* generateGateTransactions(
   order: GateAddressesAndLeaseEnd,
-  { tokenMs, now, newer }: GateWriteOptions,
+  { tokenMs: longestMs, now, newer }: GateWriteOptions,
 ): Generator<GateTransaction, GateOutcome, GateTransactionResult> {
-  while (order.leaseEnd !== null) {
+  // The gate closes one token lifetime before the lease ends, and that time adds to the outage after a hang. A write
+  // usually takes less than a millisecond, so only a retry gets the longest lifetime.
+  const firstMs = Math.min(longestMs, Math.max(Math.ceil(longestMs / 2), REMAINDER_MIN_MS));
+  for (let tokenMs = firstMs; order.leaseEnd !== null; tokenMs = longestMs) {
     yield { do: 'arm', held: order.held, relays: order.relays ?? [], forMs: tokenMs };
     order = newer() ?? order;
     const { held, leaseEnd, relays = [] } = order;
