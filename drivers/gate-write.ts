@@ -55,6 +55,8 @@ export interface GateWriteOptions {
    * check a write can still take effect.
    */
   tokenMs: Ms;
+  /** What the previous attempt has shown. The caller keeps this object from one write to the next. */
+  history: { wasQuick: boolean };
   /** Reads this node's own clock. */
   now: () => Ms;
   /** Returns the addresses and lease end of a newer request, or null if none has arrived since the previous one. */
@@ -67,12 +69,15 @@ export interface GateWriteOptions {
  */
 export function* generateGateTransactions(
   order: GateAddressesAndLeaseEnd,
-  { tokenMs: longestMs, now, newer }: GateWriteOptions,
+  { tokenMs: longestMs, history, now, newer }: GateWriteOptions,
 ): Generator<GateTransaction, GateOutcome, GateTransactionResult> {
   // The gate closes one token lifetime before the lease ends, and that time adds to the outage after a hang. A write
-  // usually takes less than a millisecond, so only a retry gets the longest lifetime.
-  const firstMs = Math.min(longestMs, Math.max(Math.ceil(longestMs / 2), REMAINDER_MIN_MS));
-  for (let tokenMs = firstMs; order.leaseEnd !== null; tokenMs = longestMs) {
+  // usually takes less than a millisecond, so the token is short for as long as the writes are quick.
+  const shortMs = Math.min(longestMs, Math.max(Math.ceil(longestMs / 2), REMAINDER_MIN_MS));
+  while (order.leaseEnd !== null) {
+    const tokenMs = history.wasQuick ? shortMs : longestMs;
+    const begunAt = now();
+    history.wasQuick = false;
     yield { do: 'arm', held: order.held, relays: order.relays ?? [], forMs: tokenMs };
     order = newer() ?? order;
     const { held, leaseEnd, relays = [] } = order;
@@ -80,6 +85,7 @@ export function* generateGateTransactions(
     const forMs = leaseEnd - now() - tokenMs - SLACK_MS;
     if (forMs < REMAINDER_MIN_MS) return { ok: false, why: 'late' };
     if ((yield { do: 'act', held, relays, forMs }) === 'token-over') continue;
+    history.wasQuick = now() - begunAt < shortMs / 2;
     if (now() < leaseEnd) return { ok: true };
     yield { do: 'expire' };
     return { ok: false, why: 'late' };

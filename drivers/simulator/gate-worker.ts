@@ -57,6 +57,7 @@ export class SimulatedGateWorker {
    * The IDs of three lease write requests: the newest, the one being written, and the newest under an earlier
    * configuration.
    */
+  readonly #history = { wasQuick: false };
   #posted = 0;
   #writing = 0;
   #lastIdOfPreviousConfig = 0;
@@ -137,7 +138,7 @@ export class SimulatedGateWorker {
       this.#waiting = null;
       return newest;
     };
-    this.#advanceWrite(generateGateTransactions(action, { tokenMs, now, newer }), (outcome) => {
+    this.#advanceWrite(generateGateTransactions(action, { tokenMs, history: this.#history, now, newer }), (outcome) => {
       written(newest.id, outcome, now() - startedAt);
       this.#next();
     });

@@ -80,6 +80,7 @@ export class GateTableWriter {
   readonly #renewal: LeaseRenewalBatches;
   readonly relays: RelayWriter;
   #renewLateMaxMs: Ms;
+  readonly #history = { wasQuick: false };
   readonly #now: () => Ms;
   readonly #between: NonNullable<GatekeeperOptions['between']>;
   #offerOwner: boolean;
@@ -305,7 +306,12 @@ export class GateTableWriter {
     order: GateAddressesAndLeaseEnd,
     newer: () => GateAddressesAndLeaseEnd | null = () => null,
   ): Promise<GateOutcome> {
-    const write = generateGateTransactions(order, { tokenMs: this.#renewLateMaxMs, now: this.#now, newer });
+    const write = generateGateTransactions(order, {
+      tokenMs: this.#renewLateMaxMs,
+      history: this.#history,
+      now: this.#now,
+      newer,
+    });
     try {
       let step = write.next();
       while (!step.done) step = write.next(await this.#transact(step.value));
