@@ -20,7 +20,7 @@ export function writeRunDirectoryFiles(directory: string, record: RunDirectoryRe
     const path = join(directory, FILES[name]);
     const fresh = `${path}.new`;
     try {
-      const file = createAnew(fresh);
+      const file = createOrReplace(fresh);
       try {
         writeWhole(file, Buffer.from(`${JSON.stringify(record[name])}\n`));
       } finally {
@@ -35,7 +35,7 @@ export function writeRunDirectoryFiles(directory: string, record: RunDirectoryRe
 }
 
 /** Creates a file, replacing a leftover. It does not look for one first, because an interface failover waits for this. */
-function createAnew(path: string): number {
+function createOrReplace(path: string): number {
   try {
     return openSync(path, 'wx', 0o600);
   } catch {

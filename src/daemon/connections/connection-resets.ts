@@ -14,7 +14,7 @@ import type { Ms } from '../../core/input.js';
 import type { ClusterState } from '../../core/membership/cluster-state.js';
 import type { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';
-import { mayTickle, mustShareList, peerThatRuns, resetPackages, type ResetPackage } from './duties.js';
+import { mayTickle, mustShareList, peerThatRuns, resetPackages, type ResetPackage } from './reset-conditions.js';
 import type { ListPage } from './list-datagram.js';
 import { ListPublisher } from './list-publisher.js';
 import { ListTransport, type ListTransportOptions } from './list-transport.js';

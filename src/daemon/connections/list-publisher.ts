@@ -6,7 +6,7 @@ import { localAddressKey } from '../../../drivers/linux/connection-key.js';
 import { readConnectionKey, scanTcpSockets } from '../../../drivers/linux/netlink/sock-diag.js';
 import { readTcpCounters, type TcpCounters } from '../../../drivers/linux/tcp-counters.js';
 import type { Ms } from '../../core/input.js';
-import type { ResetPackage } from './duties.js';
+import type { ResetPackage } from './reset-conditions.js';
 import { SHARED_CONNECTIONS_MAX } from './list-datagram.js';
 import type { ListTransport } from './list-transport.js';
 import { PagedList } from './paged-list.js';

@@ -9,7 +9,7 @@ import {
 } from '../../../drivers/linux/netlink/sock-diag.js';
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import { hasReleasedAddresses, mustDestroySockets, type ResetPackage } from './duties.js';
+import { hasReleasedAddresses, mustDestroySockets, type ResetPackage } from './reset-conditions.js';
 import { SHARED_CONNECTIONS_MAX, type ListPage } from './list-datagram.js';
 import { PagedList } from './paged-list.js';
 

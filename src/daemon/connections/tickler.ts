@@ -4,7 +4,7 @@
  */
 import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
 import type { Ms } from '../../core/input.js';
-import type { ResetPackage } from './duties.js';
+import type { ResetPackage } from './reset-conditions.js';
 import { decodeEntries } from './list-datagram.js';
 import type { ReceivedLists, StoredPage } from './received-lists.js';
 

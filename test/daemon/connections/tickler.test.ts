@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { addressKeyOf } from '../../../drivers/linux/connection-key.js';
-import type { ResetPackage } from '../../../src/daemon/connections/duties.js';
+import type { ResetPackage } from '../../../src/daemon/connections/reset-conditions.js';
 import { PagedList } from '../../../src/daemon/connections/paged-list.js';
 import { ReceivedLists } from '../../../src/daemon/connections/received-lists.js';
 import { Tickler } from '../../../src/daemon/connections/tickler.js';

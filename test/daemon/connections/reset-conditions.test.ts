@@ -7,7 +7,7 @@ import {
   mustDestroySockets,
   mustShareList,
   type ResetPackage,
-} from '../../../src/daemon/connections/duties.js';
+} from '../../../src/daemon/connections/reset-conditions.js';
 
 const BURST = 'public 10.77.0.100';
 const WEB: ResetPackage = { name: 'web', nodes: [], addresses: [], addressKeys: new Set(), burstKeys: [BURST] };
@@ -17,7 +17,7 @@ const RUNNING = { state: 'running', held: true } as const;
 const HALTING = { state: 'halting', held: true } as const;
 
 /** Returns what alpha does. Revision 5 of the cluster state is committed. */
-function duties(job: Partial<LocalPackageState>, placement: object, burst?: object): string {
+function dueWork(job: Partial<LocalPackageState>, placement: object, burst?: object): string {
   const document = { version: version(6), placements: { web: { epoch: version(5), state: 'run', ...placement } } };
   const state = {
     jobs: { web: job },
@@ -57,6 +57,6 @@ it.each<[string, string, Partial<LocalPackageState>, object, object?]>([
   ['sees it placed nowhere', 'final', HALTED, { node: null }],
   ['sees an uncommitted placement elsewhere', 'final', HALTED, { node: 'beta', epoch: version(6) }],
   ['sees it placed elsewhere', 'final destroy', HALTED, { node: 'beta' }],
-])('a node that %s has the duties "%s"', (_, expected, job, placement, burst = undefined) => {
-  expect(duties(job, placement, burst)).toBe(expected);
+])('a node that %s must do "%s"', (_, expected, job, placement, burst = undefined) => {
+  expect(dueWork(job, placement, burst)).toBe(expected);
 });
