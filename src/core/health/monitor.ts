@@ -216,6 +216,8 @@ export function handleInput(world: NodeContext, state: HealthState, now: Ms, inp
     case 'agents-described':
     case 'gate-written':
     case 'gate-lost':
+    case 'relay-probed':
+    case 'connections-counted':
     case 'file-read':
       return;
   }

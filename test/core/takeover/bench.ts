@@ -318,6 +318,7 @@ export class TakeoverBench {
       case 'tell-listeners':
       case 'end-agent':
       case 'write-gate':
+      case 'drain-connections':
         return;
       case 'send-frame':
         this.frames.push({ nic: action.nic, at: this.now });

@@ -99,3 +99,18 @@ test('the ports of a fenced node are reopened manually when the other node has l
   const command = ['bin/baton.js', 'scenario', 'explore', '--seeds', '35100664', '--shrink', '0'];
   expect(spawnSync(process.execPath, command).status).toBe(0);
 });
+
+test('a drain continues if the interface of the destination node disappears during a write of its gate', () => {
+  const explore = [
+    'bin/baton.js',
+    'scenario',
+    'explore',
+    '--aim',
+    'relayed-moves',
+    '--seeds',
+    '39003507',
+    '--shrink',
+    '0',
+  ];
+  expect(spawnSync(process.execPath, explore).status).toBe(0);
+});

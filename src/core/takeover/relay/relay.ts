@@ -15,7 +15,7 @@ import type { TakeoverState } from '../state.js';
 import { handleConnectionsCounted, handleDrainHookExited } from './drain.js';
 import { incomingRelay, recordRelayReports, sendRelayReports } from './reports.js';
 import { advanceOutgoingRelay, FORWARDING_AT_STOP_MS, offerIfDue, outgoingRelayDeadlines } from './source.js';
-import { initialRelayState, isBeforeSwitch, packageOfRelayId, type RelayState } from './state.js';
+import { initialRelayState, isBeforeSwitch, packageOfRelayId, type IncomingRelay, type RelayState } from './state.js';
 
 /** Records what the input reports about relayed moves. Call it before the gate's state is updated from the input. */
 export function applyInputToRelays(context: TakeoverContext, input: Input): void {
@@ -31,7 +31,11 @@ export function applyInputToRelays(context: TakeoverContext, input: Input): void
 }
 
 /** Gives up the relays of a failed write, so that they cannot keep the gate from renewing the lease. */
-function markAsRefused({ state, now }: TakeoverContext, rules: readonly GateRelay[]): void {
+function markAsRefused(context: TakeoverContext, rules: readonly GateRelay[]): void {
+  const { world, state, now } = context;
+  // If an interface failover has overtaken the write, the next write names another interface and may well succeed.
+  const active = world.self.nets.map(({ net }) => activeNicForNet(context, net));
+  if (rules.some(({ nic }) => !active.includes(nic))) return;
   for (const { id, step } of rules) {
     const side = step === 'armed' || step === 'returning' ? 'incoming' : 'outgoing';
     const relay = state.relays?.[side][packageOfRelayId(id)];
@@ -55,13 +59,22 @@ export function advanceRelays(context: TakeoverContext): void {
   retainEntries(relays.outgoing, (name, relay) => advanceOutgoingRelay(context, name, relay));
   for (const [name, job] of Object.entries(world.jobs)) {
     const outgoing = relays.outgoing[name];
-    if (relays.incoming[name]?.peerStep === 'offered') job.relay = 'incoming';
+    if (mustAwaitSource(relays.incoming[name])) job.relay = 'incoming';
     else if (outgoing !== undefined && !isBeforeSwitch(outgoing) && outgoing.step !== 'forwarding')
       job.relay = 'outgoing';
     else if (job.relay !== undefined) delete job.relay;
   }
   if (moves.length + Object.keys(relays.outgoing).length + Object.keys(relays.incoming).length === 0)
     delete state.relays;
+}
+
+/**
+ * Returns whether the destination node must not hold the addresses yet. Without its rules for a drain, it would reset
+ * the source node's connections, so it then waits until that node has ended the drain (rule M6).
+ */
+function mustAwaitSource(relay: IncomingRelay | undefined): boolean {
+  if (relay?.peerStep !== 'switched') return relay?.peerStep === 'offered';
+  return relay.isRefused === true && relay.drainMs !== undefined;
 }
 
 /** Notices the end of each drain, and forgets the moves whose source node has left the placement. */

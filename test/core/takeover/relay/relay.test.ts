@@ -143,6 +143,24 @@ describe('a drain', () => {
     expect(one.traffic()).toEqual({ lost: 0, reset: 0 });
   });
 
+  test('M6: ends before the destination node answers again, if that node can no longer return connections', async () => {
+    const one = await cluster({ web: { drain: '30s' }, lasts: 'for ever' });
+    await one.do('alpha', 'package move web --to beta');
+    // The lab must know of some fault, or it would require a drain without resets (L9).
+    await one.inflict('disk-slow gamma 2');
+    one.lab.network.hosts.get('beta')!.gate.canRelay = false;
+    await one.pass(1000);
+    const [abandoned] = one.events('relay').slice(1);
+    expect(abandoned).toMatchObject({ evidence: { text: 'the kernel of beta refused the nftables rules for it' } });
+    const [closed, opened] = one
+      .events('gate')
+      .filter(({ node, to }) => node === 'beta' && to)
+      .slice(-2);
+    expect([closed!.to, opened!.to]).toEqual(['closed', 'open']);
+    expect(opened!.at).toBeGreaterThan(abandoned!.at);
+    expect(one.owner()).toBe('beta');
+  });
+
   test('makes apply refuse with the reason, and ends when the package is stopped', async () => {
     const one = await cluster({ web: { drain: '30s' }, lasts: 'for ever' });
     await one.do('alpha', 'package move web --to beta');
