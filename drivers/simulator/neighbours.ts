@@ -164,7 +164,7 @@ export class NeighbourTable {
         const asker = this.of(nic.name, arp.spa) ?? this.#create(nic.name, arp.spa);
         this.#update(asker, arp.sha, NUD.stale, true);
       }
-      nic.transmitBytes(arpReply(nic.mac, arp.tpa, arp.sha, arp.spa));
+      this.#reply(nic, arp.tpa, arpReply(nic.mac, arp.tpa, arp.sha, arp.spa));
       return;
     }
     if (arp.spa === UNSPECIFIED_V4) return;
@@ -184,7 +184,12 @@ export class NeighbourTable {
       // The reply is an ordinary packet, so sending it counts as a use of the neighbor entry.
       this.resolve(nic, asked.source);
     }
-    nic.transmitBytes(neighborAdvertisementReply(nic.mac, asked, askerMac, false));
+    this.#reply(nic, asked.target, neighborAdvertisementReply(nic.mac, asked, askerMac, false));
+  }
+
+  /** Sends the kernel's own reply. It passes the gate's output hooks, which exist even without an egress hook. */
+  #reply(nic: Nic, address: string, bytes: Uint8Array): void {
+    if (this.#host.gate.allowsAddress(address)) nic.transmitBytes(bytes);
   }
 
   #receiveAdvertisement(nic: Nic, advertisement: NeighborAdvertisement): void {
