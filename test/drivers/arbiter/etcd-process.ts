@@ -3,7 +3,7 @@
  * current network namespace.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -57,6 +57,14 @@ export class EtcdProcess {
     const lines = args.flatMap((arg, i) => (i % 2 === 0 ? [`${arg.slice(2)}: ${args[i + 1]!}\n`] : []));
     writeFileSync(path, lines.join(''));
     return ['--config-file', path];
+  }
+
+  /** Suspends etcd, and waits until all its threads have stopped, because a thread that still runs can answer. */
+  async freeze(): Promise<void> {
+    this.signal('SIGSTOP');
+    const tasks = `/proc/${this.#child!.pid!}/task`;
+    const hasStopped = (task: string): boolean => /\) T /.test(readFileSync(`${tasks}/${task}/stat`, 'latin1'));
+    while (!readdirSync(tasks).every(hasStopped)) await sleep(1);
   }
 
   signal(signal: NodeJS.Signals): void {

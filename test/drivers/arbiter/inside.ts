@@ -65,7 +65,7 @@ export async function register(folder: string) {
     const restarted = await etcd.ask({ ask: 'read' }, SOON_MS);
     said['restarted'] = JSON.stringify(stampOf(restarted)) === JSON.stringify(stamps[1]);
 
-    server.signal('SIGSTOP');
+    await server.freeze();
     const begin = performance.now();
     said['frozen'] = show(await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sampleArbiterRecord(3) }, 300));
     said['frozenMs'] = performance.now() - begin;
@@ -115,7 +115,7 @@ export async function endpoints(folder: string) {
     said['on the next'] = show(await only(one.url).ask({ ask: 'read' }, SOON_MS));
     const twin = await only(two.url).ask({ ask: 'create', record: sampleArbiterRecord(8) }, SOON_MS);
     said['same revisions'] = JSON.stringify(stampOf(twin)) === JSON.stringify(stampOf(created));
-    one.signal('SIGSTOP');
+    await one.freeze();
     // This write has a stale revision, so etcd refuses it even if it is processed later.
     const late = { ask: 'write' as const, expect: { created: '1', modified: '1' }, record: sampleArbiterRecord(9) };
     said['frozen'] = show(await etcd.ask(late, 300));
