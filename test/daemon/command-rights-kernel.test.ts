@@ -125,7 +125,7 @@ ip address add 10.77.0.1/24 dev eth0`,
 
     it('a program that was removed from the configuration is stopped as its configured user', async () => {
       writeFileSync(at('cluster.yaml'), file(''));
-      baton('apply --reload');
+      expect(baton('apply --reload')).toContain('Configuration revision 2 is active.');
       await vi.waitFor(() => expect(read('home/ran')).toBe('start nobody\nstop nobody\n'), PATIENCE);
     });
 

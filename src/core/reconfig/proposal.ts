@@ -25,6 +25,9 @@ export function handleProposeMessage(
   const document = membership.changeableClusterState(world, membershipState, now);
   if (document === null || document.file?.id === message.id) return null;
   if (!isClusterStateSettled(document)) return drainBlocker(document);
+  // A restart stays in the cluster state for a moment after the new daemon is ready, and a reload often follows at once.
+  if (document.restarts !== undefined && Object.keys(document.restarts).every((node) => isNodeReachable(context, node)))
+    return null;
   const number = revisionNumber(state.known?.revision);
   if (message.base !== number)
     return `revision ${number} was applied from ${document.file?.by ?? 'another node'} in the meantime. Review your changes with baton plan, then try again`;

@@ -60,3 +60,14 @@ test.each([
   await fixture.pass(500);
   expect((await fixture.status('beta')).peers.find(({ node }) => node === 'alpha')!.isRestarting).toBeUndefined();
 });
+
+test('a configuration change that follows a restart at once waits for the restart to complete instead of being refused', async () => {
+  const fixture = await createChangeFixture(
+    { more: { packages: { web: packageConfig(['alpha'], 100, 101) } } },
+    { nodes: ['alpha'] },
+  );
+  await fixture.inflict('slow-restart alpha 300ms');
+  while ((await fixture.lab.status('alpha')) !== null) await fixture.pass(1);
+  while ((await fixture.lab.status('alpha')) === null) await fixture.pass(1);
+  expect(await fixture.do('alpha', 'apply more')).toMatchObject({ code: 0, stderr: '' });
+});
