@@ -30,7 +30,8 @@ export interface GateRelay {
    *   `peerMac`, unless they came from there. An address that the previous write held may send for `RELAY_LINGER_MS`.
    * - `armed`: The addresses are not held. The first frame from `peerMac` for an address lets that address send and
    *   receive IP packets. ARP and neighbor advertisements stay blocked.
-   * - `returning`: The addresses are held, and the source node still has connections. It is used only with `drains`.
+   * - `returning`: The addresses are held, and the source node still has connections. It is used only with `drains`,
+   *   and has an entry for each standby interface too.
    */
   step: 'tracking' | 'forwarding' | 'armed' | 'returning';
   /**

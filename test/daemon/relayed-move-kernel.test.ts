@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { parseFault } from '../../drivers/scenario/scenario.js';
 import { Control } from '../../src/client/control.js';
 import { parseScenario } from '../../src/simulation/load.js';
 import { Traffic } from '../drivers/linux/relay-network.js';
@@ -21,7 +22,7 @@ topology:
   switches: [left]
   nodes:
     alpha: { eth0: left }
-    beta: { eth0: left }
+    beta: { eth0: left, eth1: left }
   clients:
     client: { switch: left, addresses: [10.77.0.254/24, 'fd77::fe/64'] }
 cluster:
@@ -30,7 +31,7 @@ cluster:
     public: { heartbeat: public, targets: [10.77.0.254], upDelay: 200ms }
   nodes:
     alpha: { public: { primary: eth0, address: [10.77.0.1/24, 'fd77::1/64'] } }
-    beta: { public: { primary: eth0, address: [10.77.0.2/24, 'fd77::2/64'] } }
+    beta: { public: { primary: eth0, standby: [eth1], address: [10.77.0.2/24, 'fd77::2/64'] } }
   packages:
     dns: { nodes: [alpha, beta], resources: ${resources(DNS)} }
     web: { nodes: [alpha, beta], drain: 4s, resources: ${resources(WEB)} }
@@ -90,11 +91,14 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
     expect(await client.call('endStreams')).toEqual(DNS.map(() => ['alpha', 'beta']));
   });
 
-  it('a drain keeps the old connections on the source node until its deadline, and then resets them', async () => {
+  it('a drain keeps the old connections on the source node until its deadline, even across an interface failover, and then resets them', async () => {
     const [old, fresh] = [connections(WEB, 20_001), connections(WEB, 20_002)];
     expect(await ask(old)).toEqual(['alpha', 'alpha']);
     const moved = move('web');
     await expect.poll(drain, PATIENTLY).toMatchObject({ node: 'alpha', connections: 2 });
+    expect(await ask([...old, ...fresh])).toEqual(['alpha', 'alpha', 'beta', 'beta']);
+    await lab.injectFault(parseFault('cut beta.eth0'));
+    await vi.waitUntil(() => inside('beta', 'ip', 'address', 'show', 'eth1').includes(WEB[1]!), PATIENTLY);
     expect(await ask([...old, ...fresh])).toEqual(['alpha', 'alpha', 'beta', 'beta']);
     expect(await client.call('listen', old, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
     await moved;

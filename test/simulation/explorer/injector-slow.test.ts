@@ -100,17 +100,10 @@ test('the ports of a fenced node are reopened manually when the other node has l
   expect(spawnSync(process.execPath, command).status).toBe(0);
 });
 
-test('a drain continues if the interface of the destination node disappears during a write of its gate', () => {
-  const explore = [
-    'bin/baton.js',
-    'scenario',
-    'explore',
-    '--aim',
-    'relayed-moves',
-    '--seeds',
-    '39003507',
-    '--shrink',
-    '0',
-  ];
-  expect(spawnSync(process.execPath, explore).status).toBe(0);
+test.each([
+  ['disappears during a write of its gate', '39003507'],
+  ['fails over while a write of its gate is slow', '39010170'],
+])('a drain continues if the interface of the destination node %s', (_, seed) => {
+  const command = ['bin/baton.js', 'scenario', 'explore', '--aim', 'relayed-moves', '--seeds', seed, '--shrink', '0'];
+  expect(spawnSync(process.execPath, command).status).toBe(0);
 });

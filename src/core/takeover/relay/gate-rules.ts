@@ -4,7 +4,7 @@ import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
 import { isJobServing } from '../floating/job.js';
 import { areAddressesInPlace } from '../floating/placing.js';
-import { activeNicForNet } from '../own-nets.js';
+import { activeNicForNet, otherObservedNics } from '../own-nets.js';
 import { areProgramsUp } from '../program/start-order.js';
 import { relayId, type IncomingRelay, type OutgoingRelay } from './state.js';
 import { rulesIn } from './written-rules.js';
@@ -19,6 +19,11 @@ export function netsOfPackage({ world }: TakeoverContext, name: string): string[
 export function activeInterface(context: TakeoverContext, net: string): { nic: string; mac: string } | null {
   const nic = activeNicForNet(context, net);
   return nic === null ? null : { nic, mac: context.world.host[nic]!.mac };
+}
+
+function idleInterfaces({ world }: TakeoverContext, net: string, active: string): { nic: string; mac: string }[] {
+  const own = world.self.nets.find((one) => one.net === net)!;
+  return otherObservedNics(world, own, active).map(({ nic, mac }) => ({ nic, mac }));
 }
 
 function sourceRule({ step, drainMs }: OutgoingRelay): Rule | null {
@@ -49,7 +54,9 @@ export function desiredGateRelays(context: TakeoverContext): GateRelay[] {
       const peerMac = relay.peerMacs[net];
       if (own === null || peerMac === undefined || peerMac === own.mac) continue;
       const addresses = all.filter((one) => one.net === net).map(({ prefix }) => prefix.address);
-      wanted.push({ id: relayId(name, relay), ...rule, addresses, ...own, peerMac });
+      // After an interface failover, segments can reach a standby before the gate is written again, and would be reset.
+      const interfaces = rule.step === 'returning' ? [own, ...idleInterfaces(context, net, own.nic)] : [own];
+      for (const one of interfaces) wanted.push({ id: relayId(name, relay), ...rule, addresses, ...one, peerMac });
     }
   };
   for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {})) add(name, relay, sourceRule(relay));
