@@ -166,6 +166,11 @@ export interface HealthCheck {
    * on a node that passes it.
    */
   leader?: true;
+  /**
+   * If set, the check only changes the node's priority. A positive weight is added while the check passes, and a
+   * negative one while it fails.
+   */
+  weight?: number;
 }
 
 export interface Package {
@@ -174,6 +179,10 @@ export interface Package {
   nodes: string[];
   failover: 'configured-node' | 'min-package-node' | 'manual' | 'never';
   failback: 'manual' | 'automatic';
+  /** How long a preferred node must have been fit before an automatic failback. If absent, it is five node timeouts. */
+  failbackDelayMs?: Ms;
+  /** The base priority of each node in `nodes`. If absent, the order of `nodes` alone is the order of preference. */
+  nodePriorities?: Record<string, number>;
   enabled: boolean;
   onLeaseLoss: 'halt' | 'kill' | 'reboot';
   /** No automatic failback happens after this many automatic moves within `movesWindowMs`. */

@@ -103,6 +103,8 @@ function composeResource(
 
 function composePackage(name: string, pack: PackageOfFile): Package {
   const {
+    failbackDelay,
+    nodePriorities,
     movesWindow,
     stopAfterMoves,
     resources: written,
@@ -125,6 +127,8 @@ function composePackage(name: string, pack: PackageOfFile): Package {
   return {
     name,
     ...rest,
+    ...(failbackDelay !== undefined && { failbackDelayMs: failbackDelay }),
+    ...(nodePriorities && { nodePriorities }),
     movesWindowMs: movesWindow,
     ...(stopAfterMoves !== undefined && { stopAfterMoves }),
     ...(checks.length > 0 && { checks: checks.map(buildHealthCheckFromConfig) }),

@@ -205,7 +205,14 @@ packages:
     failover: configured-node
     # failback: Whether the package returns automatically to its preferred node after that node has recovered.
     #   Default: `manual`.
-    failback: manual
+    failback: automatic
+    # failbackDelay: How long the preferred node must have been fit, without interruption, before an automatic
+    #   failback. It never delays a failover. Default: five times `nodeTimeout`.
+    failbackDelay: 30s
+    # nodePriorities: The base priority of every node in `nodes`, from 1 to 255, to which the weights of checks are
+    #   added. baton prefers the node with the highest sum. See docs/configuring/failover.md. Default: baton prefers
+    #   the nodes in the order of `nodes`.
+    nodePriorities: { alpha: 101, beta: 100 }
     # enabled: Whether baton starts the package automatically. Default: `true`.
     enabled: true
     # movesMax: After this many automatic moves within `movesWindow`, baton suspends automatic failback. The package
@@ -261,6 +268,9 @@ packages:
       #   Default: `false`.
       # user: The user that a `command` check runs as. Default: root.
       - { command: [/usr/local/bin/check-web, --quick], required: true, leader: false, user: www-data }
+      # weight: Makes the check change the node's priority in `nodePriorities` instead of its eligibility. A positive
+      #   weight is added while the check passes, and a negative weight while it fails. It cannot be 0.
+      - { process: varnishd, weight: -20 }
     # copy: Directories that baton copies from the active node to the package's other nodes, using rsync over SSH. See
     #   docs/configuring/replication.md.
     copy:

@@ -99,6 +99,7 @@ export const CHECK_FIELDS = {
   http: 'query',
   command: 'program',
   ...publicFields('tcp', 'process', 'file', 'noFile', 'every', 'timeout', 'fall', 'rise', 'required', 'leader', 'user'),
+  weight: 'public',
 } satisfies SecrecyRulesByField;
 
 export const COPY_FIELDS: SecrecyRulesByField = {
@@ -139,6 +140,7 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
   onDrain: 'program',
   drill: publicFields('every', 'within', 'notice', 'stay', 'days', 'hours', 'zone'),
   ...publicFields('nodes', 'failover', 'failback', 'enabled', 'onLeaseLoss', 'movesMax', 'movesWindow'),
+  ...publicFields('failbackDelay', 'nodePriorities'),
   ...publicFields('stopAfterMoves', 'priority', 'weight', 'dependsOn', 'excludes', 'exclusive', 'answers'),
   ...publicFields('onFailure', 'forceHalt', 'givesWay', 'drain', 'resetConnections'),
 };

@@ -8,6 +8,7 @@ import { checkPackageConstraints, indexPackages } from './package-constraints.js
 import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix } from '../cluster.js';
 import { checkCopyJobs } from './copy-rules.js';
 import { checkDrainSettings } from './drain-rules.js';
+import { checkNodePriorities } from './priority-rules.js';
 import { formatConfigDuration } from '../values/duration.js';
 import { checkEtcdOnFloatingAddress } from './etcd-hosts.js';
 import { checkFenceAgents } from './fence-parameters.js';
@@ -401,6 +402,7 @@ export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
     ...checkStorageSettings(cluster),
     ...checkCopyJobs(cluster),
     ...checkDrainSettings(cluster),
+    ...checkNodePriorities(cluster),
     ...serialLines(cluster),
     ...checkFenceAgents(cluster),
     ...switches(cluster),

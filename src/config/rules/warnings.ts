@@ -2,6 +2,7 @@
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
 import { warnUnusableDrains } from './drain-rules.js';
+import { warnUnusedFailbackDelays } from './priority-rules.js';
 import { warnEtcdOnClusterNode } from './etcd-hosts.js';
 import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
 import type { ConfigFinding } from '../problem.js';
@@ -206,5 +207,6 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnMacFollowWithoutStandby(cluster),
     ...findStorageWarnings(cluster),
     ...warnUnusableDrains(cluster),
+    ...warnUnusedFailbackDelays(cluster),
   ];
 }

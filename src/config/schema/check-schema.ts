@@ -35,6 +35,7 @@ export const check = mapping(
     rise: integerInRange(1, 1000).default(2),
     required: field.booleanValue.optional(),
     leader: field.booleanValue.optional(),
+    weight: integerInRange(-253, 253).optional(),
     user: field.userName.optional(),
   },
   `a health check: a mapping with one of the keys ${joinWithOr(kinds)}`,
@@ -46,6 +47,18 @@ export const check = mapping(
   .refine(
     (it) => !(it.leader === true && it.required === false),
     field.multiKeyValidationOptions('a health check with leader: true cannot be optional; remove required: false'),
+  )
+  .refine(
+    (it) => it.weight === undefined || !(it.required === true || it.leader === true),
+    field.multiKeyValidationOptions(
+      'a health check with a weight only changes the priority of a node, so it cannot be a required or leader check; remove one of the keys',
+    ),
+  )
+  .refine(
+    (it) => it.weight !== 0,
+    field.multiKeyValidationOptions(
+      "a weight of 0 would change nothing; for the meaning of keepalived's weight 0, replace it with required: true",
+    ),
   )
   .refine(
     (it) => it.user === undefined || it.command !== undefined,
@@ -81,5 +94,6 @@ export function buildHealthCheckFromConfig(check: HealthCheckInput): HealthCheck
     rise,
     ...(required && { required }),
     ...(leader && { leader }),
+    ...(check.weight !== undefined && { weight: check.weight }),
   };
 }

@@ -162,6 +162,12 @@ const pack = mapping({
   nodes: z.array(field.name, 'a list of nodes').min(1, 'at least one node'),
   failover: choice('configured-node', 'min-package-node', 'manual', 'never').default('configured-node'),
   failback: choice('manual', 'automatic').default('manual'),
+  failbackDelay: field.duration.optional(),
+  nodePriorities: recordByName(
+    field.name,
+    integerInRange(1, 255),
+    'a mapping from nodes to priorities, such as { alpha: 101, beta: 100 }',
+  ).optional(),
   enabled: booleanValue.default(true),
   onLeaseLoss: choice('halt', 'kill', 'reboot').default('halt'),
   movesMax: integerInRange(1, 1000).default(3),

@@ -20,6 +20,7 @@ import type { Input, Ms } from '../input.js';
 import { logEvent, recordDecision } from '../journal.js';
 import type { NodeContext } from '../world.js';
 import { describeCheck } from './check-text.js';
+import { effectivePriority } from './priority.js';
 import {
   type HealthCheckState,
   type AllChecksState,
@@ -218,6 +219,11 @@ export function checkResultOnNode(
   if (node !== self.name) return state.checks.told[(resultKeys(one)[node] ??= nicKey(node, name))] ?? NOT_KNOWN;
   const own = state.checks.own[name];
   return own === undefined ? NOT_KNOWN : ownVerdict(one.checks, own);
+}
+
+/** Returns this node's effective priority for the package, or null if the package has no `nodePriorities`. */
+export function ownPriority({ self }: NodeContext, state: HealthState, one: Package): number | null {
+  return effectivePriority(one, self.name, state.checks.own[one.name]);
 }
 
 /** Caches a package's keys in `AllChecksState.told` by node, because building a key costs more than the lookup. */

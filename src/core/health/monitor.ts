@@ -65,7 +65,7 @@ export type { HealthState } from './state.js';
 export { reachesPingTarget, clientReachability, type ClientReachability } from './reach.js';
 export { acceptedKeys } from './keys.js';
 export { describeCheck } from './check-text.js';
-export { packagesWithChecks, checkResultOnNode, passesRequiredChecks } from './check.js';
+export { packagesWithChecks, checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
 export type { PackageCheckResult } from '../wire/check-report.js';
 export { isAliveWithoutHeartbeats, peerReachesNoTarget } from './sign-of-life.js';
 export { isLaterClone } from './cloned-node.js';

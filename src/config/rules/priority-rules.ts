@@ -1,0 +1,45 @@
+/** Checks `nodePriorities`, the weights of health checks, and `failbackDelay`. */
+import type { Cluster, Package } from '../cluster.js';
+import type { ConfigFinding } from '../problem.js';
+
+export function checkNodePriorities({ packages }: Cluster): ConfigFinding[] {
+  return packages.flatMap((one) => (one.nodePriorities ? checkPriorityList(one) : checkWeightsHavePriorities(one)));
+}
+
+/** There is no default, because the gaps between the base priorities decide whether a weight moves the package. */
+function checkWeightsHavePriorities({ name, nodes, checks = [] }: Package): ConfigFinding[] {
+  const index = checks.findIndex(({ weight }) => weight !== undefined);
+  if (index < 0) return [];
+  const example = nodes.map((node, i) => `${node}: ${Math.max(1, 100 - i)}`).join(', ');
+  const text = `a weight changes a node's base priority, and package ${name} has none; add nodePriorities: { ${example} } to the package`;
+  return [{ path: ['packages', name, 'checks', index, 'weight'], atKey: true, text }];
+}
+
+function checkPriorityList({ name, nodes, failover, nodePriorities = {} }: Package): ConfigFinding[] {
+  const at = (text: string, ...keys: string[]): ConfigFinding => ({
+    path: ['packages', name, 'nodePriorities', ...keys],
+    atKey: true,
+    text,
+  });
+  if (failover === 'manual' || failover === 'never')
+    return [at(`with failover: ${failover}, baton never chooses a node by priority; remove one of the two keys`)];
+  const strangers = Object.keys(nodePriorities).filter((node) => !nodes.includes(node));
+  if (strangers.length > 0)
+    return strangers.map((node) =>
+      at(`${node} is not in the node list of package ${name}; add it to nodes, or remove its priority`, node),
+    );
+  const missing = nodes.filter((node) => nodePriorities[node] === undefined);
+  if (missing.length === 0) return [];
+  return [at(`every node of package ${name} needs a priority; add one for ${missing.join(', ')}`)];
+}
+
+export function warnUnusedFailbackDelays({ packages }: Cluster): ConfigFinding[] {
+  return packages
+    .filter(({ failback, failbackDelayMs }) => failbackDelayMs !== undefined && failback !== 'automatic')
+    .map(({ name }) => ({
+      path: ['packages', name, 'failbackDelay'],
+      atKey: true,
+      text: 'failbackDelay has no effect, because the package does not fail back automatically; add failback: automatic, or remove the key',
+      hasNoEffect: true,
+    }));
+}
