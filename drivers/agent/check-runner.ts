@@ -7,6 +7,7 @@ import { lastOutputLineAsErrorSuffix } from '../../src/core/journal.js';
 import { keeperExecutablePath } from '../keeper/unit.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.js';
+import { whyInterfaceCheckFails } from './interface-check.js';
 import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
 import { whyProcessCheckFails } from './process-check.js';
 import { runConfiguredCommand } from './run-once.js';
@@ -89,7 +90,9 @@ function probe(check: CheckTarget, withinMs: Ms, signal: AbortSignal, slot: Comm
     case 'tcp':
       return checkTcp(check.host, check.port, signal);
     case 'http':
-      return checkHttp(check.url, signal);
+      return checkHttp(check, signal);
+    case 'interface':
+      return Promise.resolve(whyInterfaceCheckFails(check.name));
     case 'command':
       return checkCommand(check, withinMs, signal, slot);
     case 'process':
@@ -117,12 +120,13 @@ function checkTcp(host: string, port: number, signal: AbortSignal): Promise<Resu
 
 /**
  * Checks an HTTP or HTTPS URL. The certificate is not verified, because the server's identity is irrelevant here and
- * many certificates cover only the name that clients use.
+ * many certificates cover only the name that clients use. Node takes the TLS server name from the Host header.
  */
-async function checkHttp(url: string, signal: AbortSignal): Promise<Result> {
+async function checkHttp({ url, host }: Extract<CheckTarget, { kind: 'http' }>, signal: AbortSignal): Promise<Result> {
   const { get } = url.startsWith('https:') ? await import('node:https') : await import('node:http');
   return new Promise((resolve, reject) => {
-    const options = { agent: false, signal, rejectUnauthorized: false, headers: { 'user-agent': 'baton' } };
+    const headers = { 'user-agent': 'baton', ...(host !== undefined && { host }) };
+    const options = { agent: false, signal, rejectUnauthorized: false, headers };
     const request = get(url, options, (response) => {
       const { statusCode = 0 } = response;
       response.destroy();

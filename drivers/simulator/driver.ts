@@ -27,6 +27,7 @@ import type { Timer } from './clock.js';
 import type { SimulatedStateDisk } from './disk.js';
 import { SimulatedGateWorker } from './gate-worker.js';
 import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
+import { checkedLinkState } from './services.js';
 import type { Host } from './host.js';
 import { observeSimulatedNic } from './observation.js';
 import type { Random } from './random.js';
@@ -527,12 +528,13 @@ export class SimulatorDriver implements Driver {
     const checks = packages?.find((one) => one.name === name)?.checks ?? [];
     const nth = checks.findIndex(({ target }) => target === check) + 1;
     host.world.clock.after(CHECK_MS, () => {
-      const isOff = !host.services.stateForCheck(name, nth).isOn;
+      const isOff = !host.services.stateForCheck(name, nth).isOn || !checkedLinkState(host.nics, check).isOn;
+      const problem = check.kind === 'interface' ? 'the interface has no carrier' : 'ECONNREFUSED';
       this.#results.add({
         kind: 'check-answered',
         id,
         result: isOff ? 'fails' : 'passes',
-        text: isOff ? 'ECONNREFUSED' : '',
+        text: isOff ? problem : '',
       });
     });
   }

@@ -72,6 +72,8 @@ export class Nic implements CableEnd {
   #shown = { rx: 0, tx: 0, update: -1 };
   /** Whether this is a physical NIC, whose carrier events the kernel rate-limits. */
   readonly physical: boolean;
+  /** The time at which the carrier or the admin state last changed. */
+  linkChangedAt: Ms = -Infinity;
   #admin = false;
   #carrier = false;
   #carrierChanges = 0;
@@ -114,6 +116,7 @@ export class Nic implements CableEnd {
   }
 
   set admin(admin: boolean) {
+    if (admin !== this.#admin) this.linkChangedAt = this.host.world.clock.now;
     this.#admin = admin;
     this.cable?.updateCarrier();
     this.lag?.updateCarrier();
@@ -144,6 +147,7 @@ export class Nic implements CableEnd {
   carrierChanged(carrier: boolean): void {
     this.#carrier = carrier;
     this.#carrierChanges++;
+    this.linkChangedAt = this.host.world.clock.now;
     this.host.world.onTouched?.(this.host.name);
     this.host.onCarrier();
     const { clock } = this.host.world;

@@ -2,7 +2,9 @@
  * Simulates the services that the health checks of packages test on a host. A fault stops all services of a package, or
  * a single one.
  */
+import type { CheckTarget } from '../../src/config/cluster.js';
 import type { Ms } from '../../src/core/input.js';
+import type { Nic } from './nic.js';
 
 export interface ServiceState {
   isOn: boolean;
@@ -19,6 +21,15 @@ export function combineServiceStates(states: readonly ServiceState[]): ServiceSt
   const off = states.filter(({ isOn }) => !isOn);
   if (off.length > 0) return { isOn: false, since: Math.min(...off.map(({ since }) => since)) };
   return { isOn: true, since: Math.max(...states.map(({ since }) => since)) };
+}
+
+/**
+ * Returns the state of the link that an `interface` check tests. An interface that the simulated host lacks is not part
+ * of the configured networks, and is treated like any other service.
+ */
+export function checkedLinkState(nics: ReadonlyMap<string, Nic>, target: CheckTarget): ServiceState {
+  const nic = target.kind === 'interface' ? nics.get(target.name) : undefined;
+  return nic === undefined ? ALWAYS_ON : { isOn: nic.admin && nic.carrier, since: nic.linkChangedAt };
 }
 
 export class SimulatedCheckedServices {

@@ -91,6 +91,8 @@ export type PackageResource =
       source: boolean;
       /** The host name whose DNS record is compared with the address. */
       name?: string;
+      /** The label of an IPv4 address, such as `eth0:1`. */
+      label?: string;
     }
   | PackageProgram;
 
@@ -142,8 +144,10 @@ export interface PackageProgram {
 export type CheckTarget =
   /** A check that passes if the port accepts a TCP connection. */
   | { kind: 'tcp'; host: string; port: number }
-  /** A check that passes if the URL answers with a status from 200 to 399. */
-  | { kind: 'http'; url: string }
+  /** A check that passes if the URL answers with a status from 200 to 399. `host` replaces the URL's Host header. */
+  | { kind: 'http'; url: string; host?: string }
+  /** A check that passes if the network interface is up and has carrier. */
+  | { kind: 'interface'; name: string }
   /** A check that passes if the command exits with 0. It runs as `user`, or as root if that is absent. */
   | { kind: 'command'; command: CommandLine; user?: string }
   /** A check that passes if a process with that name is running. */
@@ -159,6 +163,8 @@ export interface HealthCheck {
   /** The check fails after `fall` consecutive failures, and passes again after `rise` consecutive successes. */
   fall: number;
   rise: number;
+  /** If set, the check runs only on these nodes, and the package's other nodes ignore it. */
+  nodes?: string[];
   /** If set, the package runs only on a node that passes this check, even if it then runs nowhere. */
   required?: true;
   /**

@@ -90,9 +90,9 @@ function composeResource(
   before: readonly PackageResource[],
   forceHalt: boolean,
 ): PackageResource {
-  const { address, net, mac, source, name } = resource;
+  const { address, net, mac, source, name, label } = resource;
   if (address && net !== undefined) {
-    return omitUndefined({ kind: 'address' as const, address, net, mac, source: source ?? false, name });
+    return omitUndefined({ kind: 'address' as const, address, net, mac, source: source ?? false, name, label });
   }
   return buildProgramFromConfig(
     resource,

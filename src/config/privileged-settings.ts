@@ -60,18 +60,18 @@ export function privilegedSettings(cluster: Cluster, node: string): PrivilegedSe
 
 function packageSettings(one: Package, node: string): PrivilegedSetting[] {
   const settings: PrivilegedSetting[] = [];
-  const add = (what: string, written: object, commands: CommandLine[], user?: string): void => {
+  const add = (what: string, written: object, commands: CommandLine[], user?: string, nodes = one.nodes): void => {
     const label = `${what} of package ${one.name}`;
     const value = omitKeys(written, (key) => SCHEDULING_KEY.test(key));
     settings.push({ label, value });
     // Adding this node to a package makes the package's commands new on this node.
-    if (one.nodes.includes(node)) settings.push({ label, value: [node, value], commands, user });
+    if (nodes.includes(node)) settings.push({ label, value: [node, value], commands, user });
   };
   for (const resource of one.resources)
     if (resource.kind !== 'address') add('a program', resource, Object.values(resource.commands), resource.user);
-  for (const { target } of one.checks ?? []) {
-    if (target.kind === 'command') add('a health check', target, [target.command], target.user);
-    else if (target.kind !== 'tcp' && target.kind !== 'process') add('a health check', target, []);
+  for (const { target, nodes } of one.checks ?? []) {
+    if (target.kind === 'command') add('a health check', target, [target.command], target.user, nodes);
+    else if (target.kind === 'http' || target.kind === 'file') add('a health check', target, [], undefined, nodes);
   }
   if (one.onDrain) add('the onDrain command', { command: one.onDrain }, [one.onDrain]);
   for (const job of one.copy ?? []) add('a copy job', job, job.when ? [job.ssh, job.when] : [job.ssh]);

@@ -247,19 +247,25 @@ packages:
     # drill.zone: The time zone for `days` and `hours`. Default: `UTC`.
     drill: { every: 30d, within: 10s, notice: 1m, stay: 5s, days: [tue, wed], hours: 9-11, zone: UTC }
     # checks: Health checks, which run on every node that may run the package. baton moves the package to a node where
-    #   all of them pass. Each check needs exactly one of `tcp`, `http`, `command`, `process`, `file` and `noFile`. See
-    #   docs/configuring/health-checks.md.
+    #   all of them pass. Each check needs exactly one of `tcp`, `http`, `command`, `process`, `file`, `noFile` and
+    #   `interface`. See docs/configuring/health-checks.md.
     checks:
       # tcp: Passes if this port accepts a TCP connection. A port without an address refers to 127.0.0.1.
       # http: Passes if this URL answers with a status from 200 to 399. The URL cannot contain a user name or password.
       # process: Passes if a process with this name is running.
       # file: Passes if this path exists.
       # noFile: Passes if this path does not exist.
-      # every: The interval between runs of the check. Default: `2s`.
+      # interface: Passes if this network interface is up and has carrier. It does not have to be listed under `nodes`.
+      # host: The Host header and TLS server name of an `http` check. Default: the host in the URL.
+      # nodes: The nodes on which the check runs. The other nodes ignore it. Default: all nodes of the package.
+      # every: The interval between runs of the check. Default: `2s`, or `250ms` for an `interface` check.
       # timeout: A run of the check fails if it takes longer than this. Default: `1s`.
-      # fall: The number of consecutive failures after which the check counts as failed. Default: `3`.
-      # rise: The number of consecutive successes after which a failed check counts as passing again. Default: `2`.
-      - { http: 'http://127.0.0.1/health', every: 2s, timeout: 1s, fall: 3, rise: 2 }
+      # fall: The number of consecutive failures after which the check counts as failed. Default: `3`, or `1` for an
+      #   `interface` check.
+      # rise: The number of consecutive successes after which a failed check counts as passing again. Default: `2`,
+      #   or `1` for an `interface` check.
+      - { http: 'http://127.0.0.1/health', host: www.example.com, every: 2s, timeout: 1s, fall: 3, rise: 2 }
+      - { interface: eth4, nodes: [alpha] }
       # command: Passes if this command exits with 0.
       # required: Whether the package must stay off every node that does not pass this check, even if no other node is
       #   available. Default: `false`.
@@ -326,6 +332,10 @@ packages:
       #   shown in the status and the event log. Default: a program is named after its unit or command.
       - { address: 10.77.0.100, net: public, mac: '02:00:5e:00:01:64', source: false, name: www.example.com }
       - { address: 'fd77::100', net: public }
+      # label: The label of an IPv4 virtual IP, with at most 15 characters. If it begins with the name of an interface,
+      #   as in `eth0:1`, that part follows the interface that holds the address. It cannot be combined with `mac`.
+      #   Default: no label.
+      - { address: 10.77.0.110, net: public, label: 'eth0:1' }
       # exec: A program that is controlled by separate start, stop and monitor commands.
       # exec.start: The command that starts the program.
       # exec.stop: The command that stops the program.

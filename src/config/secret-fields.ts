@@ -97,6 +97,7 @@ export const FENCE_AGENT_FIELDS: SecrecyRulesByField = {
 
 export const CHECK_FIELDS = {
   http: 'query',
+  ...publicFields('interface', 'host', 'nodes'),
   command: 'program',
   ...publicFields('tcp', 'process', 'file', 'noFile', 'every', 'timeout', 'fall', 'rise', 'required', 'leader', 'user'),
   weight: 'public',
@@ -129,7 +130,7 @@ const RESOURCE_FIELDS: SecrecyRulesByField = {
   },
   systemd: { unit: 'public', ...MONITORING },
   script: { path: 'public', ...TIMEOUTS },
-  ...publicFields('address', 'net', 'mac', 'source', 'name', 'hostname', 'route', 'rule'),
+  ...publicFields('address', 'net', 'mac', 'source', 'name', 'label', 'hostname', 'route', 'rule'),
   ...publicFields('deferred', 'warm', 'mountPoint', 'reportsWithin', 'user'),
 };
 

@@ -115,7 +115,7 @@ describe('a valid configuration file', () => {
     expect(cluster.record).toBe(short.record);
     expect(cluster.nets[0]).toMatchObject({ ...short.nets[0], targets: expect.any(Array) as unknown });
     expect(cluster.packages.map(({ resources }) => resources.map(({ kind }) => kind))).toEqual([
-      ['address', 'address', 'exec', 'systemd', 'script', 'service'],
+      ['address', 'address', 'address', 'exec', 'systemd', 'script', 'service'],
       ['service', 'ocf', 'systemd', 'exec', 'exec', 'exec'],
       ['address'],
       ['address'],

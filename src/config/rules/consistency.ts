@@ -6,6 +6,8 @@ import { leaseMs } from '../../core/membership/lease-duration.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
 import { checkPackageConstraints, indexPackages } from './package-constraints.js';
 import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix } from '../cluster.js';
+import { checkHealthCheckNodes } from './check-rules.js';
+import { checkAddressLabels } from './label-rules.js';
 import { checkCopyJobs } from './copy-rules.js';
 import { checkDrainSettings } from './drain-rules.js';
 import { checkNodePriorities } from './priority-rules.js';
@@ -392,6 +394,8 @@ export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
     ...checkSharedStandbys(cluster),
     ...addresses(cluster),
     ...checkFloatingMacs(cluster),
+    ...checkAddressLabels(cluster),
+    ...checkHealthCheckNodes(cluster),
     ...targets(cluster),
     ...quorum(cluster),
     ...checkQuorumNone(cluster),

@@ -1,5 +1,5 @@
 /** Defines the schema of a package's `checks`. */
-import type { z } from 'zod';
+import { z } from 'zod';
 import type { HealthCheck, CheckTarget } from '../cluster.js';
 import { joinWithOr } from '../problem.js';
 import * as field from './value-schemas.js';
@@ -19,7 +19,15 @@ const httpUrl = parsedString('a URL that begins with http:// or https://, withou
   return username === '' && password === '' ? text : null;
 });
 
-const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile'] as const;
+const hostHeader = parsedString('a host name with an optional port, such as www.example.com', (text) =>
+  /^(?:\[[0-9A-Fa-f:.]+\]|\w[\w.-]{0,252})(?::\d{1,5})?$/.test(text) ? text : null,
+);
+
+const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile', 'interface'] as const;
+
+const DEFAULTS = { every: 2000, fall: 3, rise: 2 };
+/** Reading the state of a link costs almost nothing and has no random failures, so one result is enough. */
+const INTERFACE_DEFAULTS = { every: 250, fall: 1, rise: 1 };
 
 export const check = mapping(
   {
@@ -29,10 +37,13 @@ export const check = mapping(
     process: field.nonEmptyString.optional(),
     file: field.absolutePath.optional(),
     noFile: field.absolutePath.optional(),
-    every: interval.default(2000),
+    interface: field.nicName.optional(),
+    host: hostHeader.optional(),
+    nodes: z.array(field.name, 'a list of nodes').min(1, 'at least one node').optional(),
+    every: interval.optional(),
     timeout: interval.default(1000),
-    fall: integerInRange(1, 1000).default(3),
-    rise: integerInRange(1, 1000).default(2),
+    fall: integerInRange(1, 1000).optional(),
+    rise: integerInRange(1, 1000).optional(),
     required: field.booleanValue.optional(),
     leader: field.booleanValue.optional(),
     weight: integerInRange(-253, 253).optional(),
@@ -63,6 +74,14 @@ export const check = mapping(
   .refine(
     (it) => it.user === undefined || it.command !== undefined,
     field.multiKeyValidationOptions('the key user applies only to a command check; remove it from this check'),
+  )
+  .refine(
+    (it) => it.host === undefined || it.http !== undefined,
+    field.multiKeyValidationOptions('the key host applies only to an http check; remove it from this check'),
+  )
+  .refine(
+    (it) => it.nodes === undefined || it.leader !== true,
+    field.multiKeyValidationOptions('a health check with leader: true must run on every node; remove the nodes key'),
   );
 
 export type HealthCheckInput = z.output<typeof check>;
@@ -73,7 +92,9 @@ function targetOf(check: HealthCheckInput): CheckTarget {
     case 'tcp':
       return { kind, ...check.tcp! };
     case 'http':
-      return { kind, url: check.http! };
+      return { kind, url: check.http!, ...(check.host !== undefined && { host: check.host }) };
+    case 'interface':
+      return { kind, name: check.interface! };
     case 'command':
       return { kind, command: check.command!, ...(check.user !== undefined && { user: check.user }) };
     case 'process':
@@ -85,13 +106,16 @@ function targetOf(check: HealthCheckInput): CheckTarget {
 }
 
 export function buildHealthCheckFromConfig(check: HealthCheckInput): HealthCheck {
-  const { every, timeout, fall, rise, leader, required = leader } = check;
+  const defaults = check.interface === undefined ? DEFAULTS : INTERFACE_DEFAULTS;
+  const { every = defaults.every, fall = defaults.fall, rise = defaults.rise } = check;
+  const { timeout, nodes, leader, required = leader } = check;
   return {
     target: targetOf(check),
     everyMs: every,
     timeoutMs: timeout,
     fall,
     rise,
+    ...(nodes && { nodes }),
     ...(required && { required }),
     ...(leader && { leader }),
     ...(check.weight !== undefined && { weight: check.weight }),

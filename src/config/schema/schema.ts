@@ -109,6 +109,11 @@ const quorum = unionSchemaByValueType(QUORUM, {
 
 const kinds = ['address', ...PROGRAM_KINDS] as const;
 
+const addressLabel = field.parsedString(
+  'an address label of at most 15 ASCII characters without spaces, such as "eth0:1"',
+  (text) => (/^[!-~]{1,15}$/.test(text) ? text : null),
+);
+
 const resource = mapping(
   {
     address: field.floatingAddress.optional(),
@@ -116,6 +121,7 @@ const resource = mapping(
     mac: field.mac.optional(),
     source: booleanValue.optional(),
     name: field.hostName.optional(),
+    label: addressLabel.optional(),
     ...programSchemas,
   },
   `a resource: a mapping with ${joinWithOr(kinds)}`,
@@ -133,6 +139,10 @@ const resource = mapping(
     field.multiKeyValidationOptions(
       'the keys net, mac and source apply only to an address resource; remove them from this program',
     ),
+  )
+  .refine(
+    (it) => it.address !== undefined || it.label === undefined,
+    field.multiKeyValidationOptions('the key label applies only to an address resource; to name a program, use name'),
   )
   .refine(
     (it) => it.address === undefined || it.deferred === undefined,

@@ -12,7 +12,9 @@ export function describeCheck(check: CheckTarget): string {
       return host === '127.0.0.1' ? `tcp ${port}` : `tcp ${host.includes(':') ? `[${host}]` : host}:${port}`;
     }
     case 'http':
-      return redactUrlQuery(check.url);
+      return `${redactUrlQuery(check.url)}${check.host === undefined ? '' : ` for ${check.host}`}`;
+    case 'interface':
+      return `interface ${check.name}`;
     case 'command':
       return `command ${check.command[0]!}`;
     case 'process':

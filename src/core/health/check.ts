@@ -43,6 +43,11 @@ export const packagesWithChecks = memoizeByObject((cluster: Cluster): readonly C
   cluster.packages.flatMap((one) => (one.checks === undefined ? [] : [{ ...one, checks: one.checks }])),
 );
 
+/** Returns whether the check runs on that node of its package. */
+export function checkRunsOn({ nodes }: HealthCheck, node: string): boolean {
+  return nodes?.includes(node) ?? true;
+}
+
 export function initialChecksState({ cluster, self }: NodeContext, now: Ms): AllChecksState {
   const mine = packagesWithChecks(cluster).filter(({ nodes }) => nodes.includes(self.name));
   const fresh = (): HealthCheckState => ({
@@ -72,6 +77,11 @@ export function runDueChecks({ world, state, now, out }: HealthContext): void {
     for (const [i, one] of (all.own[name] ?? []).entries()) {
       if (one.asked !== null || now < one.dueAt) continue;
       const { target, everyMs, timeoutMs } = checks[i]!;
+      if (!checkRunsOn(checks[i]!, world.self.name)) {
+        // A check of other nodes counts as a current pass, so that it never stands in the way of a failover.
+        Object.assign(one, { passes: true, succeededWith: all.failures[name]!, dueAt: now + everyMs });
+        continue;
+      }
       one.asked = ++all.asked;
       one.begunWith = all.failures[name]!;
       one.dueAt = now + everyMs;

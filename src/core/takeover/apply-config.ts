@@ -185,6 +185,11 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
   for (const key of ['adopting', 'shared'] as const) floating[key] = floating[key].filter((name) => name in world.jobs);
   announcer.bursts = { ...announcer.bursts };
   retainEntries(announcer.bursts, (_, { nic, net }) => places.includes(nic) && net in state.nets);
+  const unlabeled = floatingAddressStrings(world.cluster).filter(
+    (address) => findFloatingAddress(before, address)?.label && !findFloatingAddress(world.cluster, address)!.label,
+  );
+  if (unlabeled.length > 0) floating.unlabeled = unlabeled;
+  else delete floating.unlabeled;
   const unannounced = floating.newcomers ?? [];
   floating.newcomers = floatingAddressStrings(world.cluster).filter(
     (address) => !isOwned(address) || unannounced.includes(address),

@@ -13,6 +13,8 @@ export interface FloatingAddress {
   source: boolean;
   /** The address's own MAC, which moves with it. If absent, it uses the MAC of the NIC that holds it. */
   mac?: string;
+  /** The configured address label. `labelOnInterface` adapts it to the interface that holds the address. */
+  label?: string;
 }
 
 /** Indexes the floating addresses of a configuration, in configuration order. */
@@ -22,8 +24,8 @@ const floatingIndex = memoizeByObject((cluster: Cluster) => {
       name,
       resources.flatMap((resource): FloatingAddress[] => {
         if (resource.kind !== 'address') return [];
-        const { net, address: prefix, source, mac } = resource;
-        return [{ package: name, net, prefix, source, ...(mac !== undefined && { mac }) }];
+        const { net, address: prefix, source, mac, label } = resource;
+        return [{ package: name, net, prefix, source, ...(mac !== undefined && { mac }), ...(label && { label }) }];
       }),
     ]),
   );

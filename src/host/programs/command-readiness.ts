@@ -56,8 +56,8 @@ export async function checkConfiguredCommands(cluster: Cluster, self: ClusterNod
 function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): Command[] {
   const commands: Command[] = [];
   for (const one of packages.filter(({ nodes }) => nodes.includes(self.name))) {
-    for (const { target } of one.checks ?? [])
-      if (target.kind === 'command')
+    for (const { target, nodes = one.nodes } of one.checks ?? [])
+      if (target.kind === 'command' && nodes.includes(self.name))
         commands.push({ owner: `a health check of package ${one.name}`, path: target.command[0]!, user: target.user });
     if (one.onDrain)
       commands.push({ owner: `the onDrain command of package ${one.name}`, path: one.onDrain[0]!, user: undefined });

@@ -17,7 +17,11 @@ export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode):
   const found: ProgramFinding[] = [];
   const mine = cluster.packages.filter(({ nodes }) => nodes.includes(self.name));
   for (const one of mine) {
-    found.push(...checkCommandPermissions(one), ...(await checkMissingPrerequisites(one)), ...checkBootMounts(one));
+    found.push(
+      ...checkCommandPermissions(one, self),
+      ...(await checkMissingPrerequisites(one)),
+      ...checkBootMounts(one),
+    );
     for (const program of programsInStartOrder(one)) {
       if (program.kind === 'ocf') found.push(...(await checkOcfResource(one, program)));
     }
@@ -32,13 +36,13 @@ export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode):
  * Checks the permissions of the commands that run as root. command-readiness.ts verifies the commands that run as
  * another user.
  */
-function checkCommandPermissions(one: Package): ProgramFinding[] {
+function checkCommandPermissions(one: Package, self: ClusterNode): ProgramFinding[] {
   const paths = [
     ...packagePrerequisites(one).flatMap(({ kind, name, user }) =>
       kind === 'command' && user === undefined ? name : [],
     ),
-    ...(one.checks ?? []).flatMap(({ target }) =>
-      target.kind === 'command' && target.user === undefined ? target.command[0]! : [],
+    ...(one.checks ?? []).flatMap(({ target, nodes = one.nodes }) =>
+      target.kind === 'command' && target.user === undefined && nodes.includes(self.name) ? target.command[0]! : [],
     ),
     ...(one.onDrain?.slice(0, 1) ?? []),
   ];

@@ -9,6 +9,7 @@
  * A requested change counts as done when computing the next difference, because the netlink worker applies changes in
  * order. A requested removal does not count as done when asking whether the kernel may have the address (rule N5).
  */
+import { labelOnInterface } from '../../address-label.js';
 import type { ErrorCode } from '../../cause.js';
 import type { KernelNetworkChange } from '../../action.js';
 import { memoizeByObject } from '../../computed-once.js';
@@ -102,6 +103,11 @@ export function reconcileAddresses(
     const nic = isPlaced ? targetInterfaceFor(context, floating) : null;
     const intendedNic = isPlaced ? targetInterfaceFor(context, floating, true) : null;
     const kept = found.find((location) => intendedNic !== null && isAt(location, intendedNic, floating));
+    const isRelabeled = kept !== undefined && nic !== null && beginRelabeling(context, floating, kept);
+    if (isRelabeled) {
+      leaving.add(kept.address.local);
+      first.push({ do: 'delete-address', nic, address: kept.address });
+    }
     for (const location of found) {
       enablePromoteSecondaries(context, location.nic, location.address);
       if (location === kept && !hasFailedDad(location.address)) continue;
@@ -119,7 +125,9 @@ export function reconcileAddresses(
     }
     used.add(nic);
     const step =
-      kept && !hasFailedDad(kept.address) ? renewal(context, floating, kept) : addition(context, floating, nic);
+      kept && !isRelabeled && !hasFailedDad(kept.address)
+        ? renewal(context, floating, kept)
+        : addition(context, floating, nic);
     if (step !== null) adds.push(step);
   }
   detachRoutesFromLeavingSources(context, leaving);
@@ -172,6 +180,28 @@ function mayRemove(context: TakeoverContext, floating: FloatingAddress, { nic, a
   return true;
 }
 
+/**
+ * Returns whether the address must be removed and added again now, which is the only way to change its label. A label
+ * that the configuration does not mention is left alone, unless an earlier configuration had set it.
+ */
+function beginRelabeling(
+  context: TakeoverContext,
+  floating: FloatingAddress,
+  { nic, address }: AddressLocation,
+): boolean {
+  const { until, ordered, refusals, unlabeled } = context.state.floating;
+  if (floating.label === undefined && !unlabeled?.includes(address.local)) return false;
+  if ((address.label ?? nic) === (labelField(context, floating, nic).label ?? nic)) return false;
+  const key = nicAddressKey(nic, address);
+  if (key in ordered || (refusals[key]?.until ?? 0) > context.now || addressLifetimeS(context) <= 0) return false;
+  delete until[key];
+  return true;
+}
+
+function labelField({ world }: TakeoverContext, { label }: FloatingAddress, nic: string): Pick<Address, 'label'> {
+  return label === undefined ? {} : { label: labelOnInterface(world.cluster, label, nic) };
+}
+
 function stationaryOn({ state }: TakeoverContext, { net }: FloatingAddress): readonly Address[] {
   return state.nets[net]?.portfolio.addresses ?? [];
 }
@@ -194,7 +224,7 @@ function addition(context: TakeoverContext, floating: FloatingAddress, nic: stri
     recordTampering(context, floating, nic, 'removed-by-other');
   }
   delete state.floating.until[key];
-  return { do: 'add-address', nic, address };
+  return { do: 'add-address', nic, address: { ...address, ...labelField(context, floating, nic) } };
 }
 
 function renewal(
@@ -208,7 +238,10 @@ function renewal(
   if ((ordered[key] !== undefined && ordered[key].outcome !== 'done') || (refusals[key]?.until ?? 0) > context.now)
     return null;
   if (!mustRenewAddress(context, key, nic, address)) return null;
-  const renewed = floatingKernelAddress(floating, addressLifetimeS(context), stationaryOn(context, floating));
+  const renewed = {
+    ...floatingKernelAddress(floating, addressLifetimeS(context), stationaryOn(context, floating)),
+    ...labelField(context, floating, nic),
+  };
   // Keep the existing prefix length, because IPv6 identifies an address without it and does not change it on renewal.
   return { do: 'add-address', nic, address: { ...renewed, prefixLength: address.prefixLength }, renew: true };
 }

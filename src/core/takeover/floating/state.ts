@@ -69,6 +69,8 @@ export interface AddressTamperingRecord {
 }
 
 export interface FloatingAddressesState {
+  /** The addresses whose label the latest configuration change removed. It is absent if there are none. */
+  unlabeled?: string[];
   /**
    * Maps each floating address that could not answer clients on this node, for example for lack of a route, to the time
    * at which that began.
