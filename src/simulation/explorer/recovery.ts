@@ -52,7 +52,7 @@ export function operatorRecoveryCommands(
   const asked = schedule.injections.flatMap((injection) => (injection.do === 'ask' ? [injection.request] : []));
   const commands = new Set<string>();
   for (const request of asked) {
-    if (request.ask === 'cluster-halt') commands.add('cluster run');
+    if (request.ask === 'cluster-halt' || request.ask === 'cluster-keep') commands.add('cluster run');
     if ((request.ask === 'node-halt' || request.ask === 'node-remove') && core.includes(request.node))
       commands.add(`node run ${request.node}`);
     if (request.ask === 'package-halt' || request.ask === 'package-disable')
