@@ -107,10 +107,11 @@ async function cutPower(lab: NamespacesLab, which: WakeUpCase): Promise<WakeUp> 
   try {
     await sleep(BLOCKED_FOR_MS);
     if (psqlAt !== null || readers.endedAt.length > 0) throw new Error('a client failed before the power loss');
+    const oldMac = runOn(lab, 'alpha', 'cat /sys/class/net/eth0/address').trim();
     const cutAt = lab.now();
     await lab.injectFault({ fault: 'power-off', node: 'alpha' });
-    const oldMacs = lab.announcements().flatMap((it) => (it.address === address && it.at < cutAt ? it.mac : []));
-    const takeover = () => lab.announcements().find((it) => it.address === address && !oldMacs.includes(it.mac));
+    const takeover = () =>
+      lab.announcements().find((it) => it.address === address && it.at >= cutAt && it.mac !== oldMac);
     await waitUntil('another node announces the address', () => takeover() !== undefined);
     const takenAt = takeover()!.at + monotonicMs() - lab.now();
     const allNoticed = (): boolean => readers.endedAt.length === READERS && psqlAt !== null;
