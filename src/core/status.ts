@@ -298,9 +298,23 @@ export interface PackageStatus {
   /**
    * The health check result on each node. `passes` is null while unknown, and `fails` names the first failing check,
    * such as `tcp 80`. `isRequired` means that the failing check is required. `isReplica` means that it is a leader
-   * check, which a standby normally fails. The property is absent if the package has no checks, and in an older batond.
+   * check, which a standby normally fails. Weighted checks appear in `priorities` instead. The property is absent if
+   * the package has no other checks, and in an older batond.
    */
   checks?: Record<string, { passes: boolean | null; fails?: string; isRequired?: true; isReplica?: true }>;
+  /**
+   * Each node's base and effective priority, and the weighted checks that fail there, numbered from 1 among all checks.
+   * `effective` is null if the node is offline or has not run its checks yet. Absent without `nodePriorities`.
+   */
+  priorities?: Record<
+    string,
+    { base: number; effective: number | null; failing: { check: string; number: number; weight: number }[] }
+  >;
+  /**
+   * The automatic failback that is pending: its target, the rest of the delay and, if it is due but suspended, the
+   * reason. Only the coordinator knows that `movesMax` suspends it.
+   */
+  failback?: { node: string; remainingMs: Ms; suspended?: string };
   /**
    * The state of the package's programs on the responding node, in start order. It is absent if the package has no
    * programs.

@@ -45,7 +45,8 @@ function isNetDown(node: Node, where: string, net: string): boolean {
 function failingCheck({ state, options }: Node, { name, checks }: Package, where: string): number {
   if (checks === undefined) return -1;
   const { own, told } = state.health.checks;
-  if (where === options.node) return own[name]?.findIndex(({ passes }) => passes === false) ?? -1;
+  if (where === options.node)
+    return own[name]?.findIndex(({ passes }, i) => passes === false && checks[i]?.weight === undefined) ?? -1;
   return told[nicKey(where, name)]?.failing ?? -1;
 }
 

@@ -64,9 +64,9 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package fails back as soon as its primary node returns',
     edits: [
       {
-        file: 'src/core/placement/voluntary-moves.ts',
-        find: '  if (!picture.lasts(`home-fit ${candidate.name} ${run}`, 5 * picture.nodeTimeoutMs)) return null;',
-        replace: '  picture.lasts(`home-fit ${candidate.name} ${run}`, 5 * picture.nodeTimeoutMs);',
+        file: 'src/core/placement/failback.ts',
+        find: 'isDue: picture.lasts(condition, delayMs) };',
+        replace: 'isDue: picture.lasts(condition, delayMs) || true };',
       },
     ],
     caughtBy: ['L6', 'S10'],
@@ -175,9 +175,9 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package fails back however often it has moved',
     edits: [
       {
-        file: 'src/core/placement/voluntary-moves.ts',
-        find: '  if (movedTooOften(picture, candidate)) return null;',
-        replace: '',
+        file: 'src/core/placement/failback.ts',
+        find: '  if (movedTooOften(picture, candidate)) return',
+        replace: '  if (false) return',
       },
     ],
     caughtBy: ['L6'],

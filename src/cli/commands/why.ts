@@ -17,7 +17,7 @@ import { eventsAboutSubject, resolveVirtualIpToPackageName } from '../../render/
  */
 const MAX_LINES_SHOWN = 10;
 
-interface Explanation {
+interface Explanation extends Pick<PackageStatus, 'priorities' | 'failback'> {
   subject: string;
   /**
    * The cluster-wide reasons why the package runs where it does, newest first. It is present only if the subject is a
@@ -102,6 +102,8 @@ export default class Why extends BatonCommand {
     return {
       subject,
       ...(one?.reasons !== undefined && { reasons: one.reasons }),
+      ...(one?.priorities && { priorities: one.priorities }),
+      ...(one?.failback && { failback: one.failback }),
       decisions: decisions.map((it) => ({ ...it, at: moment(it.at) })),
       earlier,
     };

@@ -2,6 +2,9 @@
 import type { Cluster, Package } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';
 
+/** A heartbeat has a bit mask of fixed size for the results of a package's weighted checks. */
+const WEIGHTED_CHECKS_MAX = 23;
+
 export function checkNodePriorities({ packages }: Cluster): ConfigFinding[] {
   return packages.flatMap((one) => (one.nodePriorities ? checkPriorityList(one) : checkWeightsHavePriorities(one)));
 }
@@ -15,7 +18,7 @@ function checkWeightsHavePriorities({ name, nodes, checks = [] }: Package): Conf
   return [{ path: ['packages', name, 'checks', index, 'weight'], atKey: true, text }];
 }
 
-function checkPriorityList({ name, nodes, failover, nodePriorities = {} }: Package): ConfigFinding[] {
+function checkPriorityList({ name, nodes, failover, nodePriorities = {}, checks = [] }: Package): ConfigFinding[] {
   const at = (text: string, ...keys: string[]): ConfigFinding => ({
     path: ['packages', name, 'nodePriorities', ...keys],
     atKey: true,
@@ -23,6 +26,8 @@ function checkPriorityList({ name, nodes, failover, nodePriorities = {} }: Packa
   });
   if (failover === 'manual' || failover === 'never')
     return [at(`with failover: ${failover}, baton never chooses a node by priority; remove one of the two keys`)];
+  if (checks.filter(({ weight }) => weight !== undefined).length > WEIGHTED_CHECKS_MAX)
+    return [at(`a package can have at most ${WEIGHTED_CHECKS_MAX} checks with a weight; combine some in one command`)];
   const strangers = Object.keys(nodePriorities).filter((node) => !nodes.includes(node));
   if (strangers.length > 0)
     return strangers.map((node) =>

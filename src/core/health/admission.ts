@@ -22,7 +22,7 @@ import {
   readSerialIncarnation,
   readSerialSequence,
 } from '../wire/serial-heartbeat.js';
-import { CHECK_REPORT_PART_KIND } from '../wire/check-report.js';
+import { CHECK_REPORT_PART_KIND, WEIGHTED_CHECK_REPORT_PART_KIND } from '../wire/check-report.js';
 import { CLOCK_PART_KIND } from '../wire/clock.js';
 import { decodeKeyReport } from '../wire/key-report.js';
 import { isConfigTransferPart, type HeartbeatPart } from '../wire/part.js';
@@ -260,8 +260,8 @@ function dispatchParts(
   for (const part of heartbeat.parts)
     if (isConfigTransferPart(part)) world.mail.push({ node: peer.node, part });
     else if (part.kind >= FIRST_NON_HEALTH_PART_KIND) parts.push(part);
-    else if (part.kind === CHECK_REPORT_PART_KIND) {
-      if (isNewest) handleCheckReport(context, peer.node, part.bytes);
+    else if (part.kind === CHECK_REPORT_PART_KIND || part.kind === WEIGHTED_CHECK_REPORT_PART_KIND) {
+      if (isNewest) handleCheckReport(context, peer.node, part.bytes, part.kind);
     } else if (part.kind === CLOCK_PART_KIND) handleClockReport(state, peer, part, answersUs, now, out);
     else handleLinkReport(context, peer, part);
   world.heard.push({ node: peer.node, incarnation, sequence, parts });

@@ -146,13 +146,14 @@ function countResult(
   }
   one.row++;
   // A check with no result yet passes on its first success, so that a restarted daemon recognizes a running service
-  // immediately.
-  const needed = succeeds ? (one.passes === null ? 1 : check.rise) : check.fall;
+  // immediately. A weighted check also takes its first failure at once, because the node has no priority until then.
+  const isDecisive = one.passes === null && (succeeds || check.weight !== undefined);
+  const needed = isDecisive ? 1 : succeeds ? check.rise : check.fall;
   if (one.row < needed) return;
   const before = one.passes;
   one.passes = succeeds;
   one.row = 0;
-  if (!succeeds) one.failure = ++context.state.checks.failures[name]!;
+  if (!succeeds && check.weight === undefined) one.failure = ++context.state.checks.failures[name]!;
   if (before !== null || !succeeds) logResultChange(context, name, check, text, before, succeeds);
 }
 
@@ -205,10 +206,26 @@ function ownVerdict(checks: readonly HealthCheck[], states: readonly HealthCheck
     firstFailing(({ required, leader }) => !!required && !leader) ?? firstFailing(({ leader }) => !!leader);
   if (required !== null) return required;
   if (states.some(({ passes }, i) => passes === null && checks[i]!.required)) return NOT_KNOWN;
-  const optional = firstFailing(() => true);
+  const optional = firstFailing(({ weight }) => weight === undefined);
   if (optional !== null) return optional;
-  if (states.some(({ passes }) => passes === null)) return NOT_KNOWN;
-  return { passes: true, failing: null, failure: Math.min(...states.map(({ succeededWith }) => succeededWith)) };
+  let failure = Infinity;
+  for (const [i, { passes, succeededWith }] of states.entries()) {
+    if (checks[i]!.weight !== undefined) continue;
+    if (passes === null) return NOT_KNOWN;
+    failure = Math.min(failure, succeededWith);
+  }
+  return { passes: true, failing: null, failure: failure === Infinity ? 0 : failure };
+}
+
+/** Adds the results of the weighted checks, once each has one. */
+function withWeightedResults(
+  result: PackageCheckResult,
+  checks: readonly HealthCheck[],
+  states: readonly HealthCheckState[],
+): PackageCheckResult {
+  const weighted = states.filter((_, i) => checks[i]!.weight !== undefined);
+  if (weighted.length === 0 || weighted.some(({ passes }) => passes === null)) return result;
+  return { ...result, failingWeighted: weighted.reduce((bits, { passes }, i) => (passes ? bits : bits | (1 << i)), 0) };
 }
 
 /** Returns whether a node with this verdict is known to pass all required checks of the package. */
@@ -228,12 +245,15 @@ export function checkResultOnNode(
   if (one?.checks === undefined) return null;
   if (node !== self.name) return state.checks.told[(resultKeys(one)[node] ??= nicKey(node, name))] ?? NOT_KNOWN;
   const own = state.checks.own[name];
-  return own === undefined ? NOT_KNOWN : ownVerdict(one.checks, own);
+  if (own === undefined) return NOT_KNOWN;
+  const result = ownVerdict(one.checks, own);
+  return one.nodePriorities === undefined ? result : withWeightedResults(result, one.checks, own);
 }
 
 /** Returns this node's effective priority for the package, or null if the package has no `nodePriorities`. */
 export function ownPriority({ self }: NodeContext, state: HealthState, one: Package): number | null {
-  return effectivePriority(one, self.name, state.checks.own[one.name]);
+  const own = state.checks.own[one.name];
+  return effectivePriority(one, self.name, (check) => own?.[one.checks!.indexOf(check)]?.passes ?? null);
 }
 
 /** Caches a package's keys in `AllChecksState.told` by node, because building a key costs more than the lookup. */
@@ -258,8 +278,9 @@ export function handleCheckReport(
   { world, state, now }: HealthContextWithoutActions,
   node: string,
   bytes: Uint8Array,
+  kind?: number,
 ): void {
-  const report = decodeCheckReport(bytes);
+  const report = decodeCheckReport(bytes, kind);
   const packages = packagesWithChecks(world.cluster);
   if (report === null || report.first + report.packages.length > packages.length)
     return countDroppedInput(state, 'heartbeat-malformed');

@@ -66,6 +66,7 @@ export { reachesPingTarget, clientReachability, type ClientReachability } from '
 export { acceptedKeys } from './keys.js';
 export { describeCheck } from './check-text.js';
 export { packagesWithChecks, checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
+export { effectivePriority, weightedChecks } from './priority.js';
 export type { PackageCheckResult } from '../wire/check-report.js';
 export { isAliveWithoutHeartbeats, peerReachesNoTarget } from './sign-of-life.js';
 export { isLaterClone } from './cloned-node.js';

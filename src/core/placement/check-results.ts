@@ -54,7 +54,7 @@ export function passedChecksSinceFailure(snapshot: Nodes, candidate: Package, no
 
 export function packageChecksStatus({ nodes }: Nodes, candidate: Package): PackageStatus['checks'] {
   const { checks } = candidate;
-  if (checks === undefined) return undefined;
+  if (!checks?.some(({ weight }) => weight === undefined)) return undefined;
   const status: NonNullable<PackageStatus['checks']> = {};
   for (const node of candidate.nodes) {
     const { passes, failing } = verdictOf({ nodes }, candidate, node) ?? { passes: null, failing: null };

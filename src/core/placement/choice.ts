@@ -1,8 +1,9 @@
-/** Chooses the best node for a package, according to its failover policy and its dependencies. */
+/** Chooses the best node for a package, according to its dependencies, node priorities and failover policy. */
 import type { Package } from '../../config/cluster.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { whyPackageCannotRunOnNode, packageNamesPlacedOn, type Placements } from './eligibility.js';
 import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
+import { assumedPriority } from './priorities.js';
 import type { NodeSnapshot, ClusterSnapshot } from './state.js';
 
 /** Returns the best of these nodes, and the reasons why the ineligible ones were rejected. */
@@ -29,6 +30,7 @@ export function chooseBestNode(
       (node) => (whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, node) === null ? 0 : 1),
       (node) => -countGroupMembersOn(snapshot, placements, candidate, node),
     );
+  if (candidate.nodePriorities) orderings.push((node) => -assumedPriority(snapshot, candidate, node));
   if (candidate.failover === 'min-package-node')
     orderings.push((node) => packageNamesPlacedOn(placements, node).filter((name) => name !== candidate.name).length);
   return { node: best(eligible, orderings), why };

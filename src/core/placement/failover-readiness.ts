@@ -9,6 +9,7 @@ import { describeCheckFailure, failsLeaderCheck } from './check-results.js';
 import { progressivelyRelaxedSnapshots } from './choice.js';
 import { whyMoveLimitForbidsFailover } from './damping.js';
 import * as group from './group.js';
+import { inPriorityOrder } from './priorities.js';
 import type { ClusterSnapshot } from './state.js';
 
 export interface FailoverReadiness {
@@ -68,7 +69,7 @@ function predictForPackage(
 ): FailoverReadiness | null {
   const { name, dependsOn, enabled, failover } = one;
   const { orders } = snapshot.document;
-  const others = one.nodes.filter((node) => node !== from);
+  const others = inPriorityOrder(snapshot, one, one.nodes).filter((node) => node !== from);
   if (others.length === 0 || !enabled || failover === 'never') return null;
   const isByHand = failover === 'manual';
   if (!isByHand && orders.packages[name]?.enabled === false) return { ok: false, why: ['the package is disabled'] };

@@ -33,7 +33,9 @@ import {
   describeIncompletePackageStop,
 } from './failed-programs.js';
 import * as group from './group.js';
-import { failBackIfDue, moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './voluntary-moves.js';
+import { moveToPreferredNode } from './failback.js';
+import { assumedPriority, fullPriority, knownPriority } from './priorities.js';
+import { moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './voluntary-moves.js';
 import { decidePackageMoveOffNode } from './leaving.js';
 import { describeLock } from './locks.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
@@ -170,8 +172,12 @@ function decideUnplaced(one: PackagePlacementInputs): PlacementVerdict {
   const { node, why } = chooseAnyUsableNode(picture, orders, placements, candidate, nodes);
   if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : [whyNowhere(one)] };
   // At power-up the nodes appear one after another, so wait briefly for a more preferred node.
-  const better = nodes.slice(0, nodes.indexOf(node)).filter((it) => isUnknown(picture, candidate, it));
-  if (better.length > 0 && !picture.lasts(`unknown ${candidate.name}`, 2 * picture.nodeTimeoutMs))
+  const { nodePriorities, checks = [] } = candidate;
+  const better = nodePriorities
+    ? nodes.filter((it) => mayTurnOutBetter(picture, candidate, it, node))
+    : nodes.slice(0, nodes.indexOf(node)).filter((it) => isUnknown(picture, candidate, it));
+  const firstResultsMs = nodePriorities ? Math.max(0, ...checks.map(({ timeoutMs }) => timeoutMs)) : 0;
+  if (better.length > 0 && !picture.lasts(`unknown ${candidate.name}`, 2 * picture.nodeTimeoutMs + firstResultsMs))
     return {
       to: 'as-is',
       cause: 'never-placed',
@@ -194,6 +200,15 @@ function isUnknown(snapshot: ClusterSnapshot, candidate: Package, node: string):
   return (
     snapshot.nodes[node]?.health === 'unheard' || packageNetsDownOrUnknown(snapshot, candidate, node, null).length > 0
   );
+}
+
+/** Returns whether reports that are still missing from `node` could change the choice of `chosen` by priority. */
+function mayTurnOutBetter(snapshot: ClusterSnapshot, candidate: Package, node: string, chosen: string): boolean {
+  const isAwaited =
+    isUnknown(snapshot, candidate, node) ||
+    knownPriority(snapshot, candidate, node) === null ||
+    snapshot.nodes[node]?.checks[candidate.name]?.passes === null;
+  return isAwaited && fullPriority(candidate, node) >= assumedPriority(snapshot, candidate, chosen);
 }
 
 function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdict {
@@ -250,7 +265,7 @@ function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdi
   const together = moveIfDependentLacksNetwork(one, node) ?? leaveUnstableLease(one, node);
   if (together !== null) return together;
   if (placements[name]!.state === 'run')
-    return moveIfBlockingOtherPackage(one, node) ?? failBackIfDue(one, node) ?? stay;
+    return moveIfBlockingOtherPackage(one, node) ?? moveToPreferredNode(one, node, stay);
   if (!isPackageEnabled(one)) return { to: 'rest', cause: 'disabled', why: ['the package is disabled'] };
   const closed = describeLock(orders, `node ${node}`);
   if (closed !== null) return decidePackageMoveOffNode(one, node, 'locked', [closed]);
@@ -258,7 +273,7 @@ function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdi
     conflictWithOtherPackages(picture, placements, candidate, node) ??
     whyStorageBlocksPackageStart(picture, candidate, node);
   if (taken !== null) return decidePackageMoveOffNode(one, node, 'gives-way', [taken]);
-  return moveIfBlockingOtherPackage(one, node) ?? failBackIfDue(one, node) ?? stay;
+  return moveIfBlockingOtherPackage(one, node) ?? moveToPreferredNode(one, node, stay);
 }
 
 /**

@@ -19,7 +19,8 @@ import {
 import { describeLock } from './locks.js';
 import { packagesWithPrograms, maxMoveDelayFromProgramsMs } from './programs.js';
 import { predictFailoverReadiness } from './failover-readiness.js';
-import type { PlacementDecision } from './placement.js';
+import { decidePlacements, type PlacementDecision } from './placement.js';
+import { outrankingNodes, packagePrioritiesStatus, preferredNode } from './priorities.js';
 import type { ClusterSnapshot, ObservedPackage, PlacementStageContext } from './state.js';
 import { explainPlacementCause, packageLabel } from './wording.js';
 
@@ -175,12 +176,35 @@ function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSna
 export function nodeRoles(snapshot: ClusterSnapshot): NodeStatus['roles'] {
   const role = (node: string): NodeStatus['roles'][string] => {
     const names = packageNamesPlacedOn(snapshot.document.placements, node);
-    const own = snapshot.packages.filter((one) => names.includes(one.name) && one.nodes[0] === node).length;
+    const own = snapshot.packages.filter((one) => names.includes(one.name) && preferredNode(one) === node).length;
     if (names.length === 0) return 'idle';
     if (own === names.length) return 'primary';
     return own === 0 ? 'takeover' : 'dual';
   };
   return Object.fromEntries(Object.keys(snapshot.nodes).map((node) => [node, role(node)]));
+}
+
+/** Returns the pending failbacks by package. The placements are decided again only if there may be one. */
+function failbackStatuses(
+  { state, now }: PlacementStageContext,
+  snapshot: ClusterSnapshot,
+): Record<string, PackageStatus['failback']> {
+  const { placements, orders } = snapshot.document;
+  const away = snapshot.packages.filter((one) => {
+    const node = placements[one.name]?.node;
+    return one.failback === 'automatic' && node && outrankingNodes(snapshot, one, node).length > 0;
+  });
+  if (away.length === 0) return {};
+  const { verdicts } = decidePlacements(snapshot, orders);
+  const statuses: Record<string, PackageStatus['failback']> = {};
+  for (const { name } of away) {
+    const pending = verdicts[name]?.failback;
+    if (pending === undefined) continue;
+    const { node, condition, delayMs, suspended } = pending;
+    const remainingMs = Math.max(0, Math.ceil((state.since[condition] ?? now) + delayMs - now));
+    statuses[name] = { node, remainingMs, ...(suspended !== undefined && { suspended }) };
+  }
+  return statuses;
 }
 
 export function buildPackageStatuses(context: PlacementStageContext, snapshot: ClusterSnapshot): PackageStatus[] {
@@ -190,8 +214,10 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     (node) => membership.isNeededForQuorum(context.world, context.membership, node),
     (name, node) => needsManualFencing(context.world.cluster, name, node),
   );
+  const failbacks = failbackStatuses(context, snapshot);
   return snapshot.packages.map((one) => {
     const { name, enabled, resources } = one;
+    const priorities = packagePrioritiesStatus(snapshot, one);
     const checks = packageChecksStatus(snapshot, one);
     const { state, node, epoch } = observedPackageState(snapshot, name);
     const lacks = prerequisiteProblems(context, snapshot, one);
@@ -213,6 +239,8 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       ...(netsDown.length > 0 && { netsDown }),
       ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
       ...(checks !== undefined && { checks }),
+      ...(priorities && { priorities }),
+      ...(failbacks[name] && { failback: failbacks[name] }),
       ...(barred.length > 0 && { barred }),
       ...(failovers && { failovers: failovers.count }),
       ...(lacks && { lacks }),

@@ -3,6 +3,7 @@ import type { Package } from '../../config/cluster.js';
 import { compareVersions, type OperatorOverrides } from '../membership/cluster-state.js';
 import { packageNamesPlacedOn, withPackageOverride, type Placements } from './eligibility.js';
 import { chooseBestNode } from './choice.js';
+import { whyPrioritiesUndoMove } from './failback.js';
 import { isDisabledByFailure } from './failed-programs.js';
 import {
   mayMoveAutomatically,
@@ -401,7 +402,8 @@ function planMoves(
     const lost =
       chosen.node === null
         ? null
-        : whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, chosen.node, true);
+        : (whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, chosen.node, true) ??
+          whyPrioritiesUndoMove(snapshot, orders, candidate, chosen.node));
     if (chosen.node === null || lost !== null) {
       const nowhere = bound === null ? 'no other node is allowed to run the package' : bound.why;
       refused.push(`${refusalPrefix} ${name}: ${lost ?? (chosen.why.length > 0 ? chosen.why.join('; ') : nowhere)}`);

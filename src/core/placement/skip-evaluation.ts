@@ -111,8 +111,9 @@ function noteChecks(
     const there = owner === null ? null : checkResultOnNode(world, health, owner, name);
     const failure = there?.passes === false ? there.failure : Infinity;
     for (const { name: node } of world.cluster.nodes) {
-      const { passes, failing, failure: known } = checkResultOnNode(world, health, node, name)!;
+      const { passes, failing, failure: known, failingWeighted } = checkResultOnNode(world, health, node, name)!;
       facts.push(passes, failing, known >= failure);
+      if (failingWeighted !== undefined) facts.push(node, failingWeighted);
     }
   }
 }

@@ -1,6 +1,7 @@
 /** Defines the placement verdict for one package, and the inputs from which it is decided. */
 import type { PlacementAlarm, PlacementCause } from '../cause.js';
 import type { Package } from '../../config/cluster.js';
+import type { Ms } from '../input.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { packageNets, type Placements } from './eligibility.js';
 import * as group from './group.js';
@@ -17,12 +18,23 @@ export type PlacementVerdict = {
   why: string[];
   alarm?: PlacementAlarm;
   delay?: string;
+  failback?: PendingFailback;
 } & (
   | { to: 'node'; node: string }
   | { to: 'rest' }
   /** The placement stays as it is in the cluster state. */
   | { to: 'as-is' }
 );
+
+/** A failback to a preferred node that is fit. It is due once the timed `condition` has lasted for `delayMs`. */
+export interface PendingFailback {
+  node: string;
+  condition: string;
+  delayMs: Ms;
+  isDue: boolean;
+  /** The reason why the failback does not happen although it is due. */
+  suspended?: string;
+}
 
 /** The causes of automatic moves, which count toward `movesMax`. */
 const AUTOMATIC_MOVE_CAUSES: readonly PlacementVerdictCause[] = [

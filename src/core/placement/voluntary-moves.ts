@@ -1,14 +1,10 @@
-/**
- * Decides when a healthy package moves anyway, either for the benefit of other packages or to fail back to its
- * preferred node.
- */
+/** Decides when a healthy package moves anyway, for the benefit of other packages. */
 import { packageNetsDownOrUnknown } from './eligibility.js';
-import { explainFailoverDelay, whyMoveLimitForbidsFailover } from './damping.js';
+import { explainFailoverDelay } from './damping.js';
 import * as group from './group.js';
 import {
   canMoveAutomatically,
   hasStableNets,
-  movedTooOften,
   type PackagePlacementInputs,
   type PlacementVerdictCause,
   type PlacementVerdict,
@@ -84,57 +80,4 @@ function moveUnlessDelayed(
   why: string[],
 ): PlacementVerdict | null {
   return explainFailoverDelay(one, cause, to) === null ? { to: 'node', node: to, cause, why } : null;
-}
-
-/** Implements `failback: automatic` by moving the package back once its preferred node has been healthy for a while. */
-export function failBackIfDue(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate, allowed } = one;
-  const preferred = candidate.nodes[0]!;
-  if (
-    candidate.failback !== 'automatic' ||
-    node === preferred ||
-    !allowed.includes(preferred) ||
-    !canMoveAutomatically(one)
-  )
-    return null;
-  if (orders.packages[candidate.name]?.at === node) return null;
-  // The package failed on its preferred node before, so do not give up a running service to find out whether it starts
-  // there now.
-  if (`${candidate.name}@${preferred}` in picture.memory.failed) return null;
-  if (
-    wouldLoseGroupMember(one, preferred, node) ||
-    group.isNodeWantedByConflictingPackage(picture, orders, candidate, preferred)
-  )
-    return null;
-  if (group.groupHasManualStartPackage(picture, orders, candidate)) return null;
-  if (group.wouldSplitGroup(picture, orders, placements, candidate, preferred)) return null;
-  // Restart the wait before a failback whenever the preferred node's daemon restarts, because a delayed heartbeat may
-  // have described an earlier daemon run.
-  const run = picture.nodes[preferred]?.incarnation ?? '';
-  if (!picture.lasts(`home-fit ${candidate.name} ${run}`, 5 * picture.nodeTimeoutMs)) return null;
-  if (movedTooOften(picture, candidate)) return null;
-  // Do not fail back if a further failover would be refused, because the preferred node may fail again.
-  if (whyMoveLimitForbidsFailover(picture, orders, candidate, 'node-lost') !== null) return null;
-  return {
-    to: 'node',
-    node: preferred,
-    cause: 'failback',
-    why: [`${preferred} is its preferred node and is healthy again`],
-  };
-}
-
-/**
- * Returns whether a member of the package's group that runs, or is about to run, on the current node could not run on
- * the preferred node.
- */
-function wouldLoseGroupMember(
-  { picture, orders, placements, candidate }: PackagePlacementInputs,
-  preferred: string,
-  node: string,
-): boolean {
-  if (group.whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, preferred, false) !== null)
-    return true;
-  const suits = (where: string): boolean =>
-    group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, where) === null;
-  return !suits(preferred) && suits(node);
 }

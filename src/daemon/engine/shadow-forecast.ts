@@ -6,6 +6,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import { preferredNode } from '../../core/placement/priorities.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
 import type { Ms } from '../../core/input.js';
@@ -46,7 +47,8 @@ export function createFailoverForecaster(options: ForecastOptions): (entry: Jour
 
 async function forecast(options: ForecastOptions, name: string, net: string | undefined): Promise<void> {
   const { cluster, node, tell, signal } = options;
-  const first = cluster.packages.find((one) => one.name === name)?.nodes[0];
+  const moved = cluster.packages.find((one) => one.name === name);
+  const first = moved && preferredNode(moved);
   const home = cluster.nodes.find((one) => one.name === first);
   if (home === undefined || home.name === node) return;
   const primary = home.nets.find((one) => one.net === net)?.primary;

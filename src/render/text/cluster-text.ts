@@ -14,6 +14,7 @@ import type {
   ProgramStatus,
 } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
+import { failbackText, prioritiesText, priorityNotes } from './priority-text.js';
 import { drainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
 import { nextNodeFailureWarnings, lockAndMaintenanceTexts } from './findings.js';
 import { alarmMentionsNode } from './subject.js';
@@ -218,6 +219,7 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
     ...formatTable(columns, rows, paint.dim),
     ...here,
     ...packages.flatMap(({ name, drain }) => (drain ? `${name} is draining: ${drainText(drain)}` : [])),
+    ...priorityNotes(packages),
     ...moveFallbackNotes(packages),
     ...nextNodeFailureWarnings(status).map((text) => paint.warn(text)),
   ];
@@ -251,6 +253,8 @@ export function packageDetailText(one: PackageStatus, status: NodeStatus, paint:
     ...(one.drain === undefined ? [] : [`  draining  ${drainText(one.drain)}`]),
     ...(one.moveFallback === undefined ? [] : [`  moves     ${moveFallbackText(one.moveFallback)}`]),
     ...(one.checks === undefined ? [] : [`  checks    ${checksText(one.checks, paint)}`]),
+    ...(one.priorities === undefined ? [] : [`  priority  ${prioritiesText(one.priorities)}`]),
+    ...(one.failback === undefined ? [] : [`  failback  ${failbackText(one.failback)}`]),
     ...(one.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(one.programs, paint)}`]),
     ...(one.barred === undefined
       ? []

@@ -13,6 +13,7 @@ import { MAINTENANCE_STRATEGIES } from './aim/maintenance.js';
 import { LINK_STATE_STRATEGIES } from './aim/links.js';
 import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
 import { ELECTION_STRATEGIES } from './aim/elections.js';
+import { PRIORITY_STRATEGIES } from './aim/priorities.js';
 import { PROGRAM_STRATEGIES } from './aim/programs.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
@@ -32,13 +33,14 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...CONFIG_CHANGE_STRATEGIES,
   ...MISSED_CONFIG_STRATEGIES,
   ...RELAYED_MOVE_STRATEGIES,
+  ...PRIORITY_STRATEGIES,
 };
 
 const SHARE = 0.2;
 
 /** Returns the strategy that the seed selects by default, or null if it selects none. */
 export function strategyForSeed(seed: number): string | null {
-  const names = Object.keys(STRATEGIES);
+  const names = Object.keys(STRATEGIES).filter((name) => !STRATEGIES[name]!.isByNameOnly);
   const later = names.filter((name) => STRATEGIES[name]!.isLater);
   const own = later.find((name) => new Random(seed).stream(`has aim ${name}`).unit() < SHARE / names.length);
   if (own !== undefined) return own;

@@ -25,6 +25,11 @@ export class HealthCheckFailoverInvariant implements Invariant {
     const { packages, timing } = cluster;
     const one = packages.find((it) => it.name === name)!;
     const knownMs = maxCheckDetectionMs(one.checks) + 2 * timing.nodeTimeoutMs;
+    const weighted = actualServiceState(this.#lab, from, one, 'weighted');
+    // A failing weighted check explains the move, and the next node may rightly be one that fails another.
+    const mayFollowPriorities = one.nodePriorities !== undefined && one.failback === 'automatic';
+    const changedAt = Math.max(weighted.since, this.#facts.calmSince());
+    if (mayFollowPriorities && (!weighted.isOn || this.#facts.now() - changedAt <= knownMs)) return;
     const left = actualServiceState(this.#lab, from, one, 'all');
     const next = actualServiceState(this.#lab, to, one, 'all');
     if (left.isOn && this.#facts.now() - Math.max(left.since, this.#facts.calmSince()) > knownMs)

@@ -2,19 +2,23 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { checkedLinkState, combineServiceStates, type ServiceState } from '../../../drivers/simulator/services.js';
 import type { Package } from '../../config/cluster.js';
 
-/** Returns the true state of the services behind a package's checks on a node, whatever its daemon has found so far. */
+/**
+ * Returns the true state of the services behind a package's checks on a node, whatever its daemon has found so far.
+ * `all` selects the checks that decide whether the node is healthy, which excludes the weighted ones.
+ */
 export function actualServiceState(
   lab: SimulatorLab,
   node: string,
   { name, checks = [] }: Package,
-  which: 'all' | 'required',
+  which: 'all' | 'required' | 'weighted',
 ): ServiceState {
   const host = lab.network.hosts.get(node);
   return combineServiceStates(
-    checks.flatMap(({ required, target, nodes }, i) =>
-      host && (which === 'all' || required) && (nodes?.includes(node) ?? true)
+    checks.flatMap(({ required, weight, target, nodes }, i) => {
+      const isSelected = { all: weight === undefined, required, weighted: weight !== undefined }[which];
+      return host && isSelected && (nodes?.includes(node) ?? true)
         ? [host.services.stateForCheck(name, i + 1), checkedLinkState(host.nics, target)]
-        : [],
-    ),
+        : [];
+    }),
   );
 }

@@ -3,7 +3,7 @@ import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
-/** A package fails back once its primary node has been healthy for this many times `nodeTimeout`. */
+/** By default, a package fails back once its primary node has been healthy for this many times `nodeTimeout`. */
 const FAILBACK_HEALTHY_TIMEOUTS = 5;
 /**
  * The tolerance factor for clocks, which may drift by 0.1%. The next constant allows for a daemon noticing a NIC change
@@ -87,11 +87,14 @@ export class HealthyTargetInvariant implements Invariant {
       );
   }
 
-  #checkFailback({ timing }: Cluster, name: string, to: string): void {
+  #checkFailback({ timing, packages }: Cluster, name: string, to: string): void {
     const healthyMs = this.#facts.now() - this.#facts.host(to).runsSince;
     // Excuse the move if the destination's daemon has just exited, because no other node can know that yet.
     if (healthyMs === -Infinity) return;
-    if (healthyMs < SLACK * FAILBACK_HEALTHY_TIMEOUTS * timing.nodeTimeoutMs)
+    const { failbackDelayMs = FAILBACK_HEALTHY_TIMEOUTS * timing.nodeTimeoutMs } = packages.find(
+      (it) => it.name === name,
+    )!;
+    if (healthyMs < SLACK * failbackDelayMs)
       this.#facts.violated(
         'L6',
         `package ${name} failed back to ${to}, which had been healthy for only ${healthyMs.toFixed(0)} ms`,

@@ -6,6 +6,7 @@ import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
+import { FAILBACK_TIMEOUTS } from '../../core/placement/failback.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
@@ -116,9 +117,11 @@ export function failingCheckFault({ node, package: name, nth }: FailingCheck): s
   return `service-off ${node} ${name} ${nth}`;
 }
 
-/** Returns how long the checks of the cluster take at most to notice a change. */
-export function maxHealthCheckDetectionMs({ packages }: Cluster): Ms {
-  return maxCheckDetectionMs(packages.flatMap(({ checks = [] }) => checks));
+/** Returns how long the checks of the cluster take at most to notice a change, and priorities to act on it. */
+export function maxHealthCheckDetectionMs({ packages, timing }: Cluster): Ms {
+  const all = packages.flatMap(({ checks = [] }) => checks);
+  const hasWeights = all.some(({ weight }) => weight !== undefined);
+  return maxCheckDetectionMs(all) + (hasWeights ? FAILBACK_TIMEOUTS * timing.nodeTimeoutMs : 0);
 }
 
 /** Returns the fault that makes a NIC go down for the given reason. */

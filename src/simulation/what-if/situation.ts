@@ -18,7 +18,7 @@ export interface FailingCheck {
    * The kind of health check. A `leader` check passes only on the service's own leader, so it is normal for it to fail
    * on every replica.
    */
-  kind: 'optional' | 'required' | 'leader';
+  kind: 'optional' | 'required' | 'leader' | 'weighted';
 }
 
 /** The ways in which a cluster differs from a healthy one on which no operator command has been run. */
@@ -176,7 +176,7 @@ function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFr
     disabled: packages
       .filter(({ name, enabled }) => !enabled && cluster.packages.find((one) => one.name === name)?.enabled === true)
       .map(({ name }) => name),
-    failingChecks: packages.flatMap((one) => failingChecksOf(cluster, one)),
+    failingChecks: packages.flatMap((one) => [...failingChecksOf(cluster, one), ...failingWeightedChecksOf(one)]),
     bans: packages.flatMap(({ name, barred = [] }) =>
       barred.filter((at) => !mute.includes(at)).map((at) => ({ node: at, package: name })),
     ),
@@ -192,12 +192,18 @@ function failingChecksOf({ packages }: Cluster, { name, checks = {} }: PackageSt
     // Two checks can have the same text, such as two commands that run the same program.
     const nth =
       configured.findIndex(
-        ({ target, required, leader }) =>
-          describeCheck(target) === fails && required === isRequired && leader === isReplica,
+        ({ target, required, leader, weight }) =>
+          weight === undefined && describeCheck(target) === fails && required === isRequired && leader === isReplica,
       ) + 1;
     const kind = isReplica ? 'leader' : isRequired ? 'required' : 'optional';
     return nth === 0 ? [] : [{ node, package: name, nth, kind }];
   });
+}
+
+function failingWeightedChecksOf({ name, priorities = {} }: PackageStatus): FailingCheck[] {
+  return Object.entries(priorities).flatMap(([node, { failing }]) =>
+    failing.map(({ number }): FailingCheck => ({ node, package: name, nth: number, kind: 'weighted' })),
+  );
 }
 
 /** Returns the node's NICs that are down. `nics` maps each NIC to its reported health, such as `down carrier`. */

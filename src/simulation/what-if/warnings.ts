@@ -30,12 +30,14 @@ function healthCheckWarnings({ cluster, standing }: WhatIfClusterInput): string[
     if (checks === undefined) return [];
     const failing = (kind: FailingCheck['kind']): string =>
       standing.failingChecks.flatMap((it) => (it.package === name && it.kind === kind ? [it.node] : [])).join(', ');
-    const [required, optional] = [failing('required'), failing('optional')];
+    const [required, optional, weighted] = [failing('required'), failing('optional'), failing('weighted')];
     return [
       required !== '' &&
         `A required health check of package ${name} is failing on ${required}, so the package cannot run there now.`,
       optional !== '' &&
         `A health check of package ${name} is failing on ${optional}, so the package fails over there only as a last resort.`,
+      weighted !== '' &&
+        `A weighted health check of package ${name} is failing on ${weighted}, which lowers the priority there.`,
       checks.some(({ leader }) => leader) &&
         `Package ${name} runs on the node that other software, such as Patroni, elects as its leader. If the leader's node or its batond fails, ${name} is down until that node returns or another leader is elected.`,
       nodes.length === 1 &&

@@ -59,6 +59,8 @@ export interface FaultInjectionStrategy {
    * strategies stay the same.
    */
   isLater?: true;
+  /** Marks a strategy that runs only if `--aim` names it, and so changes no seed of the default mix. */
+  isByNameOnly?: true;
   draw: (random: Random) => GeneratedClusterAndSchedule;
 }
 

@@ -1,0 +1,138 @@
+/**
+ * Implements `failback: automatic`, which moves a running package to a node that is preferred to its own. The move is a
+ * failover if weighted checks have lowered the priority of the active node, and otherwise a failback.
+ */
+import type { Package } from '../../config/cluster.js';
+import { weightedChecks } from '../health/monitor.js';
+import type { Ms } from '../input.js';
+import type { OperatorOverrides } from '../membership/cluster-state.js';
+import { explainFailoverDelay, whyMoveLimitForbidsFailover } from './damping.js';
+import { whyPackageCannotRunOnNode } from './eligibility.js';
+import * as group from './group.js';
+import { describeLock } from './locks.js';
+import { describePriorityLead, isMoreDegraded, outrankingNodes } from './priorities.js';
+import type { ClusterSnapshot } from './state.js';
+import {
+  canMoveAutomatically,
+  movedTooOften,
+  type PackagePlacementInputs,
+  type PendingFailback,
+  type PlacementVerdict,
+} from './verdict.js';
+
+/** The default of `failbackDelay`, and the longest wait before a failover by priority, in multiples of `nodeTimeout`. */
+export const FAILBACK_TIMEOUTS = 5;
+
+/** Returns the verdict for a package that may stay on `node`. `stay` is the verdict if no other node is preferred. */
+export function moveToPreferredNode(
+  one: PackagePlacementInputs,
+  node: string,
+  stay: PlacementVerdict,
+): PlacementVerdict {
+  const { picture, orders, candidate } = one;
+  if (candidate.failback !== 'automatic' || !canMoveAutomatically(one)) return stay;
+  const preferred = outrankingNodes(picture, candidate, node).filter((it) => canTakeOver(one, it, node));
+  const healthier = preferred.find((it) => isMoreDegraded(picture, candidate, node, it));
+  if (healthier !== undefined) return failOverByPriority(one, node, healthier, stay);
+  if (orders.packages[candidate.name]?.at === node) return stay;
+  // Every preferred node has its own wait, and the waits run at the same time.
+  const pending = preferred.map((it) => pendingFailback(one, it));
+  const due = pending.find(({ isDue }) => isDue);
+  if (due === undefined) return pending[0] === undefined ? stay : { ...stay, failback: pending[0] };
+  const suspended = whyFailbackIsSuspended(one);
+  if (suspended !== null) return { ...stay, failback: { ...due, suspended } };
+  const why = candidate.nodePriorities
+    ? describePriorityLead(picture, candidate, due.node, node)
+    : `${due.node} is its preferred node and is healthy again`;
+  return { to: 'node', node: due.node, cause: 'failback', why: [why], failback: due };
+}
+
+/** Returns whether the package can move to the preferred node without harm to itself or to other packages. */
+function canTakeOver(one: PackagePlacementInputs, preferred: string, node: string): boolean {
+  const { picture, orders, placements, candidate, allowed } = one;
+  return (
+    allowed.includes(preferred) &&
+    // If the package failed on the preferred node before, do not give up a running service to find out whether it
+    // starts there now.
+    !(`${candidate.name}@${preferred}` in picture.memory.failed) &&
+    !wouldLoseGroupMember(one, preferred, node) &&
+    !group.isNodeWantedByConflictingPackage(picture, orders, candidate, preferred) &&
+    !group.groupHasManualStartPackage(picture, orders, candidate) &&
+    !group.wouldSplitGroup(picture, orders, placements, candidate, preferred)
+  );
+}
+
+/**
+ * Returns whether a member of the package's group that runs, or is about to run, on the current node could not run on
+ * the preferred node.
+ */
+function wouldLoseGroupMember(
+  { picture, orders, placements, candidate }: PackagePlacementInputs,
+  preferred: string,
+  node: string,
+): boolean {
+  if (group.whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, preferred, false) !== null)
+    return true;
+  const suits = (where: string): boolean =>
+    group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, where) === null;
+  return !suits(preferred) && suits(node);
+}
+
+function pendingFailback({ picture, candidate }: PackagePlacementInputs, node: string): PendingFailback {
+  // Restart the wait before a failback whenever the preferred node's daemon restarts, because a delayed heartbeat may
+  // have described an earlier daemon run.
+  const run = picture.nodes[node]?.incarnation ?? '';
+  const condition = `home-fit ${candidate.name} ${run}${candidate.nodePriorities ? ` ${node}` : ''}`;
+  const delayMs = candidate.failbackDelayMs ?? FAILBACK_TIMEOUTS * picture.nodeTimeoutMs;
+  return { node, condition, delayMs, isDue: picture.lasts(condition, delayMs) };
+}
+
+function whyFailbackIsSuspended({ picture, orders, candidate }: PackagePlacementInputs): string | null {
+  if (movedTooOften(picture, candidate)) return `the package has reached movesMax (${candidate.movesMax})`;
+  // Do not fail back if a further failover would be refused, because the preferred node may fail again.
+  return whyMoveLimitForbidsFailover(picture, orders, candidate, 'node-lost');
+}
+
+/** Like any failover after a failed check, this one is subject to the back-off, and not to `movesMax`. */
+function failOverByPriority(
+  one: PackagePlacementInputs,
+  node: string,
+  to: string,
+  stay: PlacementVerdict,
+): PlacementVerdict {
+  const { picture, candidate } = one;
+  const why = [describePriorityLead(picture, candidate, to, node)];
+  if (!picture.lasts(`outranked ${candidate.name}@${node}`, confirmationMs(picture, candidate))) return stay;
+  const delay = explainFailoverDelay(one, 'check-failed', to);
+  return delay === null ? { to: 'node', node: to, cause: 'check-failed', why } : { ...stay, why, ...delay };
+}
+
+/**
+ * Returns how long the active node must be outranked. The nodes notice a fault that they share, and its end, up to one
+ * check interval apart, and that must not move the package.
+ */
+function confirmationMs({ netDownMs, nodeTimeoutMs }: ClusterSnapshot, candidate: Package): Ms {
+  const intervalMs = Math.max(
+    ...weightedChecks(candidate).map(({ everyMs, timeoutMs }) => Math.max(everyMs, timeoutMs)),
+  );
+  return Math.min(intervalMs + netDownMs, FAILBACK_TIMEOUTS * nodeTimeoutMs);
+}
+
+/** Returns why a failover by priority would undo an operator's move of the package to `to`, or null if none would. */
+export function whyPrioritiesUndoMove(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  candidate: Package,
+  to: string,
+): string | null {
+  const { name, failback, dependsOn } = candidate;
+  if (failback !== 'automatic' || dependsOn.length > 0 || !group.mayMoveAutomatically(candidate, orders)) return null;
+  if (describeLock(orders, `package ${name}`) !== null) return null;
+  const healthier = outrankingNodes(snapshot, candidate, to).find(
+    (it) =>
+      isMoreDegraded(snapshot, candidate, to, it) &&
+      whyPackageCannotRunOnNode(snapshot, orders, snapshot.document.placements, candidate, it, false) === null,
+  );
+  if (healthier === undefined) return null;
+  return `${describePriorityLead(snapshot, candidate, healthier, to)}, so ${name} would leave ${to} again. To move it anyway, first run: baton package lock ${name}`;
+}

@@ -1,0 +1,87 @@
+/** Ranks a package's nodes by effective priority, which is `nodePriorities` plus the weights of the health checks. */
+import type { HealthCheck, Package } from '../../config/cluster.js';
+import { describeCheck, effectivePriority, weightedChecks } from '../health/monitor.js';
+import type { PackageStatus } from '../status.js';
+import type { ClusterSnapshot } from './state.js';
+
+type Nodes = Pick<ClusterSnapshot, 'nodes'>;
+
+/** Returns the weighted checks that fail on the node, or null if the node has not reported a result for each. */
+function failingWeightedChecks({ nodes }: Nodes, one: Package, node: string): HealthCheck[] | null {
+  const weighted = weightedChecks(one);
+  if (weighted.length === 0) return [];
+  const bits = nodes[node]?.checks[one.name]?.failingWeighted;
+  return bits === undefined ? null : weighted.filter((_, i) => (bits >> i) & 1);
+}
+
+/** Returns the node's effective priority, or null if it is not known yet or the package has no priorities. */
+export function knownPriority(snapshot: Nodes, one: Package, node: string): number | null {
+  const failing = failingWeightedChecks(snapshot, one, node);
+  return failing && effectivePriority(one, node, (check) => !failing.includes(check));
+}
+
+/** Returns the priority by which the node competes for a package that needs a node. Unknown results add nothing. */
+export function assumedPriority(snapshot: Nodes, one: Package, node: string): number {
+  return knownPriority(snapshot, one, node) ?? one.nodePriorities?.[node] ?? 0;
+}
+
+/** Returns the priority that the node has while all its checks pass. */
+export function fullPriority(one: Package, node: string): number {
+  return effectivePriority(one, node, () => true) ?? 0;
+}
+
+/** Returns the node that runs the package when all nodes are healthy. */
+export function preferredNode(one: Package): string {
+  return one.nodes.reduce((best, node) => (fullPriority(one, node) > fullPriority(one, best) ? node : best));
+}
+
+/** Sorts the nodes by descending priority. Nodes of equal priority keep their order. */
+export function inPriorityOrder(snapshot: Nodes, one: Package, nodes: readonly string[]): readonly string[] {
+  if (one.nodePriorities === undefined) return nodes;
+  return [...nodes].sort((a, b) => assumedPriority(snapshot, one, b) - assumedPriority(snapshot, one, a));
+}
+
+/**
+ * Returns the nodes that are preferred to `node`, best first. Without priorities, only the first node of the package
+ * is. An unknown priority outranks nothing and is not outranked, so that a restart of batond moves no package.
+ */
+export function outrankingNodes(snapshot: Nodes, one: Package, node: string): readonly string[] {
+  if (one.nodePriorities === undefined) return node === one.nodes[0] ? [] : one.nodes.slice(0, 1);
+  const own = knownPriority(snapshot, one, node) ?? Infinity;
+  return inPriorityOrder(snapshot, one, one.nodes).filter((it) => (knownPriority(snapshot, one, it) ?? 0) > own);
+}
+
+/** Returns whether failing checks cost `node` more priority than `other`, which makes a move to `other` a failover. */
+export function isMoreDegraded(snapshot: Nodes, one: Package, node: string, other: string): boolean {
+  const loss = (it: string): number => fullPriority(one, it) - assumedPriority(snapshot, one, it);
+  return one.nodePriorities !== undefined && loss(node) > loss(other);
+}
+
+export function describePriorityLead(snapshot: Nodes, one: Package, higher: string, lower: string): string {
+  const [more, less] = [higher, lower].map((node) => assumedPriority(snapshot, one, node));
+  const failing = (failingWeightedChecks(snapshot, one, lower) ?? []).map(({ target }) => describeCheck(target));
+  const lead = `${higher} has a higher priority (${more!}) than ${lower} (${less!})`;
+  if (failing.length === 0) return lead;
+  return `${lead}, where the weighted health ${failing.length === 1 ? `check ${failing[0]!} fails` : `checks ${failing.join(', ')} fail`}`;
+}
+
+export function packagePrioritiesStatus(snapshot: Nodes, one: Package): PackageStatus['priorities'] {
+  const { nodePriorities, checks = [] } = one;
+  if (nodePriorities === undefined) return undefined;
+  const status: NonNullable<PackageStatus['priorities']> = {};
+  for (const node of one.nodes) {
+    const health = snapshot.nodes[node]?.health;
+    const isOnline = health === 'alive' || health === 'suspect';
+    const failing = (isOnline && failingWeightedChecks(snapshot, one, node)) || [];
+    status[node] = {
+      base: nodePriorities[node]!,
+      effective: isOnline ? knownPriority(snapshot, one, node) : null,
+      failing: failing.map((it) => ({
+        check: describeCheck(it.target),
+        number: checks.indexOf(it) + 1,
+        weight: it.weight!,
+      })),
+    };
+  }
+  return status;
+}
