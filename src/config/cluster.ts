@@ -5,6 +5,7 @@
 import type { Ms } from '../core/time.js';
 import type { CopyJob } from './model/copy-job.js';
 import type { DrillPlan } from './model/drill-plan.js';
+import type { Hook } from './model/hook.js';
 import type { Notification } from './model/notification.js';
 import type { WebConsoleConfig } from './model/web-console.js';
 
@@ -225,6 +226,8 @@ export interface Package {
   onDrain?: CommandLine;
   /** If false, the package's TCP connections are not reset after it has moved. If absent, they are. */
   resetConnections?: false;
+  /** The commands that run when the package changes its state on a node. It is absent if there are none. */
+  hooks?: Hook[];
   /** The jobs that copy the package's files to its other nodes. It is absent if there are none. */
   copy?: CopyJob[];
   drill?: DrillPlan;

@@ -18,6 +18,7 @@ import type {
 } from './cluster.js';
 import { buildHealthCheckFromConfig } from './schema/check-schema.js';
 import { buildCopyJobFromConfig } from './schema/copy-schema.js';
+import { buildHookFromConfig } from './schema/hook-schema.js';
 import { buildNotificationFromConfig } from './schema/notify-schema.js';
 import { buildProgramFromConfig, isStorageResource } from './schema/program-schema.js';
 import type { ParsedClusterConfig, ParsedNodeNetSection } from './schema/schema.js';
@@ -117,6 +118,7 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     drain,
     onDrain,
     resetConnections,
+    hooks,
     copy,
     drill,
     ...rest
@@ -139,6 +141,7 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     ...(drain !== undefined && { drainMs: drain }),
     ...(onDrain && { onDrain }),
     ...(!resetConnections && { resetConnections }),
+    ...(hooks.length > 0 && { hooks: hooks.map(buildHookFromConfig) }),
     ...(copy.length > 0 && { copy: copy.map(buildCopyJobFromConfig) }),
     ...(drill && { drill }),
     resources,

@@ -28,6 +28,8 @@ const NOTIFY_FILTER_KEYS = ['severity', 'events', 'except', 'limit', 'digestMs',
 const SCHEDULING_KEY = /Ms$|^(?:id|restarts|deferred|at|bandwidth)$/;
 const LABELS_SHOWN_MAX = 3;
 
+const isSchedulingKey = (key: string): boolean => SCHEDULING_KEY.test(key);
+
 const omitKeys = (object: object, isOmitted: (key: string) => boolean): Record<string, unknown> =>
   Object.fromEntries(Object.entries(object).filter(([key]) => !isOmitted(key)));
 
@@ -62,7 +64,7 @@ function packageSettings(one: Package, node: string): PrivilegedSetting[] {
   const settings: PrivilegedSetting[] = [];
   const add = (what: string, written: object, commands: CommandLine[], user?: string, nodes = one.nodes): void => {
     const label = `${what} of package ${one.name}`;
-    const value = omitKeys(written, (key) => SCHEDULING_KEY.test(key));
+    const value = omitKeys(written, isSchedulingKey);
     settings.push({ label, value });
     // Adding this node to a package makes the package's commands new on this node.
     if (nodes.includes(node)) settings.push({ label, value: [node, value], commands, user });
@@ -74,6 +76,9 @@ function packageSettings(one: Package, node: string): PrivilegedSetting[] {
     else if (target.kind === 'http' || target.kind === 'file') add('a health check', target, [], undefined, nodes);
   }
   if (one.onDrain) add('the onDrain command', { command: one.onDrain }, [one.onDrain]);
+  for (const { nodes, ...hook } of one.hooks ?? [])
+    if (nodes?.includes(node) ?? true) add('a hook', hook, [hook.command], hook.user);
+    else settings.push({ label: `a hook of package ${one.name}`, value: omitKeys(hook, isSchedulingKey) });
   for (const job of one.copy ?? []) add('a copy job', job, job.when ? [job.ssh, job.when] : [job.ssh]);
   return settings;
 }

@@ -109,6 +109,11 @@ export const COPY_FIELDS: SecrecyRulesByField = {
   ...publicFields('path', 'include', 'exclude', 'delete', 'does', 'every', 'at', 'net', 'bandwidth', 'timeout'),
 };
 
+export const HOOK_FIELDS: SecrecyRulesByField = {
+  command: 'program',
+  ...publicFields('on', 'user', 'timeout', 'nodes', 'keepalivedArguments'),
+};
+
 const TIMEOUTS: SecrecyRulesByField = publicFields('timeout', 'startTimeout', 'stopTimeout');
 const RESTARTS: SecrecyRulesByField = publicFields('restarts', 'restartWindow');
 const MONITORING: SecrecyRulesByField = { ...TIMEOUTS, ...RESTARTS, ...publicFields('every', 'monitorTimeout') };
@@ -137,6 +142,7 @@ const RESOURCE_FIELDS: SecrecyRulesByField = {
 const PACKAGE_FIELDS: SecrecyRulesByField = {
   checks: [CHECK_FIELDS],
   copy: [COPY_FIELDS],
+  hooks: [HOOK_FIELDS],
   resources: [RESOURCE_FIELDS],
   onDrain: 'program',
   drill: publicFields('every', 'within', 'notice', 'stay', 'days', 'hours', 'zone'),

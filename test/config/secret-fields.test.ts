@@ -59,6 +59,7 @@ const PACKAGE_KEYS = [
   'exclusive: false',
   `drain: 30s, onDrain: ${COMMAND}`,
   `checks: [{ http: "http://127.0.0.1/?Hunter2" }, { http: "http://127.0.0.1/ping/Hunter2-f81d4f#Hunter2" }, { command: ${COMMAND} }]`,
+  `hooks: [{ on: [active, stop], command: ${COMMAND} }]`,
   `copy: [{ path: /srv/www, when: ${COMMAND}, ssh: ${COMMAND} }]`,
 ].join(', ');
 const EXAMPLE = `${TWO_NODE_CONFIG.replace('10.77.0.9:2379', 'me:Hunter2@10.77.0.9:2379/Hunter2?Hunter2').replace('resources: [', `${PACKAGE_KEYS}, resources: [${PROGRAMS}, `)}

@@ -12,6 +12,7 @@ import {
   CHECK_FIELDS,
   COPY_FIELDS,
   FENCE_AGENT_FIELDS,
+  HOOK_FIELDS,
   OCF_FIELDS,
   receiverSecrecyRules,
   SHORTHAND_VALUE_RULE_KEY,
@@ -39,6 +40,7 @@ export function withoutSecrets(cluster: Cluster): Cluster {
   const packages = cluster.packages.map((one) => ({
     ...redactChecks(one),
     ...(one.copy && { copy: maskSecrets(one.copy, [COPY_FIELDS]) }),
+    ...(one.hooks && { hooks: maskSecrets(one.hooks, [HOOK_FIELDS]) }),
     ...(one.onDrain && redactCommands({ onDrain: one.onDrain })),
     resources: one.resources.map(redactResource),
   }));
@@ -220,6 +222,7 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
       if (target.kind === 'command') add(`a health check of ${one.name}`, inCommand(target.command));
     }
     add(`the onDrain command of ${one.name}`, inCommand(one.onDrain));
+    for (const { command } of one.hooks ?? []) add(`a hook of ${one.name}`, inCommand(command));
     for (const { ssh, when } of one.copy ?? []) add(`a copy job of ${one.name}`, [ssh, when].flatMap(inCommand));
   }
   for (const to of cluster.notify) add(`${to.kind} notifications`, receiverPasswords(to));

@@ -7,6 +7,7 @@ import { check } from './check-schema.js';
 import { webConsoleSchema } from './console-schema.js';
 import { copyJobSchema } from './copy-schema.js';
 import { drillPlanSchema } from './drill-schema.js';
+import { hookSchema } from './hook-schema.js';
 import { notificationSchema } from './notify-schema.js';
 import { joinWithOr } from '../problem.js';
 import { parseDuration } from '../values/duration.js';
@@ -196,6 +197,7 @@ const pack = mapping({
   onDrain: field.program.optional(),
   resetConnections: booleanValue.default(true),
   checks: z.array(check, 'a list of checks such as [{ tcp: 80 }]').default([]),
+  hooks: z.array(hookSchema, 'a list such as [{ on: active, command: /usr/local/bin/promote }]').default([]),
   copy: z.array(copyJobSchema, 'a list such as [{ path: /srv/www }]').default([]),
   drill: drillPlanSchema.optional(),
   resources: z.array(resource, 'a list of resources').min(1, 'at least one resource'),

@@ -4,6 +4,7 @@ import { DIRECT_SPAWN_RESERVATION } from '../../../drivers/agent/child.js';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { hooksOnNode } from '../../config/model/hook.js';
 import type { Ms } from '../../core/input.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 
@@ -61,6 +62,8 @@ function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): C
         commands.push({ owner: `a health check of package ${one.name}`, path: target.command[0]!, user: target.user });
     if (one.onDrain)
       commands.push({ owner: `the onDrain command of package ${one.name}`, path: one.onDrain[0]!, user: undefined });
+    for (const { command, user } of hooksOnNode(one, self.name))
+      commands.push({ owner: `a hook of package ${one.name}`, path: command[0]!, user });
     const programs = programsInStartOrder(one);
     // A program on the package's own storage exists only while that is mounted.
     const isOnOwnStorage = (path: string): boolean =>

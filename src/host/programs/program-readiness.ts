@@ -4,6 +4,7 @@
  */
 import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
 import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
+import { hooksOnNode } from '../../config/model/hook.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../prerequisites.js';
 import { checkOcfResource } from './ocf-readiness.js';
@@ -45,6 +46,7 @@ function checkCommandPermissions(one: Package, self: ClusterNode): ProgramFindin
       target.kind === 'command' && target.user === undefined && nodes.includes(self.name) ? target.command[0]! : [],
     ),
     ...(one.onDrain?.slice(0, 1) ?? []),
+    ...hooksOnNode(one, self.name).flatMap(({ command, user }) => (user === undefined ? command[0]! : [])),
   ];
   return [...new Set(paths)].flatMap((path): ProgramFinding[] => {
     const reason = whyProgramIsUnsafeToRun(path);
