@@ -1,8 +1,9 @@
 /** Runs health checks against real sockets, files, processes and programs on this host. */
 import { existsSync, readFileSync } from 'node:fs';
-import { createServer as createHttp, type Server } from 'node:http';
+import { createServer as createHttp, type IncomingMessage, type Server } from 'node:http';
 import { createServer as createTcp, type AddressInfo, type Server as TcpServer } from 'node:net';
 import { join } from 'node:path';
+import { createServer as createTls } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { runCheck } from '../../../drivers/agent/check-runner.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
@@ -48,6 +49,28 @@ describe('sockets', () => {
     [503, 'fails: HTTP status 503'],
   ])('an HTTP health check passes or fails according to the response status (status %i)', async (status, expected) => {
     expect(await probe({ kind: 'http', url: `http://127.0.0.1:${portOf(web)}/${status}` })).toBe(expected);
+  });
+
+  test('the host of an HTTP check is sent as the Host header', async () => {
+    const hosts: unknown[] = [];
+    web.once('request', ({ headers }: IncomingMessage) => hosts.push(headers.host));
+    const url = `http://127.0.0.1:${portOf(web)}/200`;
+    expect(await probe({ kind: 'http', url, host: 'www.example.com:8080' })).toBe('passes');
+    expect(hosts).toEqual(['www.example.com:8080']);
+  });
+
+  test('the host of an HTTPS check is sent as the TLS server name, without its port', async () => {
+    const names: string[] = [];
+    const server = createTls({
+      SNICallback: (name, done) => {
+        names.push(name);
+        done(new Error('this server has no certificate'));
+      },
+    });
+    await listen(server);
+    await probe({ kind: 'http', url: `https://127.0.0.1:${portOf(server)}/`, host: 'www.example.com:8443' });
+    server.close();
+    expect(names).toEqual(['www.example.com']);
   });
 
   test('an HTTP check times out if the server hangs', async () => {

@@ -1,0 +1,26 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { whyInterfaceCheckFails } from '../../../drivers/agent/interface-check.js';
+
+const sysfs = mkdtempSync(join(tmpdir(), 'baton-sysfs-'));
+afterAll(() => rmSync(sysfs, { recursive: true }));
+
+test.each([
+  ['0x1003', 'up', null],
+  ['0x1003', 'unknown', null],
+  ['0x1003', 'down', 'the interface has no carrier'],
+  ['0x1003', 'lowerlayerdown', 'the interface has no carrier'],
+  ['0x1003', 'dormant', 'the interface is in the state dormant'],
+  ['0x1002', 'unknown', 'the interface is administratively down'],
+])('with the flags %s and the state %s, the reason for failure is: %s', (flags, state, expected) => {
+  mkdirSync(join(sysfs, 'eth1'), { recursive: true });
+  writeFileSync(join(sysfs, 'eth1/flags'), `${flags}\n`);
+  writeFileSync(join(sysfs, 'eth1/operstate'), `${state}\n`);
+  expect(whyInterfaceCheckFails('eth1', sysfs)).toBe(expected);
+});
+
+test('the check fails for an interface that does not exist', () => {
+  expect(whyInterfaceCheckFails('no-such-nic')).toBe('the interface does not exist');
+});
