@@ -6,6 +6,7 @@
  */
 import { availableParallelism, loadavg, release } from 'node:os';
 import { kernelLabUnavailableReason as refusalOfLab } from '../../drivers/namespaces/lab.js';
+import { activePairs } from '../keepalived/comparison.js';
 import { UsageError, type Bench } from './bench.js';
 import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
@@ -15,6 +16,7 @@ import { footprintBench } from './footprint.js';
 import { whatIfBench } from './what-if-bench.js';
 import { gateBench } from './gate-bench.js';
 import { interfaceFailoverBench } from './local-switch.js';
+import { keepalivedImportBench } from './keepalived-import.js';
 import { macBench } from './mac.js';
 import { activeLabs } from './outage.js';
 import { programsBench } from './programs.js';
@@ -44,6 +46,7 @@ const BENCHES: Record<string, Bench> = {
   scale: scaleBench,
   simulator: simulatorBench,
   'what-if': whatIfBench,
+  'keepalived-import': keepalivedImportBench,
 };
 
 function usage(text: string): never {
@@ -60,7 +63,7 @@ if (refusal !== null) usage(refusal);
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.once(signal, () => {
-    void Promise.allSettled([...activeLabs].map((lab) => lab.destroy())).then(() => process.exit(130));
+    void Promise.allSettled([...activeLabs, ...activePairs].map((lab) => lab.destroy())).then(() => process.exit(130));
   });
 
 // This variable makes Node read all certificates at each start, which takes longer than the rest of the start. Services
