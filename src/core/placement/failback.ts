@@ -9,7 +9,6 @@ import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { explainFailoverDelay, whyMoveLimitForbidsFailover } from './damping.js';
 import { whyPackageCannotRunOnNode } from './eligibility.js';
 import * as group from './group.js';
-import { describeLock } from './locks.js';
 import { describePriorityLead, isMoreDegraded, outrankingNodes } from './priorities.js';
 import type { ClusterSnapshot } from './state.js';
 import {
@@ -127,12 +126,11 @@ export function whyPrioritiesUndoMove(
 ): string | null {
   const { name, failback, dependsOn } = candidate;
   if (failback !== 'automatic' || dependsOn.length > 0 || !group.mayMoveAutomatically(candidate, orders)) return null;
-  if (describeLock(orders, `package ${name}`) !== null) return null;
   const healthier = outrankingNodes(snapshot, candidate, to).find(
     (it) =>
       isMoreDegraded(snapshot, candidate, to, it) &&
       whyPackageCannotRunOnNode(snapshot, orders, snapshot.document.placements, candidate, it, false) === null,
   );
   if (healthier === undefined) return null;
-  return `${describePriorityLead(snapshot, candidate, healthier, to)}, so ${name} would leave ${to} again. To move it anyway, first run: baton package lock ${name}`;
+  return `${describePriorityLead(snapshot, candidate, healthier, to)}, so ${name} would leave ${to} again. To move it anyway, first turn off automatic moves with: baton package disable ${name}`;
 }
