@@ -96,6 +96,8 @@ export function addDocs(tree: PackageTree, root: string, release: DebianRelease)
     const text = readText(root, `docs/samples/${name}`);
     tree.write(`${DOC}/examples/${name}`, text, text.startsWith('#!') ? EXECUTABLE_MODE : undefined);
   }
+  for (const name of listFilesRecursively(join(root, 'packaging/ansible')))
+    tree.copy(join(root, 'packaging/ansible', name), `${DOC}/examples/ansible/${name}`);
   tree.copy(join(root, 'src/config/reference.yaml'), `${DOC}/examples/reference.yaml`);
   tree.link('../examples', `${DOC}/docs/samples`);
   tree.link('../../examples/reference.yaml', `${DOC}/src/config/reference.yaml`);

@@ -6,6 +6,7 @@ import { PackagingError } from '../../packaging/packaging-error.js';
 import { requireTools, runTool } from '../../packaging/tools.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { ANSIBLE_STEPS } from './ansible.js';
 import { LIFE_CYCLE_STEPS, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
 import { QUICK_START_STEPS } from './quick-start.js';
 import { buildDeb, makeDebianRoot } from './root.js';
@@ -15,6 +16,7 @@ import { DebianTestSite } from './site.js';
 const PARTS: Record<string, Record<string, DebTestStep>> = {
   'quick-start': QUICK_START_STEPS,
   'life-cycle': LIFE_CYCLE_STEPS,
+  ansible: ANSIBLE_STEPS,
 };
 /** The servers cannot reach a mirror, so apt's lists and cache must hold what the quick start installs. */
 const CACHE_HAPROXY = [
@@ -44,6 +46,7 @@ async function main(): Promise<void> {
     mmdebstrap: 'mmdebstrap',
     ping: 'iputils-ping',
     curl: 'curl',
+    ...(parts.includes('ansible') && { 'ansible-playbook': 'ansible-core', ssh: 'openssh-client' }),
     ...(needsLintian && { lintian: 'lintian' }),
   });
   const folder = mkdtempSync(join(tmpdir(), 'baton-deb-test-'));
@@ -57,15 +60,18 @@ async function main(): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void cleanUp().then(() => process.exit(1)));
   try {
     mkdirSync(shared);
-    // Only the upgrade in the life cycle needs a second version.
+    // Only the parts that upgrade need a second version.
+    const hasUpgrade = hasLifeCycle || parts.includes('ansible');
     let file = '';
     await timed('the packages are built', () => {
-      for (const version of hasLifeCycle ? Object.values(DEB_VERSIONS) : [DEB_VERSIONS.first])
+      for (const version of hasUpgrade ? Object.values(DEB_VERSIONS) : [DEB_VERSIONS.first])
         file = buildDeb(version, shared);
     });
     if (needsLintian)
       await timed('lintian passes', () => void runTool('lintian', ['--fail-on', 'error,warning', file]));
-    await timed('a root of Debian 12 is there', () => makeDebianRoot(base, ['man-db', 'zsh'], CACHE_HAPROXY));
+    await timed('a root of Debian 12 is there', () =>
+      makeDebianRoot(base, ['man-db', 'zsh', 'python3-apt'], CACHE_HAPROXY),
+    );
     for (const part of parts) {
       const built = (site = new DebianTestSite(base, join(folder, part), shared));
       await timed(`${part}: two servers boot`, () => built.boot());

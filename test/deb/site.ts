@@ -32,6 +32,16 @@ export class DebianTestSite {
     this.beta = this.addServer('beta', 2);
   }
 
+  /** The folder that receives everything that the servers write. */
+  get folder(): string {
+    return this.#paths.folder;
+  }
+
+  /** The folder that is mounted as /srv/shared. */
+  get shared(): string {
+    return this.#paths.shared;
+  }
+
   /** Adds a server with the address 10.77.0.`number`, without booting it. */
   addServer(name: string, number: number): DebianMachine {
     const { base, folder, shared } = this.#paths;

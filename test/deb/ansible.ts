@@ -1,0 +1,164 @@
+/** Tests the Ansible role with the sample playbook, starting from empty servers. Each step depends on the previous ones. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { runTool } from '../../packaging/tools.js';
+import { waitUpToAMinute } from '../daemon/systemd.js';
+import { AnsibleController } from './ansible-controller.js';
+import { debPathPattern, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
+import type { DebianMachine } from './machine.js';
+import type { DebianTestSite } from './site.js';
+
+const ADDRESS = '10.77.0.100';
+const TEMPLATE = 'templates/cluster.yaml.j2';
+const RESOURCES = '    resources:\n';
+
+let controller: AnsibleController;
+
+const debFile = ({ shared }: DebianTestSite, version: string): string =>
+  join(
+    shared,
+    readdirSync(shared).find((name) => name.startsWith(`baton_${version}_`))!,
+  );
+const version = (on: DebianMachine): string => on.run("dpkg-query -W -f '${Version}' baton");
+const files = (on: DebianMachine): string => on.run('cd /etc/baton; sha256sum *');
+const daemonPid = (on: DebianMachine): string => on.run('systemctl show --value -p MainPID batond');
+const addResource = (line: string): (() => void) =>
+  controller.edit(TEMPLATE, RESOURCES, `${RESOURCES}      - ${line}\n`);
+
+/** Pings the virtual IP every millisecond while `during` runs, and throws if a reply is missing. */
+async function withoutLoss({ lan }: DebianTestSite, during: () => Promise<unknown>): Promise<string> {
+  const words = ['netns', 'exec', lan.name, 'ping', '-n', '-i', '0.001', '-w', '600', ADDRESS];
+  const ping = spawn('ip', words, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const closed = once(ping, 'close');
+  let output = '';
+  ping.stdout.on('data', (chunk) => (output += String(chunk)));
+  try {
+    await waitUpToAMinute('the first reply arrives', () => output.includes('bytes from'));
+    await during();
+  } finally {
+    ping.kill('SIGINT');
+    await closed;
+  }
+  const [, sent = NaN, received = NaN] = /(\d+) packets transmitted, (\d+) received/.exec(output)?.map(Number) ?? [];
+  // The last request may still be in flight when ping exits. Sequence numbers have 16 bits.
+  const inFlight = output.slice(-1000).includes(`icmp_seq=${sent % 65536} `) ? 0 : 1;
+  assert.equal(sent - inFlight - received, 0, `${sent - received} of ${sent} pings were lost`);
+  return `0 of ${sent} pings lost`;
+}
+
+/** Runs a play that must fail, and checks that the files are unchanged and that the cluster is healthy. */
+async function isRefused(site: DebianTestSite, reason: RegExp, undo?: () => void, variables = {}): Promise<void> {
+  const servers = [site.alpha, site.beta];
+  const before = servers.map(files);
+  await controller.playFails(reason, [], variables);
+  undo?.();
+  assert.deepEqual(servers.map(files), before);
+  for (const on of servers) await waitUpToAMinute('the cluster is healthy', () => on.try('baton status --check').ok);
+}
+
+export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
+  async 'check mode shows the configuration on empty servers, and installs nothing'(site) {
+    controller = new AnsibleController(site);
+    controller.admit(site.alpha, '10.77.0.1');
+    controller.admit(site.beta, '10.77.0.2');
+    controller.variables['baton_package_file'] = debFile(site, DEB_VERSIONS.first);
+    assert.match((await controller.play(['--check', '--diff'])).text, /would install baton[^]*^\+cluster: shop$/m);
+    for (const on of [site.alpha, site.beta]) assert.equal(on.run('find /etc /run /usr /var -name "baton*"'), '');
+  },
+
+  async 'one playbook turns two empty servers into a serving cluster, and never prints the key'({ alpha, beta, lan }) {
+    const { text } = await controller.play(['--diff', '-vvv']);
+    lan.run('ping', '-c', '1', '-w', '1', ADDRESS);
+    assert.equal(files(alpha), files(beta));
+    for (const on of [alpha, beta]) on.run('baton status --check; systemctl is-enabled batond baton-gate');
+    for (const form of ['cat', 'base64 -w0']) assert(!text.includes(alpha.run(`${form} /etc/baton/cluster.key`)));
+  },
+
+  async 'a second run changes nothing, with or without check mode'() {
+    assert.equal((await controller.play()).changed, 0);
+    assert.equal((await controller.play(['--check'])).changed, 0);
+  },
+
+  async 'a configuration change is previewed, and then applied without a restart'(site) {
+    const { alpha, beta, lan } = site;
+    const [before, pids] = [files(alpha), [alpha, beta].map(daemonPid)];
+    addResource('{ address: 10.77.0.101, net: public }');
+    assert.match((await controller.play(['--check', '--diff'])).text, /^\+ +- \{ address: 10\.77\.0\.101/m);
+    assert.equal(files(alpha), before);
+    const result = await withoutLoss(site, () => controller.play());
+    lan.run('ping', '-c', '1', '-w', '1', '10.77.0.101');
+    assert.deepEqual([alpha, beta].map(daemonPid), pids);
+    assert.equal((await controller.play()).changed, 0);
+    return result;
+  },
+
+  async 'an invalid, refused or rolled-back configuration fails the play and changes no file'(site) {
+    await isRefused(site, /resorces/, controller.edit(TEMPLATE, 'resources:', 'resorces:'));
+    await isRefused(site, /nothing was changed/, addResource('service: [/usr/bin/no-such-program]'));
+    await isRefused(site, /was rolled back/, addResource('exec: { start: [/usr/bin/false], stop: [/usr/bin/true] }'));
+  },
+
+  async 'a different baton_key does not replace the key'(site) {
+    await isRefused(site, /never replaces a key/, undefined, { baton_key: 'ab'.repeat(32) });
+  },
+
+  async 'a local edit blocks an upgrade, and is overwritten without the upgrade'(site) {
+    const { alpha, beta } = site;
+    const variables = { baton_package_file: debFile(site, DEB_VERSIONS.next) };
+    beta.run('sed -i s/0.101/0.102/ /etc/baton/cluster.yaml');
+    await controller.playFails(/edits that were not applied/, [], variables);
+    await controller.play(['--skip-tags', 'baton_upgrade'], variables);
+    assert.equal(files(beta), files(alpha));
+    assert.deepEqual([alpha, beta].map(version), [DEB_VERSIONS.first, DEB_VERSIONS.first]);
+  },
+
+  async 'an upgrade that fails on the standby node does not reach the active node'(site) {
+    const { alpha, beta } = site;
+    const dropIn = '/etc/systemd/system/batond.service.d';
+    beta.run(`mkdir ${dropIn}; printf '[Service]\\nExecStartPre=false\\nRestartSec=600\\n' > ${dropIn}/fail.conf`);
+    const variables = { baton_package_file: debFile(site, DEB_VERSIONS.next), baton_health_retries: 3 };
+    await controller.playFails(/batond is not running/, [], variables);
+    assert.deepEqual([alpha, beta].map(version), [DEB_VERSIONS.first, DEB_VERSIONS.next]);
+    beta.run(`rm -r ${dropIn}; dpkg -i ${debPathPattern(DEB_VERSIONS.first)}; systemctl restart batond`);
+  },
+
+  async 'an upgrade loses no packet at one ping per millisecond'(site) {
+    const servers = [site.alpha, site.beta];
+    const pids = servers.map(daemonPid);
+    controller.variables['baton_package_file'] = debFile(site, DEB_VERSIONS.next);
+    const result = await withoutLoss(site, () => controller.play());
+    assert.deepEqual(servers.map(version), [DEB_VERSIONS.next, DEB_VERSIONS.next]);
+    assert(servers.every((on, index) => daemonPid(on) !== pids[index]));
+    assert.equal((await controller.play()).changed, 0);
+    return result;
+  },
+
+  async 'commandsFrom: local-file accepts a new command, and a refusal restores the files'(site) {
+    controller.edit(TEMPLATE, 'log:', 'commandsFrom: local-file\nlog:');
+    await controller.play();
+    await isRefused(site, /nothing was changed/, addResource('service: [/usr/bin/no-such-program]'));
+    controller.edit(TEMPLATE, RESOURCES, `    checks: [{ command: [/usr/bin/true] }]\n${RESOURCES}`);
+    await controller.play(['--check']);
+    await controller.play();
+    assert.match(site.beta.run('baton file show'), /usr\/bin\/true/);
+  },
+
+  async 'a third node installs from a repository and joins the running cluster'(site) {
+    const gamma = site.addServer('gamma', 3);
+    await gamma.boot();
+    controller.admit(gamma, '10.77.0.3');
+    runTool('sh', ['-c', 'dpkg-scanpackages --multiversion . > Packages'], { cwd: site.shared });
+    gamma.run("echo 'deb [trusted=yes] file:/srv/shared ./' > /etc/apt/sources.list");
+    controller.edit('inventory.yml', '  vars:', '    gamma: { ansible_host: 10.77.0.3 }\n  vars:');
+    Object.assign(controller.variables, { baton_package_file: '', baton_package_version: DEB_VERSIONS.next });
+    await controller.playFails(/may already have a key/, ['--limit', 'gamma']);
+    const result = await withoutLoss(site, () => controller.play());
+    assert.equal(files(gamma), files(site.alpha));
+    assert.match(gamma.run('baton status --check --json'), /"hasVote": true/);
+    assert.equal((await controller.play()).changed, 0);
+    return result;
+  },
+};
