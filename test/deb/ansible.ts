@@ -28,7 +28,10 @@ const daemonPid = (on: DebianMachine): string => on.run('systemctl show --value 
 const addResource = (line: string): (() => void) =>
   controller.edit(TEMPLATE, RESOURCES, `${RESOURCES}      - ${line}\n`);
 
-/** Pings the virtual IP every millisecond while `during` runs, and throws if a reply is missing. */
+/**
+ * Pings the virtual IP while `during` runs, and throws if a reply is missing. The requested interval is a millisecond,
+ * but ping may send less often.
+ */
 async function withoutLoss({ lan }: DebianTestSite, during: () => Promise<unknown>): Promise<string> {
   const words = ['netns', 'exec', lan.name, 'ping', '-n', '-i', '0.001', '-w', '600', ADDRESS];
   const ping = spawn('ip', words, { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -125,7 +128,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     beta.run(`rm -r ${dropIn}; dpkg -i ${debPathPattern(DEB_VERSIONS.first)}; systemctl restart batond`);
   },
 
-  async 'an upgrade loses no packet at one ping per millisecond'(site) {
+  async 'an upgrade loses no packet'(site) {
     const servers = [site.alpha, site.beta];
     const pids = servers.map(daemonPid);
     controller.variables['baton_package_file'] = debFile(site, DEB_VERSIONS.next);
