@@ -34,6 +34,8 @@ export interface GateConfig {
    * a later write (rule G2).
    */
   renewLateMaxMs: Ms;
+  /** The addresses that other software is serving on this host. They pass until a write no longer lists them. */
+  ungated?: readonly string[];
 }
 
 /**

@@ -59,6 +59,8 @@ export interface DaemonOptions {
   /** The name of the daemon's random stream. It defaults to the name of the host. */
   randomStreamName?: string;
   files: ScenarioConfigFiles;
+  /** Whether the node probes for an address before the cluster first takes it, as a real daemon always does. */
+  probesBeforeClaim?: boolean;
   /** The daemon's key file. */
   keys: SimulatedKeys;
   /** The shared disk, if the cluster uses a disk arbiter. */
@@ -191,6 +193,7 @@ export class Daemon {
       random,
       runDirectory: this.#runDirectory,
       disk: this.disk,
+      ...(this.#options.probesBeforeClaim && { probesBeforeClaim: true }),
       arbiter: this.#arbiter(),
       pauseMs: (where) => this.#pauseMs(where),
       ...(this.#options.agents && { agents: this.#options.agents() }),

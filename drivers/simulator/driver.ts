@@ -81,6 +81,8 @@ export interface DriverOptions extends SimulatorDriverConfig {
   random: Random;
   runDirectory: RunDirectory;
   disk: SimulatedStateDisk;
+  /** Whether the node probes for an address before the cluster first takes it. */
+  probesBeforeClaim?: boolean;
   /** This host's end of the serial line, if it has one. */
   line?: SerialPort;
   /** Runs agents on this host. If it is absent, the host has no agents. */
@@ -226,6 +228,7 @@ export class SimulatorDriver implements Driver {
       ...disk.read(),
       hostUpMs: host.clock.now - host.bootedAt,
       ...(runs.length > 0 && { runs }),
+      ...(this.#options.probesBeforeClaim && { inherited: [] }),
     });
     this.#observe(this.#watched);
     this.#pollCarriers();

@@ -39,6 +39,8 @@ export interface Net {
   announceEveryMs: Ms;
   /** The maximum number of address announcements per second. If absent, there is no limit. */
   announceRate?: number;
+  /** If this is false, baton takes a virtual IP for the first time even if another host answers for it. */
+  probeBeforeClaim?: boolean;
   /**
    * If set to `follow`, the MAC address moves to the standby NIC together with the IP addresses when a NIC fails. If
    * absent, each NIC keeps its own MAC address.

@@ -85,6 +85,9 @@ nets:
     # announceRate: The maximum number of address announcements per second. Set this if your switches use ARP inspection
     #   with a rate limit. Default: no limit.
     announceRate: 10
+    # probeBeforeClaim: Whether baton probes for a virtual IP before the cluster first takes it, and waits while another
+    #   host answers. Set this to `false` if a router answers for the virtual IPs with proxy ARP. Default: `true`.
+    probeBeforeClaim: true
   private1:
     heartbeat: private
 

@@ -154,7 +154,7 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
 
 const NET_FIELDS: SecrecyRulesByField = {
   ...publicFields('heartbeat', 'targets', 'failureDetection', 'mac', 'autoSwitchBack', 'upDelay'),
-  ...publicFields('flapMax', 'flapWindow', 'announceEvery', 'announceRate'),
+  ...publicFields('flapMax', 'flapWindow', 'announceEvery', 'announceRate', 'probeBeforeClaim'),
 };
 
 const NODE_FIELDS: SecrecyRulesByField = {

@@ -199,7 +199,7 @@ export type Action =
    * queued, only the newest is applied. `relays` lists the relayed moves in progress, and takes effect in the same
    * transaction. The result is `gate-written`.
    */
-  | { kind: 'write-gate'; id: number; held: string[]; leaseEnd: Ms | null; relays?: GateRelay[] }
+  | { kind: 'write-gate'; id: number; held: string[]; leaseEnd: Ms | null; relays?: GateRelay[]; ungated?: string[] }
   | DrainAction
   /**
    * Runs one executable with its arguments, without a shell, in its own process group. Only root may be able to modify

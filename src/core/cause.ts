@@ -285,6 +285,7 @@ type ClusterAlarm =
  */
 type AddressAlarm =
   | 'address-conflict'
+  | 'address-in-use'
   | 'announce-unconfirmed'
   | 'gate-flushed'
   | 'gate-refused'

@@ -307,6 +307,11 @@ export type Input =
        * not yet discarded. It is absent if there are none.
        */
       runs?: ProgramRun[];
+      /**
+       * The virtual IPs that other software is serving on this host. If the list is present, even an empty one, the node
+       * also probes for an address before the cluster first takes it.
+       */
+      inherited?: string[];
     }
   /**
    * Reports the current kernel state of the listed NICs, including the macvlans of floating addresses. Configured NICs

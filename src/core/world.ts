@@ -55,6 +55,8 @@ export interface LocalPackageState {
   relay?: 'incoming' | 'outgoing';
   /** Whether the package's addresses were announced on a NIC that was down, so that no host received the announcement. */
   isUntold?: true;
+  /** Set while the package does not start because other software serves its addresses, on this host or on another. */
+  servedByOther?: 'here' | 'elsewhere';
   /** Whether one of the package's programs is being started or stopped. */
   isBusy?: true;
   /** Whether part of an exclusive package is not confirmed stopped, and baton has nothing left to try (rule X5). */

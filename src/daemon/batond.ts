@@ -319,10 +319,18 @@ function engineSettings(
   ready: PreflightResult,
   runs: EngineSettings['runs'],
 ): EngineSettings {
-  const { cluster, node, keys, record } = ready;
+  const { cluster, node, keys, record, inherited } = ready;
   const random = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };
   const host = { runDir, stateDir, shadow, runs, version: packageVersion(), ...readBootId() };
-  return { cluster, file: record.running, node, keys: keysById(keys), ...random, ...host };
+  return {
+    cluster,
+    file: record.running,
+    node,
+    keys: keysById(keys),
+    ...random,
+    ...host,
+    ...(!shadow && { inherited }),
+  };
 }
 
 function keysById(keys: readonly Uint8Array[]): ClusterKeysById {

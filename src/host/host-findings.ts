@@ -154,7 +154,7 @@ function checkPermanentFloatingAddresses(
         const [at, whose] = [{ nic, net: net.net }, `the virtual IP of package ${owner}`];
         if (hasOwn(address.family, net)) {
           const text = `${shown} is configured permanently on ${nic}, but it is ${whose}, which only baton should assign`;
-          const fix = `remove it from this host's network configuration, then run: ${addressRemovalCommand(hostNic, address)}`;
+          const fix = `if keepalived is serving it, run "baton cutover"; otherwise remove it from this host's network configuration, and batond will take it over when it starts`;
           return [{ ...at, what: 'service-address', severity: 'warning', text, fix }];
         }
         const isAlone = !node.nets.some((other) => hasOwn(address.family, other));
@@ -220,7 +220,7 @@ function checkFloatingOnOtherNics(cluster: Cluster, mine: readonly string[], hos
       .filter(({ addresses }) => addresses.some((it) => it.address === address))
       .map(({ nic }): NicFinding => {
         const text = `the virtual IP ${address} of package ${name} was added to ${nic} outside baton, and baton's nftables rules drop its traffic whenever this node is not the active node`;
-        const fix = `on a real server behind a load balancer, put the address on lo; to remove it from ${nic}, run: ip address del ${address} dev ${nic}`;
+        const fix = `on a real server behind a load balancer, put the address on lo; if keepalived is serving it, run "baton cutover"; otherwise remove it from the configuration of ${nic}`;
         return { nic, net, what: 'floating-elsewhere', severity: 'warning', text, fix };
       }),
   );

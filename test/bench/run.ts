@@ -11,6 +11,7 @@ import { UsageError, type Bench } from './bench.js';
 import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
+import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
 import { footprintBench } from './footprint.js';
 import { whatIfBench } from './what-if-bench.js';
@@ -33,6 +34,7 @@ const BENCHES: Record<string, Bench> = {
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
   moves: movesBench,
+  cutover: cutoverBench,
   connections: connectionsBench,
   change: configChangeBench,
   footprint: footprintBench,

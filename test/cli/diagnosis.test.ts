@@ -231,12 +231,21 @@ describe('doctor', () => {
       [],
     ],
     [
-      'keepalived',
-      process('keepalived'),
+      'ucarp',
+      process('ucarp'),
       [
-        "warning rival: Configure keepalived to leave baton's interfaces alone. If nothing on this host needs it any more, run: systemctl disable --now keepalived",
+        "warning rival: Configure ucarp to leave baton's interfaces alone. If nothing on this host needs it any more, run: systemctl disable --now ucarp",
       ],
     ],
+    ['a keepalived that only manages IPVS', process('keepalived'), []],
+    [
+      'a keepalived that moves addresses',
+      { vrrpPid: 7 },
+      [
+        'warning rival: To replace keepalived without an outage, run "baton cutover" on its backup, and then on its master. If it manages only other addresses, no action is needed.',
+      ],
+    ],
+    ['the gate of a stopped batond, which blocks nothing', { daemon: null, closedGate: ['10.77.0.100'] }, []],
     [
       'an unsupported network manager that the host depends on',
       process('connmand'),
@@ -299,7 +308,7 @@ describe('doctor', () => {
   });
 
   test('baton doctor lists errors first and notes last', () => {
-    const found = diagnoseHost({ ...healthyEvidence, nftables: false, ...process('keepalived'), packetSockets: false });
+    const found = diagnoseHost({ ...healthyEvidence, nftables: false, ...process('ucarp'), packetSockets: false });
     expect(found.map(({ severity }) => severity)).toEqual(['error', 'warning', 'note']);
   });
 });

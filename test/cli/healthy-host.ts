@@ -33,6 +33,8 @@ export const healthyEvidence: HostFacts = {
   naming: [],
   networkFiles: [],
   savedGates: [],
+  closedGate: [],
+  vrrpPid: null,
   packetSockets: true,
   nftables: true,
   key: null,

@@ -319,15 +319,18 @@ packages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.100/24, net: p
   });
 
   test('the host check suggests enabling promote_secondaries before deleting the primary address of a subnet', () => {
-    const both = (...addresses: string[]): IpJson[] => [
-      nic(2, 'eth0', { addr_info: addresses.map((it) => inet(it)) }),
-      ETH1,
-    ];
-    const config = "service-address: remove it from this host's network configuration, then run: ";
-    expect(found(both('10.77.0.100', '10.77.0.1'))).toEqual([
-      `${config}sysctl -w net/ipv4/conf/eth0/promote_secondaries=1; ip address del 10.77.0.100/24 dev eth0`,
-    ]);
-    expect(found(both('10.77.0.1', '10.77.0.100'))).toEqual([`${config}ip address del 10.77.0.100/24 dev eth0`]);
+    const standby = nic(3, 'eth1', { addr_info: [inet('10.9.0.1'), inet('10.9.0.2')] });
+    const [first, second] = found([nic(2, 'eth0', { addr_info: [inet('10.77.0.1')] }), standby]);
+    expect(first).toContain(
+      'run: sysctl -w net/ipv4/conf/eth1/promote_secondaries=1; ip address del 10.9.0.1/24 dev eth1',
+    );
+    expect(second).toContain('run: ip address del 10.9.0.2/24 dev eth1');
+  });
+
+  test('the host check never suggests deleting a virtual IP that other software may be serving', () => {
+    const [fix] = found([nic(2, 'eth0', { addr_info: [inet('10.77.0.1'), inet('10.77.0.100')] }), ETH1]);
+    expect(fix).toMatch(/^service-address: if keepalived is serving it, run "baton cutover"/);
+    expect(fix).not.toContain('ip address del');
   });
 
   test('the host check does not suggest removing a port from a bridge that has an address', () => {

@@ -118,9 +118,9 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/floating/gate-request.ts',
-        find: "out.push({ kind: 'write-gate', id, ...desired });",
+        find: "kind: 'write-gate', id, ...desired,",
         replace:
-          "out.push({ kind: 'write-gate', id, ...desired, ...(desired.relays && desired.held.length === 0 && { leaseEnd: desired.leaseEnd! + 1000 }) });",
+          "kind: 'write-gate', id, ...desired, ...(desired.relays && desired.held.length === 0 && { leaseEnd: desired.leaseEnd! + 1000 }),",
       },
     ],
     caughtBy: ['S2'],

@@ -156,7 +156,12 @@ export class Gate implements FirewallGateChannel {
     let action = first;
     const newest = (): GateAction => (action = this.#newestFrom(action));
     if (!this.#keeper.tablesExist) await this.#establish();
-    const outcome = await this.#keeper.write(newest(), newest);
+    let outcome = await this.#keeper.write(newest(), newest);
+    try {
+      if (outcome.ok) await this.#keeper.gateAllExcept(action.ungated ?? []);
+    } catch (error) {
+      outcome = { ok: false, why: 'failed', text: errorText(error) };
+    }
     this.#handleInput({ kind: 'gate-written', id: action.id, outcome, tookMs: monotonicMs() - begin });
     if (!this.#keeper.tablesExist) await this.#restoreTables("baton's nftables tables were removed");
   }

@@ -70,6 +70,8 @@ export interface GatekeeperOptions {
 
 export class GateTableWriter {
   #configuredLists: GateConfigLists;
+  /** The configured addresses that the rules do not cover yet, because other software is serving them. */
+  #ungated: readonly string[];
   /**
    * The floating addresses and NICs that the rules cover, including any left from a previous configuration. Old
    * addresses may still be on the NICs when this process starts, so they stay blocked until the first lease write. The
@@ -108,8 +110,9 @@ export class GateTableWriter {
   refusals = 0;
 
   /** Opens the netlink socket without changing anything, and throws if that fails. */
-  constructor({ addresses, nics, renewLateMaxMs }: GateConfig, options: GatekeeperOptions = {}) {
-    this.#configuredLists = { floating: [...new Set(addresses)], nic: [...new Set(nics)] };
+  constructor({ addresses, nics, renewLateMaxMs, ungated = [] }: GateConfig, options: GatekeeperOptions = {}) {
+    this.#ungated = ungated.filter((address) => addresses.includes(address));
+    this.#configuredLists = { floating: this.#gatedAmong(addresses), nic: [...new Set(nics)] };
     this.#lists = this.#configuredLists;
     this.#renewLateMaxMs = renewLateMaxMs;
     this.#renewal = new LeaseRenewalBatches();
@@ -167,12 +170,30 @@ export class GateTableWriter {
     const both = (list: keyof GateConfigLists): string[] => [
       ...new Set([...before[list], ...this.#configuredLists[list]]),
     ];
-    this.#configuredLists = { floating: [...new Set(addresses)], nic: [...new Set(nics)] };
+    this.#ungated = this.#ungated.filter((address) => addresses.includes(address));
+    this.#configuredLists = { floating: this.#gatedAmong(addresses), nic: [...new Set(nics)] };
     this.#lists = { floating: both('floating'), nic: both('nic') };
     this.#renewLateMaxMs = renewLateMaxMs;
     const grown = FILE_LISTS.filter((list) => this.#lists[list].length > before[list].length);
     if (this.#tablesExist && grown.length > 0)
       await this.#commit(grown.flatMap((list) => addToGateList(list, this.#lists[list].slice(before[list].length))));
+  }
+
+  #gatedAmong(addresses: readonly string[]): string[] {
+    return [...new Set(addresses)].filter((address) => !this.#ungated.includes(address));
+  }
+
+  /** Extends the rules to the ungated addresses other than `still`. Throws `NetlinkError`. */
+  async gateAllExcept(still: readonly string[]): Promise<void> {
+    const added = this.#ungated.filter((address) => !still.includes(address));
+    if (added.length === 0) return;
+    await this.#commit(addToGateList('floating', added));
+    this.#ungated = this.#ungated.filter((address) => still.includes(address));
+    const extend = ({ floating, nic }: GateConfigLists): GateConfigLists => ({
+      floating: [...new Set([...floating, ...added])],
+      nic,
+    });
+    [this.#configuredLists, this.#lists] = [extend(this.#configuredLists), extend(this.#lists)];
   }
 
   #refuseForeignOwner(found: GateInspection): void {

@@ -57,7 +57,8 @@ export class LeftoverGateRemover implements FirewallGateChannel {
   }
 }
 
-async function removeGateTables(): Promise<GateOutcome> {
+/** Deletes baton's nftables tables. The kernel refuses that while a running batond owns them. */
+export async function removeGateTables(): Promise<GateOutcome> {
   let session: NftablesSession | undefined;
   try {
     session = new NftablesSession(GATE_THREAD_NAME);

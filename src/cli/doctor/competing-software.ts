@@ -82,7 +82,6 @@ function diagnoseNetworkManager({ processes, networkManager, self }: HostFacts):
  * so the suggested fix is cautious.
  */
 const COMPETING_PROGRAMS: Record<string, string> = {
-  keepalived: 'it also moves virtual IPs',
   ucarp: 'it also moves virtual IPs',
   vrrpd: 'it also moves virtual IPs',
   corosync: 'it belongs to another cluster manager, which may also move virtual IPs',

@@ -8,6 +8,7 @@ import { REQUIRED_TOOLS, type HostFacts } from './host-facts.js';
 import { diagnoseSavedGateTables } from './firewall.js';
 import { diagnosePeers } from './peers.js';
 import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } from './competing-software.js';
+import { diagnoseKeepalived, diagnoseLeftoverGate } from './keepalived.js';
 import { diagnoseKeyRotation } from './key-rotation.js';
 import { hasRunningButSilentPeer, diagnoseVoters } from './voters.js';
 
@@ -91,11 +92,18 @@ function fencing({ fencing: found }: HostFacts): Diagnosis[] {
   return found.map(({ what, severity, text, fix }) => ({ what: `fence-${what}`, severity, text, fix }));
 }
 
-function nics({ cluster, self, host, daemon }: HostFacts): Diagnosis[] {
+function nics({ cluster, self, host, daemon, vrrpPid }: HostFacts): Diagnosis[] {
   const carriers = (daemon?.status.nics ?? []).filter(({ carrying }) => carrying.length > 0).map(({ name }) => name);
-  return checkHostInterfaces(cluster, self, host)
-    .filter(({ what, nic }) => what !== 'standby-address' || !carriers.includes(nic))
-    .map(({ what, severity, text, fix }) => ({ what, severity, text, fix }));
+  return (
+    checkHostInterfaces(cluster, self, host)
+      .filter(({ what, nic }) => what !== 'standby-address' || !carriers.includes(nic))
+      // The virtual IPs that keepalived is serving are reported together with keepalived.
+      .filter(
+        ({ what, severity }) =>
+          vrrpPid === null || severity === 'error' || !['service-address', 'floating-elsewhere'].includes(what),
+      )
+      .map(({ what, severity, text, fix }) => ({ what, severity, text, fix }))
+  );
 }
 
 /**
@@ -294,6 +302,8 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     nics,
     networkFiles,
     diagnoseNetworkManagers,
+    diagnoseLeftoverGate,
+    diagnoseKeepalived,
     diagnoseCompetingPrograms,
     foreignFrames,
     diagnoseKeyRotation,

@@ -19,6 +19,8 @@ import { listHostNics, type HostNic } from '../../host/host.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../../host/host-files.js';
 import { checkNetworkConfigFiles, type NetworkFileFinding } from '../../host/network/network-files.js';
 import { resolveAltname } from '../../host/network/altnames.js';
+import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';
+import { readGatedAddresses } from '../../host/network/host-gate.js';
 import { isProgramInPath } from '../../../drivers/program.js';
 import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
 import { definesGateTables, stripGateTables } from './gate-tables.js';
@@ -52,6 +54,10 @@ export interface HostFacts {
   networkFiles: NetworkFileFinding[];
   /** The host's firewall files that contain a saved copy of baton's nftables tables. */
   savedGates: string[];
+  /** The virtual IPs that the gate blocks, if batond is not running. */
+  closedGate: readonly string[];
+  /** The main process of a keepalived that moves addresses, or null if there is none. */
+  vrrpPid: number | null;
   packetSockets: boolean;
   nftables: boolean;
   /** The problem with the cluster key, or null if there is none. */
@@ -272,6 +278,8 @@ export async function collectHostFacts(
     naming: await findNicReferences(configuredNics(self).map(({ nic }) => nic)),
     networkFiles: checkNetworkConfigFiles(cluster, host),
     savedGates: savedGates(),
+    closedGate: daemon === null ? await readGatedAddresses('blocked') : [],
+    vrrpPid: listKeepalivedProcesses().find(runsVrrp)?.pid ?? null,
     packetSockets: existsSync('/proc/net/packet'),
     // Only root can query nftables, so for other users the check is skipped and nftables is assumed to work.
     nftables:

@@ -39,6 +39,7 @@ export const NOTIFY_TOPICS = {
       'path-down',
       'rerouted',
       'heartbeats-blocked',
+      'address-in-use',
       'announce-unconfirmed',
       'mac-refused',
       'rival-manager',

@@ -36,6 +36,7 @@ const net = z.preprocess(
     flapWindow: field.duration.default(600_000),
     announceEvery: field.durationOfAtLeastOneSecond.default(30_000),
     announceRate: integerInRange(1, 100_000).optional(),
+    probeBeforeClaim: booleanValue.optional(),
   }),
 );
 

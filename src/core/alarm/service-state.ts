@@ -105,6 +105,10 @@ function assessPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLooku
     return { state: 'unknown', severity: null, cause: 'maintenance', reason };
   }
   if (status.membership?.quorum === false) return assessWithoutQuorum(status);
+  if (alarm('address-in-use')) {
+    const reason = 'other software is serving its virtual IP, so baton has not started it';
+    return { state: 'unknown', severity: 'warning', cause: 'address', reason };
+  }
   if (state === 'unclean') return down('program', `it could not be stopped completely on ${node}`);
   if (state === 'failed') return down('program', `one of its programs failed on ${node}`);
   const detail = /^.*? is down: (.*?)\.?$/s.exec(alarm('package-down')?.text ?? '')?.[1];

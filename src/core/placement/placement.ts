@@ -363,9 +363,15 @@ function leaveUnstableLease(one: PackagePlacementInputs, node: string): Placemen
   return verdict.alarm !== undefined || (verdict.to === 'node' && verdict.node !== node) ? verdict : null;
 }
 
+/** Returns whether this node has found that the package waits for other software to give up its addresses. */
+export function isServedByOtherSoftware({ nodes }: Pick<ClusterSnapshot, 'nodes'>, name: string): boolean {
+  return Object.values(nodes).some(({ jobs }) => 'servedByOther' in (jobs[name] ?? {}));
+}
+
 function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boolean {
   const placement = snapshot.document.placements[name];
   if (placement?.node !== node || snapshot.nodes[node]?.jobs[name]?.state === 'running') return false;
+  if (isServedByOtherSoftware(snapshot, name)) return false;
   // For a stopped package, rely on the recorded start failure. Once the package is placed on this node again, it gets
   // the full start timeout again.
   if (placement.state === 'halt') return (snapshot.memory.failed[`${name}@${node}`] ?? 0) > snapshot.now;

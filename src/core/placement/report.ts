@@ -17,6 +17,7 @@ import {
   describeIncompletePackageStop,
 } from './failed-programs.js';
 import { describeLock } from './locks.js';
+import { isServedByOtherSoftware } from './placement.js';
 import { packagesWithPrograms, maxMoveDelayFromProgramsMs } from './programs.js';
 import { predictFailoverReadiness } from './failover-readiness.js';
 import { decidePlacements, type PlacementDecision } from './placement.js';
@@ -150,6 +151,7 @@ function dueAlarms(snapshot: ClusterSnapshot, { verdicts }: PlacementDecision): 
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
     const { state } = observedPackageState(snapshot, name);
     const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
+    if (state !== 'running' && isServedByOtherSoftware(snapshot, name)) return due;
     const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(one)));
     if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
       const awaited = snapshot.awaited?.[name] ?? null;

@@ -54,6 +54,8 @@ export interface PeerLookupAndMessaging {
   nodeOf: (mac: string) => string | null;
   /** Returns whether a peer may be serving the package at the same time as this node, as far as is known. */
   mayShare: (one: Package) => boolean;
+  /** Returns whether the peer is online and reports that it has nothing of the package. */
+  reportsHalted: (node: string, name: string) => boolean;
 }
 
 /** Returns the health stage's verdict for a NIC, which the interface failover relies on. */

@@ -21,6 +21,7 @@ export function isRelevantFrame(world: NodeContext, state: TakeoverState, nic: s
   if (peerProbes.open.length > 0) return true;
   const claim = parseAddressClaim(bytes);
   const floating = claim === null ? undefined : findFloatingAddress(world.cluster, claim.address);
+  if (floating !== undefined && state.floating.firstClaims?.probes[floating.package]) return true;
   if (claim === null || floating === undefined || world.jobs[floating.package]?.state !== 'running') return false;
   // Ignore this node's own announcements on its other NICs, which receive hundreds at once after a failover.
   return nic === activeNicForNet({ world, state }, floating.net) || !isOwnMac(world, claim.mac);

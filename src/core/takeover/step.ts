@@ -21,6 +21,7 @@ import {
   advanceFloatingAddresses,
   mayAnnounce,
 } from './floating/floating.js';
+import { enableFirstClaimChecks } from './floating/first-claim.js';
 import { removeFormerFloatingAddresses, handleFormerAddressesRemoved } from './floating/former-config.js';
 import { withoutNicResources } from './owned-resources.js';
 import { nextLinkUpAt, logLinkUpResult, trackLinkStates, setLinksUp } from './link-up.js';
@@ -126,6 +127,7 @@ function evaluateNets(context: TakeoverContext, input: Input): boolean {
 function applyInput(context: TakeoverContext, input: Input): void {
   switch (input.kind) {
     case 'started':
+      if (input.inherited) enableFirstClaimChecks(context, input.inherited);
       return loadSavedState(context, input.run);
     case 'host-observed':
       return handleHostObserved(context, input);

@@ -22,6 +22,7 @@ import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
 import type { NodeContext } from '../world.js';
 import { isRelevantFrame } from './frame-filter.js';
 import type { PermissionToServePackages, PeerLookupAndMessaging, TakeoverContext } from './context.js';
+import { notePackagesServedByPeer } from './floating/first-claim.js';
 import { initializePackageJobs } from './floating/job.js';
 import { isSamePermissionToServe, isPermissionToServeUnexpired } from './floating/last-permission.js';
 import { netsAffectedByInput } from './own-nets.js';
@@ -52,6 +53,10 @@ export function handleInput(
   out: Action[],
   membershipEvaluated: boolean,
 ): void {
+  const { firstClaims } = state.floating;
+  if (firstClaims?.isAllServed === false)
+    for (const { node } of world.heard)
+      notePackagesServedByPeer(firstClaims, membership.peers[node]?.standing?.jobs ?? {});
   const isIdle = mayBeIgnored(world, state, input) && hasNothingDue(world, state, now, health, input);
   if (isIdle && !membershipEvaluated && (isNicTrafficInput(input) || isPermissionUnchanged(world, state, now))) return;
   const servingPermission = currentPermission(
@@ -244,6 +249,11 @@ function buildPeerAccess(
     tell: (node, part) => sendToPeer(world, health, now, node, [part], out),
     nodeOf: (mac) => nodeOfMac(health, mac),
     mayShare: (one) => member.mayBeServedElsewhere(world, membership, one),
+    reportsHalted: (node, name) => {
+      const peer = membership.peers[node];
+      const job = peer?.standing?.jobs[name];
+      return peer?.health === 'alive' && job?.state === 'halted' && !job.held;
+    },
   };
 }
 

@@ -43,7 +43,7 @@ export function startDriverThreads(
   const threads: DriverThreads = { hands: new WorkerPort(hands) };
   if (!usesGate(cluster) && !settings.shadow) threads.gate = new LeftoverGateRemover();
   if (line) {
-    const gate = (threads.gate = new Gate(gateConfig(cluster, self)));
+    const gate = (threads.gate = new Gate({ ...gateConfig(cluster, self), ungated: settings.inherited ?? [] }));
     line.port2.on('message', (addresses: string[]) => gate.setRealServerAddresses(addresses));
   }
   // In shadow mode (observing only) the serial line is not opened, because it belongs to the node's real daemon.

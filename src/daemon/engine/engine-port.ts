@@ -33,6 +33,8 @@ export interface EngineSettings {
    * (keeper), which outlives them.
    */
   runs: ProgramRun[];
+  /** The virtual IPs that keepalived is serving on this host. If the list is absent, no address is probed for either. */
+  inherited?: string[];
   version: string;
   /** The kernel's boot ID, which is stored in recordings. */
   boot?: string;

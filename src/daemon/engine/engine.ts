@@ -135,10 +135,9 @@ class Engine {
 
   async run(): Promise<void> {
     if (this.#recording) this.#startRecording(false);
-    const { runs } = this.#settings;
-    await this.#driver.open((input) =>
-      this.#handleInput(input.kind === 'started' && runs.length > 0 ? { ...input, runs } : input),
-    );
+    const { runs, inherited } = this.#settings;
+    const found = { ...(runs.length > 0 && { runs }), ...(inherited && { inherited }) };
+    await this.#driver.open((input) => this.#handleInput(input.kind === 'started' ? { ...input, ...found } : input));
     this.#sendToMain({ say: 'ready' });
     // The systemd watchdog is fed from this thread because it makes the decisions. A stalled main thread does no harm.
     startSystemdWatchdog();

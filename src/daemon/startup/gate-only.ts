@@ -8,6 +8,8 @@ import { readClusterFile } from '../../config/parse.js';
 import { ClusterFileError } from '../../config/problem.js';
 import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
+import { listHostNics } from '../../host/host.js';
+import { findInheritedAddresses } from '../../host/network/inherited-addresses.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { StartupError } from '../../host/startup-error.js';
 
@@ -24,7 +26,8 @@ export async function createClosedGate(config: string, node?: string): Promise<s
   const nics = candidateNodes(cluster, node).flatMap((self) => floatingInterfaceNames({ cluster, self }));
   const count = `${addresses.length} virtual IP${addresses.length === 1 ? '' : 's'}`;
   try {
-    const keeper = new GateTableWriter({ addresses, nics, renewLateMaxMs: cluster.timing.renewLateMaxMs });
+    const ungated = await findInheritedAddresses(cluster, await listHostNics().catch(() => []));
+    const keeper = new GateTableWriter({ addresses, nics, ungated, renewLateMaxMs: cluster.timing.renewLateMaxMs });
     try {
       if ((await keeper.check()) === null) return `The gate for ${count} already exists.`;
       await keeper.establish();

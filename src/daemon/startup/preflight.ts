@@ -20,6 +20,7 @@ import { checkArbiterCertificates } from '../../host/quorum/arbiter-readiness.js
 import { makeFolder } from '../../host/folder.js';
 import { listHostNics, type HostNic } from '../../host/host.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
+import { findInheritedAddresses } from '../../host/network/inherited-addresses.js';
 import type { NicFinding } from '../../host/network/nic-finding.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { checkProcessPrivileges } from '../../host/privileges.js';
@@ -47,6 +48,8 @@ export interface PreflightResult extends ParsedConfigFile {
   keys: Uint8Array[];
   /** Warnings for the log, which do not prevent startup. */
   warnings: string[];
+  /** The virtual IPs that keepalived is serving on this host. */
+  inherited: string[];
   /** The file on disk, if its new commands were refused. */
   refused: Cluster | null;
 }
@@ -77,7 +80,9 @@ export async function preflight(options: DaemonOptions): Promise<PreflightResult
   const warnings = [...privileges, ...open, ...arbiter, ...checkNics(cluster, self, host)];
   if (refusal !== null) warnings.push(`batond starts with its previous configuration, because ${refusal}`);
   else if (known === null) cacheParsedConfig(options.runDir, onDisk);
-  return { ...reading, record, node: self.name, keys, warnings, refused: refusal === null ? null : written.cluster };
+  const inherited = host instanceof Error ? [] : await findInheritedAddresses(cluster, host);
+  const refused = refusal === null ? null : written.cluster;
+  return { ...reading, record, node: self.name, keys, warnings, inherited, refused };
 }
 
 function loadClusterKeys({ key }: Cluster): Uint8Array[] {

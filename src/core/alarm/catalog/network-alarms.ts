@@ -84,6 +84,17 @@ export const NETWORK_ALARMS = {
     isAboutPackage: true,
     danger: 'Traffic for the address may go to the wrong host.',
   },
+  'address-in-use': {
+    title: 'Virtual IP served by other software',
+    meaning:
+      'baton has not started a package, because other software, such as keepalived, is serving one of its virtual IPs on this host or on another.',
+    effect:
+      'Clients reach the other software, and the package does not start. baton starts it when the address is no longer served.',
+    action:
+      'To take the address over from keepalived, run `baton cutover` on each node. If a router answers for the address with proxy ARP, set `probeBeforeClaim: false` for the network.',
+    page: 'docs/getting-started/cutover.md',
+    isAboutPackage: true,
+  },
   'announce-unconfirmed': {
     title: 'Virtual IP not confirmed by other nodes',
     meaning:

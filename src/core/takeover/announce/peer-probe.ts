@@ -43,7 +43,7 @@ function probe(context: TakeoverContext, address: string): boolean {
   }
   const nic = activeNicForNet(context, floating.net);
   const seen = nic === null ? undefined : world.host[nic];
-  if (nic === null || !seen?.carrier || !isWithinRate(context, floating.net)) return false;
+  if (nic === null || !seen?.carrier || !isWithinProbeRate(context, floating.net)) return false;
   const { family } = floating.prefix;
   const bytes = family === 4 ? arpProbe(seen.mac, address) : neighborProbeFrame(seen.mac, address);
   out.push({ kind: 'send-frame', nic, bytes });
@@ -54,7 +54,7 @@ function probe(context: TakeoverContext, address: string): boolean {
  * Returns whether the network's rate limit allows another probe. A switch with ARP inspection disables a port that
  * sends too many.
  */
-function isWithinRate({ world, state, now }: TakeoverContext, net: string): boolean {
+export function isWithinProbeRate({ world, state, now }: TakeoverContext, net: string): boolean {
   const rate = findNetConfig(world, net)?.announceRate;
   if (rate === undefined) return true;
   const most = Math.max(1, Math.floor(rate));

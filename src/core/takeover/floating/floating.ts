@@ -55,6 +55,12 @@ import { advanceRelays, applyInputToRelays, nextRelayStepAt, reportRelayProgress
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import {
+  advanceFirstClaims,
+  isProbingFirstClaims,
+  nextFirstClaimProbeAt,
+  recordFirstClaimAnswer,
+} from './first-claim.js';
+import {
   CLOSED_GATE,
   endGateAlarm,
   gateDeadline,
@@ -137,10 +143,12 @@ export function applyInputToFloatingAddresses(context: TakeoverContext, input: I
 function handleFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
   const { world, state } = context;
   const isServing = hasMatchingPackageJob(world, (job) => job.state === 'running');
-  if (!isServing && state.floating.peerProbes.open.length === 0) return;
+  if (!isServing && state.floating.peerProbes.open.length === 0 && !isProbingFirstClaims(state.floating.firstClaims))
+    return;
   const claim = parseAddressClaim(bytes);
   if (claim === null) return;
   recordProbeReply(context, claim);
+  recordFirstClaimAnswer(context, claim);
   if (isServing) checkForAddressConflict(context, nic, claim);
 }
 
@@ -298,6 +306,7 @@ export function adoptLeftoverFloatingAddresses({ world, state, now }: TakeoverCo
     for (const address of world.host[nic]?.addresses ?? []) {
       const known = findFloatingAddress(world.cluster, address.local);
       if (known === undefined || !isAddedByBaton(address)) continue;
+      if (floating.firstClaims?.inherited[known.package]) continue;
       left.add(known.package);
       floating.until[nicAddressKey(nic, address)] = observedAddressExpiresAt(state.seenAt[nic] ?? now, address);
     }
@@ -329,6 +338,7 @@ function reconcileAll(context: TakeoverContext): void {
       : mayWait,
   );
   handleFinishedProgramCommands(context);
+  advanceFirstClaims(context);
   advanceRelays(context);
   startOrStopPackagesAsPermitted(context);
   forgetStoppedPrograms(context);
@@ -338,7 +348,9 @@ function reconcileAll(context: TakeoverContext): void {
   if (!waits) updateGate(context, served);
   startOrEndMacReachabilityTests(context, new Set(served));
   advanceMacTests(context);
-  reconcileAddresses(context, new Set(served.flatMap((name) => addressesDue(context, name))), new Set(spared));
+  const inherited = Object.keys(floating.firstClaims?.inherited ?? {}).filter((name) => !isListed(served, name));
+  const due = new Set(served.flatMap((name) => addressesDue(context, name)));
+  reconcileAddresses(context, due, new Set([...spared, ...inherited]));
   // Rule N7: addresses that this node may not serve must be removed before the previous daemon's gate (its nftables
   // rules) is rewritten.
   if (waits && !isLeaving(context) && spared.length === 0) updateGate(context, served);
@@ -369,7 +381,8 @@ function advanceAllPrograms(context: TakeoverContext): void {
 /** Returns the package's addresses that belong on this node now. */
 function addressesDue(context: TakeoverContext, name: string): readonly FloatingAddress[] {
   const all = floatingAddressesOfPackage(context.world.cluster, name);
-  const withheld = new Set(addressesAwaitingTheirTurn(context, name));
+  const isInService = context.state.floating.firstClaims?.inherited[name] !== undefined;
+  const withheld = new Set(isInService ? [] : addressesAwaitingTheirTurn(context, name));
   const barred = addressesBlockedByConfigChange(context.world, context.servingPermission.document);
   if (withheld.size === 0 && barred.length === 0) return all;
   return all.filter((floating) => !withheld.has(floating) && !barred.includes(floating.prefix.address));
@@ -423,6 +436,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   wait(addressConflictDeadline(context));
   wait(gateDeadline(gate, now));
   wait(nextRelayStepAt(context));
+  wait(nextFirstClaimProbeAt(state.floating.firstClaims, now));
   return next === Infinity ? null : next;
 }
 

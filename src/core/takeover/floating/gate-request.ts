@@ -12,6 +12,7 @@ import type { GateOutcome, Ms } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../back-off.js';
 import type { TakeoverContext } from '../context.js';
+import { ungatedAddresses } from './first-claim.js';
 import type { GateState, DesiredGateState } from './state.js';
 import { isListed } from '../../lookup.js';
 
@@ -55,7 +56,8 @@ export function requestGateState(context: TakeoverContext, desired: DesiredGateS
   const id = state.nextId++;
   gate.pending.push({ id, ...desired });
   gate.again = false;
-  out.push({ kind: 'write-gate', id, ...desired });
+  const ungated = ungatedAddresses(state.floating.firstClaims);
+  out.push({ kind: 'write-gate', id, ...desired, ...(ungated.length > 0 && { ungated }) });
 }
 
 function isSameGateState(a: DesiredGateState, b: DesiredGateState): boolean {

@@ -33,6 +33,7 @@ import {
   mayAnswerClients,
 } from '../program/start-order.js';
 import { mayAcceptThroughRelay } from '../relay/written-rules.js';
+import { isFirstClaimPending } from './first-claim.js';
 import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
 import { areAddressesInPlace, kernelAddressLookup } from './placing.js';
 
@@ -67,6 +68,7 @@ export function jobNeedsAddresses(job: LocalPackageState): boolean {
  */
 export function startOrStopPackagesAsPermitted(context: TakeoverContext): void {
   for (const [name, job] of Object.entries(context.world.jobs)) {
+    if (job.state === 'halted' && isFirstClaimPending(context, name)) continue;
     const epoch = packageEpochIfAllowedToServe(context, name);
     // A package that has begun to stop must finish stopping before it starts again (invariant S11).
     if (epoch !== null && job.state !== 'halting') serve(context, name, job, epoch);
@@ -99,7 +101,10 @@ function mayDrain(context: TakeoverContext, name: string, { epoch }: LocalPackag
 export function hasPackageAwaitingStart(context: TakeoverContext): boolean {
   const { jobs } = context.world;
   return Object.keys(jobs).some(
-    (name) => jobs[name]!.state === 'halted' && packageEpochIfAllowedToServe(context, name) !== null,
+    (name) =>
+      jobs[name]!.state === 'halted' &&
+      packageEpochIfAllowedToServe(context, name) !== null &&
+      !isFirstClaimPending(context, name),
   );
 }
 
@@ -151,6 +156,7 @@ export function setJobState(
   logEvent(context, { event: 'package', package: name, from: job.state, to: state, cause, evidence });
   recordDecision(context, name, `${job.state} → ${state}`, cause, evidence);
   job.state = state;
+  if (job.servedByOther) delete job.servedByOther;
   job.since = now;
   if (state === 'halted' && job.draining) delete job.draining;
   const course = context.state.programs[name];
@@ -208,6 +214,7 @@ function isHeld(
   mayKernelHave: ReturnType<typeof kernelAddressLookup>,
 ): boolean {
   const { world, state } = context;
+  if (state.ready && world.jobs[name]!.servedByOther === 'here') return false;
   if (!state.ready || mayKernelHave(floatingAddressesOfPackage(world.cluster, name))) return true;
   if (mayAcceptThroughRelay(state.floating.gate, name)) return true;
   return (

@@ -68,9 +68,38 @@ export interface AddressTamperingRecord {
   holdUntil: Ms;
 }
 
+/** The probes for the addresses of a package that waits for its first start. */
+export interface FirstClaimProbe {
+  dueAt: Ms;
+  /** The number of rounds that have begun since the last answer. */
+  silentRounds: number;
+  answeredRounds: number;
+  /** The index of the address with which the next round begins. */
+  next: number;
+  /** The latest answer from another host. */
+  answer?: { address: string; mac: string };
+}
+
+/** What this daemon knows about other software that may be serving the packages' addresses. All keys are packages. */
+export interface FirstClaimsState {
+  /** The packages that a baton node has started, and that no operator has stopped since. */
+  served: Record<string, true>;
+  isAllServed: boolean;
+  /** Whether a package is placed on a node but has not been served yet. */
+  isAwaitingStart?: boolean;
+  probes: Record<string, FirstClaimProbe>;
+  /**
+   * The addresses that other software was serving on this host at startup. `wasSeen` means that they are on one of
+   * baton's interfaces, and `isReleased` that baton may adopt them.
+   */
+  inherited: Record<string, { addresses: string[]; wasSeen: boolean; isReleased: boolean }>;
+}
+
 export interface FloatingAddressesState {
   /** The addresses whose label the latest configuration change removed. It is absent if there are none. */
   unlabeled?: string[];
+  /** It is absent if the driver has not asked for these checks, as in recordings from older versions. */
+  firstClaims?: FirstClaimsState;
   /**
    * Maps each floating address that could not answer clients on this node, for example for lack of a route, to the time
    * at which that began.

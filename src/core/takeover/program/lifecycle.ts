@@ -67,6 +67,8 @@ export function advancePrograms(context: TakeoverContext, addresses: FloatingAdd
   const { world, state, now } = context;
   for (const [name, programState] of Object.entries(state.programs)) {
     const job = world.jobs[name];
+    // The programs on this host are in service under other software, and are not strays.
+    if (job?.servedByOther === 'here' && programState.runs.length === 0) continue;
     handleFinishedStandbyProbes(context, name, programState);
     stopStrayProgramInstances(context, name, programState);
     probeUnverifiedPrograms(context, name, programState);

@@ -228,6 +228,7 @@ export class FloatingBench {
       askable: () => this.peers,
       tell: (node: string, part: HeartbeatPart) => void this.sentToPeers.push({ node, part }),
       nodeOf: (mac: string) => (mac.endsWith(':bb') ? 'beta' : null),
+      reportsHalted: () => false,
       mayShare: ({ name }: Package) => this.alsoServed.includes(name),
     };
     runTakeoverStep({ world, state, now, verdict, servingPermission, peers, out: actions }, input);

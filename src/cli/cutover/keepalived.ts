@@ -1,0 +1,90 @@
+/** Ends, disables and starts keepalived for a cutover. */
+import { existsSync } from 'node:fs';
+import {
+  KEEPALIVED_CONFIG,
+  keepalivedConfigHas,
+  keepalivedConfigPath,
+  listKeepalivedProcesses,
+  runsVrrp,
+} from '../../host/keepalived-processes.js';
+import { hasSystemd, run, succeeds, waitUntilClear, writeDropIn } from './system.js';
+
+const UNIT = 'keepalived.service';
+const IPVS_ONLY_FILE = `/etc/systemd/system/${UNIT}.d/baton-ipvs-only.conf`;
+const NO_RESTART_FILE = `/run/systemd/system/${UNIT}.d/baton-no-restart.conf`;
+
+export interface KeepalivedState {
+  /** Whether a keepalived that may move addresses is running. */
+  isRunning: boolean;
+  hasUnit: boolean;
+  /** Whether keepalived would move addresses after the next boot. */
+  isEnabled: boolean;
+  /** Whether its configuration has a `virtual_server`, for which it must keep running. */
+  managesIpvs: boolean;
+  config: string;
+}
+
+export async function inspectKeepalived(): Promise<KeepalivedState> {
+  const all = listKeepalivedProcesses();
+  const config = all[0] === undefined ? KEEPALIVED_CONFIG : keepalivedConfigPath(all[0]);
+  const hasUnit = hasSystemd() && (await succeeds('systemctl', 'cat', UNIT));
+  const startsAtBoot = hasUnit && (await succeeds('systemctl', 'is-enabled', UNIT));
+  return {
+    isRunning: all.some(runsVrrp),
+    hasUnit,
+    isEnabled: startsAtBoot && !existsSync(IPVS_ONLY_FILE) && keepalivedConfigHas(config, 'vrrp_instance') === true,
+    managesIpvs: keepalivedConfigHas(config, 'virtual_server') === true,
+    config,
+  };
+}
+
+function sendSignal(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+  }
+}
+
+/**
+ * Kills keepalived. An orderly stop would remove the addresses, hand them to the other node and run the notify scripts,
+ * which often stop the service.
+ */
+export async function killKeepalived({ hasUnit }: KeepalivedState): Promise<void> {
+  if (hasUnit && (await run('systemctl', 'show', '--value', '--property=Restart', UNIT)) !== 'no')
+    await writeDropIn(NO_RESTART_FILE, 'Restart=no');
+  const all = listKeepalivedProcesses().filter(runsVrrp);
+  const isChild = ({ parentPid }: (typeof all)[number]): boolean => all.some(({ pid }) => pid === parentPid);
+  const parents = all.filter((one) => !isChild(one));
+  // A parent restarts a child that dies, and a child stops in order when its parent dies.
+  for (const { pid } of parents) sendSignal(pid, 'SIGSTOP');
+  for (const { pid } of [...all.filter(isChild), ...parents]) sendSignal(pid, 'SIGKILL');
+  const obstacle = (): string | null =>
+    listKeepalivedProcesses().some(runsVrrp) ? 'keepalived is still running' : null;
+  await waitUntilClear(obstacle, { withinMs: 5000 });
+}
+
+/** Keeps a killed keepalived from moving addresses again, now and after a reboot. */
+export async function retireKeepalived({ hasUnit, managesIpvs }: KeepalivedState): Promise<void> {
+  // These tables hold keepalived's rules for no_accept and use_vmac, which it had no chance to delete.
+  for (const family of ['ip', 'ip6']) await succeeds('nft', 'delete', 'table', family, 'keepalived');
+  if (!hasUnit) return;
+  await run('systemctl', 'stop', UNIT);
+  await succeeds('systemctl', 'reset-failed', UNIT);
+  await writeDropIn(NO_RESTART_FILE, null);
+  if (!managesIpvs) return void (await run('systemctl', 'disable', UNIT));
+  const command = /argv\[\]=(.*?) ;/.exec(await run('systemctl', 'show', '--value', '--property=ExecStart', UNIT))![1]!;
+  if (!existsSync(IPVS_ONLY_FILE)) await writeDropIn(IPVS_ONLY_FILE, `ExecStart=\nExecStart=${command} --check`);
+  await run('systemctl', 'start', UNIT);
+}
+
+/** Starts keepalived with its VRRP instances, now and at every boot. */
+export async function startKeepalived(): Promise<void> {
+  await writeDropIn(NO_RESTART_FILE, null);
+  await writeDropIn(IPVS_ONLY_FILE, null);
+  await run('systemctl', 'enable', UNIT);
+  if (listKeepalivedProcesses().some(runsVrrp)) return;
+  // A keepalived that manages IPVS would empty the IPVS table in an orderly stop.
+  if (listKeepalivedProcesses().length > 0) await succeeds('systemctl', 'kill', '--signal=KILL', UNIT);
+  await run('systemctl', 'restart', UNIT);
+}

@@ -1,0 +1,227 @@
+/**
+ * Keeps baton from taking a virtual IP that other software is serving, as during a migration from keepalived. It applies
+ * only to packages that this daemon has not seen on any node, so failovers and moves never wait for it.
+ *
+ *   on another host   probe ──nobody answers──▶ the package may start
+ *   on this host      leave the address alone and ungated ──it gets a lifetime──▶ adopt it in place
+ *                                                         └─it is removed───────▶ probe
+ *
+ * `baton cutover` gives the address a lifetime once it has ended keepalived.
+ */
+import { buildAddressProbeFrame } from '../../health/target.js';
+import type { Address, Ms } from '../../input.js';
+import type { NodeContext } from '../../world.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
+import { isWithinProbeRate } from '../announce/peer-probe.js';
+import { type AddressClaim, isOwnMac } from '../claim.js';
+import type { TakeoverContext } from '../context.js';
+import {
+  findFloatingAddress,
+  type FloatingAddress,
+  floatingAddressesOfPackage,
+  nicAddressKey,
+} from '../floating-address.js';
+import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import { isPlacedHere } from '../serving-permission.js';
+import type { FirstClaimProbe, FirstClaimsState } from './state.js';
+
+const PROBE_INTERVAL_MS: Ms = 100;
+/** The number of unanswered rounds of probes after which the addresses count as free. */
+const SILENT_ROUNDS = 3;
+/** The other nodes begin to probe only when the package's own node should have started it. */
+const STANDBY_DELAY_MS: Ms = 500;
+/** A host that has answered is probed less often, and must be silent for longer. */
+const WATCH_INTERVAL_MS: Ms = 250;
+const SILENT_ROUNDS_AFTER_ANSWER = 4;
+/** One answered round raises no alarm, because it may come from a node that has only just started the package. */
+const ANSWERED_ROUNDS_UNTIL_ALARM = 2;
+
+const alarmKey = (name: string): string => `in use ${name}`;
+
+/** `inherited` lists the virtual IPs that other software was serving on this host when the daemon started. */
+export function enableFirstClaimChecks({ world, state }: TakeoverContext, inherited: readonly string[]): void {
+  const claims: FirstClaimsState = { served: {}, probes: {}, inherited: {}, isAllServed: false };
+  for (const address of inherited) {
+    const name = findFloatingAddress(world.cluster, address)?.package;
+    if (name === undefined) continue;
+    (claims.inherited[name] ??= { addresses: [], wasSeen: false, isReleased: false }).addresses.push(address);
+    world.jobs[name]!.servedByOther = 'here';
+  }
+  state.floating.firstClaims = claims;
+}
+
+/** Records the packages that a peer reports as started. */
+export function notePackagesServedByPeer(
+  claims: FirstClaimsState,
+  jobs: Readonly<Record<string, { state: string }>>,
+): void {
+  for (const name in jobs)
+    if (jobs[name]!.state === 'starting' || jobs[name]!.state === 'running') claims.served[name] = true;
+}
+
+/** Records an address claim if it comes from another host and concerns a package that is being probed. */
+export function recordFirstClaimAnswer({ world, state }: TakeoverContext, { address, mac }: AddressClaim): void {
+  const floating = findFloatingAddress(world.cluster, address);
+  const probe = floating && state.floating.firstClaims?.probes[floating.package];
+  if (!probe || isOwnMac(world, mac) || findNetConfig(world, floating.net)?.probeBeforeClaim === false) return;
+  if (!probe.answer || probe.silentRounds > 0) probe.answeredRounds++;
+  probe.answer = { address, mac };
+  probe.silentRounds = 0;
+}
+
+export function isProbingFirstClaims(claims: FirstClaimsState | undefined): boolean {
+  return claims !== undefined && Object.keys(claims.probes).length > 0;
+}
+
+/** Returns the virtual IPs that the gate must not block yet. */
+export function ungatedAddresses(claims: FirstClaimsState | undefined): string[] {
+  return Object.values(claims?.inherited ?? {}).flatMap(({ addresses }) => addresses);
+}
+
+export function nextFirstClaimProbeAt(claims: FirstClaimsState | undefined, now: Ms): Ms {
+  // A peer's report can make a probe necessary without causing an evaluation, so a package that waits is polled.
+  const latest = claims?.isAwaitingStart ? now + WATCH_INTERVAL_MS : Infinity;
+  return Object.values(claims?.probes ?? {}).reduce((at, { dueAt }) => Math.min(at, dueAt), latest);
+}
+
+/** Decides for each package whether it may be started, and sends the probes that are due. */
+export function advanceFirstClaims(context: TakeoverContext): void {
+  const { world, state, servingPermission } = context;
+  const claims = state.floating.firstClaims;
+  if (claims === undefined) return;
+  const orders = servingPermission.document?.orders;
+  claims.isAllServed = true;
+  claims.isAwaitingStart = false;
+  for (const name of Object.keys({ ...claims.probes, ...claims.inherited }))
+    if (!(name in world.jobs)) forgetPackage(context, claims, name);
+  for (const [name, job] of Object.entries(world.jobs)) {
+    if (job.state !== 'halted' || state.floating.adopting.includes(name)) claims.served[name] = true;
+    // Other software may take the addresses of a package that an operator has stopped.
+    else if (orders?.clusterHalted || orders?.packages[name]?.halted) delete claims.served[name];
+    const isSettled = !(name in claims.probes || name in claims.inherited);
+    if (name in claims.inherited) advanceInheritance(context, claims, name);
+    if (claims.served[name] && isSettled) continue;
+    claims.isAllServed &&= name in claims.served;
+    claims.isAwaitingStart ||=
+      name in claims.inherited ||
+      (!claims.served[name] && servingPermission.document?.placements[name]?.state === 'run');
+    if (!claims.served[name] && shouldProbe(context, claims, name)) advanceProbe(context, claims, name);
+    else delete claims.probes[name];
+    reportOtherOwner(context, claims, name);
+  }
+}
+
+function forgetPackage(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
+  delete claims.probes[name];
+  endInheritance(context, claims, name);
+  clearTakeoverAlarm(context, alarmKey(name));
+}
+
+function endInheritance({ state }: TakeoverContext, claims: FirstClaimsState, name: string): void {
+  if (name in claims.inherited) state.floating.gate.again = true;
+  delete claims.inherited[name];
+}
+
+function observedLocations(world: NodeContext, addresses: readonly string[]): { nic: string; address: Address }[] {
+  return floatingInterfaceNames(world).flatMap((nic) =>
+    (world.host[nic]?.addresses ?? []).flatMap((address) =>
+      addresses.includes(address.local) ? { nic, address } : [],
+    ),
+  );
+}
+
+function advanceInheritance(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
+  const { world, state, now } = context;
+  const inherited = claims.inherited[name]!;
+  const job = world.jobs[name]!;
+  // The addresses stay ungated while the package starts, because the gate opens only once its programs run.
+  if (job.state === 'starting') return;
+  const found = observedLocations(world, inherited.addresses);
+  if (claims.served[name] || (inherited.wasSeen && found.length === 0)) return endInheritance(context, claims, name);
+  inherited.wasSeen ||= found.length > 0;
+  inherited.isReleased = found.length > 0 && found.every(({ address }) => address.validS !== undefined);
+  // An expiry time that has passed makes the first evaluation that serves the address replace its long lifetime.
+  for (const { nic, address } of found) {
+    if (inherited.isReleased && isPlacedHere(context, name)) state.floating.until[nicAddressKey(nic, address)] = now;
+    else delete state.floating.until[nicAddressKey(nic, address)];
+  }
+}
+
+/** Returns the package's addresses that this node can probe for and does not have itself. */
+function addressesToProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): FloatingAddress[] {
+  const { world } = context;
+  return floatingAddressesOfPackage(world.cluster, name).filter(
+    ({ net, prefix }) =>
+      activeNicForNet(context, net) !== null &&
+      findNetConfig(world, net)?.probeBeforeClaim !== false &&
+      !claims.inherited[name]?.addresses.includes(prefix.address),
+  );
+}
+
+/** Every node probes for a package that waits to start, so that the coordinator also knows why it waits. */
+function shouldProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): boolean {
+  const placement = context.servingPermission.document?.placements[name];
+  if (placement?.state !== 'run' || placement.node === null || context.state.stopping !== null) return false;
+  const isAwaited = isPlacedHere(context, name) || context.peers.reportsHalted(placement.node, name);
+  return isAwaited && addressesToProbe(context, claims, name).length > 0;
+}
+
+const isSilent = ({ answer, silentRounds }: FirstClaimProbe): boolean =>
+  silentRounds > (answer ? SILENT_ROUNDS_AFTER_ANSWER : SILENT_ROUNDS);
+
+function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
+  const { world, now, out } = context;
+  const dueAt = isPlacedHere(context, name) ? now : now + STANDBY_DELAY_MS;
+  const probe = (claims.probes[name] ??= { dueAt, silentRounds: 0, answeredRounds: 0, next: 0 });
+  if (probe.dueAt > now) return;
+  probe.silentRounds++;
+  probe.dueAt = now + (probe.answer || isSilent(probe) ? WATCH_INTERVAL_MS : PROBE_INTERVAL_MS);
+  const all = addressesToProbe(context, claims, name);
+  // While one address answers, the others need no probe. A rate limit may cut a round short, so rounds rotate.
+  const answering =
+    probe.silentRounds === 1 ? all.filter(({ prefix }) => prefix.address === probe.answer?.address) : [];
+  const round = answering.length > 0 ? answering : [...all.slice(probe.next), ...all.slice(0, probe.next)];
+  for (const [i, { net, prefix }] of round.entries()) {
+    if (!isWithinProbeRate(context, net)) {
+      if (i === 0 && probe.answer) probe.silentRounds--;
+      probe.next = (probe.next + i) % all.length;
+      return;
+    }
+    const nic = activeNicForNet(context, net)!;
+    const observed = world.host[nic];
+    if (observed?.carrier)
+      out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(observed, prefix.family, prefix.address) });
+  }
+}
+
+/** Returns whether the package must not start on this node yet. */
+export function isFirstClaimPending(context: TakeoverContext, name: string): boolean {
+  const claims = context.state.floating.firstClaims;
+  if (claims === undefined || claims.served[name] || context.state.floating.adopting.includes(name)) return false;
+  if (claims.inherited[name]?.isReleased === false) return true;
+  const probe = claims.probes[name];
+  return addressesToProbe(context, claims, name).length > 0 && (probe === undefined || !isSilent(probe));
+}
+
+function reportOtherOwner(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
+  const job = context.world.jobs[name]!;
+  const [inherited, probe] = [claims.inherited[name], claims.probes[name]];
+  const isAnswered = probe !== undefined && probe.answeredRounds >= ANSWERED_ROUNDS_UNTIL_ALARM && !isSilent(probe);
+  const raise = (text: string): void => raiseTakeoverAlarm(context, alarmKey(name), 'address-in-use', text);
+  if (inherited !== undefined && job.state === 'halted') {
+    job.servedByOther = 'here';
+    raise(
+      `${inherited.addresses[0]} is served by other software on this host, so baton leaves it alone and does not start ${name}. To take it over, run: baton cutover`,
+    );
+  } else if (isAnswered) {
+    job.servedByOther = 'elsewhere';
+    const { address, mac } = probe.answer!;
+    raise(
+      `${address} is served by another host (MAC address ${mac}), so baton does not start ${name} until that host stops answering. If it runs keepalived, run "baton cutover" there`,
+    );
+  } else {
+    delete job.servedByOther;
+    clearTakeoverAlarm(context, alarmKey(name));
+  }
+}

@@ -1,0 +1,41 @@
+/** Tests `baton cutover` under a real systemd, with Debian's own units for keepalived and HAProxy. */
+import { existsSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { hasSystemd } from '../daemon/systemd.js';
+import { asRoot } from '../drivers/linux/inside.js';
+import { bootKeepalivedPair, cutOver, underClients } from './cutover-rounds.js';
+import { LoadBalancerPair } from './load-balancers.js';
+
+const hasServers = ['/usr/sbin/haproxy', '/usr/sbin/keepalived', '/sbin/ifup'].every(existsSync);
+const UNITS =
+  'for unit in keepalived batond; do systemctl is-active $unit || :; systemctl is-enabled $unit || :; done | xargs';
+
+test.skipIf(!asRoot || !hasSystemd || !hasServers)(
+  'a keepalived pair is cut over and back without a lost packet (needs root, systemd, keepalived and haproxy)',
+  { timeout: 240_000 },
+  async () => {
+    const pair = new LoadBalancerPair('keepalived');
+    onTestFinished(() => pair.remove());
+    const [master, backup] = await bootKeepalivedPair(pair);
+    const clients = await underClients(pair, async () => {
+      expect(await cutOver(pair, master, '--dry-run', master)).toContain('Let batond adopt 10.77.0.100, fd77::100');
+      expect(await master.runAsync('baton doctor || :')).not.toContain('ip address del');
+      const wrongOrder = await master.tryAsync('baton cutover --timeout 1');
+      expect(wrongOrder.text).toContain(`Run "baton cutover" there first`);
+      expect(await master.runAsync(UNITS)).toBe('active enabled inactive disabled');
+
+      for (const node of [backup, master]) await cutOver(pair, node, '', master);
+      for (const node of pair.nodes) expect(await node.runAsync(UNITS)).toBe('inactive disabled active enabled');
+      expect(await master.runAsync('nft list set inet baton floating4')).toContain('10.77.0.100');
+      expect(await cutOver(pair, master, '', master)).toContain('has already been cut over');
+      expect((await backup.tryAsync('baton cutover --back')).text).toContain(`on ${master.name} first`);
+
+      for (const node of [master, backup]) await cutOver(pair, node, '--back', master);
+      for (const node of pair.nodes) {
+        expect(await node.runAsync(UNITS)).toBe('active enabled inactive disabled');
+        expect(await node.runAsync('nft list tables')).not.toContain('baton');
+      }
+    });
+    for (const client of clients) expect(client).toMatchObject({ lost: 0, isConnectionAlive: true });
+  },
+);
