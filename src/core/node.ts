@@ -14,8 +14,9 @@
  */
 import type { Action } from './action.js';
 import * as change from './reconfig/change.js';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
+import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
 import * as health from './health/monitor.js';
+import { ownPackageHealth, type OwnPackageHealth } from './health/own-health.js';
 import type { Input, Ms, NicObservation } from './input.js';
 import { nextRandom } from './random.js';
 import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
@@ -115,6 +116,11 @@ export class Node {
   /** Whether the last step only recorded its input, and left the evaluation of the packages to a later step. */
   get wasOnlyRecorded(): boolean {
     return this.#wasOnlyRecorded;
+  }
+
+  /** Returns this node's health as it concerns the package. */
+  healthFor(one: Package): OwnPackageHealth {
+    return ownPackageHealth(this.#world, this.state.health, one);
   }
 
   step(now: Ms, input: Input): Action[] {

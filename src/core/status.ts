@@ -130,6 +130,8 @@ export type JournalEvent =
    * `halting`.
    */
   | 'program'
+  /** A hook of a package ended or was skipped. `to` is the state that it was told, and `from` the previous one. */
+  | 'hook'
   /** A program printed a line. The cause names the command: `start`, `halt` or `kill`. */
   | 'output'
   /**

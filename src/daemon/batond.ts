@@ -22,6 +22,7 @@ import type { DaemonAlarm } from '../core/cause.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';
+import { hooksOnNode } from '../config/model/hook.js';
 import { keyId } from '../config/key.js';
 import { isDeepEqual } from '../core/equality.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
@@ -35,6 +36,8 @@ import { EngineHandle } from './engine/engine-handle.js';
 import type { EngineSettings, ClusterKeysById } from './engine/engine-port.js';
 import { ConfigFileCoordinator } from './revisions/config-file-coordinator.js';
 import { REJECT_CONFIG_REQUESTS, createConfigRequestHandler } from './control/config-requests.js';
+import { HookRecords } from './hooks/hook-records.js';
+import { EARLIER_HOOKS_WAIT_MS, HookRunner, STOP_HOOKS_WAIT_MS } from './hooks/hook-runner.js';
 import { Journal } from './logging/journal.js';
 import { watchKeyFile } from './key-file.js';
 import { logEvent, openLog } from './logging/log.js';
@@ -98,6 +101,7 @@ class Daemon {
   readonly #alarms = new DaemonAlarms((entry) => this.#journal.add(entry));
   readonly #journal: Journal;
   readonly #runners: MainThreadActionRunner;
+  readonly #hooks: HookRunner;
   readonly #engine: EngineHandle;
   readonly #recorder: FlightRecorder;
   readonly #services: MainThreadServices;
@@ -109,6 +113,9 @@ class Daemon {
    * configuration that it could not apply while running.
    */
   #ending: 'exit' | 'anew' | null = null;
+  /** Whether a signal asked the daemon to stop, rather than to restart. */
+  #isStopping = false;
+  readonly #stopTimers: NodeJS.Timeout[] = [];
 
   constructor(options: DaemonOptions, ready: PreflightResult, threads: DaemonThreads) {
     const { runDir, stateDir, shadow } = options;
@@ -134,9 +141,15 @@ class Daemon {
       ),
     });
     const runs = shadow ? [] : this.#runners.keeper.runs;
+    const hookRecords = new HookRecords(runDir, [cluster.name, node, readBootId().boot].join(' '), ({ message }) =>
+      this.#log.warn(`batond cannot record which hooks have run, so a restart may repeat them: ${message}`),
+    );
+    const hooked = cluster.packages.filter((one) => hooksOnNode(one, node).length > 0).map(({ name }) => name);
+    const hookStates = shadow ? new Map<string, never>() : hookRecords.load(new Set(hooked));
+    this.#hooks = new HookRunner(hookRecords, (entry) => this.#journal.add({ at: monotonicMs(), ...entry }));
     this.#engine = new EngineHandle(
       threads,
-      engineSettings(options, ready, runs),
+      engineSettings(options, ready, { runs, hookStates }),
       (entry) => this.#journal.add(entry),
       () => this.#log,
     );
@@ -177,7 +190,9 @@ class Daemon {
     this.#log.info({ version: packageVersion(), cluster: name, digest: digest.slice(0, 12), shadow }, 'batond starts');
 
     const code = await engine.exited;
+    this.#stopTimers.forEach(clearTimeout);
     this.#runners.close();
+    const hooksEnded = this.#endHooks();
     this.#journal.flush();
     process.off('SIGTERM', onStop).off('SIGINT', onStop).off('SIGHUP', onRestart);
     this.#log.info({ code }, 'batond ends');
@@ -186,11 +201,19 @@ class Daemon {
     await this.#services.close();
     await server.close();
     rmSync(join(runDir, SOCKET_NAME), { force: true });
+    await hooksEnded;
     await Promise.all([this.#journal.close(), this.#recorder.close(), this.#files.close(), this.#logging.close()]);
     if (this.#ending === 'anew') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
     if (code !== 0 && !engine.wasReady)
       await delayBeforeFailedExit('batond failed during startup; the log has the reason');
     return code;
+  }
+
+  /** Only a stop waits for hooks. After a restart or a failure, the next daemon must start before the lease expires. */
+  async #endHooks(): Promise<void> {
+    if (!this.#isStopping || !this.#hooks.isBusy) return this.#hooks.close();
+    notifySystemd(`EXTEND_TIMEOUT_USEC=${(EARLIER_HOOKS_WAIT_MS + STOP_HOOKS_WAIT_MS + STOP_SLACK_MS) * 1000}`);
+    await this.#hooks.finish();
   }
 
   #listenToEngine(): void {
@@ -203,6 +226,7 @@ class Daemon {
     engine.beforeAnswer = () => this.#journal.flush();
     engine.onArbiter = (action) => void this.#services.askArbiter(action);
     engine.onAgent = (action) => this.#runners.perform(action);
+    engine.onHook = (transition) => this.#hooks.add(transition);
     engine.onFile = (action) => this.#files.perform(action);
     engine.onRecorded = (lines) => this.#recorder.add(lines);
     engine.onRecording = (start) => {
@@ -283,17 +307,24 @@ class Daemon {
   async #stop(how: 'stop' | 'restart', then: 'exit' | 'anew'): Promise<void> {
     // An exit that a signal requested takes precedence over a re-execution.
     if (this.#ending !== 'exit') this.#ending = then;
+    this.#isStopping ||= how === 'stop';
     this.#log.info({ how }, 'asked to end');
+    // A restart kills the running hooks, so they first get some time while the engine still renews the lease.
+    if (how === 'restart' && then === 'exit' && this.#hooks.isBusy) {
+      await this.#hooks.settle(EARLIER_HOOKS_WAIT_MS);
+      if (this.#isStopping) return;
+    }
     const withinMs = Math.min(stopTimeoutMs(this.#cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
     if (then === 'exit') notifySystemd('STOPPING=1');
     // Ask systemd to extend the stop timeout, because stopping programs and draining connections may take longer than
     // the unit's TimeoutStopSec.
     if (packagesWithPrograms(this.#cluster).length > 0 || this.#cluster.packages.some(({ drainMs }) => drainMs))
       notifySystemd(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
-    setTimeout(() => {
+    const timer = setTimeout(() => {
       this.#log.error(`batond did not finish stopping within ${withinMs} ms, and exits now`);
       this.#engine.end(1);
-    }, withinMs).unref();
+    }, withinMs);
+    this.#stopTimers.push(timer.unref());
     // Before a restart, check whether the configuration file on disk has changed. A daemon that restarts with a
     // different one cannot take part in the cluster, so the other nodes should not wait for it.
     const disk = how === 'restart' && then === 'exit' ? await this.#files.onDisk() : null;
@@ -317,11 +348,11 @@ class Daemon {
 function engineSettings(
   { runDir, stateDir, shadow }: DaemonOptions,
   ready: PreflightResult,
-  runs: EngineSettings['runs'],
+  earlier: Pick<EngineSettings, 'runs' | 'hookStates'>,
 ): EngineSettings {
   const { cluster, node, keys, record, inherited } = ready;
   const random = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };
-  const host = { runDir, stateDir, shadow, runs, version: packageVersion(), ...readBootId() };
+  const host = { runDir, stateDir, shadow, ...earlier, version: packageVersion(), ...readBootId() };
   return {
     cluster,
     file: record.running,

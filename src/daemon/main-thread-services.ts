@@ -7,6 +7,7 @@ import type { ArbiterAction } from '../../drivers/arbiter/arbiter-port.js';
 import { createArbiterClient, type ArbiterClient } from '../../drivers/arbiter/arbiter-client.js';
 import { configuredArbiter } from '../config/model/arbiter.js';
 import type { Cluster } from '../config/cluster.js';
+import { hooksOnNode } from '../config/model/hook.js';
 import { isDeepEqual } from '../core/equality.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
 import type { DaemonAlarms } from './alarms.js';
@@ -59,6 +60,7 @@ export class MainThreadServices {
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
     const drained = cluster.packages.filter(({ drainMs, nodes }) => drainMs !== undefined && nodes.includes(node));
     if (!shadow && (cluster.fenceAgents.length > 0 || drained.some(({ onDrain }) => onDrain))) runners.openLauncher();
+    if (!shadow && cluster.packages.some((one) => hooksOnNode(one, node).length > 0)) runners.openLauncher();
     if (!shadow && drained.length > 0 && isSystemdService()) this.#orderShutdown();
     if (!isDeepEqual(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
     this.#roleGroups?.applyConfig(cluster);

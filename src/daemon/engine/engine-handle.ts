@@ -8,6 +8,7 @@ import type { ConfigFileAction } from '../../core/action.js';
 import type { DaemonStatus } from '../../client/document.js';
 import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
 import type { JournalEntry } from '../../core/status.js';
+import type { HookTransition } from '../hooks/hook-observer.js';
 import type { EngineSettings, MessageFromEngine, MessageToEngine } from './engine-port.js';
 import { notifySystemd } from '../startup/systemd-notify.js';
 import type { DaemonThreads } from './threads.js';
@@ -21,6 +22,7 @@ export class EngineHandle {
   onRecording: (start: string) => void = () => {};
   onRecorded: (lines: string) => void = () => {};
   onAgent: (action: AgentAction) => void = () => {};
+  onHook: (transition: HookTransition) => void = () => {};
   onArbiter: (action: ArbiterAction) => void = () => {};
   onFile: (action: ConfigFileAction) => void = () => {};
   onListeners: (name: string, news: PlannedMoveNotice) => void = () => {};
@@ -118,6 +120,9 @@ export class EngineHandle {
         break;
       case 'agent':
         this.onAgent(message.action);
+        break;
+      case 'hook':
+        this.onHook(message.transition);
         break;
       case 'arbiter':
         this.onArbiter(message.action);

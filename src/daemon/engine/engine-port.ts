@@ -9,6 +9,8 @@ import type { Input, MoveListenerInput, ProgramRun } from '../../core/input.js';
 import type { JournalEntry, NodeStatus } from '../../core/status.js';
 import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
 import type { RunningConfig } from '../../core/revision.js';
+import type { HookState } from '../../config/model/hook.js';
+import type { HookTransition } from '../hooks/hook-observer.js';
 
 /** The keys of the key file by ID, with the newest last. */
 export type ClusterKeysById = ReadonlyMap<KeyId, Uint8Array>;
@@ -35,6 +37,8 @@ export interface EngineSettings {
   runs: ProgramRun[];
   /** The virtual IPs that keepalived is serving on this host. If the list is absent, no address is probed for either. */
   inherited?: string[];
+  /** The states that earlier daemon processes last told the packages' hooks. */
+  hookStates: ReadonlyMap<string, HookState>;
   version: string;
   /** The kernel's boot ID, which is stored in recordings. */
   boot?: string;
@@ -63,6 +67,7 @@ export type MessageFromEngine =
   | { say: 'operator'; id: number; answer: OperatorAnswer }
   | { say: 'listeners'; package: string; news: PlannedMoveNotice }
   | { say: 'agent'; action: AgentAction }
+  | { say: 'hook'; transition: HookTransition }
   | { say: 'arbiter'; action: ArbiterAction }
   | { say: 'file'; action: ConfigFileAction }
   | { say: 'journal'; entries: JournalEntry[] }

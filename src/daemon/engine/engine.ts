@@ -30,6 +30,7 @@ import { ResultBatcher } from '../../../drivers/agent/result-batcher.js';
 import { batchIntervalMs } from '../../core/batching.js';
 import { ConnectionResets } from '../connections/connection-resets.js';
 import { isListDatagram } from '../connections/list-datagram.js';
+import { HookObserver } from '../hooks/hook-observer.js';
 
 class Engine {
   readonly #settings: EngineSettings;
@@ -40,6 +41,8 @@ class Engine {
   readonly #watch: PackageAvailabilityLogger | null;
   /** Resets the TCP connections of packages that have moved. It is null in shadow mode. */
   readonly #resets: ConnectionResets | null;
+  /** Reports the state changes that run hooks. It is null in shadow mode. */
+  readonly #hooks: HookObserver | null;
   #journal: JournalEntry[] = [];
   #agentExited: (input: AgentChannelInput) => void = () => undefined;
   #arbiterAnswered: (input: ArbiterInput) => void = () => undefined;
@@ -88,6 +91,9 @@ class Engine {
     const { seal, cipher } = this.#calls.whileRecording(this.#keyring, () => this.#recording);
     this.#node = new Node({ cluster, file, version, node, incarnation, seed, seal, cipher, keys }, this.#startedAt);
     this.#watch = settings.shadow ? null : new PackageAvailabilityLogger(this.#node);
+    this.#hooks = settings.shadow
+      ? null
+      : new HookObserver(this.#node, settings.hookStates, (transition) => say({ say: 'hook', transition }));
     this.#resets = settings.shadow
       ? null
       : new ConnectionResets(this.#node, {
@@ -219,6 +225,7 @@ class Engine {
     if (this.#watch) this.#journal.push(...this.#watch.observeStep(now, input, actions));
     this.#resets?.observeStep(now, actions);
     if (this.#journal.length > 0) this.#sendToMain({ say: 'journal', entries: this.#journal.splice(0) });
+    this.#hooks?.observeStep(now, actions);
     for (const { input: answer, afterMs } of answers) setTimeout(() => this.#handleInput(answer), afterMs);
   }
 
@@ -249,6 +256,7 @@ class Engine {
     this.#driver.stopInputs();
     await this.#resets?.finish();
     await this.#driver.close();
+    this.#hooks?.finish();
     this.#sendToMain({ say: 'exit', code });
   }
 

@@ -58,6 +58,8 @@ function isFault({ event, cause, to = '' }: LoggedEvent): boolean {
       return moveKindOf(cause) === 'failure';
     case 'peer-health':
       return to === 'lost';
+    case 'hook':
+      return cause !== 'done';
     case 'check':
       return to === 'fails';
     case 'file':

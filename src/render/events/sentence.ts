@@ -262,6 +262,10 @@ const PACKAGES: Sentences = {
     `Health check${optional(' ', fact('check'))} of package ${name} ${to === 'fails' ? 'is failing' : 'is passing'} on ${node}${detail(fact('text'))}`,
   program: ({ name, node, to, fact }) =>
     `Program ${fact('program')} of package ${name} ${runStatePhrase(to)} on ${node}${detail(fact('text'))}`,
+  hook: ({ name, node, to, cause, fact }) =>
+    cause === 'skipped'
+      ? `Skipped the ${to} hooks of package ${name} on ${node}${detail(fact('text'))}`
+      : `The ${to} hook ${fact('program')} of package ${name} on ${node} ${fact('text') || 'succeeded'}`,
   output: ({ name, cause, fact }) =>
     `The ${cause} command of program ${fact('program')} (package ${name}) printed: ${fact('text')}`,
 };

@@ -1,0 +1,37 @@
+/** Summarizes this node's health as it concerns one package, for code that observes the state machine from outside. */
+import type { HealthCheck, Package } from '../../config/cluster.js';
+import type { HealthReason } from '../status.js';
+import type { NodeContext } from '../world.js';
+import { checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
+import { isNetUp } from './peer-messaging.js';
+import type { HealthState } from './state.js';
+
+export interface OwnPackageHealth {
+  /** Whether one of the package's networks is down. */
+  isNetDown: boolean;
+  /** Whether no NIC of one of those networks has a link. A NIC that is only silent still has one. */
+  hasLostLink: boolean;
+  /** The most important failing check. */
+  failing: HealthCheck | null;
+  /** Whether every required check has a result, or one of them has failed. */
+  areRequiredChecksKnown: boolean;
+  /** The effective priority, or null if the package has no `nodePriorities`. */
+  priority: number | null;
+}
+
+const LINK_FAILURES: readonly (HealthReason | undefined)[] = ['carrier', 'admin', 'missing'];
+
+export function ownPackageHealth(world: NodeContext, state: HealthState, one: Package): OwnPackageHealth {
+  const { name, nets } = world.self;
+  const used = nets.filter(({ net }) => one.resources.some((it) => it.kind === 'address' && it.net === net));
+  const result = checkResultOnNode(world, state, name, one.name);
+  return {
+    isNetDown: used.some(({ net }) => isNetUp(world, state, name, net) === false),
+    hasLostLink: used.some(({ primary, standby }) =>
+      [primary, ...standby].every((nic) => LINK_FAILURES.includes(state.nics[nic]!.verdict.reason)),
+    ),
+    failing: result?.failing == null ? null : (one.checks?.[result.failing] ?? null),
+    areRequiredChecksKnown: result?.passes === false || passesRequiredChecks(one, result),
+    priority: ownPriority(world, state, one),
+  };
+}
