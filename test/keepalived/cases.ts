@@ -7,6 +7,10 @@ export interface Step {
   holders: NodeName[];
   /** The least time that must pass before a virtual IP changes its node. */
   notBeforeMs?: number;
+  /** If baton must move before `notBeforeMs`, the heading in docs/reference/keepalived-differences.md that says why. */
+  batonSkipsWait?: string;
+  /** The starting nodes whose first notification may have another priority, and the heading that says why. */
+  earlyWeights?: { nodes: NodeName[]; heading: string };
 }
 
 export interface ComparisonCase {
@@ -41,6 +45,10 @@ const backup = (isPreferred: boolean): string[] => ['state BACKUP', `priority ${
 const masterOrBackup = (isPreferred: boolean): string[] =>
   isPreferred ? ['state MASTER', 'priority 150'] : backup(false);
 const START = step(['start alpha', 'start beta'], 'alpha');
+const withEarlyWeights = (given: Step, ...nodes: NodeName[]): Step => ({
+  ...given,
+  earlyWeights: { nodes, heading: 'The first priority may already include weights' },
+});
 
 export const CASES: Record<string, ComparisonCase> = {
   preemption: {
@@ -101,6 +109,21 @@ export const CASES: Record<string, ComparisonCase> = {
       { ...step('reconnect alpha eth0', 'alpha'), notBeforeMs: 12_000 },
     ],
   },
+  'weight-delay': {
+    keepalivedConf: (node) =>
+      GLOBALS +
+      script('web', 'weight -60') +
+      instance('VI_1', 100, [...backup(node === 'alpha'), 'preempt_delay 15', block('track_script', 'web')]),
+    steps: [
+      START,
+      {
+        ...step('fail alpha web', 'beta'),
+        notBeforeMs: 15_000,
+        batonSkipsWait: 'A failing weighted script does not wait for `preempt_delay`',
+      },
+      { ...step('recover alpha web', 'alpha'), notBeforeMs: 15_000 },
+    ],
+  },
   script: {
     keepalivedConf: (node) =>
       GLOBALS + script('web') + instance('VI_1', 100, [...backup(node === 'alpha'), block('track_script', 'web')]),
@@ -122,12 +145,12 @@ export const CASES: Record<string, ComparisonCase> = {
       script('web', 'weight 2') +
       instance('VI_1', 100, ['state BACKUP', `priority ${node === 'alpha' ? 101 : 100}`, block('track_script', 'web')]),
     steps: [
-      START,
+      withEarlyWeights(START, 'alpha', 'beta'),
       step('fail alpha web', 'beta'),
       step('fail beta web', 'alpha'),
       step('recover beta web', 'beta'),
       step('power-off beta', 'alpha'),
-      step('power-on beta', 'beta'),
+      withEarlyWeights(step('power-on beta', 'beta'), 'beta'),
       step('recover alpha web', 'alpha'),
     ],
   },
@@ -142,7 +165,7 @@ export const CASES: Record<string, ComparisonCase> = {
         block('track_script', 'web', 'cache', ...(node === 'beta' ? ['mail weight 5'] : [])),
       ]),
     steps: [
-      START,
+      withEarlyWeights(START, 'alpha', 'beta'),
       step('fail alpha web', 'alpha'),
       step('fail alpha cache', 'beta'),
       step('fail beta mail', 'beta'),

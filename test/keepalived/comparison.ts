@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { parseCluster } from '../../src/config/parse.js';
 import type { ComparisonCase, Step } from './cases.js';
-import { DIFFERENCES } from './differences.js';
 import { NODES, Pair, type NodeName } from './pair.js';
 
 const POLL_MS = 300;
@@ -74,6 +73,8 @@ async function observe(pair: Pair): Promise<Observation> {
   return { alpha: await of('alpha'), beta: await of('beta') };
 }
 
+const withoutFirstPriority = ([first = '', ...rest]: string[]): string[] => [first.replace(/ \d+$/, ''), ...rest];
+
 function judge(
   step: Step,
   keepalived: StepObserver,
@@ -83,23 +84,33 @@ function judge(
   const holders = NODES.filter((node) => keepalived.latest[node].virtualIps.length > 0);
   if (!isDeepStrictEqual(holders, step.holders))
     mismatches.push(`keepalived serves on [${holders.join(', ')}] instead of [${step.holders.join(', ')}]`);
-  for (const [software, { movedAfterMs }] of Object.entries({ keepalived, baton }))
-    if (movedAfterMs !== null && movedAfterMs < (step.notBeforeMs ?? 0))
-      mismatches.push(`${software} moved a virtual IP after only ${Math.round(movedAfterMs)} ms`);
+  for (const [software, { movedAfterMs }] of Object.entries({ keepalived, baton })) {
+    if (movedAfterMs === null) continue;
+    const difference = software === 'baton' ? step.batonSkipsWait : undefined;
+    const isEarly = movedAfterMs < (step.notBeforeMs ?? 0);
+    if (isEarly !== (difference !== undefined))
+      mismatches.push(
+        `${software} moved a virtual IP too ${isEarly ? 'early' : 'late'}, after ${Math.round(movedAfterMs)} ms`,
+      );
+    else if (difference !== undefined) deliberate.push(difference);
+  }
   if (keepalived.movedAfterMs === null && baton.movedAfterMs !== null) mismatches.push('only baton moved a virtual IP');
   for (const node of NODES) {
     const differ = (what: string, theirs: string[], ours: string[]): number =>
       mismatches.push(`${what} on ${node}: keepalived [${theirs.join(', ')}], baton [${ours.join(', ')}]`);
     const [theirIps, ourIps] = [keepalived.latest[node].virtualIps, baton.latest[node].virtualIps];
     if (!isDeepStrictEqual(theirIps, ourIps)) differ('virtual IPs', theirIps, ourIps);
-    const hasStarted = step.actions.some((action) => action === `start ${node}` || action === `power-on ${node}`);
     const [theirGroups, ourGroups] = [keepalived.notified(node), baton.notified(node)];
     for (const group of new Set([...theirGroups.keys(), ...ourGroups.keys()])) {
       const [theirs, ours] = [theirGroups.get(group) ?? [], ourGroups.get(group) ?? []];
       if (isDeepStrictEqual(theirs, ours)) continue;
-      const heading = Object.keys(DIFFERENCES).find((key) => DIFFERENCES[key]!(theirs, ours, hasStarted));
-      if (heading === undefined) differ(group, theirs, ours);
-      else deliberate.push(heading);
+      const { earlyWeights } = step;
+      if (
+        earlyWeights?.nodes.includes(node) &&
+        isDeepStrictEqual(withoutFirstPriority(theirs), withoutFirstPriority(ours))
+      )
+        deliberate.push(earlyWeights.heading);
+      else differ(group, theirs, ours);
     }
   }
   return { mismatches, deliberate };

@@ -31,19 +31,24 @@ export type Action =
   /** The last word names a track script. */
   | `${'fail' | 'recover'} ${NodeName} ${string}`;
 
-/** The cluster file before the import. It does not mention eth2, which exists only to be tracked. */
-const CLUSTER = {
-  nets: { public: { heartbeat: 'public', targets: ['10.77.0.254'] }, inner: { targets: ['10.78.0.254'] } },
-  nodes: Object.fromEntries(
-    NODES.map((node, i) => [
-      node,
-      {
-        public: { primary: 'eth0', address: `10.77.0.${i + 1}/24` },
-        inner: { primary: 'eth1', address: `10.78.0.${i + 1}/24` },
-      },
-    ]),
-  ),
-};
+/**
+ * Returns the cluster file before the import, with heartbeats on every network as `baton discover` writes it. It never
+ * mentions eth2, which exists only to be tracked.
+ */
+function clusterBeforeImport(hasInnerNetwork: boolean): object {
+  const netsOf = (host: number): object => ({
+    public: { primary: 'eth0', address: `10.77.0.${host}/24` },
+    ...(hasInnerNetwork && { inner: { primary: 'eth1', address: `10.78.0.${host}/24` } }),
+  });
+  return {
+    nets: {
+      public: { heartbeat: 'public', targets: ['10.77.0.254'] },
+      ...(hasInnerNetwork && { inner: { heartbeat: 'private', targets: ['10.78.0.254'] } }),
+    },
+    nodes: { alpha: netsOf(1), beta: netsOf(2) },
+  };
+}
+
 const NICS = { eth0: 'front', eth1: 'back', eth2: 'uplink' };
 const SCENARIO = parseScenario(
   stringify({
@@ -56,7 +61,7 @@ const SCENARIO = parseScenario(
         server: { switch: 'back', addresses: ['10.78.0.254/24'] },
       },
     },
-    cluster: CLUSTER,
+    cluster: clusterBeforeImport(true),
     steps: [],
     until: '1s',
   }),
@@ -102,13 +107,13 @@ export class Pair {
       await writeFile(this.#pathOf(node, 'keepalived.conf'), keepalivedConf(node).replaceAll('SCRIPTS', this.#scripts));
     }
     await buildTopology(SCENARIO, this.#network.wiring, this.#network.namespaceOf);
-    if (this.software === 'baton') await this.#import();
+    if (this.software === 'baton') await this.#import(keepalivedConf('alpha').includes('eth1'));
   }
 
-  async #import(): Promise<void> {
+  async #import(hasInnerNetwork: boolean): Promise<void> {
     const key = await new LabKeyFiles(labDirectory(this.#prefix)).install('alpha', false);
     const file = this.#pathOf('alpha', 'cluster.yaml');
-    await writeFile(file, stringify({ cluster: 'pair', key, ...CLUSTER }));
+    await writeFile(file, stringify({ cluster: 'pair', key, ...clusterBeforeImport(hasInnerNetwork) }));
     const sources = NODES.map((node) => `${node}=${this.#pathOf(node, 'keepalived.conf')}`);
     const words = ['import', ...sources, '--node', 'alpha', '--write'];
     const { code, stdout, stderr } = await this.#batond.get('alpha')!.runCommand(words);
