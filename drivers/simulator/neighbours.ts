@@ -73,6 +73,7 @@ interface NeighboursHost {
   readonly world: SimulationEnvironment;
   readonly random: Random;
   readonly nics: ReadonlyMap<string, Nic>;
+  readonly gate: { allowsAddress(address: string): boolean };
   owns(address: string): boolean;
   answersArp(nic: Nic, address: string): boolean;
   answersSolicitation(nic: Nic, address: string): boolean;

@@ -101,9 +101,10 @@ test('the ports of a fenced node are reopened manually when the other node has l
 });
 
 test.each([
-  ['disappears during a write of its gate', '39003507'],
-  ['fails over while a write of its gate is slow', '39010170'],
-])('a drain continues if the interface of the destination node %s', (_, seed) => {
+  ['interface disappears during a write of its gate', '39003507'],
+  ['interface fails over while a write of its gate is slow', '39010170'],
+  ['programs stop while it cannot reach the source node', '39022005'],
+])("a drain continues if the destination node's %s", (_, seed) => {
   const command = ['bin/baton.js', 'scenario', 'explore', '--aim', 'relayed-moves', '--seeds', seed, '--shrink', '0'];
   expect(spawnSync(process.execPath, command).status).toBe(0);
 });

@@ -2,7 +2,7 @@
 import type { GateRelay } from '../../relay.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
-import { isJobServing } from '../floating/job.js';
+import { isJobServing, jobNeedsAddresses } from '../floating/job.js';
 import { areAddressesInPlace } from '../floating/placing.js';
 import { activeNicForNet, otherObservedNics } from '../own-nets.js';
 import { areProgramsUp } from '../program/start-order.js';
@@ -35,9 +35,10 @@ function sourceRule({ step, drainMs }: OutgoingRelay): Rule | null {
 function destinationRule(context: TakeoverContext, name: string, { peerStep, drainMs }: IncomingRelay): Rule | null {
   const { world } = context;
   const drains = drainMs !== undefined;
-  if (!isJobServing(world.jobs[name]!)) return null;
-  if (peerStep === 'switched' && drains) return { step: 'returning', drains };
-  if (peerStep !== 'offered' || !areProgramsUp(context, name)) return null;
+  const job = world.jobs[name]!;
+  // The addresses of a stopping package answer until its programs have stopped, and the source node may still drain.
+  if (peerStep === 'switched' && drains && jobNeedsAddresses(job)) return { step: 'returning', drains };
+  if (!isJobServing(job) || peerStep !== 'offered' || !areProgramsUp(context, name)) return null;
   const isReady = areAddressesInPlace(context, floatingAddressesOfPackage(world.cluster, name));
   return isReady ? { step: 'armed', drains } : null;
 }

@@ -35,7 +35,7 @@ function markAsRefused(context: TakeoverContext, rules: readonly GateRelay[]): v
   const { world, state, now } = context;
   // If an interface failover has overtaken the write, the next write names another interface and may well succeed.
   const active = world.self.nets.map(({ net }) => activeNicForNet(context, net));
-  if (rules.some(({ nic }) => !active.includes(nic))) return;
+  if (rules.some(({ step, nic }) => (step === 'returning' ? !(nic in world.host) : !active.includes(nic)))) return;
   for (const { id, step } of rules) {
     const side = step === 'armed' || step === 'returning' ? 'incoming' : 'outgoing';
     const relay = state.relays?.[side][packageOfRelayId(id)];
