@@ -8,7 +8,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { parseMetadata } from '../drivers/agent/metadata.js';
 import { readDurableState } from '../drivers/linux/state-store.js';
 import { createRemoteShell } from '../src/cli/remote-shell.js';
-import { parseKeepalivedFile } from '../src/cli/setup/keepalived-syntax.js';
+import { parseKeepalivedFile } from '../src/cli/setup/keepalived/syntax.js';
 import { parseClusterFile, readClusterFile } from '../src/config/parse.js';
 import { MIB, readRegularFile, readRegularFileSync } from '../src/config/reading/bounded-file.js';
 import { readTextFile } from '../src/config/reading/text-file.js';

@@ -1,11 +1,9 @@
 import { Args, Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
-import { findOwnNode } from '../../host/own-node.js';
 import { withNoteOnAddingNicsByHand, type ConfigDraft } from '../setup/draft.js';
-import { KeepalivedError, parseKeepalivedFile } from '../setup/keepalived-syntax.js';
-import { importKeepalivedPackages } from '../setup/keepalived.js';
+import { importKeepalived } from '../setup/keepalived/import.js';
+import { KeepalivedError } from '../setup/keepalived/statement.js';
 import { EXIT, CommandFailure } from '../command.js';
 import { GenerateConfigCommand, nodeFlag, type GeneratedConfigResult } from '../generate-config-command.js';
 import { escapeControlCharacters } from '../../config/reading/characters.js';
@@ -13,16 +11,27 @@ import { escapeControlCharacters } from '../../config/reading/characters.js';
 export default class Import extends GenerateConfigCommand {
   static override summary = 'Convert a keepalived configuration into baton packages';
   static override description =
-    'Each VRRP instance or sync group becomes a package, and settings that cannot be converted are listed. The packages are added to the existing configuration file. If there is none, a new one is generated from this host\'s interfaces, as "baton discover" does. Run this command on the host that uses the keepalived configuration, preferably the master. The result is only printed unless you use --write.';
+    'Each VRRP instance or sync group becomes a package, and settings that cannot be converted are listed. The packages are added to the existing configuration file. If there is none, a new one is generated from this host\'s interfaces, as "baton discover" does. Give the file of every node as NODE=FILE, so that priorities and differing scripts are imported. With one file, the command assumes the other nodes\' settings and says so. Run it on one of the nodes, because it reads the scripts that the files name. The result is only printed unless you use --write.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> /etc/keepalived/keepalived.conf',
     '<%= config.bin %> <%= command.id %> /etc/keepalived/keepalived.conf --write',
+    '<%= config.bin %> <%= command.id %> alpha=/etc/keepalived/keepalived.conf beta=beta.conf --write',
   ];
+  static override strict = false;
   static override args = {
-    file: Args.string({ description: 'Path of the keepalived configuration file', required: true }),
+    file: Args.string({
+      description: 'Path of a keepalived configuration file, or NODE=FILE; repeat it for each node',
+      required: true,
+    }),
   };
   static override flags = {
     node: nodeFlag,
+    'config-id': Flags.string({
+      description: "Name by which the file's @ conditions know a node, if it is not the node's name",
+      helpValue: 'NODE=ID',
+      multiple: true,
+      multipleNonGreedy: true,
+    }),
     write: Flags.boolean({
       description: 'Write the result to the configuration file (--config) instead of printing it',
       default: false,
@@ -30,20 +39,18 @@ export default class Import extends GenerateConfigCommand {
   };
 
   async run(): Promise<GeneratedConfigResult> {
-    const { args, flags } = await this.parse(Import);
+    const { argv, flags } = await this.parse(Import);
     try {
-      const statements = parseKeepalivedFile(args.file);
       const base: ConfigDraft = existsSync(flags.config)
         ? { text: readClusterFile(flags.config).text, notes: [] }
         : await this.generateInitialConfig(flags.config, flags.node);
-      const cluster = parseCluster(base.text, flags.config);
-      const { text, notes } = importKeepalivedPackages(base.text, statements, {
-        cluster,
-        self: findOwnNode(cluster, flags.node),
-        locate,
+      const { text, notes } = importKeepalived(base.text, parseCluster(base.text, flags.config), {
+        files: argv as string[],
+        self: flags.node,
+        configIds: flags['config-id'] ?? [],
       });
       return this.writeOrPrint(
-        { text, notes: [...withNoteOnAddingNicsByHand(base.notes, flags.node), ...notes] },
+        { text, notes: [...withNoteOnAddingNicsByHand(base.notes, flags.node), ...notes.map(escapeControlCharacters)] },
         flags.write ? flags.config : null,
       );
     } catch (error) {
@@ -52,9 +59,4 @@ export default class Import extends GenerateConfigCommand {
         : error;
     }
   }
-}
-
-function locate(program: string): string {
-  const folders = program.includes('/') ? [] : (process.env['PATH'] ?? '').split(delimiter);
-  return folders.map((folder) => join(folder, program)).find((path) => existsSync(path)) ?? program;
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { parseCluster } from '../../../src/config/parse.js';
-import { parseKeepalivedFile } from '../../../src/cli/setup/keepalived-syntax.js';
-import { importKeepalivedPackages } from '../../../src/cli/setup/keepalived.js';
+import { thisHost } from '../../../src/cli/setup/keepalived/host.js';
+import { importKeepalived } from '../../../src/cli/setup/keepalived/import.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-import-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -19,21 +19,23 @@ nodes:
   beta: { public: { primary: eth0, address: 10.77.0.2/24 }, inner: { primary: eth1, address: 10.78.0.2/24 } }
 `;
 
-function imported(conf: string) {
-  writeFileSync(join(folder, 'k.conf'), conf);
-  const cluster = parseCluster(BASE);
+function imported(conf: string, { beta = '', configIds = [] as string[], users = ['nobody'] } = {}) {
+  const [own, other] = [join(folder, 'k.conf'), join(folder, 'other.conf')];
+  writeFileSync(own, conf);
+  writeFileSync(other, beta);
   const locate = (program: string) => (program === 'killall' ? '/usr/bin/killall' : program);
-  const host = { cluster, self: cluster.nodes[0]!, locate };
-  const { text, notes } = importKeepalivedPackages(BASE, parseKeepalivedFile(join(folder, 'k.conf')), host);
+  const host = { ...thisHost, locate, hasUser: (name: string) => users.includes(name) };
+  const request = { files: beta ? [own, other] : [own], self: 'alpha', configIds };
+  const { text, notes } = importKeepalived(BASE, parseCluster(BASE), request, host);
   parseCluster(text);
   const { packages } = parse(text) as { packages: Record<string, object> };
-  return { text, packages, notes: notes.map((note) => note.replace(`${folder}/`, '')) };
+  return { text, packages, notes: notes.map((note) => note.replaceAll(`${folder}/`, '')) };
 }
 
 const instance = (more = '', name = 'web', address = '10.77.0.100') =>
   `vrrp_instance ${name} {\n interface eth0\n virtual_router_id 51\n virtual_ipaddress { ${address} }\n ${more}\n}\n`;
 const ADDRESS = { address: '10.77.0.100', net: 'public' };
-const exec = (start: unknown, stop: unknown) => ({ exec: { start, stop }, deferred: true });
+const script = (more = '') => `vrrp_script ok {\n script /ok\n ${more}\n}\n`;
 
 test.each([
   ['state MASTER', { nodes: ['alpha', 'beta'], failback: 'automatic' }],
@@ -45,18 +47,23 @@ test.each([
   ],
   [
     'virtual_routes { 10.88.0.0/16 gw 10.77.0.254 dev eth0 }\n virtual_rules { from 10.77.0.100 table 7 }',
-    { resources: [ADDRESS, { route: '10.88.0.0/16 via 10.77.0.254' }, { rule: 'from 10.77.0.100 table 7' }] },
+    { resources: [ADDRESS, { route: '10.88.0.0/16 via 10.77.0.254 dev eth0' }, { rule: 'from 10.77.0.100 table 7' }] },
   ],
-  [`notify_master "/up 'two words' #1"`, { resources: [ADDRESS, exec(['/up', 'two words', '#1'], '/bin/true')] }],
+  [`notify_master "/up 'two words' #1"`, { hooks: [{ on: 'active', command: ['/up', 'two words', '#1'] }] }],
+  ['notify_fault /down nobody', { hooks: [{ on: 'fault', command: ['/down'], user: 'nobody' }] }],
   [
     'priority 90\n notify /tell',
-    {
-      resources: [
-        ADDRESS,
-        exec(['/tell', 'INSTANCE', 'web', 'MASTER', 90], ['/tell', 'INSTANCE', 'web', 'BACKUP', 90]),
-      ],
-    },
+    { nodePriorities: { alpha: 90 }, hooks: [{ command: ['/tell'], keepalivedArguments: ['INSTANCE', 'web'] }] },
   ],
+  ['state MASTER\n nopreempt', { failback: 'automatic' }],
+  ['preempt_delay 30', { failbackDelay: '30s' }],
+  ['track_interface { eth0\n eth1 }', { checks: [{ interface: 'eth1', required: true }] }],
+  ['virtual_ipaddress { 10.77.0.101 label eth0:1 }', { resources: [ADDRESS, { label: 'eth0:1' }] }],
+  [
+    '$NET=10.77.0\n virtual_ipaddress {\n ~SEQ(N, 8, 9) ${NET}.${N}\n }',
+    { resources: [ADDRESS, { address: '10.77.0.8' }, { address: '10.77.0.9' }] },
+  ],
+  ['@alpha priority 10\n @^alpha priority 20\n state MASTER', { nodes: ['beta', 'alpha'] }],
 ])('a keepalived vrrp_instance with %j is imported as an equivalent package', (more, expected) => {
   expect(imported(instance(more)).packages['web']).toMatchObject(expected);
 });
@@ -112,27 +119,104 @@ vrrp_script ok { script /ok
 vrrp_script idle { script /idle }
 virtual_server 10.77.0.100 80 { lb_kind DR }
 ${instance('state MASTER\n authentication { auth_pass sesame }\n track_script { ok }\n dont_track_primary')}`);
-  expect(notes.map((note) => note.replace(/(not imported|none).*/, '$1'))).toEqual([
-    'k.conf:3: notification_email was not imported',
-    'k.conf:5: weight was not imported',
-    'k.conf:6: vrrp_script idle was not imported',
-    'k.conf:7: virtual_server was not imported',
-    'k.conf:15: dont_track_primary was not imported',
-    'the file uses quorum: none',
+  expect(notes.filter((note) => /not imported/.test(note)).map((note) => note.split(/ w(?:as|ere) not/)[0])).toEqual([
+    'k.conf:3: the mail settings',
+    'k.conf:6: vrrp_script idle',
+    'k.conf:7: virtual_server',
+    'k.conf:15: dont_track_primary',
   ]);
 });
+
+test.each([
+  ['track_script { no }', 'k.conf:5: no was not imported'],
+  ['made_up 1', 'k.conf:5: made_up was not imported'],
+  ['priority 1 nopreempt', 'k.conf:5: "nopreempt" after priority'],
+  ['virtual_ipaddress { 10.77.0.9 scope link }', 'k.conf:5: the address option scope link'],
+  ['virtual_routes { 10.1.0.0/16 made_up 1 }', 'cannot translate the option made_up'],
+  ['unicast_peer { 10.77.0.9 }', 'no node has this address'],
+  ['advert_int 5', 'about 15s'],
+  ['state MASTER', 'assumed the same settings and a lower priority on beta'],
+])('the import of an instance with %j prints a note', (more, note) => {
+  expect(imported(instance(more)).notes.join('\n')).toContain(note);
+});
+
+test('the files of both nodes decide the priorities and per-node checks of an active/active pair', () => {
+  const file = (web: number, db: number, track = '') =>
+    script('weight -20') +
+    instance(`priority ${web}\n ${track}`) +
+    instance(`priority ${db}\n virtual_router_id 52`, 'db', '10.77.0.101');
+  expect(imported(file(110, 90, 'track_script { ok }'), { beta: file(100, 100) }).packages).toMatchObject({
+    web: {
+      nodes: ['alpha', 'beta'],
+      nodePriorities: { alpha: 110, beta: 100 },
+      checks: [{ weight: -20, nodes: ['alpha'] }],
+    },
+    db: { nodes: ['beta', 'alpha'] },
+  });
+});
+
+test('--config-id maps the names in conditions to nodes', () => {
+  const conf = instance('@main priority 1\n @spare priority 2');
+  expect(imported(conf, { configIds: ['alpha=spare', 'beta=main'] }).packages['web']).toMatchObject({
+    nodes: ['alpha', 'beta'],
+  });
+});
+
+test('a reversed weight becomes the opposite weight on the negated command', () => {
+  expect(
+    imported(script('weight 10 reverse\n fall 3') + instance('track_script { ok }')).packages['web'],
+  ).toMatchObject({
+    checks: [{ command: ['/bin/sh', '-c', '! "$@"', 'reverse', '/ok'], weight: -10, rise: 3, fall: 1 }],
+  });
+});
+
+test.each([
+  ['global_defs { script_user nobody }\n', [], 'nobody'],
+  ['', ['keepalived_script'], 'keepalived_script'],
+])('with %j and the users %j, a script runs as %s', (globals, users, user) => {
+  expect(imported(globals + instance('notify_stop /stop'), { users }).packages['web']).toMatchObject({
+    hooks: [{ user }],
+  });
+});
+
+test.each([
+  ['pgrep x || systemctl stop keepalived', true],
+  ['kill $(cat /run/keepalived.pid)', true],
+  ['# killall keepalived\nkillall -0 x >> /etc/keepalived/log', false],
+])('the warning that a script with %j stops keepalived is printed: %s', (code, isPrinted) => {
+  writeFileSync(join(folder, 'check.sh'), `#!/bin/sh\n${code}\n`);
+  const { notes } = imported(script(`script ${folder}/check.sh`) + instance('track_script { ok }'));
+  expect(notes.join().includes('check.sh:2 stops keepalived')).toBe(isPrinted);
+});
+
+test('mail alerts become a notification receiver', () => {
+  const globals =
+    'global_defs { notification_email { a@example.net }\n notification_email_from b@example.net\n smtp_server 127.0.0.1 }\n';
+  expect(parse(imported(globals + instance('smtp_alert')).text)).toMatchObject({
+    notify: [{ mail: { to: ['a@example.net'], from: 'b@example.net', server: 'smtp://127.0.0.1:25' } }],
+  });
+});
+
+test.each(['s*/*/*.conf', 'sites/shop/[0-9]?.conf', 'sites/shop/*.{cfg,conf}'])(
+  'include follows the pattern %s',
+  (pattern) => {
+    mkdirSync(join(folder, 'sites/shop'), { recursive: true });
+    writeFileSync(join(folder, 'sites/shop/10.conf'), instance());
+    expect(Object.keys(imported(`include ${pattern}`).packages)).toEqual(['web']);
+  },
+);
 
 test.each([
   ['vrrp_instance web {\n', 'k.conf:1: the vrrp_instance block has no closing brace'],
   ['\n}', 'k.conf:2: unexpected }'],
   ['script "a', 'a closing quote is missing'],
-  ['@alpha priority 1', 'conditionals and parameter substitution'],
+  ['@main priority 1', '--config-id alpha=main'],
+  ['$A=${A}x\n$A', 'the parameters form a loop'],
   ['include k.conf', 'form a loop'],
   ['include none.conf', 'none.conf: ENOENT'],
   ['', 'nothing to import'],
-  [instance('track_script { no }'), 'k.conf:5: vrrp_script no is not defined'],
   [instance('interface eth9'), 'interface eth9 is not configured for node alpha'],
-  [instance('', 'a_1') + instance('', 'a-1'), 'a package named a-1 already exists'],
+  [instance('', 'a_1') + instance('', 'a-1', '10.77.0.101'), 'a package named a-1 already exists'],
 ])('the import rejects the keepalived configuration %j with an explanation', (conf, text) => {
   expect(() => imported(conf)).toThrow(text);
 });

@@ -1,0 +1,43 @@
+/** What the import needs to know about the host on which it runs. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, statSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { MIB, readRegularFileSync } from '../../../config/reading/bounded-file.js';
+
+export interface InspectedProgram {
+  isExecutable: boolean;
+  /** The text of a script. It is null for a binary, and for a file that cannot be read. */
+  text: string | null;
+}
+
+export interface ImportHost {
+  /** Resolves a program name to its absolute path, or returns it unchanged. */
+  locate: (program: string) => string;
+  /** Returns null if the path is not a file. */
+  inspect: (path: string) => InspectedProgram | null;
+  hasUser: (name: string) => boolean;
+}
+
+/** The search path of a systemd service. The operator's own PATH may lead to other programs. */
+const SERVICE_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
+
+export const thisHost: ImportHost = {
+  locate(program) {
+    const folders = program.includes('/') ? [] : [...SERVICE_PATH, ...(process.env['PATH'] ?? '').split(delimiter)];
+    return folders.map((folder) => join(folder, program)).find((path) => existsSync(path)) ?? program;
+  },
+  inspect(path) {
+    const stat = existsSync(path) ? statSync(path) : null;
+    return stat?.isFile() ? { isExecutable: (stat.mode & 0o111) !== 0, text: scriptText(path) } : null;
+  },
+  hasUser: (name) => spawnSync('id', ['-u', name], { timeout: 10_000 }).status === 0,
+};
+
+function scriptText(path: string): string | null {
+  try {
+    const bytes = readRegularFileSync(path, MIB);
+    return bytes.includes(0) ? null : bytes.toString();
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,118 @@
+/** Translates the command line and the user of a check or notify script, and warns of scripts that cannot work under baton. */
+import type { NodeFile } from './node-file.js';
+import type { KeepalivedStatement } from './statement.js';
+import { splitCommandLine } from './syntax.js';
+
+export interface ImportedScript {
+  command: string[];
+  user?: string;
+}
+
+const DEFAULT_USER = 'keepalived_script';
+/** Matches the name of the program, its unit or its pid file, but not a path such as /etc/keepalived/check.sh. */
+const NAMES_KEEPALIVED =
+  /(?:^|[\s"'`(=]|(?:init\.d|bin)\/)keepalived(?:\.service)?(?![\w./-])|keepalived\.pid|\/vrrp\.pid/;
+const STOPS_A_PROGRAM = /\b(?:stop|restart|kill|killall|pkill|killproc|down)\b(?!\s+-0\b)/;
+const ONLY_PRINTS = /^\s*(?:echo|printf|logger)\b[^|`]*$/;
+const FILES_TO_INSPECT_MAX = 8;
+
+/** Translates the first argument of `statement`. `owner` is the user and group that the script names, if any. */
+export function translateScript(
+  file: NodeFile,
+  statement: KeepalivedStatement,
+  owner: readonly string[],
+): ImportedScript | null {
+  const line = statement.words[0]?.trim() ?? '';
+  if (line === '') {
+    file.skip(statement, 'it names no script');
+    return null;
+  }
+  warnOfDependenceOnKeepalived(file, statement, line);
+  const user = userOf(file, statement, owner);
+  return { command: commandOf(file, statement, line), ...(user !== 'root' && { user }) };
+}
+
+function commandOf(file: NodeFile, statement: KeepalivedStatement, line: string): string[] {
+  const { host } = file.context;
+  const [program = '', ...words] = splitCommandLine(line);
+  const path = host.locate(program);
+  if (/[|&;<>`$]/.test(line.replace(/'[^']*'|"[^"]*"|\\./g, ''))) {
+    file.note(
+      statement,
+      'this command uses shell syntax, so it was imported to run in a shell, as in keepalived 1.2; keepalived 2 passes such characters to the program as arguments, so test that the command does what you expect',
+    );
+    return [line.includes('/dev/tcp/') ? '/bin/bash' : '/bin/sh', '-c', line];
+  }
+  const found = path.startsWith('/') ? host.inspect(path) : null;
+  if (!found?.isExecutable)
+    file.note(
+      statement,
+      `${program} is ${found ? 'not executable' : 'missing'} on this host; keepalived ignores a script that it cannot find or run, but baton counts it as failed, so install it on every node or remove it from the package`,
+    );
+  if (!path.startsWith('/') || words.includes('')) return ['/bin/sh', '-c', line];
+  // keepalived passes a script without an interpreter line to the shell.
+  return found?.text?.startsWith('#!') === false ? ['/bin/sh', path, ...words] : [path, ...words];
+}
+
+function userOf(file: NodeFile, statement: KeepalivedStatement, owner: readonly string[]): string {
+  const global = file.last(file.globals, 'script_user', 2);
+  const [user, group] = owner.length > 0 ? owner : (global?.words ?? []);
+  if (user !== undefined && !/^[A-Za-z_][\w.@-]*\$?$/.test(user)) {
+    file.note(
+      statement,
+      `${user} stands where keepalived expects a user name, so the script was imported to run as nobody; if ${user} is an argument, put the whole command in quotes and import again`,
+    );
+    return 'nobody';
+  }
+  if (user !== undefined && group !== undefined && group !== user)
+    file.note(
+      owner.length > 0 ? statement : global!,
+      `the group ${group} was not imported, because baton runs a command with the groups of its user; make sure that ${user} is a member of ${group}`,
+    );
+  if (user !== undefined) {
+    if (user !== 'root' && !file.context.host.hasUser(user))
+      file.note(statement, `the user ${user} does not exist on this host; create it on every node`);
+    return user;
+  }
+  if (global !== undefined || file.context.host.hasUser(DEFAULT_USER)) return DEFAULT_USER;
+  file.note(
+    statement,
+    `the script runs as root, because it names no user and the default user ${DEFAULT_USER} does not exist on this host`,
+  );
+  return 'root';
+}
+
+/** Reads the command, the scripts that it names, and the scripts that those name. None of them is run. */
+function warnOfDependenceOnKeepalived(file: NodeFile, statement: KeepalivedStatement, line: string): void {
+  const { host } = file.context;
+  const texts = new Map([['', `${host.locate(splitCommandLine(line)[0] ?? '')}\n${line}`]]);
+  for (const [path, text] of texts) {
+    for (const [i, code] of text.split('\n').entries()) {
+      const commands = code.replace(/(?:^|\s)#.*/, '').split(/;|&&|\|\|/);
+      const mentions = commands.filter((it) => NAMES_KEEPALIVED.test(it) && !ONLY_PRINTS.test(it));
+      const where = path === '' ? 'this command' : `${path}:${i + 1}`;
+      if (mentions.some((it) => STOPS_A_PROGRAM.test(it)))
+        file.note(
+          statement,
+          `${where} stops keepalived to force a failover, which has no effect on baton; ${
+            statement.keyword === 'script'
+              ? 'make the script exit with 1 there instead, and give its check required: true and no weight'
+              : 'remove that command, and add a required health check for the same condition'
+          }`,
+        );
+      else if (mentions.length > 0)
+        file.note(statement, `${where} refers to the keepalived process, which no longer manages the virtual IPs`);
+      for (const [named] of commands.join(' ').matchAll(/(?<![\w./-])\/[\w./@+-]+/g)) {
+        if (texts.size > FILES_TO_INSPECT_MAX || texts.has(named) || /^\/(?:proc|sys|dev)\//.test(named)) continue;
+        const inner = host.inspect(named);
+        // A file that a script merely names may be a log or a configuration file.
+        if (inner?.text && (path === '' || inner.isExecutable || named.endsWith('.sh')) && !isSystemScript(named))
+          texts.set(named, inner.text);
+      }
+    }
+  }
+}
+
+function isSystemScript(path: string): boolean {
+  return /\/init\.d\/|\/sbin\/service$|\.(?:conf|log)$/.test(path);
+}
