@@ -26,6 +26,7 @@
         "drivers/keeper/launcher.c",
         "drivers/keeper/user.c",
         "drivers/keeper/confine.c",
+        "drivers/keeper/init.c",
         "drivers/keeper/exists.c"
       ],
       "cflags": ["-Wall", "-Wextra", "-O2"]

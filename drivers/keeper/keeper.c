@@ -7,7 +7,7 @@
  *      └───── reports (`news` pipe, run records) ─────┘
  *
  * The keeper exits when no batond is connected and no run is left. The same executable has other modes: see launcher.c,
- * user.c and exists.c.
+ * user.c, exists.c and init.c.
  */
 #include "keeper.h"
 #include <errno.h>
@@ -179,6 +179,7 @@ int main(int argc, char **argv) {
   if (argc == 4 && strcmp(argv[1], "--may-run") == 0) return run_as_user(argv[2], argv + 3, true);
   if (argc >= 4 && strcmp(argv[1], "--as") == 0) return run_as_user(argv[2], argv + 3, false);
   if (argc >= 4 && strcmp(argv[1], "--confined") == 0) return run_confined(argv[2], argv + 3);
+  if (argc >= 3 && strcmp(argv[1], "--init") == 0) return run_init(argv + 2);
   if (argc != 2) {
     fputs("usage: baton-keeper FOLDER (batond starts it)\n", stderr);
     return 2;

@@ -44,8 +44,9 @@ void watch_over(const Order *order, pid_t keeper);
 /* run.c: executes the command in a new session, with `output` as stdout and stderr. Returns only if that fails. */
 void become_command(const Order *order, int output);
 
-/* launcher.c, user.c, confine.c and exists.c: the other modes of this program. Each returns the exit code. */
+/* launcher.c, user.c, confine.c, exists.c and init.c: the other modes of this program. Each returns the exit code. */
 int run_launcher(const char *folder);
+int run_init(char **command);
 int run_confined(const char *port, char **command);
 int run_as_user(const char *name, char **command, bool is_dry_run);
 int report_existence(char *path);

@@ -3,6 +3,8 @@
  * long as the daemon runs.
  */
 import { parseArgs } from 'node:util';
+import { keeperExecutablePath } from '../../drivers/keeper/unit.js';
+import { replaceProcess } from '../../drivers/linux/socket.js';
 import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 import { runDaemon } from './batond.js';
 import { resolvePathOption } from '../host/default-paths.js';
@@ -41,6 +43,9 @@ export function parseDaemonArgs(args: readonly string[], env: NodeJS.ProcessEnv 
 export async function startDaemon(args: readonly string[]): Promise<void> {
   const options = parseDaemonArgs(args);
   if (options === null) return;
+  // PID 1 of a container must reap orphans, which Node cannot do. drivers/keeper/init.c does so, with batond as its child.
+  if (process.pid === 1)
+    replaceProcess([keeperExecutablePath(), '--init', process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
   try {
     // The process exits explicitly, so that a slow reader of its log cannot keep it alive.
     process.exit(await runDaemon(options));
