@@ -8,6 +8,7 @@ import { BatonCommand, EXIT } from '../command.js';
 import type { Diagnosis } from '../doctor/diagnosis.js';
 import { collectHostFacts } from '../doctor/host-facts.js';
 import { diagnoseHost } from '../doctor/diagnose.js';
+import { diagnoseNodeVersion } from '../doctor/node-version.js';
 import { ProgressLine } from '../progress-line.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { checkFilePermissions } from '../../host/trust/unsafe-files.js';
@@ -38,6 +39,7 @@ export default class Doctor extends BatonCommand {
     );
     found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
+    found.push(...diagnoseNodeVersion());
     const paint = colorizerFor(process.stdout);
     const colors = { error: paint.bad, warning: paint.warn, note: paint.dim };
     for (const { severity, text, fix } of found) {
