@@ -79,6 +79,11 @@ const TO_TEST = {
   rsync: 'rsync',
   sshd: 'openssh-server',
   ifup: 'ifupdown',
+  'aarch64-linux-gnu-gcc': 'gcc-aarch64-linux-gnu',
+  '/usr/aarch64-linux-gnu/include': 'libc6-dev-arm64-cross',
+  'qemu-aarch64': 'qemu-user',
+  'musl-gcc': 'musl-tools',
+  rpmbuild: 'rpm',
 };
 
 /** The tools that this run needs, why it needs them, and what happens without them. */
@@ -111,6 +116,8 @@ function exitWithError(text) {
 }
 
 function hasTool(name) {
+  // A package without programs is identified by an absolute path.
+  if (name.startsWith('/')) return existsSync(name);
   const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin', '/sbin'];
   return folders.some((folder) => {
     try {
@@ -304,7 +311,7 @@ const SOCKET_SOURCES = ['socket', 'courier', 'crypto', 'later', 'syscalls', 'dis
   .map((name) => `drivers/linux/${name}.c`)
   .concat('drivers/linux/native.h')
   .concat(
-    ['keeper', 'run', 'tree', 'news', 'launcher', 'user', 'confine', 'exists', 'device'].map(
+    ['keeper', 'run', 'tree', 'news', 'launcher', 'user', 'confine', 'init', 'exists', 'device'].map(
       (name) => `drivers/keeper/${name}.c`,
     ),
   )

@@ -28,6 +28,7 @@ export const KERNEL_PARALLEL = [
   'test/drivers/simulator/kernel-facts-kernel.test.ts',
   'test/drivers/simulator/neighbour-facts-kernel.test.ts',
   'test/packaging/man-pages-kernel.test.ts',
+  'test/packaging/portability-kernel.test.ts',
   'test/simulation/pages/browser-kernel.test.ts',
 ];
 

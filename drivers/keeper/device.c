@@ -19,8 +19,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+
+/* musl has statx only since version 1.2.5. */
+#ifndef STATX_TYPE
+#include <linux/stat.h>
+#define statx(...) syscall(SYS_statx, __VA_ARGS__)
+#endif
 
 /* A process that is exiting, or is creating a mount namespace, holds the file system briefly. */
 #define SETTLE_MS 1000

@@ -15,6 +15,11 @@ struct termios2 {
   unsigned char c_line, c_cc[19];
   unsigned c_ispeed, c_ospeed;
 };
+/* musl does not define these requests. */
+#ifndef TCGETS2
+#define TCGETS2 ((int)_IOR('T', 0x2A, struct termios2))
+#define TCSETS2 _IOW('T', 0x2B, struct termios2)
+#endif
 #define ANY_RATE 0x1000
 #define INPUT_SHIFT 16
 

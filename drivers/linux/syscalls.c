@@ -12,6 +12,7 @@
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 /*
@@ -95,7 +96,8 @@ static napi_value set_thread_name(napi_env env, napi_callback_info info) {
 static napi_value set_scheduler(napi_env env, napi_callback_info info) {
   ARGUMENTS(2);
   struct sched_param param = {.sched_priority = to_int(env, argv[1])};
-  if (sched_setscheduler(0, to_int(env, argv[0]), &param)) return throw_errno(env, "sched_setscheduler", errno);
+  /* The system call is made directly, because musl's sched_setscheduler always fails with ENOSYS. */
+  if (syscall(SYS_sched_setscheduler, 0, to_int(env, argv[0]), &param)) return throw_errno(env, "sched_setscheduler", errno);
   return NULL;
 }
 

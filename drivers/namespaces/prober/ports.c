@@ -35,7 +35,8 @@ static void drain(void *self, uint32_t events) {
     (void)events;
     for (;;) {
         struct iovec part = {frame, sizeof frame};
-        struct msghdr message = {&from, sizeof from, &part, 1, control, sizeof control, 0};
+        struct msghdr message = {.msg_name = &from, .msg_namelen = sizeof from, .msg_iov = &part, .msg_iovlen = 1,
+                                 .msg_control = control, .msg_controllen = sizeof control};
         if (recvmsg(tap->fd, &message, 0) < FRAME_HEAD)
             return;
         if (from.sll_pkttype == PACKET_OUTGOING)

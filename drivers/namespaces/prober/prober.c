@@ -17,6 +17,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -222,7 +223,7 @@ int main(int argc, char **argv) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     /* The prober uses real-time priority, because a late probe would measure its own delay. */
     struct sched_param priority = {.sched_priority = 1};
-    sched_setscheduler(0, SCHED_FIFO, &priority);
+    syscall(SYS_sched_setscheduler, 0, SCHED_FIFO, &priority);
 
     /*
      * The output buffer is large so that probing never blocks on a slow reader, as when 500 addresses become
