@@ -237,7 +237,11 @@ function packagesAreStale() {
 /** Selects the headers installed with the running Node, if any. They save a download and are certain to match this Node. */
 function nodedir() {
   const prefix = dirname(dirname(realpathSync(process.execPath)));
-  return existsSync(join(prefix, 'include/node/node.h')) ? { npm_config_nodedir: prefix } : {};
+  if (!existsSync(join(prefix, 'include/node/node.h'))) return {};
+  // A Node from conda-forge uses shared libuv and OpenSSL libraries, whose headers are next to its own directory.
+  const hasOwnLibraries = prefix !== '/usr' && existsSync(join(prefix, 'include/uv.h'));
+  const CPATH = [join(prefix, 'include'), process.env.CPATH].filter(Boolean).join(delimiter);
+  return { npm_config_nodedir: prefix, ...(hasOwnLibraries && { CPATH }) };
 }
 
 /** Returns the path of npm-cli.js for the npm that started this script, or else for the npm in PATH. */
