@@ -341,7 +341,9 @@ function addonsAreBuilt() {
 function buildAddons() {
   if (!existsSync(from(SOCKET_SOURCES[0])) || addonsAreBuilt()) return false;
   say('Building the native addons (node-gyp) ...');
-  const gyp = join(dirname(dirname(npmCli())), 'node_modules/node-gyp/bin/node-gyp.js');
+  // Debian installs node-gyp next to npm instead of inside it.
+  const places = ['node_modules', '..'].map((it) => join(dirname(dirname(npmCli())), it, 'node-gyp/bin/node-gyp.js'));
+  const gyp = places.find(existsSync) ?? places[0];
   if (!run(process.execPath, [gyp, 'rebuild', '--silent'], nodedir()))
     exitWithError('The native addons failed to build. The compiler output is shown above.');
   writeFileSync(from(SOCKET_STAMP), `${digestOf(SOCKET_SOURCES.map(from))}\n`);

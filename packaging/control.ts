@@ -1,12 +1,19 @@
 /** Pure functions that generate the Debian package's metadata: version, control file and changelog. */
+import { describeNode, majorOf, type TargetNode } from './target-node.js';
 
-export interface DebianRelease {
-  /** The version of the Debian package. */
+export interface Release {
+  /** The package version in the form VERSION-RELEASE, which dpkg and rpm order in the same way. */
   version: string;
   /** The maintainer, in the form `Name <address>`. */
   maintainer: string;
   date: Date;
 }
+
+export const SUMMARY = 'high-availability daemon with virtual IP failover';
+export const DESCRIPTION = `baton keeps virtual IP addresses, and the services behind them, available
+when a network interface, a service or a whole server fails. It moves the
+addresses of a failed interface to a standby interface, and fails services
+and storage over to another server. Quorum and leases prevent split brain.`;
 
 /** The packages of the programs that baton runs. Shared library dependencies are derived from the binaries. */
 export const DEBIAN_DEPENDS = ['iproute2', 'iputils-ping', 'nftables'];
@@ -22,32 +29,32 @@ export function debianVersion(npmVersion: string, committed: Date): string {
 
 /** Returns the control file. `libraries` is the dependency list that dpkg-shlibdeps prints. */
 export function debianControlText(
-  release: DebianRelease,
+  release: Release,
+  node: TargetNode,
   architecture: string,
   libraries: string,
   sizeKiB: number,
 ): string {
+  const ofNode = node.isEmbedded ? [] : [`nodejs (>= ${majorOf(node)})`];
   return `Package: baton
 Version: ${release.version}
 Architecture: ${architecture}
 Maintainer: ${release.maintainer}
 Installed-Size: ${sizeKiB}
-Depends: ${[libraries, ...DEBIAN_DEPENDS].join(', ')}
+Depends: ${[libraries, ...ofNode, ...DEBIAN_DEPENDS].join(', ')}
 Recommends: openssh-client
 Suggests: bash-completion, etcd-server, fence-agents, resource-agents, rsync
 Section: admin
 Priority: optional
-Description: high-availability daemon with virtual IP failover
- baton keeps virtual IP addresses, and the services behind them, available
- when a network interface, a service or a whole server fails. It moves the
- addresses of a failed interface to a standby interface, and fails services
- and storage over to another server. Quorum and leases prevent split brain.
+Node-Version: ${node.version}
+Description: ${SUMMARY}
+${DESCRIPTION.replace(/^/gm, ' ')}
  .
- This package includes its own copy of Node.js.
+ ${describeNode(node)}
 `;
 }
 
-export function debianChangelogText({ version, maintainer, date }: DebianRelease): string {
+export function debianChangelogText({ version, maintainer, date }: Release): string {
   return `baton (${version}) unstable; urgency=medium
 
   * Built from the baton repository. See changelog.gz for the list of changes.

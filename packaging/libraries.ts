@@ -1,4 +1,4 @@
-/** Selects the npm packages that go into the Debian package, and which of their files to include. */
+/** Selects the npm packages that go into the Debian and RPM packages, and which of their files to include. */
 
 export interface NpmLockFile {
   /** The packages, keyed by their directory, such as `node_modules/yaml`. */

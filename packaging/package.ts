@@ -1,48 +1,67 @@
-/** Builds the Debian package from a compiled checkout. It does not need root. */
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+/** Assembles the file tree that the Debian package and the RPM package share. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateShellCompletions } from './completion.js';
 import { configManPage } from './config-man-page.js';
-import { debianChangelogText, debianControlText, type DebianRelease } from './control.js';
+import type { Release } from './control.js';
 import { copyrightText, libraryLicense } from './copyright.js';
+import { nodeLicenses } from './embedded-node.js';
 import { runtimeLibraries, RAW_SOCKET_PATH, type BundledLibrary, type NpmLockFile } from './libraries.js';
 import { daemonManPage, manPages, type CommandManifestEntry } from './man-pages.js';
 import { PackagingError } from './packaging-error.js';
-import { addRuntime, nodeLicense } from './runtime.js';
-import { runTool } from './tools.js';
+import { addRuntime, type StagedBinaries } from './runtime.js';
+import type { TargetNode } from './target-node.js';
 import { listFilesRecursively, EXECUTABLE_MODE, PackageTree } from './tree.js';
 
-export interface DebianBuildOptions {
+export interface BuildOptions {
   root: string;
-  release: DebianRelease;
-  /** The directory to which the .deb file is written. */
+  release: Release;
+  node: TargetNode;
+  /** The directory to which the package is written. */
   out: string;
-  /** The compression type, as accepted by `dpkg-deb -Z`. */
+  /** One of `xz`, `gzip` and `none`. */
   compression: string;
 }
 
-const DOC = 'usr/share/doc/baton';
+/** The paths that differ between distributions. */
+export interface Layout {
+  units: string;
+  zshCompletions: string;
+  /** The file that holds all licenses. */
+  licenses: string;
+  /** Whether the system has /usr/share/common-licenses. */
+  hasCommonLicenses: boolean;
+}
 
-/** Builds the package and returns the path of the .deb file. Throws `PackagingError`. */
-export async function buildDebianPackage(options: DebianBuildOptions): Promise<string> {
-  const { root, release } = options;
+export interface StagedTree extends StagedBinaries {
+  tree: PackageTree;
+  /** A directory for temporary files, which is deleted together with the tree. */
+  scratch: string;
+}
+
+export const DOC = 'usr/share/doc/baton';
+
+/** Assembles the files in a temporary directory, and returns the result of `pack`. Throws `PackagingError`. */
+export async function withStagedTree(
+  options: BuildOptions,
+  layout: Layout,
+  pack: (staged: StagedTree) => string,
+): Promise<string> {
+  const { root, release, node } = options;
   if (!existsSync(join(root, RAW_SOCKET_PATH)))
     throw new PackagingError('the optional dependency raw-socket is not installed. Run: npm ci');
   const libraries = runtimeLibraries(readJson<NpmLockFile>(root, 'package-lock.json'));
-  const scratch = mkdtempSync(join(tmpdir(), 'baton-deb-'));
+  const scratch = mkdtempSync(join(tmpdir(), 'baton-package-'));
   try {
     const tree = new PackageTree(join(scratch, 'tree'));
-    addCopyright(tree, root, libraries);
-    const binaries = await addRuntime(tree, root, libraries);
-    addSystemFiles(tree, root, scratch);
+    addLicenses(tree, options, layout, libraries);
+    const binaries = await addRuntime(tree, root, libraries, node, scratch);
+    addSystemFiles(tree, root, layout, scratch);
     addManPages(tree, root, release);
-    addDocs(tree, root, release);
-    const architecture = runTool('dpkg', ['--print-architecture']).trim();
-    addControl(tree, options, architecture, sharedLibraries(binaries, scratch));
-    if (options.compression === 'xz') console.error('package:deb: compressing, which takes a minute or two ...');
-    return pack(tree, options, `baton_${release.version}_${architecture}.deb`);
+    addDocs(tree, root);
+    if (options.compression === 'xz') console.error('Compressing, which takes a minute or two ...');
+    return pack({ tree, scratch, ...binaries });
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
@@ -51,27 +70,42 @@ export async function buildDebianPackage(options: DebianBuildOptions): Promise<s
 const readText = (root: string, path: string): string => readFileSync(join(root, path), 'utf8');
 const readJson = <T>(root: string, path: string): T => JSON.parse(readText(root, path)) as T;
 
-function addCopyright(tree: PackageTree, root: string, libraries: readonly BundledLibrary[]): void {
+/** Reads an installation script below packaging/, and replaces each line `#COPIES#` with the shared shell functions. */
+export function readScript(root: string, path: string): string {
+  const functions = readText(root, 'packaging/scripts/copies.sh').trimEnd();
+  return readText(root, `packaging/${path}`).replace(/^#COPIES#$/gm, () => functions);
+}
+
+/** Returns an environment in which the packaging tools give every file the commit's timestamp. */
+export function reproducibleEnvironment({ date }: Release): NodeJS.ProcessEnv {
+  return { ...process.env, SOURCE_DATE_EPOCH: String(Math.floor(date.getTime() / 1000)) };
+}
+
+function addLicenses(
+  tree: PackageTree,
+  { root, node }: BuildOptions,
+  layout: Layout,
+  libraries: readonly BundledLibrary[],
+): void {
   const parts = [
     { title: 'baton', terms: readText(root, 'LICENSE') },
-    ...libraries.map((library) => libraryLicense(root, library)),
-    { title: `Node.js ${process.versions.node}`, terms: nodeLicense() },
+    ...libraries.map((library) => libraryLicense(root, library, layout.hasCommonLicenses)),
+    ...(node.isEmbedded ? nodeLicenses(node) : []),
   ];
-  tree.write(`${DOC}/copyright`, copyrightText(parts));
+  tree.write(layout.licenses, copyrightText(parts));
 }
 
-function addSystemFiles(tree: PackageTree, root: string, scratch: string): void {
-  tree.copy(join(root, 'packaging/debian/baton'), 'usr/bin/baton', EXECUTABLE_MODE);
-  tree.copy(join(root, 'packaging/debian/lintian-overrides'), 'usr/share/lintian/overrides/baton');
+function addSystemFiles(tree: PackageTree, root: string, layout: Layout, scratch: string): void {
+  tree.copy(join(root, 'packaging/scripts/baton'), 'usr/bin/baton', EXECUTABLE_MODE);
   for (const unit of ['batond.service', 'baton-gate.service'])
-    tree.copy(join(root, 'docs', unit), `lib/systemd/system/${unit}`);
-  tree.copy(join(root, 'packaging/debian/keeper.conf'), 'lib/systemd/system/baton-keeper-.service.d/no-restart.conf');
+    tree.copy(join(root, 'docs', unit), join(layout.units, unit));
+  tree.copy(join(root, 'packaging/scripts/keeper.conf'), join(layout.units, 'baton-keeper-.service.d/no-restart.conf'));
   const { bash, zsh } = generateShellCompletions(root, scratch);
   tree.write('usr/share/bash-completion/completions/baton', bash);
-  tree.write('usr/share/zsh/vendor-completions/_baton', zsh);
+  tree.write(join(layout.zshCompletions, '_baton'), zsh);
 }
 
-export function addManPages(tree: PackageTree, root: string, { date }: DebianRelease): void {
+export function addManPages(tree: PackageTree, root: string, { date }: Release): void {
   const { commands } = readJson<{ commands: Record<string, CommandManifestEntry> }>(root, 'oclif.manifest.json');
   const { version, description } = readJson<{ version: string; description: string }>(root, 'package.json');
   const product = { version, description, date };
@@ -84,7 +118,7 @@ export function addManPages(tree: PackageTree, root: string, { date }: DebianRel
 }
 
 /** Adds the documentation with the same layout as in the repository, so that relative links keep working. */
-export function addDocs(tree: PackageTree, root: string, release: DebianRelease): void {
+export function addDocs(tree: PackageTree, root: string): void {
   const pages = [
     'README.md',
     'scenarios/README.md',
@@ -102,44 +136,4 @@ export function addDocs(tree: PackageTree, root: string, release: DebianRelease)
   tree.link('../examples', `${DOC}/docs/samples`);
   tree.link('../../examples/reference.yaml', `${DOC}/src/config/reference.yaml`);
   tree.compress(`${DOC}/changelog`, readText(root, 'CHANGELOG.md'));
-  tree.compress(`${DOC}/changelog.Debian`, debianChangelogText(release));
-}
-
-/** Returns the system packages that the binaries link against, with their minimum versions. */
-function sharedLibraries(binaries: readonly string[], scratch: string): string {
-  // dpkg-shlibdeps requires a debian/control file, although it uses nothing from it.
-  mkdirSync(join(scratch, 'debian'));
-  writeFileSync(join(scratch, 'debian/control'), '');
-  return runTool('dpkg-shlibdeps', ['-O', ...binaries], { cwd: scratch })
-    .trim()
-    .replace('shlibs:Depends=', '');
-}
-
-function addControl(
-  tree: PackageTree,
-  { root, release }: DebianBuildOptions,
-  architecture: string,
-  libraries: string,
-): void {
-  const files = listFilesRecursively(tree.folder);
-  const sizeKiB = files.reduce((sum, path) => sum + Math.ceil(statSync(tree.resolve(path)).size / 1024), 0);
-  const sums = files.map((path) => `${createHash('md5').update(tree.read(path)).digest('hex')}  ${path}\n`);
-  tree.write('DEBIAN/md5sums', sums.join(''));
-  tree.write('DEBIAN/control', debianControlText(release, architecture, libraries, sizeKiB));
-  for (const script of ['postinst', 'prerm', 'postrm'])
-    tree.copy(join(root, 'packaging/debian', script), `DEBIAN/${script}`, EXECUTABLE_MODE);
-}
-
-function pack(tree: PackageTree, { release, out, compression }: DebianBuildOptions, name: string): string {
-  const file = join(out, name);
-  const unfinished = `${file}.${process.pid}`;
-  // Every file gets the commit's timestamp, so that builds are reproducible.
-  const env = { ...process.env, SOURCE_DATE_EPOCH: String(Math.floor(release.date.getTime() / 1000)) };
-  try {
-    runTool('dpkg-deb', ['--root-owner-group', `-Z${compression}`, '--build', tree.folder, unfinished], { env });
-    renameSync(unfinished, file);
-  } finally {
-    rmSync(unfinished, { force: true });
-  }
-  return file;
 }

@@ -2,16 +2,18 @@
  * Adds everything that is needed at run time to the package: baton's compiled files, its libraries, its native
  * binaries, and Node.
  */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { chmodSync, rmSync } from 'node:fs';
+import { basename, join, relative } from 'node:path';
 import { compileProber } from '../drivers/namespaces/prober.js';
 import { compileSerialEmulator } from '../drivers/namespaces/serial-line.js';
-import { isRuntimeFile, RAW_SOCKET_PATH, type BundledLibrary } from './libraries.js';
-import { PackagingError } from './packaging-error.js';
+import { adaptToNode, assertBuiltForNode } from './addons.js';
+import { embedNode } from './embedded-node.js';
+import { isRuntimeFile, type BundledLibrary } from './libraries.js';
+import { SYSTEM_NODE, type TargetNode } from './target-node.js';
 import { runTool } from './tools.js';
-import { listFilesRecursively, EXECUTABLE_MODE, type PackageTree } from './tree.js';
+import { listFilesRecursively, EXECUTABLE_MODE, PLAIN_MODE, type PackageTree } from './tree.js';
 
-/** The directory into which dpkg unpacks baton. baton runs from a copy of it, as debian/postinst explains. */
+/** The directory into which the package is unpacked. baton runs from a copy of it, as scripts/copies.sh explains. */
 export const UNPACKED_DIRECTORY = 'usr/lib/baton/unpacked';
 
 /**
@@ -19,14 +21,23 @@ export const UNPACKED_DIRECTORY = 'usr/lib/baton/unpacked';
  * of the compiled programs' names.
  */
 const NOT_NEEDED_AT_RUNTIME =
-  /^(?:bin\/(?:setup|bundle|declarations)\.mjs|binding\.gyp|drivers\/(?:linux|keeper)\/.*\.[ch]$|build\/.*\/\.|docs\/|src\/|LICENSE)|\.md$/;
+  /^(?:bin\/(?:setup|declarations)\.mjs|binding\.gyp|drivers\/(?:linux|keeper)\/.*\.[ch]$|build\/.*\/\.|docs\/|src\/|LICENSE)|\.md$/;
 
-/** Adds the runtime files and returns the paths of the binaries. Throws `PackagingError`. */
+export interface StagedBinaries {
+  /** The paths of all programs, addons and shared libraries in the staging directory. */
+  binaries: string[];
+  /** The names of the shared libraries that were embedded for Node. */
+  sonames: string[];
+}
+
+/** Adds the runtime files. Throws `PackagingError`. */
 export async function addRuntime(
   tree: PackageTree,
   root: string,
   libraries: readonly BundledLibrary[],
-): Promise<string[]> {
+  node: TargetNode,
+  scratch: string,
+): Promise<StagedBinaries> {
   const lab = [await compileProber(), await compileSerialEmulator()].map((path) => relative(root, path));
   const ofLibraries = libraries.flatMap(({ folder }) =>
     listFilesRecursively(join(root, folder))
@@ -38,17 +49,22 @@ export async function addRuntime(
   for (const path of paths)
     tree.copy(join(root, path), join(UNPACKED_DIRECTORY, path), isProgram(path) ? EXECUTABLE_MODE : undefined);
   for (const path of paths.filter((it) => /\.[cm]?js$/.test(it))) removeShebang(tree, join(UNPACKED_DIRECTORY, path));
-  tree.copy(process.execPath, join(UNPACKED_DIRECTORY, 'bin/node'), EXECUTABLE_MODE);
-  const binaries = ['bin/node', ...paths.filter((path) => isProgram(path) || path.endsWith('.node'))].map((path) =>
-    tree.resolve(join(UNPACKED_DIRECTORY, path)),
-  );
-  runTool('strip', ['--strip-unneeded', '--remove-section=.comment', ...binaries]);
-  assertBuiltForThisNode(tree.resolve(UNPACKED_DIRECTORY));
-  return binaries;
+  const home = tree.resolve(UNPACKED_DIRECTORY);
+  const ofNode = node.isEmbedded ? embedNode(tree, UNPACKED_DIRECTORY, node) : [];
+  if (!node.isEmbedded) tree.link(SYSTEM_NODE, join(UNPACKED_DIRECTORY, 'bin/node'));
+  adaptToNode(root, home, node, scratch);
+  const own = paths.filter((path) => isProgram(path) || path.endsWith('.node')).map((path) => join(home, path));
+  runTool('strip', ['--strip-unneeded', '--remove-section=.comment', ...own]);
+  for (const path of own.filter((it) => it.endsWith('.node'))) chmodSync(path, PLAIN_MODE);
+  assertBuiltForNode(home);
+  // The server's Node may have another V8 than the build machine's, so the installation script writes the code cache.
+  if (!node.isEmbedded) for (const path of paths.filter((it) => it.endsWith('.v8'))) rmSync(join(home, path));
+  const binaries = [...own, ...ofNode, ...(node.isEmbedded ? [join(home, 'bin/node')] : [])];
+  return { binaries, sonames: ofNode.map((path) => basename(path)) };
 }
 
 /**
- * Removes a `#!/usr/bin/env node` line, which would require a system Node. The package's bundled Node loads these
+ * Removes a `#!/usr/bin/env node` line, which would require a system Node. The package's `bin/node` loads these
  * files.
  */
 function removeShebang(tree: PackageTree, path: string): void {
@@ -61,40 +77,4 @@ function packedByNpm(root: string): string[] {
   const listing = runTool('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], { cwd: root });
   const [{ files }] = JSON.parse(listing) as [{ files: { path: string }[] }];
   return files.map(({ path }) => path);
-}
-
-/**
- * This script lists the files that were built for another Node. V8 silently ignores such a code cache, and without it
- * batond may start too slowly to keep its lease.
- */
-const COMPATIBILITY_CHECK = `
-const { readdirSync, readFileSync } = require('node:fs');
-const { BUNDLES, scriptOf } = require('./bin/load.cjs');
-for (const name of readdirSync(BUNDLES).filter((it) => it.endsWith('.js')).map((it) => it.slice(0, -3)))
-  if (scriptOf(name, readFileSync(BUNDLES + '/' + name + '.v8')).cachedDataRejected) console.log(name + '.v8');
-for (const addon of ['./build/Release/socket.node', './${RAW_SOCKET_PATH}'])
-  try { require(addon); } catch { console.log(addon); }`;
-
-function assertBuiltForThisNode(home: string): void {
-  const incompatible = runTool(join(home, 'bin/node'), ['-e', COMPATIBILITY_CHECK], { cwd: home, env: {} }).trim();
-  if (incompatible !== '')
-    throw new PackagingError(
-      `these files were built for a different version of Node: ${incompatible.replaceAll('\n', ', ')}. Run: npm ci && npm run build`,
-    );
-}
-
-/** Returns the license text of the running Node. Throws a `PackagingError` if this Node cannot be bundled. */
-export function nodeLicense(): string {
-  if ((process.config.variables as Record<string, unknown>)['node_shared'] === true)
-    throw new PackagingError(
-      'this Node binary depends on shared system libraries and cannot be bundled. Build with a Node binary from nodejs.org.',
-    );
-  const prefix = dirname(dirname(realpathSync(process.execPath)));
-  const places = ['LICENSE', 'share/doc/node/LICENSE', 'share/doc/nodejs/LICENSE'].map((it) => join(prefix, it));
-  const found = places.find((place) => existsSync(place));
-  if (found === undefined)
-    throw new PackagingError(
-      `the package must include the license of Node, which was not found at ${places.join(' or ')}`,
-    );
-  return readFileSync(found, 'utf8');
 }

@@ -9,9 +9,11 @@ export function requireTools(tools: Readonly<Record<string, string>>, path = pro
   const folders = [...path.split(delimiter), '/usr/sbin', '/sbin'];
   const missing = Object.entries(tools).filter(([tool]) => !folders.some((folder) => existsSync(join(folder, tool))));
   if (missing.length === 0) return;
-  const packages = [...new Set(missing.map(([, name]) => name))].join(' ');
+  const hasDnf = folders.some((folder) => existsSync(join(folder, 'dnf')));
+  const names = missing.map(([tool, name]) => (hasDnf && tool === 'rpmbuild' ? 'rpm-build' : name));
+  const packages = [...new Set(names)].join(' ');
   throw new PackagingError(
-    `required tools are missing: ${missing.map(([tool]) => tool).join(', ')}. Run: apt-get install ${packages}`,
+    `required tools are missing: ${missing.map(([tool]) => tool).join(', ')}. Run: ${hasDnf ? 'dnf' : 'apt-get'} install ${packages}`,
   );
 }
 

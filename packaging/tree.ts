@@ -7,7 +7,7 @@ import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 export const EXECUTABLE_MODE = 0o755;
-const PLAIN_MODE = 0o644;
+export const PLAIN_MODE = 0o644;
 
 export class PackageTree {
   readonly folder: string;

@@ -29,6 +29,7 @@ export const KERNEL_PARALLEL = [
   'test/drivers/simulator/neighbour-facts-kernel.test.ts',
   'test/packaging/man-pages-kernel.test.ts',
   'test/packaging/portability-kernel.test.ts',
+  'test/packaging/rpm-kernel.test.ts',
   'test/simulation/pages/browser-kernel.test.ts',
 ];
 

@@ -12,7 +12,7 @@ export type DebTestStep = (site: DebianTestSite) => Promise<string | void>;
 export const DEB_VERSIONS = { first: '0.0.1-1', next: '0.0.2-1' };
 export const debPathPattern = (version: string): string => `/srv/shared/baton_${version}_*.deb`;
 
-const ADDRESS = '10.77.0.100';
+export const ADDRESS = '10.77.0.100';
 const ADDED = '10.77.0.101';
 /**
  * This configuration uses every kind of process that batond starts: a health check, the disk arbiter's process, and the
@@ -31,18 +31,32 @@ packages:
       - service: [/usr/bin/sleep, infinity]
 `;
 
-const show = (on: DebianMachine, name: string, unit = 'batond'): string =>
+export const show = (on: DebianMachine, name: string, unit = 'batond'): string =>
   on.run(`systemctl show --value -p ${name} ${unit}`);
-const homeOfDaemon = (on: DebianMachine): string =>
+export const homeOfDaemon = (on: DebianMachine): string =>
   on.run(`readlink /proc/${show(on, 'MainPID')}/exe`).replace('/bin/node', '');
-const serves = (on: DebianMachine): boolean =>
+export const serves = (on: DebianMachine): boolean =>
   on.try(`ip -o address | grep -F ' ${ADDRESS}/'; mountpoint /mnt; pidof sleep`).ok;
 
-async function waitUntilHealthy(on: DebianMachine): Promise<void> {
+export async function waitUntilHealthy(on: DebianMachine): Promise<void> {
   await waitUpToAMinute(`baton status --check on ${on.name}`, async () => {
     await sleep(500);
     return on.try('baton status --check').ok;
   });
+}
+
+export async function formCluster({ alpha, beta }: DebianTestSite): Promise<void> {
+    assert.match(beta.try('baton join alpha').text, /Run on that host: baton discover --write$/);
+    alpha.run('baton discover --cluster shop --write; baton keygen');
+    assert.match(beta.try('baton join admin@alpha').text, /Log in as root, or add --sudo\.$/);
+    assert.match(beta.try('baton join admin@alpha --sudo').text, /a password is required/);
+    beta.run("echo secret | script -eqc 'baton join admin@alpha --sudo' /dev/null");
+    alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml; baton arbiter init`);
+    beta.run('baton join alpha');
+    for (const on of [alpha, beta]) on.run('touch /tmp/well; baton check --host; systemctl enable --now batond');
+    await waitUpToAMinute('alpha serves', () => serves(alpha));
+    await waitUntilHealthy(alpha);
+    alpha.run('baton test');
 }
 
 export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
@@ -69,19 +83,7 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
     alpha.run('baton scenario run cable-pulled --on kernel --quiet --html drill.html');
   },
 
-  async 'discover and join make a cluster that serves'({ alpha, beta }) {
-    assert.match(beta.try('baton join alpha').text, /Run on that host: baton discover --write$/);
-    alpha.run('baton discover --cluster shop --write; baton keygen');
-    assert.match(beta.try('baton join admin@alpha').text, /Log in as root, or add --sudo\.$/);
-    assert.match(beta.try('baton join admin@alpha --sudo').text, /a password is required/);
-    beta.run("echo secret | script -eqc 'baton join admin@alpha --sudo' /dev/null");
-    alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml; baton arbiter init`);
-    beta.run('baton join alpha');
-    for (const on of [alpha, beta]) on.run('touch /tmp/well; baton check --host; systemctl enable --now batond');
-    await waitUpToAMinute('alpha serves', () => serves(alpha));
-    await waitUntilHealthy(alpha);
-    alpha.run('baton test');
-  },
+  'discover and join make a cluster that serves': formCluster,
 
   async 'batond runs sandboxed by its unit, and programs run outside the sandbox'({ alpha }) {
     const boundsOf = (pid: string): string =>
@@ -129,7 +131,7 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
     assert.equal(alpha.try('pidof sleep').text, program, `the package has moved; ${lost} of ${sent} pings were lost`);
     // The last ping may still be in flight when the client exits.
     assert(lost <= 1, `${lost} of ${sent} pings were lost`);
-    return `${lost} of ${sent} pings lost`;
+    return `${lost} of ${sent} pings lost; ${alpha.run('baton --version')}`;
   },
 
   async 'the keeper of the previous version can still stop its programs'({ alpha, beta }) {
@@ -156,11 +158,14 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
 
   async 'a purge leaves /etc/baton alone, and says so'({ alpha, beta }) {
     for (const on of [beta, alpha]) {
+      // A batond that was killed during a move leaves this table behind.
+      on.run('systemctl stop batond; nft add table netdev baton');
       assert.match(on.run('apt-get purge -y baton'), /\/etc\/baton were kept[^]*nft delete table/);
       assert.equal(
         on.run('find /etc /run /usr /var/lib -name "*baton*" -prune -not -path "/run/systemd/*"'),
         '/etc/baton',
       );
+      assert(!on.try('nft list table netdev baton').ok, 'the netdev table is still there');
       await waitUpToAMinute('no process is left', () => !on.try('pidof node baton-keeper sleep').ok);
     }
   },

@@ -16,7 +16,16 @@ export function makeDebianRoot(base: string, packages: readonly string[], option
   renameSync(`${base}.new`, base);
 }
 
-/** Returns the path of the package. */
-export function buildDeb(version: string, out: string): string {
-  return runTool(process.execPath, [BUILDER, '--deb-version', version, '--compression', 'gzip', '--out', out]).trim();
+/** Returns the path of the package. `node` is the Node to embed instead of the default. */
+export function buildDeb(version: string, out: string, node?: string): string {
+  return build(['--deb-version', version], out, node);
+}
+
+export function buildRpm(version: string, out: string, node?: string): string {
+  return build(['rpm', '--rpm-version', version], out, node);
+}
+
+function build(args: readonly string[], out: string, node?: string): string {
+  const options = ['--compression', 'gzip', '--out', out, ...(node === undefined ? [] : ['--node', node])];
+  return runTool(process.execPath, [BUILDER, ...args, ...options]).trim();
 }

@@ -9,20 +9,28 @@ import { asRoot } from '../drivers/linux/inside.js';
 import { ANSIBLE_STEPS } from './ansible.js';
 import { LIFE_CYCLE_STEPS, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
 import { QUICK_START_STEPS } from './quick-start.js';
-import { buildDeb, makeDebianRoot } from './root.js';
+import { buildDeb, buildRpm, makeDebianRoot } from './root.js';
+import { RPM_STEPS } from './rpm-life-cycle.js';
 import { DebianTestSite } from './site.js';
 
 /** Each part gets two fresh servers. */
 const PARTS: Record<string, Record<string, DebTestStep>> = {
+  rpm: RPM_STEPS,
   'quick-start': QUICK_START_STEPS,
   'life-cycle': LIFE_CYCLE_STEPS,
   ansible: ANSIBLE_STEPS,
 };
 /** The servers cannot reach a mirror, so apt's lists and cache must hold what the quick start installs. */
 const CACHE_HAPROXY = [
+  // The part `rpm` installs its package with Debian's build of rpm.
+  '--include=rpm',
   '--skip=cleanup/apt/lists,cleanup/apt/cache',
   '--customize-hook=APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get install -y --download-only haproxy',
 ];
+
+/** BATON_DEB_NODE names the Node of the second version, so that the upgrade also replaces Node. */
+const nodeOf = (version: string): string | undefined =>
+  version === DEB_VERSIONS.next ? process.env['BATON_DEB_NODE'] : undefined;
 
 function selectParts(names: string[]): string[] {
   const known = Object.keys(PARTS);
@@ -65,7 +73,9 @@ async function main(): Promise<void> {
     let file = '';
     await timed('the packages are built', () => {
       for (const version of hasUpgrade ? Object.values(DEB_VERSIONS) : [DEB_VERSIONS.first])
-        file = buildDeb(version, shared);
+        file = buildDeb(version, shared, nodeOf(version));
+      if (parts.includes('rpm'))
+        for (const version of Object.values(DEB_VERSIONS)) buildRpm(version, shared, nodeOf(version));
     });
     if (needsLintian)
       await timed('lintian passes', () => void runTool('lintian', ['--fail-on', 'error,warning', file]));

@@ -10,7 +10,7 @@ test('the Debian package contains every page of the manual, and man pages in sec
   onTestFinished(() => rmSync(scratch, { recursive: true }));
   const tree = new PackageTree(join(scratch, 'tree'));
   const release = { version: '1-1', maintainer: 'A <a@example.org>', date: new Date(0) };
-  addDocs(tree, resolve('.'), release);
+  addDocs(tree, resolve('.'));
   addManPages(tree, resolve('.'), release);
   const pages = listFilesRecursively('docs').filter((path) => path.endsWith('.md'));
   expect(pages).toContain('reference/internals/membership.md');

@@ -1,0 +1,43 @@
+%posttrans
+# This runs after the transaction, because rpm removes the files of the previous version only after the post scriptlet.
+set -e
+#COPIES#
+
+if [ -e "$home/current" ]; then is_upgrade=yes; else is_upgrade=no; fi
+switch_to_new_copy
+warn_of_other_installation
+# The unit restarts batond with SIGHUP, which leaves addresses and programs in place. No unit is enabled here, because
+# keepalived may still be managing the same addresses.
+if [ -d /run/systemd/system ]; then
+  systemctl --system daemon-reload || true
+  [ "$is_upgrade" = no ] || systemctl try-restart batond.service ||
+    echo "baton: batond failed to start. For details, run: journalctl -u batond" >&2
+fi
+remove_unused_copies
+print_first_steps
+
+%triggerin -- nodejs
+#COPIES#
+
+write_code_cache "$home/current"
+
+%preun
+# The argument is the number of versions that remain installed. During an upgrade, batond keeps running.
+if [ "$1" -eq 0 ]; then
+  if [ -d /run/systemd/system ]; then systemctl stop batond.service baton-gate.service || true; fi
+  systemctl --no-reload --quiet disable batond.service baton-gate.service || true
+  rm -rf /usr/lib/baton/current /usr/lib/baton/next /usr/lib/baton/copy-*
+fi
+
+%postun
+if [ "$1" -eq 0 ]; then
+  if [ -d /run/systemd/system ]; then systemctl --system daemon-reload || true; fi
+  # This table is left only if batond was killed during a move. Without a lease, it forwards nothing.
+  nft delete table netdev baton 2>/dev/null || true
+  if [ -d /etc/baton ]; then
+    echo "baton: The configuration, the cluster key and the state were kept. To remove them, run: rm -rf /etc/baton /var/lib/baton /run/baton"
+  fi
+  if nft list table inet baton >/dev/null 2>&1; then
+    echo "baton: baton's nftables rules still block the virtual IPs until the next boot. To remove the rules now, run: nft delete table inet baton; nft delete table arp baton"
+  fi
+fi

@@ -1,0 +1,59 @@
+/** Builds the RPM package, unpacks it and runs the unpacked baton. `npm run test:deb -- rpm` installs and upgrades it. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describeNodeEndOfLife } from '../../src/host/node-support.js';
+
+const hasRpm = spawnSync('rpmbuild', ['--version']).status === 0;
+/** Embedding Node takes longer, so it is done only if the tests do not run on the system's Node. */
+const usesSystemNode = process.execPath === '/usr/bin/node';
+
+describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () => {
+  let folder: string;
+  let file: string;
+  let messages: string;
+  const output = (program: string, ...args: string[]): string =>
+    execFileSync(program, args, { cwd: folder, encoding: 'utf8' });
+  const query = (option: string): string[] => output('rpm', '--dbpath', folder, '-qp', option, file).split('\n');
+
+  beforeAll(() => {
+    folder = mkdtempSync(join(tmpdir(), 'baton-rpm-'));
+    const node = usesSystemNode ? 'system' : process.execPath;
+    const args = ['dist/packaging/run.js', 'rpm', '--node', node, '--compression', 'none', '--out', folder];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+    expect(status, stderr).toBe(0);
+    [file, messages] = [stdout.trim(), stderr];
+    output('sh', '-c', 'rpm2archive - < "$0" | tar -xz', file);
+  }, 600_000);
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  test("it has Red Hat's paths and dependencies", () => {
+    expect(query('--list')).toEqual(
+      expect.arrayContaining([
+        '/usr/lib/systemd/system/batond.service',
+        '/usr/share/zsh/site-functions/_baton',
+        '/usr/share/licenses/baton/LICENSE',
+      ]),
+    );
+    expect(query('--list').filter((path) => !/^(?:\/usr\/|$)/.test(path))).toEqual([]);
+    expect(query('--requires')).toEqual(expect.arrayContaining(['iproute', 'iputils', 'nftables']));
+  });
+
+  test('it records the version of Node, and the build warns if that is past its end of life', () => {
+    const version = process.versions.node;
+    if (usesSystemNode) expect(query('--requires')).toContain(`nodejs >= 1:${Number.parseInt(version, 10)}`);
+    else expect(query('--provides')).toContain(`bundled(nodejs) = ${version}`);
+    expect(messages.includes('end of life')).toBe(describeNodeEndOfLife(version, new Date()) !== null);
+  });
+
+  test('the unpacked baton runs a scenario, and its installation script writes a code cache', () => {
+    const home = join(folder, 'usr/lib/baton/unpacked');
+    const script = `. ${process.cwd()}/packaging/scripts/copies.sh; write_code_cache ${home}`;
+    output('sh', '-ec', script);
+    expect(readdirSync(join(home, 'dist/bundles'))).toContain('engine.v8');
+    const scenario = output(join(home, 'bin/node'), join(home, 'bin/baton.js'), 'scenario', 'run', 'cable-pulled');
+    expect(scenario).toContain('cable-pulled');
+  });
+});
