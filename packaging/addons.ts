@@ -27,7 +27,11 @@ for (const addon of ['./build/Release/socket.node', './${RAW_SOCKET_PATH}'])
 function nodeGyp({ prefix }: TargetNode): string {
   const npm = realpathSync(runTool('sh', ['-c', 'command -v npm']).trim());
   // Debian installs node-gyp next to npm instead of inside it.
-  const homes = [join(prefix, 'lib/node_modules/npm/node_modules'), join(npm, '../../node_modules'), join(npm, '../../..')];
+  const homes = [
+    join(prefix, 'lib/node_modules/npm/node_modules'),
+    join(npm, '../../node_modules'),
+    join(npm, '../../..'),
+  ];
   const found = homes.map((home) => join(home, 'node-gyp/bin/node-gyp.js')).find((it) => existsSync(it));
   if (found === undefined) throw new PackagingError(`node-gyp was not found in ${homes.join(' or ')}`);
   return found;

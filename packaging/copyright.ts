@@ -24,7 +24,11 @@ export function copyrightText(parts: readonly LicenseSection[]): string {
  * Returns a library's license section. Throws a `PackagingError` if the library states no license, because it may then not be
  * redistributed.
  */
-export function libraryLicense(root: string, { folder, name, version, license }: BundledLibrary, hasCommonLicenses = true): LicenseSection {
+export function libraryLicense(
+  root: string,
+  { folder, name, version, license }: BundledLibrary,
+  hasCommonLicenses = true,
+): LicenseSection {
   const title = `${name} ${version} (${license})`;
   const readMatchingFiles = (pattern: RegExp): string =>
     readdirSync(join(root, folder))
@@ -33,7 +37,9 @@ export function libraryLicense(root: string, { folder, name, version, license }:
       .join('\n');
   const ownText = readMatchingFiles(/^(?:licen[cs]e|copying)/i);
   if (COMMON_LICENSES.includes(license) && (hasCommonLicenses || ownText === '')) {
-    const place = hasCommonLicenses ? `in /usr/share/common-licenses/${license}` : `at https://spdx.org/licenses/${license}`;
+    const place = hasCommonLicenses
+      ? `in /usr/share/common-licenses/${license}`
+      : `at https://spdx.org/licenses/${license}`;
     const { author } = JSON.parse(readMatchingFiles(/^package\.json$/)) as { author?: string | { name: string } };
     const by = author === undefined ? '' : `By ${typeof author === 'string' ? author : author.name}.\n`;
     return {

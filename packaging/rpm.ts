@@ -89,7 +89,9 @@ export function buildRpmPackage(options: BuildOptions): Promise<string> {
     };
     const defines = Object.entries(macros).flatMap(([name, value]) => ['--define', `${name} ${value}`]);
     // rpmbuild 4.20 ignores --buildroot, so the files are linked into the build root that it chooses.
-    writeFileSync(spec, `\n%install\nmkdir -p '%{buildroot}'\ncp -alT '${tree.folder}' '%{buildroot}'\n`, { flag: 'a' });
+    writeFileSync(spec, `\n%install\nmkdir -p '%{buildroot}'\ncp -alT '${tree.folder}' '%{buildroot}'\n`, {
+      flag: 'a',
+    });
     runTool('rpmbuild', ['-bb', '--quiet', ...defines, spec], { env: reproducibleEnvironment(release) });
     const name = readdirSync(built)[0]!;
     const unfinished = join(out, `${name}.${process.pid}`);

@@ -55,7 +55,9 @@ function buildOptionsFromArgs(args: string[]): BuildOptions {
   if (!['xz', 'gzip', 'none'].includes(compression))
     throw new PackagingError(`unknown compression "${compression}"\nusage: ${USAGE}`);
   if (version !== undefined && !format.validVersion.test(version))
-    throw new PackagingError(`${version} is not a valid ${format.title} package version; expected a version such as 1.2.0-1`);
+    throw new PackagingError(
+      `${version} is not a valid ${format.title} package version; expected a version such as 1.2.0-1`,
+    );
   const root = fileURLToPath(packageRoot());
   const release = { ...releaseFromGit(root), ...(version !== undefined && { version }) };
   const [tool, query] = format.ownerQuery;

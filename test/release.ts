@@ -62,7 +62,12 @@ export function buildRelease(release: Release = '0.1.0'): string {
   buildSync({ ...layout, entryPoints: sources.map((it) => `./${it}`), format: 'esm', tsconfig: 'tsconfig.json' });
   cpSync(join(home, 'src/config/reference.yaml'), join(home, 'dist/src/config/reference.yaml'));
   const headers = join(dirname(dirname(realpathSync(process.execPath))), 'include/node');
-  compileC(join(home, 'drivers/linux'), join(home, 'build/Release/socket.node'), ['-shared', '-fPIC', `-I${headers}`, `-I${dirname(headers)}`]);
+  compileC(join(home, 'drivers/linux'), join(home, 'build/Release/socket.node'), [
+    '-shared',
+    '-fPIC',
+    `-I${headers}`,
+    `-I${dirname(headers)}`,
+  ]);
   if (release !== '0.1.0') {
     compileC(join(home, 'drivers/keeper'), join(home, 'build/Release/baton-keeper'));
     bundle(home, sources);

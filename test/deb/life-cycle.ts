@@ -46,17 +46,17 @@ export async function waitUntilHealthy(on: DebianMachine): Promise<void> {
 }
 
 export async function formCluster({ alpha, beta }: DebianTestSite): Promise<void> {
-    assert.match(beta.try('baton join alpha').text, /Run on that host: baton discover --write$/);
-    alpha.run('baton discover --cluster shop --write; baton keygen');
-    assert.match(beta.try('baton join admin@alpha').text, /Log in as root, or add --sudo\.$/);
-    assert.match(beta.try('baton join admin@alpha --sudo').text, /a password is required/);
-    beta.run("echo secret | script -eqc 'baton join admin@alpha --sudo' /dev/null");
-    alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml; baton arbiter init`);
-    beta.run('baton join alpha');
-    for (const on of [alpha, beta]) on.run('touch /tmp/well; baton check --host; systemctl enable --now batond');
-    await waitUpToAMinute('alpha serves', () => serves(alpha));
-    await waitUntilHealthy(alpha);
-    alpha.run('baton test');
+  assert.match(beta.try('baton join alpha').text, /Run on that host: baton discover --write$/);
+  alpha.run('baton discover --cluster shop --write; baton keygen');
+  assert.match(beta.try('baton join admin@alpha').text, /Log in as root, or add --sudo\.$/);
+  assert.match(beta.try('baton join admin@alpha --sudo').text, /a password is required/);
+  beta.run("echo secret | script -eqc 'baton join admin@alpha --sudo' /dev/null");
+  alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml; baton arbiter init`);
+  beta.run('baton join alpha');
+  for (const on of [alpha, beta]) on.run('touch /tmp/well; baton check --host; systemctl enable --now batond');
+  await waitUpToAMinute('alpha serves', () => serves(alpha));
+  await waitUntilHealthy(alpha);
+  alpha.run('baton test');
 }
 
 export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
