@@ -9,6 +9,7 @@ import { LoadBalancerPair } from './load-balancers.js';
 const hasServers = ['/usr/sbin/haproxy', '/usr/sbin/keepalived', '/sbin/ifup'].every(existsSync);
 const UNITS =
   'for unit in keepalived batond; do systemctl is-active $unit || :; systemctl is-enabled $unit || :; done | xargs';
+const DEMOTING_HOOK = '    hooks: [{ on: [standby, fault, stop], command: [/usr/bin/touch, /root/demoted] }]';
 
 test.skipIf(!asRoot || !hasSystemd || !hasServers)(
   'a keepalived pair is cut over and back without a lost packet (needs root, systemd, keepalived and haproxy)',
@@ -17,6 +18,7 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
     const pair = new LoadBalancerPair('keepalived');
     onTestFinished(() => pair.remove());
     const [master, backup] = await bootKeepalivedPair(pair);
+    for (const node of pair.nodes) await node.runAsync(`echo '${DEMOTING_HOOK}' >> /etc/baton/cluster.yaml`);
     const clients = await underClients(pair, async () => {
       expect(await cutOver(pair, master, '--dry-run', master)).toContain('Let batond adopt 10.77.0.100, fd77::100');
       expect(await master.runAsync('baton doctor || :')).not.toContain('ip address del');
@@ -36,6 +38,8 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
         expect(await node.runAsync('nft list tables')).not.toContain('baton');
       }
     });
+    expect(await backup.runAsync('ls')).toContain('demoted');
+    expect(await master.runAsync('ls')).not.toContain('demoted');
     for (const client of clients) expect(client).toMatchObject({ lost: 0, isConnectionAlive: true });
   },
 );

@@ -65,9 +65,11 @@ export class HookObserver {
     const { health, jobs, membership, takeover } = this.#node.state;
     if (!health.stopping) return;
     const isKept = membership.record.document?.orders.kept !== undefined;
-    for (const [name, watched] of this.#watched)
+    for (const [name, watched] of this.#watched) {
+      if (jobs[name]!.servedByOther === 'here') continue;
       if (!isKept || !(isJobServing(jobs[name]!) || takeover.floating.adopting.includes(name)))
         this.#enter(watched, { state: 'stop', cause: 'stop' });
+    }
   }
 
   #applyConfig(): void {
@@ -97,6 +99,11 @@ export class HookObserver {
     const { state, cluster } = this.#node;
     if (watched === undefined || !state.takeover.ready) return;
     const { one } = watched;
+    // The service is live under keepalived, so a standby hook must not demote it.
+    if (state.jobs[one.name]?.servedByOther === 'here') {
+      watched.state = 'active';
+      return;
+    }
     watched.state ??= isPresentOnHost(this.#node, one) ? 'active' : 'stop';
     const since = state.jobs[one.name]?.state === 'running' ? null : (watched.outOfServiceSince ?? now);
     watched.outOfServiceSince = since;
