@@ -51,7 +51,8 @@ export function withAssumedViews(view: PackageView, { cluster, notes }: ImportCo
     return { ...view, node: name, priority: Math.max(1, Math.min(254, priority)), startsAsMaster: !isFirst, checks };
   });
   const names = others.map(({ name }) => name);
-  const weights = view.checks.some(({ weight }) => weight)
+  const hasWeights = view.priority !== OWNER_PRIORITY && view.checks.some(({ weight }) => weight);
+  const weights = hasWeights
     ? ` (${assumed.map(({ priority }) => priority).join(', ')}, so that any weighted check can cause a failover, which a larger difference would prevent)`
     : '';
   notes.add(
