@@ -38,7 +38,7 @@ const ADDRESS = { address: '10.77.0.100', net: 'public' };
 const script = (more = '') => `vrrp_script ok {\n script /ok\n ${more}\n}\n`;
 
 test.each([
-  ['state MASTER', { nodes: ['alpha', 'beta'], failback: 'automatic' }],
+  ['state MASTER', { nodes: ['alpha', 'beta'], failback: 'automatic', movesMax: 1000 }],
   ['state BACKUP', { nodes: ['beta', 'alpha'] }],
   ['use_vmac', { resources: [{ ...ADDRESS, mac: '02:00:5e:00:01:33' }] }],
   [

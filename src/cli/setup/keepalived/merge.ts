@@ -21,7 +21,8 @@ export function mergeViews(unordered: readonly PackageView[], context: ImportCon
     ...((hasWeights || hasTie || passesPriority) && {
       nodePriorities: Object.fromEntries(views.map(({ node, priority }) => [node, String(priority)])),
     }),
-    ...(first.preempts && { failback: 'automatic' }),
+    // keepalived preempts however often the address has moved, so the limit on failbacks is raised to its maximum.
+    ...(first.preempts && { failback: 'automatic', movesMax: '1000' }),
     ...(first.preempts && first.preemptDelayS > 0 && { failbackDelay: `${first.preemptDelayS}s` }),
     ...(checks.length > 0 && { checks }),
     ...(hooks.length > 0 && { hooks }),
