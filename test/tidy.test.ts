@@ -123,7 +123,15 @@ describe('layers', () => {
   test.each([
     [
       'src/config/',
-      ['input.ts', 'revision.ts', 'time.ts', 'secret.ts', 'membership/lease-duration.ts', 'wire/macvlan.ts'],
+      [
+        'input.ts',
+        'revision.ts',
+        'time.ts',
+        'secret.ts',
+        'address-label.ts',
+        'membership/lease-duration.ts',
+        'wire/macvlan.ts',
+      ],
     ],
     ['src/core/membership/lease-duration.ts', ['input.ts', 'wire/clock.ts']],
     ['src/client/', ['input.ts', 'status.ts', 'request.ts', 'cause.ts', 'alarm/heard.ts']],
