@@ -1,7 +1,5 @@
 /** Tests the Ansible role with the sample playbook, starting from empty servers. Each step depends on the previous ones. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { runTool } from '../../packaging/tools.js';
@@ -9,6 +7,7 @@ import { waitUpToAMinute } from '../daemon/systemd.js';
 import { AnsibleController } from './ansible-controller.js';
 import { debPathPattern, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
 import type { DebianMachine } from './machine.js';
+import { countLostPings } from './ping-loss.js';
 import type { DebianTestSite } from './site.js';
 
 const ADDRESS = '10.77.0.100';
@@ -28,27 +27,10 @@ const daemonPid = (on: DebianMachine): string => on.run('systemctl show --value 
 const addResource = (line: string): (() => void) =>
   controller.edit(TEMPLATE, RESOURCES, `${RESOURCES}      - ${line}\n`);
 
-/**
- * Pings the virtual IP while `during` runs, and throws if a reply is missing. The requested interval is a millisecond,
- * but ping may send less often.
- */
+/** Pings the virtual IP every millisecond while `during` runs, and throws if a reply is missing. */
 async function withoutLoss({ lan }: DebianTestSite, during: () => Promise<unknown>): Promise<string> {
-  const words = ['netns', 'exec', lan.name, 'ping', '-n', '-i', '0.001', '-w', '600', ADDRESS];
-  const ping = spawn('ip', words, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const closed = once(ping, 'close');
-  let output = '';
-  ping.stdout.on('data', (chunk) => (output += String(chunk)));
-  try {
-    await waitUpToAMinute('the first reply arrives', () => output.includes('bytes from'));
-    await during();
-  } finally {
-    ping.kill('SIGINT');
-    await closed;
-  }
-  const [, sent = NaN, received = NaN] = /(\d+) packets transmitted, (\d+) received/.exec(output)?.map(Number) ?? [];
-  // The last request may still be in flight when ping exits. Sequence numbers have 16 bits.
-  const inFlight = output.slice(-1000).includes(`icmp_seq=${sent % 65536} `) ? 0 : 1;
-  assert.equal(sent - inFlight - received, 0, `${sent - received} of ${sent} pings were lost`);
+  const { sent, lost } = (await countLostPings(lan.name, [ADDRESS], during))[0]!;
+  assert.equal(lost, 0, `${lost} of ${sent} pings were lost`);
   return `0 of ${sent} pings lost`;
 }
 
