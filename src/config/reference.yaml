@@ -280,8 +280,8 @@ packages:
       # weight: Makes the check change the node's priority in `nodePriorities` instead of its eligibility. A positive
       #   weight is added while the check passes, and a negative weight while it fails. It cannot be 0.
       - { process: varnishd, weight: -20 }
-    # hooks: Commands that run on a node when the package changes its state there. They run one at a time, and never delay
-    #   or fail a move. See docs/configuring/hooks.md. baton 0.2.0 does not accept this key.
+    # hooks: Commands that run on a node when the package changes its state there. They run one at a time, and never
+    #   delay or fail a move. See docs/configuring/hooks.md. baton 0.2.0 does not accept this key.
     hooks:
       # on: The state that runs the hook, or a list of states: `active`, `standby`, `fault` or `stop`.
       - on: [active, standby, fault, stop]
@@ -293,9 +293,9 @@ packages:
         timeout: 60s
         # nodes: The nodes on which the hook runs. Default: all nodes of the package.
         nodes: [alpha, beta]
-        # keepalivedArguments: `INSTANCE` or `GROUP`, and a name. baton appends them to the command, followed by `MASTER`,
-        #   `BACKUP`, `FAULT` or `STOP` and the node's priority, as keepalived does for a `notify` script. Default: nothing
-        #   is appended.
+        # keepalivedArguments: `INSTANCE` or `GROUP`, and a name. baton appends them to the command, followed by
+        #   `MASTER`, `BACKUP`, `FAULT` or `STOP` and the node's priority, as keepalived does for a `notify` script.
+        #   Default: nothing is appended.
         keepalivedArguments: [INSTANCE, VI_1]
     # copy: Directories that baton copies from the active node to the package's other nodes, using rsync over SSH. See
     #   docs/configuring/replication.md.

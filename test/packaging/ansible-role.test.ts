@@ -9,7 +9,7 @@ const taskFiles = readdirSync(new URL(`../../${ROLE}/tasks`, import.meta.url));
 const defaults = parse(read(`${ROLE}/defaults/main.yml`)) as Record<string, string | number | boolean>;
 
 type Task = Record<string, unknown> & { block?: Task[] };
-const flatten = (tasks: Task[]): Task[] => tasks.flatMap((task) => (task.block ? flatten(task.block) : task));
+const flatten = (tasks: Task[]): Task[] => tasks.flatMap((task) => (task.block ? flatten(task.block) : [task]));
 const tasks = taskFiles.flatMap((name) => flatten(parse(read(`${ROLE}/tasks/${name}`)) as Task[]));
 
 test('the manual lists every variable of the role with its default', () => {

@@ -43,6 +43,7 @@ const ARGUMENTS: Record<string, string> = {
   'copy:drift': 'web',
   'copy:run': 'web --dry-run',
   'copy:status': '',
+  cutover: '--node alpha --dry-run',
   daemon: '--node alpha',
   discover: '--node alpha',
   doctor: '',
