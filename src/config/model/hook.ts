@@ -1,4 +1,4 @@
-/** Defines a package's hooks: commands that are told when the package changes its state on a node. */
+/** Defines a package's hooks: commands that run when the package changes its state on a node. */
 import type { Ms } from '../../core/time.js';
 
 export const HOOK_STATES = ['active', 'standby', 'fault', 'stop'] as const;

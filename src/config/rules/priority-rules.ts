@@ -28,9 +28,9 @@ function checkPriorityList({ name, nodes, failover, nodePriorities = {}, checks 
     return [at(`with failover: ${failover}, baton never chooses a node by priority; remove one of the two keys`)];
   if (checks.filter(({ weight }) => weight !== undefined).length > WEIGHTED_CHECKS_MAX)
     return [at(`a package can have at most ${WEIGHTED_CHECKS_MAX} checks with a weight; combine some in one command`)];
-  const strangers = Object.keys(nodePriorities).filter((node) => !nodes.includes(node));
-  if (strangers.length > 0)
-    return strangers.map((node) =>
+  const unlistedNodes = Object.keys(nodePriorities).filter((node) => !nodes.includes(node));
+  if (unlistedNodes.length > 0)
+    return unlistedNodes.map((node) =>
       at(`${node} is not in the node list of package ${name}; add it to nodes, or remove its priority`, node),
     );
   const missing = nodes.filter((node) => nodePriorities[node] === undefined);

@@ -78,7 +78,7 @@ export function runDueChecks({ world, state, now, out }: HealthContext): void {
       if (one.asked !== null || now < one.dueAt) continue;
       const { target, everyMs, timeoutMs } = checks[i]!;
       if (!checkRunsOn(checks[i]!, world.self.name)) {
-        // A check of other nodes counts as a current pass, so that it never stands in the way of a failover.
+        // A check of other nodes counts as a current pass, so that it never blocks a failover.
         Object.assign(one, { passes: true, succeededWith: all.failures[name]!, dueAt: now + everyMs });
         continue;
       }

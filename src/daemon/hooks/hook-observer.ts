@@ -17,7 +17,7 @@ export interface HookTransition extends CausedState {
   environment: Record<string, string>;
 }
 
-/** An active package that loses its lease has this many node timeouts to resume before its hooks are told. */
+/** An active package that loses its lease has this many node timeouts to resume before its hooks run. */
 const GRACE_TIMEOUTS = 2;
 /** A step that logs no event is reviewed only if the last review is this old. */
 const REVIEW_INTERVAL_MS: Ms = 50;

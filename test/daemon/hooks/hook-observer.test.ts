@@ -1,4 +1,4 @@
-/** Follows the states that hooks are told through faults of a simulated cluster. */
+/** Follows the states that hooks receive through faults of a simulated cluster. */
 import { expect, test } from 'vitest';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';

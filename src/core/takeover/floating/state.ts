@@ -80,7 +80,7 @@ export interface FirstClaimProbe {
   answer?: { address: string; mac: string };
 }
 
-/** What this daemon knows about other software that may be serving the packages' addresses. All keys are packages. */
+/** This daemon's record of other software that may be serving the packages' addresses. All keys are packages. */
 export interface FirstClaimsState {
   /** The packages that a baton node has started, and that no operator has stopped since. */
   served: Record<string, true>;

@@ -1,7 +1,7 @@
 # Another host, such as a keepalived master, serves the address when the daemons start. No node takes the address or
 # passes the package around, and both say why. The package starts when that host stops answering.
 #
-#   client  arbiter  stranger
+#   client  arbiter  other
 #         └──┐  │  ┌──┘
 #        ┌───┴──┴──┴┐  trunk   ┌──────────┐     ┌──────────┐
 #        │   left   ├──────────┤  right   │     │  heart   │
@@ -21,7 +21,7 @@ topology:
       addresses: [10.77.0.254/24]
       probes: [10.77.0.100]
     arbiter: { switch: left, addresses: [10.77.0.9/24] }
-    stranger: { switch: left, addresses: [10.77.0.66/24] }
+    other: { switch: left, addresses: [10.77.0.66/24] }
   arbiter: arbiter
 cluster:
   nets:
@@ -39,7 +39,7 @@ cluster:
     web:
       nodes: [alpha, beta]
       resources: [{ address: 10.77.0.100, net: public }]
-before: [claim-silently stranger 10.77.0.100]
+before: [claim-silently other 10.77.0.100]
 steps:
   - at: 12s
     expect:
@@ -47,7 +47,7 @@ steps:
       holder: { web: null }
       alarms: { alpha: [address-in-use], beta: [address-in-use] }
   - at: 14s
-    heal: claim-silently stranger 10.77.0.100
+    heal: claim-silently other 10.77.0.100
     expect:
       within: 3s
       holder: { web: alpha }
