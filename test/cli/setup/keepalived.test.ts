@@ -1,4 +1,5 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -56,6 +57,16 @@ test.each([
     { nodePriorities: { alpha: 90 }, hooks: [{ command: ['/tell'], keepalivedArguments: ['INSTANCE', 'web'] }] },
   ],
   ['state MASTER\n nopreempt', { failback: 'automatic' }],
+  ['state MASTER\n state BACKUP\n nopreempt', { nodes: ['alpha', 'beta'], failback: 'automatic' }],
+  ['virtual_ipaddress { fd00::5/64 }', { resources: [ADDRESS] }],
+  ['virtual_routes { 10.88.0.0/16 dev eth1 }', { checks: [{ interface: 'eth1', required: true }] }],
+  ['virtual_rules { iif eth2 table 7 }', { checks: [{ interface: 'eth2', required: true }] }],
+  [
+    'virtual_ipaddress {\n ~LST(N, 8, 12) 10.77.0.${N}\n ~LST({NET, DEV}, {78, eth1}) 10.${NET}.0.9 dev ${DEV}\n }',
+    {
+      resources: [ADDRESS, { address: '10.77.0.8' }, { address: '10.77.0.12' }, { address: '10.78.0.9', net: 'inner' }],
+    },
+  ],
   ['preempt_delay 30', { failbackDelay: '30s' }],
   ['track_interface { eth0\n eth1 }', { checks: [{ interface: 'eth1', required: true }] }],
   ['virtual_ipaddress { 10.77.0.101 label eth0:1 }', { resources: [ADDRESS, { label: 'eth0:1' }] }],
@@ -68,8 +79,12 @@ test.each([
   expect(imported(instance(more)).packages['web']).toMatchObject(expected);
 });
 
-test('a keepalived instance with nopreempt is imported without automatic failback', () => {
-  expect(imported(instance('nopreempt')).packages['web']).not.toHaveProperty('failback');
+test.each([
+  ['nopreempt', 'failback'],
+  ['state MASTER\n strict_mode\n nopreempt', 'failback'],
+  ['virtual_routes { 10.88.0.0/16 dev eth0\n 10.89.0.0/16 dev eth1 no_track }', 'checks'],
+])('a keepalived instance with %j is imported without %s', (more, key) => {
+  expect(imported(instance(more)).packages['web']).not.toHaveProperty(key);
 });
 
 test.each([
@@ -79,6 +94,7 @@ test.each([
   ],
   ['script /ok\n interval 5\n fall 3\n rise 2', { command: ['/ok'], every: '5s', timeout: '5s', fall: 3, rise: 2 }],
   ['script "/bin/ps ax | grep x"', { command: ['/bin/sh', '-c', '/bin/ps ax | grep x'] }],
+  ['script "/bin/pidof x &>/dev/null"', { command: ['/bin/bash', '-c', '/bin/pidof x &>/dev/null'] }],
   ['script "exit 0"', { command: ['/bin/sh', '-c', 'exit 0'] }],
 ])('a tracked vrrp_script with %j is imported as a health check', (block, check) => {
   const { packages } = imported(`vrrp_script ok\n{\n ${block}\n}\n${instance('track_script { ok }')}`);
@@ -134,7 +150,15 @@ test.each([
   ['virtual_ipaddress { 10.77.0.9 scope link }', 'k.conf:5: the address option scope link'],
   ['virtual_routes { 10.1.0.0/16 made_up 1 }', 'cannot translate the option made_up'],
   ['unicast_peer { 10.77.0.9 }', 'no node has this address'],
-  ['advert_int 5', 'about 15s'],
+  ['advert_int 5', 'about 15s of silence, but baton does so after 1s'],
+  ['advert_int 2\n down_timer_adverts 4', 'set timing: { nodeTimeout: 8s }'],
+  ['advert_int 0.1', 'use timing: fast'],
+  ['', 'with the default advert_int, keepalived fails over after about 3s'],
+  ['priority 99.5', 'k.conf:5: priority 99.5 was not imported'],
+  ['priority 255\n track_interface { eth1 weight -5 }', 'weights do not change the priority 255'],
+  ['virtual_ipaddress { fd00::5/64 }', 'k.conf:5: fd00::5/64 was not imported'],
+  ['virtual_routes { default via 10.77.0.254 }', 'k.conf:5: keepalived puts a route before an existing one'],
+  ['notify_master /tell master', 'if master is an argument, put the whole command in quotes'],
   ['state MASTER', 'assumed the same settings and a lower priority on beta'],
 ])('the import of an instance with %j prints a note', (more, note) => {
   expect(imported(instance(more)).notes.join('\n')).toContain(note);
@@ -153,6 +177,61 @@ test('the files of both nodes decide the priorities and per-node checks of an ac
     },
     db: { nodes: ['beta', 'alpha'] },
   });
+});
+
+test('the command assigns NODE=FILE arguments and --config-id, and baton check accepts the file that it writes', () => {
+  const config = join(folder, 'cluster.yaml');
+  writeFileSync(config, BASE);
+  writeFileSync(join(folder, 'first.conf'), instance('priority 50\n @main priority 200'));
+  writeFileSync(join(folder, 'second.conf'), instance('priority 100\n notify_master /tell'));
+  const baton = (...words: string[]) =>
+    spawnSync(process.execPath, ['bin/baton.js', ...words, '--config', config], { encoding: 'utf8' });
+  const files = [`beta=${folder}/first.conf`, `alpha=${folder}/second.conf`];
+  expect(baton('import', '--config-id', 'beta=main', ...files, '--config-id', 'alpha=spare', '--write').status).toBe(0);
+  expect(parse(readFileSync(config, 'utf8'))).toMatchObject({
+    packages: { web: { nodes: ['beta', 'alpha'], hooks: [{ command: ['/tell'], nodes: ['alpha'] }] } },
+  });
+  expect(baton('check').status).toBe(0);
+}, 60_000);
+
+test.each([
+  ['', 'flag weight 0', { required: true }, [true, true, false, false]],
+  ['', 'flag weight 0 reverse', { required: true }, [false, false, true, true]],
+  ['', 'flag weight -20', { weight: -20 }, [true, true, false, false]],
+  ['', 'flag', { weight: 1 }, [false, false, true, true]],
+  ['priority 255', 'flag', { required: true }, [true, true, false, false]],
+])('with %j, the track_file entry %j becomes a check of the number in the file', (more, entry, expected, passes) => {
+  const path = join(folder, 'flag');
+  const { packages } = imported(`track_file flag { file ${path} }\n${instance(`${more}\n track_file { ${entry} }`)}`);
+  const [check] = (packages['web'] as { checks: { command: string[] }[] }).checks;
+  expect(check).toMatchObject(expected);
+  const results = [null, '0\n', '1\n', ' 10'].map((text) => {
+    if (text === null) rmSync(path, { force: true });
+    else writeFileSync(path, text);
+    return spawnSync(check!.command[0]!, check!.command.slice(1)).status === 0;
+  });
+  expect(results).toEqual(passes);
+});
+
+test('a script that is defined after its instance is reported and not imported, because keepalived ignores it', () => {
+  const { packages, notes } = imported(instance('track_script { ok }') + script());
+  expect(packages['web']).not.toHaveProperty('checks');
+  expect(notes.join()).toContain('k.conf:5: ok was not imported, because keepalived ignores a vrrp_script that is');
+});
+
+test.each([
+  [
+    script('script "pgrep keepalived"') + instance('track_script { ok }'),
+    'this command refers to the keepalived process',
+  ],
+  [`global_defs { enable_script_security }\n${instance('notify_stop /stop')}`, 'keepalived does not run such a script'],
+  [
+    `${instance()}virtual_server 10.77.0.100 80 { real_server 10.77.0.1 80 { notify_down "killall keepalived" } }`,
+    'k.conf:7: this command stops keepalived',
+  ],
+  [`${instance()}virtual_server 10.77.0.100 80 { quorum_down /down }`, 'the quorum_down script is missing'],
+])('the import of %j warns that a script behaves differently', (conf, note) => {
+  expect(imported(conf).notes.join()).toContain(note);
 });
 
 test('--config-id maps the names in conditions to nodes', () => {
@@ -187,6 +266,13 @@ test.each([
   writeFileSync(join(folder, 'check.sh'), `#!/bin/sh\n${code}\n`);
   const { notes } = imported(script(`script ${folder}/check.sh`) + instance('track_script { ok }'));
   expect(notes.join().includes('check.sh:2 stops keepalived')).toBe(isPrinted);
+});
+
+test('the import warns of a script that baton would refuse to run, because other users can change it', () => {
+  const path = join(folder, 'shared.sh');
+  writeFileSync(path, '#!/bin/sh\n');
+  chmodSync(path, 0o777);
+  expect(imported(instance(`notify_stop ${path}`)).notes.join()).toContain('baton does not run this script as root');
 });
 
 test('mail alerts become a notification receiver', () => {

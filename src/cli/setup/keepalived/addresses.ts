@@ -27,7 +27,7 @@ export function translateAddresses(file: NodeFile, instance: KeepalivedStatement
   const nic = file.value(instance, 'interface');
   const vmac = file.last(instance, 'use_vmac', 2);
   const hasMacEverywhere = file.flag(instance, 'use_vmac_addr');
-  const entries = ['virtual_ipaddress', 'virtual_ipaddress_excluded'].flatMap((it) => file.entries(instance, it));
+  const entries = [...advertisedEntries(file, instance), ...file.entries(instance, 'virtual_ipaddress_excluded')];
   return entries.map((entry) => {
     const prefix = parsePrefix(entry.keyword, true);
     if (prefix === null) throw new KeepalivedError(`${entry.at}: ${entry.keyword} is not an IP address`);
@@ -50,6 +50,20 @@ export function translateAddresses(file: NodeFile, instance: KeepalivedStatement
       ...(label && { label }),
       ...(hasMac && { mac: virtualMac(file, instance, vmac ?? entry, prefix, dev === nic ? null : net) }),
     };
+  });
+}
+
+/** The first address decides whether an instance is for IPv4 or IPv6. */
+function advertisedEntries(file: NodeFile, instance: KeepalivedStatement): KeepalivedStatement[] {
+  const entries = file.entries(instance, 'virtual_ipaddress');
+  const families = entries.map(({ keyword }) => parsePrefix(keyword, true)?.family);
+  return entries.filter((entry, i) => {
+    if (families[i] === undefined || families[i] === families[0]) return true;
+    file.skip(
+      entry,
+      'keepalived ignores an address of another family than the first; to use it, move it to virtual_ipaddress_excluded and import again',
+    );
+    return false;
   });
 }
 

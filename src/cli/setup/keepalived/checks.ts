@@ -63,8 +63,8 @@ function scriptCheck(file: NodeFile, { definition }: Tracked): ImportedCheck | n
     ...script,
     every: `${every}s`,
     timeout: `${file.number(definition, 'timeout', 0.1, DAY_S) ?? every}s`,
-    fall: String(file.number(definition, 'fall', 1, 1000) ?? 1),
-    rise: String(file.number(definition, 'rise', 1, 1000) ?? 1),
+    fall: String(file.integer(definition, 'fall', 1, 1000) ?? 1),
+    rise: String(file.integer(definition, 'rise', 1, 1000) ?? 1),
   };
 }
 
@@ -78,8 +78,8 @@ function processCheck(file: NodeFile, { definition, isReversed }: Tracked): Impo
   const attempts = (keyword: string): string =>
     String(1 + Math.ceil((file.number(definition, keyword, 0, 400) ?? delay) / POLL_S));
   const timing = { ...POLLED, fall: attempts('terminate_delay'), rise: attempts('fork_delay') };
-  const max = file.number(definition, 'quorum_max', 0, 65_535);
-  const min = file.number(definition, 'quorum', 1, 65_535) ?? (max === 0 ? 0 : 1);
+  const max = file.integer(definition, 'quorum_max', 0, 65_535);
+  const min = file.integer(definition, 'quorum', 1, 65_535) ?? (max === 0 ? 0 : 1);
   const match = file.last(definition, 'param_match');
   const isFull = file.flag(definition, 'full_command') === true || parameters.length > 0 || match !== undefined;
   if (!isFull && !isReversed && min === 1 && max === undefined) return { process: name, ...timing };

@@ -2,10 +2,13 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { whyProgramIsUnsafeToRun } from '../../../../drivers/agent/trust.js';
 import { MIB, readRegularFileSync } from '../../../config/reading/bounded-file.js';
 
 export interface InspectedProgram {
   isExecutable: boolean;
+  /** Why baton would refuse to run this executable file as root, or null if it would not. */
+  whyUnsafe: string | null;
   /** The text of a script. It is null for a binary, and for a file that cannot be read. */
   text: string | null;
 }
@@ -28,7 +31,9 @@ export const thisHost: ImportHost = {
   },
   inspect(path) {
     const stat = existsSync(path) ? statSync(path) : null;
-    return stat?.isFile() ? { isExecutable: (stat.mode & 0o111) !== 0, text: scriptText(path) } : null;
+    if (!stat?.isFile()) return null;
+    const isExecutable = (stat.mode & 0o111) !== 0;
+    return { isExecutable, whyUnsafe: isExecutable ? whyProgramIsUnsafeToRun(path) : null, text: scriptText(path) };
   },
   hasUser: (name) => spawnSync('id', ['-u', name], { timeout: 10_000 }).status === 0,
 };

@@ -2,6 +2,7 @@
 import type { ImportContext } from './node-file.js';
 import type { PackageView } from './node-packages.js';
 import { bareAddress } from './pairing.js';
+import { OWNER_PRIORITY } from './protocol.js';
 
 /** A package needs a resource, but an instance may consist of notify scripts alone. */
 const EMPTY_RESOURCE = { name: 'placeholder', exec: { start: '/bin/true', stop: '/bin/true' } };
@@ -75,7 +76,12 @@ function noteElection(
   const second = views[1];
   if (!hasWeights || second === undefined) return;
   const lowest = first.priority + sum(swing(first).filter((it) => it < 0));
-  if (lowest > second.priority + sum(swing(second).filter((it) => it > 0)))
+  if (first.priority === OWNER_PRIORITY)
+    notes.add(
+      first.at,
+      `weights do not change the priority 255 of ${first.node}, so a failed weighted check of ${first.name} causes no failover, as with keepalived; to change that, lower the priority in nodePriorities`,
+    );
+  else if (lowest > second.priority + sum(swing(second).filter((it) => it > 0)))
     notes.add(
       first.at,
       `the weights of ${first.name} are too small to outweigh the priorities ${first.priority} and ${second.priority}, so a failed check causes no failover, as with keepalived; to change that, remove the check's weight`,

@@ -97,6 +97,14 @@ export class NodeFile {
     return undefined;
   }
 
+  /** Like `number`, but this also ignores a fraction. */
+  integer(parent: KeepalivedStatement, keyword: string, min: number, max: number): number | undefined {
+    const value = this.number(parent, keyword, min, max);
+    if (value === undefined || Number.isInteger(value)) return value;
+    this.skip(this.last(parent, keyword)!, 'the value is not a whole number; the default applies');
+    return undefined;
+  }
+
   /** Returns the lines of all lists with this keyword, such as `virtual_ipaddress`. */
   entries(parent: KeepalivedStatement, keyword: string): KeepalivedStatement[] {
     const lists = this.take(parent, keyword);

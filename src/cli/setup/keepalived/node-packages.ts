@@ -6,7 +6,8 @@ import { translateNotifyScripts, type ImportedHook } from './hooks.js';
 import { translateMail, type ImportedMail } from './mail.js';
 import type { NodeFile } from './node-file.js';
 import { noteAdvertInterval, readElection, readPeers, type Election } from './protocol.js';
-import { translateRouting, type ImportedRouting } from './routing.js';
+import { routingNics, translateRouting, type ImportedRouting } from './routing.js';
+import { warnOfIpvsScripts } from './scripts.js';
 import { KeepalivedError, type KeepalivedStatement } from './statement.js';
 import { listTracked } from './tracking.js';
 import { noteUnimported } from './unimported.js';
@@ -44,6 +45,7 @@ export function translateNodeFile(file: NodeFile): { views: PackageView[]; mail:
     );
   const views = units.map(({ head, members }) => translatePackage(file, head, members));
   const mail = translateMail(file, [...groups.map(({ head }) => head), ...instances.values()]);
+  warnOfIpvsScripts(file);
   noteUnimported(file);
   return { views, mail };
 }
@@ -118,13 +120,13 @@ function translateChecks(
   const all = [...members.flatMap((it) => listTracked(file, it, group)), ...(group ? listTracked(file, group) : [])];
   // The members of a group often track the same thing, and its weight applies to each member only once.
   const tracked = new Map(all.map((it) => [`${it.kind} ${it.entry.keyword} ${it.weight} ${it.isReversed}`, it]));
-  // keepalived also tracks the interface on which an instance sends its advertisements.
+  // keepalived also tracks the interface on which an instance sends its advertisements, and those of its routes and rules.
   const primaries = members.flatMap((it) =>
     file.peek(it, 'dont_track_primary').length > 0 ? [] : (underlyingNic(file, it, file.value(it, 'interface')) ?? []),
   );
   return [
     ...[...tracked.values()].flatMap((it) => translateTracked(file, it) ?? []),
-    ...[...new Set(primaries)]
+    ...[...new Set([...primaries, ...members.flatMap((it) => routingNics(file, it))])]
       .filter((nic) => !tracked.has(`interface ${nic} 0 false`))
       .map((nic) => withWeight(interfaceCheck(nic), 0)),
   ].filter((check) => !(check.required && nets.has(file.netOf(check.interface)?.net ?? '')));

@@ -15,21 +15,24 @@ export interface Election {
 export const OWNER_PRIORITY = 255;
 
 export function readElection(file: NodeFile, instance: KeepalivedStatement): Election {
-  const priority = file.number(instance, 'priority', 1, OWNER_PRIORITY) ?? 100;
-  const state = file.last(instance, 'state');
+  const priority = priorityOf(file, instance);
+  const last = file.last(instance, 'state');
+  // keepalived ignores a second state after state MASTER.
+  const state = file.peek(instance, 'state').find(({ words }) => words[0] === 'MASTER') ?? last;
   if (state && !/^(?:MASTER|BACKUP)$/.test(state.words[0] ?? ''))
     file.note(state, `state ${state.words[0] ?? ''} was read as BACKUP, as keepalived does with an unknown state`);
   const startsAsMaster = state ? state.words[0] === 'MASTER' : priority === OWNER_PRIORITY;
   const choices = new Set([...file.take(instance, 'preempt'), ...file.take(instance, 'nopreempt')]);
   const choice = instance.block.findLast((it) => choices.has(it));
-  const mustPreempt = startsAsMaster || priority === OWNER_PRIORITY;
+  const isStrict = noteStrictMode(file, instance, priority);
+  // In strict mode, only the address owner may start as the master, so nopreempt works with state MASTER.
+  const mustPreempt = (startsAsMaster && !isStrict) || priority === OWNER_PRIORITY;
   if (choice?.keyword === 'nopreempt' && mustPreempt)
     file.skip(
       choice,
       `keepalived ignores it with ${startsAsMaster ? 'state MASTER' : 'priority 255'}; to prevent a failback, set failback: manual`,
     );
   const preempts = mustPreempt || choice?.keyword !== 'nopreempt';
-  const isStrict = noteStrictMode(file, instance, priority);
   const delayS = file.number(instance, 'preempt_delay', 0, 1000) ?? 0;
   const cancelledBy = startsAsMaster ? 'state MASTER' : !preempts ? 'nopreempt' : isStrict ? 'strict mode' : null;
   if (delayS > 0 && cancelledBy !== null)
@@ -38,6 +41,10 @@ export function readElection(file: NodeFile, instance: KeepalivedStatement): Ele
       `keepalived ignores it with ${cancelledBy}; baton's equivalent is failbackDelay`,
     );
   return { priority, startsAsMaster, preempts, preemptDelayS: cancelledBy === null ? delayS : 0 };
+}
+
+export function priorityOf(file: NodeFile, instance: KeepalivedStatement): number {
+  return file.integer(instance, 'priority', 1, OWNER_PRIORITY) ?? 100;
 }
 
 function noteStrictMode(file: NodeFile, instance: KeepalivedStatement, priority: number): boolean {
@@ -54,13 +61,27 @@ function noteStrictMode(file: NodeFile, instance: KeepalivedStatement, priority:
   return isStrict;
 }
 
+/**
+ * `advert_int` is not translated, because `timing.nodeTimeout` applies to every package of the cluster, and also sets the
+ * length of leases and the default failback delay.
+ */
 export function noteAdvertInterval(file: NodeFile, instance: KeepalivedStatement): void {
   const seconds = file.number(instance, 'advert_int', 0.01, 255);
-  if (seconds === undefined) return;
-  const timeout = formatConfigDuration(file.context.cluster.timing.nodeTimeoutMs);
+  const adverts =
+    file.integer(instance, 'down_timer_adverts', 1, 100) ??
+    file.integer(file.globals, 'vrrp_down_timer_adverts', 1, 100) ??
+    3;
+  const theirsMs = Math.round((seconds ?? 1) * adverts * 1000);
+  const oursMs = file.context.cluster.timing.nodeTimeoutMs;
+  if (theirsMs === oursMs) return;
+  const [theirs, ours] = [theirsMs, oursMs].map(formatConfigDuration);
+  const advice =
+    theirsMs > oursMs
+      ? `to tolerate pauses as long as keepalived does, set timing: { nodeTimeout: ${theirs} }`
+      : 'for a faster failover, use timing: fast or lower the values under timing';
   file.note(
-    file.last(instance, 'advert_int')!,
-    `advert_int ${seconds} was not imported: it tolerates about ${formatConfigDuration(Math.round(seconds * 3000))} of silence, and baton declares a node offline after timing.nodeTimeout, which is ${timeout} for the whole cluster`,
+    file.last(instance, 'advert_int') ?? instance,
+    `with ${seconds === undefined ? 'the default advert_int' : `advert_int ${seconds}`}, keepalived fails over after about ${theirs} of silence, but baton does so after ${ours}, because the import does not change the timing of the cluster; ${advice}`,
   );
 }
 

@@ -48,7 +48,10 @@ export function translateRouting(file: NodeFile, instance: KeepalivedStatement):
     const options = parseOptions(file, entry, ROUTE);
     const route = options && textOf(file, entry, routeOptions(file, instance, entry, options));
     if (route && findRouteDestination(route.split(' ')) === undefined) file.skip(entry, 'it has no destination');
-    else if (route) return [{ route }];
+    else if (route) {
+      noteRouteOrder(file, entry);
+      return [{ route }];
+    }
     return [];
   });
   const rules = file.entries(instance, 'virtual_rules').flatMap((entry) => {
@@ -59,6 +62,27 @@ export function translateRouting(file: NodeFile, instance: KeepalivedStatement):
   return [...routes, ...rules];
 }
 
+/** Returns the interfaces that the routes and rules name. keepalived enters the fault state if one of them is down. */
+export function routingNics(file: NodeFile, instance: KeepalivedStatement): string[] {
+  const namedIn = (list: string, option: RegExp): string[] =>
+    file.entries(instance, list).flatMap(({ keyword, words }) => {
+      const all = [keyword, ...words];
+      // A multipath route survives the failure of a single next hop.
+      if (all.includes('no_track') || all.includes('nexthop')) return [];
+      return words.filter((_, i) => option.test(all[i]!));
+    });
+  const nics = [...namedIn('virtual_routes', /^(?:dev|oif)$/), ...namedIn('virtual_rules', /^(?:dev|iif)$/)];
+  return nics.filter((nic) => nic !== 'lo').flatMap((nic) => underlyingNic(file, instance, nic) ?? []);
+}
+
+function noteRouteOrder(file: NodeFile, entry: KeepalivedStatement): void {
+  if ([entry.keyword, ...entry.words].some((word) => word === 'add' || word === 'append')) return;
+  file.note(
+    entry,
+    "keepalived puts a route before an existing one with the same destination and metric, such as the host's default route, but baton puts it after; if the host has such a route, give that one a higher metric",
+  );
+}
+
 function parseOptions(file: NodeFile, entry: KeepalivedStatement, grammar: Grammar): Option[] | null {
   const words = [entry.keyword, ...entry.words];
   const isIpv6 = words.includes('inet6');
@@ -66,12 +90,9 @@ function parseOptions(file: NodeFile, entry: KeepalivedStatement, grammar: Gramm
   while (words.length > 0) {
     const word = words.shift()!;
     const name = word === 'default' && isIpv6 ? '::/0' : (grammar.synonyms.get(word) ?? word);
-    if (/^(?:inet6?|add|append)$/.test(name)) continue;
-    if (name === 'no_track' || name === 'prepend')
-      file.note(
-        entry,
-        `the option ${name} was not imported, because baton appends routes and rules, and restores them if they are removed`,
-      );
+    if (/^(?:inet6?|add|append|prepend)$/.test(name)) continue;
+    if (name === 'no_track')
+      file.note(entry, 'the option no_track was not imported, because baton restores a route or rule that is removed');
     else if (grammar.flags.test(name)) options.push([name]);
     else if (grammar.withValue.test(name) && words.length > 0)
       options.push([name, ...words.splice(0, /^(?:lock|inet6?)$/.test(words[0]!) ? 2 : 1)]);

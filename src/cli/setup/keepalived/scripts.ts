@@ -14,6 +14,8 @@ const NAMES_KEEPALIVED =
   /(?:^|[\s"'`(=]|(?:init\.d|bin)\/)keepalived(?:\.service)?(?![\w./-])|keepalived\.pid|\/vrrp\.pid/;
 const STOPS_A_PROGRAM = /\b(?:stop|restart|kill|killall|pkill|killproc|down)\b(?!\s+-0\b)/;
 const ONLY_PRINTS = /^\s*(?:echo|printf|logger)\b[^|`]*$/;
+/** In dash, which is /bin/sh on Debian, `&>` starts the command in the background, so a check would always pass. */
+const NEEDS_BASH = /\/dev\/(?:tcp|udp)\/|&>|\|&|<<<|<\(|\[\[ /;
 const FILES_TO_INSPECT_MAX = 8;
 
 /** Translates the first argument of `statement`. `owner` is the user and group that the script names, if any. */
@@ -29,7 +31,11 @@ export function translateScript(
   }
   warnOfDependenceOnKeepalived(file, statement, line);
   const user = userOf(file, statement, owner);
-  return { command: commandOf(file, statement, line), ...(user !== 'root' && { user }) };
+  const command = commandOf(file, statement, line);
+  const danger = user === 'root' && file.context.host.inspect(command[0]!)?.whyUnsafe;
+  if (danger)
+    file.note(statement, `baton does not run this script as root, because ${danger}; correct that on every node`);
+  return { command, ...(user !== 'root' && { user }) };
 }
 
 function commandOf(file: NodeFile, statement: KeepalivedStatement, line: string): string[] {
@@ -41,7 +47,7 @@ function commandOf(file: NodeFile, statement: KeepalivedStatement, line: string)
       statement,
       'this command uses shell syntax, so it was imported to run in a shell, as in keepalived 1.2; keepalived 2 passes such characters to the program as arguments, so test that the command does what you expect',
     );
-    return [line.includes('/dev/tcp/') ? '/bin/bash' : '/bin/sh', '-c', line];
+    return [NEEDS_BASH.test(line) ? '/bin/bash' : '/bin/sh', '-c', line];
   }
   const found = path.startsWith('/') ? host.inspect(path) : null;
   if (!found?.isExecutable)
@@ -71,15 +77,35 @@ function userOf(file: NodeFile, statement: KeepalivedStatement, owner: readonly 
     );
   if (user !== undefined) {
     if (user !== 'root' && !file.context.host.hasUser(user))
-      file.note(statement, `the user ${user} does not exist on this host; create it on every node`);
+      file.note(
+        statement,
+        `the user ${user} does not exist on this host, so keepalived ignores the script, and baton counts it as failed; create the user on every node${statement.words[1] === user ? `, or if ${user} is an argument, put the whole command in quotes and import again` : ''}`,
+      );
     return user;
   }
   if (global !== undefined || file.context.host.hasUser(DEFAULT_USER)) return DEFAULT_USER;
+  const security = file.peek(file.globals, 'enable_script_security').length > 0;
   file.note(
     statement,
-    `the script runs as root, because it names no user and the default user ${DEFAULT_USER} does not exist on this host`,
+    `the script runs as root, because it names no user and the default user ${DEFAULT_USER} does not exist on this host${security ? '; with enable_script_security, keepalived does not run such a script at all, so test it, or remove it from the package' : ''}`,
   );
   return 'root';
+}
+
+/** The scripts of a virtual server stay with keepalived, but they often force a VRRP failover by stopping it. */
+export function warnOfIpvsScripts(file: NodeFile): void {
+  const servers = file.peek(file.root, 'virtual_server');
+  const statements = servers.flatMap(({ block }) => block.flatMap((it) => [it, ...it.block]));
+  for (const statement of statements.filter(({ keyword }) => keyword === 'notify_down' || keyword === 'quorum_down')) {
+    const line = statement.words[0] ?? '';
+    const { host } = file.context;
+    if (host.inspect(host.locate(splitCommandLine(line)[0] ?? '')) === null)
+      file.note(
+        statement,
+        `the ${statement.keyword} script is missing on this host; if it stops keepalived to force a failover, that has no effect on baton, so add a required health check for the same condition`,
+      );
+    warnOfDependenceOnKeepalived(file, statement, line);
+  }
 }
 
 /** Reads the command, the scripts that it names, and the scripts that those name. None of them is run. */

@@ -1,5 +1,6 @@
 /** Finds what an instance or sync group tracks, and with which weight keepalived really tracks it. */
 import type { NodeFile } from './node-file.js';
+import { OWNER_PRIORITY, priorityOf } from './protocol.js';
 import { statementText, type KeepalivedStatement } from './statement.js';
 
 export const TRACKED_KINDS = ['script', 'process', 'file', 'interface'] as const;
@@ -33,6 +34,13 @@ export function listTracked(file: NodeFile, part: KeepalivedStatement, group?: K
       const definition = kind === 'interface' ? entry : findDefinition(file, kind, entry, part);
       if (definition === undefined) return [];
       const tracked = { kind, entry, definition, ...weightOf(file, kind, entry, definition) };
+      if (kind === 'file' && tracked.weight === 1 && !ignoresWeights && priorityOf(file, part) === OWNER_PRIORITY) {
+        file.note(
+          entry,
+          `${entry.keyword} became a required check, because keepalived ignores its weight at priority 255`,
+        );
+        return [{ ...tracked, weight: 0 }];
+      }
       return ignoresWeights && tracked.weight !== 0 ? asMemberOfGroup(file, tracked) : [tracked];
     });
   });
