@@ -13,6 +13,7 @@ import { checkBootMounts, checkWatchdogDevice } from './storage-readiness.js';
 import { checkSystemdUnits } from './unit-readiness.js';
 
 export type { ProgramFinding };
+export { whyProgramIsUnsafeToRun };
 
 export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode): Promise<ProgramFinding[]> {
   const found: ProgramFinding[] = [];

@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { whyProgramIsUnsafeToRun } from '../../../../drivers/agent/trust.js';
 import { MIB, readRegularFileSync } from '../../../config/reading/bounded-file.js';
+import { whyProgramIsUnsafeToRun } from '../../../host/programs/program-readiness.js';
 
 export interface InspectedProgram {
   isExecutable: boolean;
