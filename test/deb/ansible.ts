@@ -82,8 +82,16 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
 
   async 'an invalid, refused or rolled-back configuration fails the play and changes no file'(site) {
     await isRefused(site, /resorces/, controller.edit(TEMPLATE, 'resources:', 'resorces:'));
+    // From here on the package has a program, and so needs the key `exclusive`.
+    addResource('exec: { start: [/usr/bin/true], stop: [/usr/bin/true] }');
+    controller.edit(TEMPLATE, RESOURCES, `    exclusive: false\n${RESOURCES}`);
     await isRefused(site, /nothing was changed/, addResource('service: [/usr/bin/no-such-program]'));
-    await isRefused(site, /was rolled back/, addResource('exec: { start: [/usr/bin/false], stop: [/usr/bin/true] }'));
+    const removeProgram = addResource('exec: { start: [/usr/bin/false], stop: [/usr/bin/true] }');
+    await isRefused(site, /was rolled back/, () => {
+      removeProgram();
+      // Exit code 1 disables the package, and a rollback does not enable it.
+      site.alpha.run('baton package enable web');
+    });
   },
 
   async 'a different baton_key does not replace the key'(site) {
