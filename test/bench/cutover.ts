@@ -28,8 +28,8 @@ export const cutoverBench: Bench = {
         }
       });
       const text = clients.map(
-        ({ address, sent, lost, isConnectionAlive }) =>
-          `${address}: ${lost} of ${sent} pings lost in ${rounds} rounds, and the HTTP connection ${isConnectionAlive ? 'survived' : 'broke'}`,
+        ({ address, sent, lost, perSecond, isConnectionAlive }) =>
+          `${address}: ${lost} of ${sent} pings lost in ${rounds} rounds (${perSecond} per second), and the HTTP connection ${isConnectionAlive ? 'survived' : 'broke'}`,
       );
       const missed = text.filter((_, i) => clients[i]!.lost !== 0 || !clients[i]!.isConnectionAlive);
       return {

@@ -1,14 +1,15 @@
 /** Cuts a keepalived pair over to baton and back, under one ping per millisecond and with open HTTP connections. */
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitUpToAMinute } from '../daemon/systemd.js';
 import { type LoadBalancerPair, VIRTUAL_IPS } from './load-balancers.js';
 import type { DebianMachine } from './machine.js';
+import { countLostPings, type PingLoss } from './ping-loss.js';
 
 const ADDRESSES = Object.values(VIRTUAL_IPS);
-/** The clients end by themselves after this time, even if the test was killed. */
+/** The HTTP clients end by themselves after this time, even if the test was killed. */
 const CLIENT_LIFETIME_S = 1800;
 
 /** Sends a request every 100 ms on one connection until its input ends, and prints whether that connection broke. */
@@ -19,10 +20,7 @@ setInterval(() => socket.write('GET / HTTP/1.1\\r\\nHost: shop\\r\\n\\r\\n'), 10
 process.stdin.on('end', () => socket.once('data', () => end('alive'))).resume();
 setTimeout(() => end('silent'), ${CLIENT_LIFETIME_S}_000);`;
 
-export interface ClientResult {
-  address: string;
-  sent: number;
-  lost: number;
+export interface ClientResult extends PingLoss {
   isConnectionAlive: boolean;
 }
 
@@ -43,44 +41,22 @@ export async function bootKeepalivedPair(pair: LoadBalancerPair): Promise<[Debia
   return (await holdersOf(pair, VIRTUAL_IPS.ipv6))[0] === alpha.name ? [alpha, beta] : [beta, alpha];
 }
 
-/** Runs the clients while `during` runs. Pings that are unanswered at the very end were still in flight, and do not count. */
+/** Runs the clients while `during` runs. */
 export async function underClients(pair: LoadBalancerPair, during: () => Promise<void>): Promise<ClientResult[]> {
-  const children: ChildProcess[] = [];
-  const start = (...words: string[]): { child: ChildProcess; output: Promise<string> } => {
-    const child = spawn('ip', ['netns', 'exec', pair.site.lan.name, ...words], { stdio: ['pipe', 'pipe', 'inherit'] });
-    children.push(child);
+  const lan = pair.site.lan.name;
+  const clients = ADDRESSES.map((address) => {
+    const words = ['netns', 'exec', lan, process.execPath, '-e', HTTP_CLIENT, address];
+    const child = spawn('ip', words, { stdio: ['pipe', 'pipe', 'inherit'] });
     return { child, output: text(child.stdout) };
-  };
+  });
   try {
-    const clients = ADDRESSES.map((address) => ({
-      address,
-      ping: start('ping', '-n', '-i', '0.001', '-w', String(CLIENT_LIFETIME_S), address),
-      http: start(process.execPath, '-e', HTTP_CLIENT, address),
-    }));
     await sleep(500);
-    await during();
-    await sleep(500);
-    for (const { ping, http } of clients) {
-      ping.child.kill('SIGINT');
-      http.child.stdin!.end();
-    }
-    return await Promise.all(
-      clients.map(async ({ address, ping, http }) => {
-        const output = await ping.output;
-        const [sent = NaN, received = NaN] =
-          /(\d+) packets transmitted, (\d+) received/.exec(output)?.slice(1).map(Number) ?? [];
-        const last = Number(/icmp_seq=(\d+)/.exec(output.slice(output.lastIndexOf('icmp_seq=')))?.[1]);
-        const inFlight = (sent - last) % 65_536 === 1 ? 1 : 0;
-        return {
-          address,
-          sent,
-          lost: sent - received - inFlight,
-          isConnectionAlive: (await http.output).trim() === 'alive',
-        };
-      }),
-    );
+    const pings = await countLostPings(lan, ADDRESSES, during);
+    for (const { child } of clients) child.stdin.end();
+    const outputs = await Promise.all(clients.map(({ output }) => output));
+    return pings.map((loss, i) => ({ ...loss, isConnectionAlive: outputs[i]!.trim() === 'alive' }));
   } finally {
-    await Promise.all(children.filter((child) => child.kill('SIGKILL')).map((child) => once(child, 'exit')));
+    await Promise.all(clients.filter(({ child }) => child.kill('SIGKILL')).map(({ child }) => once(child, 'exit')));
   }
 }
 

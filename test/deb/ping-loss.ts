@@ -9,6 +9,8 @@ export interface PingLoss {
   address: string;
   sent: number;
   lost: number;
+  /** The rate that the prober achieved. */
+  perSecond: number;
 }
 
 /** Pings each address every millisecond from the namespace while `during` runs. */
@@ -19,25 +21,26 @@ export async function countLostPings(
 ): Promise<PingLoss[]> {
   const words = addresses.flatMap((address) => ['ping', address]);
   const prober = await NetworkProbeProcess.start(await compileProber(), namespace, 'client', words);
-  const counts = (): PingLoss[] =>
+  const begun = performance.now();
+  const counts = () =>
     addresses.map((address) => {
-      const { sent = 0, lost = 0 } = prober.probes(0).find((probe) => probe.address === address) ?? {};
-      return { address, sent, lost };
+      const { sent = 0, answered = 0, lost = 0 } = prober.probes(0).find((probe) => probe.address === address) ?? {};
+      return { address, sent, answered, lost };
     });
-  const settledCounts = async (): Promise<PingLoss[]> => {
-    const before = counts();
-    await waitUpToAMinute('the last pings are counted', () =>
-      counts().every(({ sent }, i) => sent > before[i]!.sent + 1.5 * COUNTED_AFTER_PINGS),
-    );
-    return counts();
-  };
   try {
-    const before = await settledCounts();
+    await waitUpToAMinute('every address answers', () => counts().every(({ answered }) => answered > 0));
     await during();
-    return (await settledCounts()).map(({ address, sent, lost }, i) => ({
+    const atEnd = counts();
+    // The margin covers the pings that were sent after the prober's last report.
+    await waitUpToAMinute('the last pings are counted', () =>
+      counts().every(({ sent }, i) => sent > atEnd[i]!.sent + 1.5 * COUNTED_AFTER_PINGS),
+    );
+    const seconds = (performance.now() - begun) / 1000;
+    return counts().map(({ address, sent, lost }) => ({
       address,
-      sent: sent - before[i]!.sent,
-      lost: lost - before[i]!.lost,
+      sent: sent - COUNTED_AFTER_PINGS,
+      lost,
+      perSecond: Math.round(sent / seconds),
     }));
   } finally {
     await prober.stop();
