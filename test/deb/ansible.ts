@@ -113,7 +113,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     const dropIn = '/etc/systemd/system/batond.service.d';
     beta.run(`mkdir ${dropIn}; printf '[Service]\\nExecStartPre=false\\nRestartSec=600\\n' > ${dropIn}/fail.conf`);
     const variables = { baton_package_file: debFile(site, DEB_VERSIONS.next), baton_health_retries: 3 };
-    await controller.playFails(/batond is not running/, [], variables);
+    await controller.playFails(/cannot connect to batond/, [], variables);
     assert.deepEqual([alpha, beta].map(version), [DEB_VERSIONS.first, DEB_VERSIONS.next]);
     beta.run(`rm -r ${dropIn}; dpkg -i ${debPathPattern(DEB_VERSIONS.first)}; systemctl restart batond`);
   },
