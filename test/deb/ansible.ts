@@ -139,7 +139,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     assert.match(site.beta.run('baton file show'), /usr\/bin\/true/);
   },
 
-  async 'a third node installs from a repository and joins the running cluster'(site) {
+  async 'a third node installs from a repository and gets the key, but cannot join under quorum: none'(site) {
     const gamma = site.addServer('gamma', 3);
     await gamma.boot();
     controller.admit(gamma, '10.77.0.3');
@@ -148,10 +148,8 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     controller.edit('inventory.yml', '  vars:', '    gamma: { ansible_host: 10.77.0.3 }\n  vars:');
     Object.assign(controller.variables, { baton_package_file: '', baton_package_version: DEB_VERSIONS.next });
     await controller.playFails(/may already have a key/, ['--limit', 'gamma']);
-    const result = await withoutLoss(site, () => controller.play());
-    assert.equal(files(gamma), files(site.alpha));
-    assert.match(gamma.run('baton status --check --json'), /"hasVote": true/);
-    assert.equal((await controller.play()).changed, 0);
-    return result;
+    await isRefused(site, /cannot change from quorum: none/);
+    assert.equal(version(gamma), DEB_VERSIONS.next);
+    assert.equal(gamma.run('cat /etc/baton/cluster.key'), site.alpha.run('cat /etc/baton/cluster.key'));
   },
 };
