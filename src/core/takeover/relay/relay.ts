@@ -26,8 +26,21 @@ export function applyInputToRelays(context: TakeoverContext, input: Input): void
     handleConnectionsCounted(context, input);
     state.floating.lookAt = now;
   }
+  if (input.kind === 'gate-lost') markConnectionsAsLost(context);
   if (input.kind === 'gate-written' && !input.outcome.ok && input.outcome.why === 'failed')
     markAsRefused(context, state.floating.gate.pending.find(({ id }) => id === input.id)?.relays ?? []);
+}
+
+/**
+ * Ends the drains whose recorded connections were flushed with the gate. The restored rules forward those connections,
+ * and the destination node resets them, so this node must not record them again (rule M5).
+ */
+function markConnectionsAsLost({ state, now }: TakeoverContext): void {
+  for (const relay of Object.values(state.relays?.outgoing ?? {})) {
+    if (relay.drainMs === undefined || !['listing', 'switching', 'draining'].includes(relay.step)) continue;
+    relay.hasLostConnections = true;
+    state.floating.lookAt = now;
+  }
 }
 
 /** Gives up the relays of a failed write, so that they cannot keep the gate from renewing the lease. */

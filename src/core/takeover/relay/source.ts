@@ -106,6 +106,7 @@ function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: Ou
   const isOrdered = placement?.giver?.relay === 'run' && compareVersions(placement.epoch, relay.epoch) === 0;
   const isReturning = isPlacedHere(context, name) && placement!.giver === undefined;
   if (!isOrdered && !isReturning) return 'the move was canceled';
+  if (relay.hasLostConnections) return 'another program removed the nftables rules for it';
   if (isOrdered && relay.peerStep === 'declined')
     return `the kernel of ${relay.peer} refused the nftables rules for it`;
   if (context.now >= relay.since + stepTimeoutMs(context, name) && isBeforeSwitch(relay))

@@ -31,6 +31,8 @@ export interface OutgoingRelay extends Relay {
   countAt: Ms | null;
   /** The reason why the last count failed. It is absent if that count succeeded. */
   countError?: string;
+  /** Set if another program has removed the nftables set in which this drain had recorded its connections. */
+  hasLostConnections?: true;
 }
 
 /** A package that this node receives from another one. */

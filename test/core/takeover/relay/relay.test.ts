@@ -161,6 +161,16 @@ describe('a drain', () => {
     expect(one.owner()).toBe('beta');
   });
 
+  test('M5: ends when the rules of the source node are flushed', async () => {
+    const one = await cluster({ web: { drain: '30s' }, lasts: 'for ever' });
+    expect((await one.do('alpha', 'package move web --to beta')).code).toBe(0);
+    await one.inflict('flush-firewall alpha');
+    await one.pass(1000);
+    expect(one.relayEvents()).toEqual(['alpha switched', 'alpha abandoned']);
+    expect((await one.web('beta')).drain).toBeUndefined();
+    expect(one.owner()).toBe('beta');
+  });
+
   test('makes apply refuse with the reason, and ends when the package is stopped', async () => {
     const one = await cluster({ web: { drain: '30s' }, lasts: 'for ever' });
     await one.do('alpha', 'package move web --to beta');
