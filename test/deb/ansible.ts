@@ -86,12 +86,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     addResource('exec: { start: [/usr/bin/true], stop: [/usr/bin/true] }');
     controller.edit(TEMPLATE, RESOURCES, `    exclusive: false\n${RESOURCES}`);
     await isRefused(site, /nothing was changed/, addResource('service: [/usr/bin/no-such-program]'));
-    const removeProgram = addResource('exec: { start: [/usr/bin/false], stop: [/usr/bin/true] }');
-    await isRefused(site, /was rolled back/, () => {
-      removeProgram();
-      // Exit code 1 disables the package, and a rollback does not enable it.
-      site.alpha.run('baton package enable web');
-    });
+    await isRefused(site, /was rolled back/, addResource('exec: { start: [/usr/bin/false], stop: [/usr/bin/true] }'));
   },
 
   async 'a different baton_key does not replace the key'(site) {

@@ -167,6 +167,11 @@ export interface AppliedRevision extends Revision, RevisionOrigin {
    * revision within that time.
    */
   trial?: { nodes: string[]; packages: string[]; confirmMs?: number };
+  /**
+   * The packages that a failing program disabled under the configuration that this revision rolls back. They are
+   * enabled again when `barred` is removed (rule F6).
+   */
+  restores?: string[];
 }
 
 export interface ClusterState {

@@ -9,10 +9,17 @@
 import type { Ms } from '../input.js';
 import { logEvent, raiseAlarm } from '../journal.js';
 import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/lease-config.js';
-import { compareVersions, type AppliedRevision, type ClusterState } from '../membership/cluster-state.js';
+import {
+  compareVersions,
+  type AppliedRevision,
+  type ClusterState,
+  type OperatorOverrides,
+} from '../membership/cluster-state.js';
 import * as membership from '../membership/member.js';
 import { hasStoredVersion, latestPossibleLeaseExpiry } from '../membership/role.js';
 import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../membership/state.js';
+import { withPackageOverride } from '../placement/eligibility.js';
+import { isDisabledByFailure } from '../placement/failed-programs.js';
 import { compareRevisions, runsRevision } from '../revision.js';
 import type { NodeContext } from '../world.js';
 import { recordCommittedRevision } from './activation.js';
@@ -103,8 +110,20 @@ function releaseAddressHold(
   if (!isOver && !areAll) return;
   const file = { ...document.file! };
   delete file.barred;
-  const next = withoutRemovedNodes(world, withoutRemovedPackages(world, { ...document, file }));
+  delete file.restores;
+  const orders = withRestoredPackagesEnabled(document);
+  const next = withoutRemovedNodes(world, withoutRemovedPackages(world, { ...document, orders, file }));
   membership.proposeClusterState(world, membershipState, now, next, 'bar-lifted', out);
+}
+
+/**
+ * Rule F6: enables the packages that a program disabled under the rejected configuration. If that happened with the
+ * rollback itself, a node that had not switched yet could run the faulty program again.
+ */
+function withRestoredPackagesEnabled(document: ClusterState): OperatorOverrides {
+  return (document.file!.restores ?? [])
+    .filter((name) => isDisabledByFailure({ document }, name))
+    .reduce((orders, name) => withPackageOverride(orders, name, { enabled: true }), document.orders);
 }
 
 /**
@@ -231,7 +250,7 @@ function rollBack(
   back: NonNullable<RevisionProbationState['back']>,
 ): void {
   const { world, state, now } = context;
-  const { before, number } = document.file!;
+  const { before, number, trial } = document.file!;
   // Prefer this node's own copy of the previous configuration, because the earlier coordinator and its copy may be
   // gone. The two copies differ at most in comments.
   const own = state.file.fallback === undefined ? undefined : loadConfigText(context, state.file.fallback, []);
@@ -242,8 +261,11 @@ function rollBack(
   const change = loadConfigText(context, id, reachablePeers(context))?.change ?? null;
   const refusal =
     change === null ? 'no online node has a copy of it' : findConfigChangeBlocker(context, document, change);
-  if (refusal === null)
-    return proposeRevision(context, document, id, change!, { by: world.self.name, cause: 'went-back', why: back.why });
+  if (refusal === null) {
+    const restores = trial!.packages.filter((name) => isDisabledByFailure({ document }, name));
+    const origin = { by: world.self.name, cause: 'went-back', why: back.why } as const;
+    return proposeRevision(context, document, id, change!, { ...origin, ...(restores.length > 0 && { restores }) });
+  }
   // Postpone the rollback while a daemon is restarting, because a restart takes only a moment.
   if (document.restarts !== undefined && now < back.survey.until + 2 * configProbationTimeoutMs(world)) return;
   raiseAlarm(

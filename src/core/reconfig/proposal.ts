@@ -75,7 +75,7 @@ export function proposeRevision(
   document: ClusterState,
   id: ConfigTextId,
   change: ConfigChangeImpact,
-  how: Pick<AppliedRevision, 'by' | 'cause' | 'why' | 'trial'>,
+  how: Pick<AppliedRevision, 'by' | 'cause' | 'why' | 'trial' | 'restores'>,
 ): void {
   const { world, state, now, out, membership: membershipState } = context;
   const revision = nextConfigRevision(document, state.known?.revision, id);

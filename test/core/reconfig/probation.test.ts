@@ -1,4 +1,4 @@
-/** Planned moves during the probation period of a new configuration. */
+/** Planned moves and failing programs during the probation period of a new configuration. */
 import { expect, test } from 'vitest';
 import { addressResource, packageConfig, createChangeFixture, THREE_NODES } from './fixture.js';
 
@@ -65,4 +65,27 @@ test('a new configuration is rolled back if a planned move never ends', async ()
   fixture.ask('alpha', 'node halt beta');
   await fixture.pass(50_000);
   await expectRevision(fixture, 'first');
+});
+
+test('F6: a rollback restarts a package that was disabled because its new program exited with code 1', async () => {
+  const plain = packageConfig(THREE_NODES, 100);
+  const fixture = await calmFixture({ web: plain }, { web: web(100) });
+  for (const node of THREE_NODES) await fixture.inflict(`program-fail ${node} web start 1`);
+  fixture.ask('alpha', 'apply more');
+  await fixture.pass(40_000);
+  await expectRevision(fixture, 'first');
+  expect((await fixture.status('alpha')).packages).toMatchObject([{ name: 'web', state: 'running' }]);
+});
+
+test('F6: a rollback does not enable a package that had failed before the change', async () => {
+  const mail = { ...web(110), enabled: false };
+  const fixture = await calmFixture({ web: packageConfig(THREE_NODES, 100), mail }, { web: web(100), mail });
+  for (const name of ['web', 'mail']) await fixture.inflict(`program-fail alpha ${name} start 1`);
+  fixture.ask('alpha', 'package enable mail');
+  await fixture.pass(20_000);
+  await fixture.heal('program-fail alpha mail start 1');
+  fixture.ask('alpha', 'apply more');
+  await fixture.pass(60_000);
+  await expectRevision(fixture, 'first');
+  expect((await fixture.status('alpha')).packages.map(({ state }) => state)).toEqual(['running', 'failed']);
 });
