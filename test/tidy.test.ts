@@ -129,6 +129,7 @@ describe('layers', () => {
         'time.ts',
         'secret.ts',
         'address-label.ts',
+        'routed.ts',
         'membership/lease-duration.ts',
         'wire/macvlan.ts',
       ],

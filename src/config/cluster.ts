@@ -26,11 +26,18 @@ export interface IpPrefix {
   prefixLength: number;
 }
 
+export interface PingTarget {
+  family: 4 | 6;
+  address: string;
+}
+
 export interface Net {
   name: string;
   heartbeat?: 'public' | 'private';
-  /** The ping targets: on-link addresses that should always answer. */
-  targets: { family: 4 | 6; address: string }[];
+  /** If set, the nodes share no layer 2 segment, and a route or a provider leads clients to the active node. */
+  routed?: true;
+  /** The ping targets of all nodes: addresses that should always answer. They are on-link unless the network is routed. */
+  targets: PingTarget[];
   failureDetection: 'inonly_or_inout' | 'inout';
   autoSwitchBack: boolean;
   upDelayMs: Ms;
@@ -58,6 +65,8 @@ export interface NodeNet {
    * NIC.
    */
   addresses: IpPrefix[];
+  /** On a routed network, the ping targets that this node has in addition to the network's. It is absent if there are none. */
+  targets?: PingTarget[];
 }
 
 export interface ClusterNode {

@@ -43,10 +43,11 @@ function omitUndefined<T extends object>(object: T): Present<T> {
 }
 
 function composeNet(name: string, net: NetOfFile): Net {
-  const { upDelay, flapWindow, announceEvery, ...rest } = net;
+  const { upDelay, flapWindow, announceEvery, routed, ...rest } = net;
   return omitUndefined({
     name,
     ...rest,
+    routed: routed || undefined,
     upDelayMs: upDelay,
     flapWindowMs: flapWindow,
     announceEveryMs: announceEvery,
@@ -58,7 +59,9 @@ function composeNode(name: string, node: ParsedClusterConfig['nodes'][string], n
   const of = node as unknown as Record<string, ParsedNodeNetSection | undefined>;
   const mine = nets.flatMap((net) => {
     const nics = of[net];
-    return nics ? [{ net, primary: nics.primary, standby: nics.standby, addresses: nics.address }] : [];
+    if (!nics) return [];
+    const { primary, standby, address, targets } = nics;
+    return [{ net, primary, standby, addresses: address, ...(targets.length > 0 && { targets }) }];
   });
   return omitUndefined({ name, nets: mine, serial, capacity });
 }

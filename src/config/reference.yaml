@@ -52,16 +52,21 @@ timing:
   #   lease. Default: `20ms`, or a tenth of the lease if that is shorter.
   renewLateMax: 20ms
 
-# nets: The networks, by name. A network is a set of interfaces, across all nodes, that can reach each other at layer 2.
-#   A network needs no settings, so `public: {}` is valid. A network cannot be named `serial` or `capacity`.
+# nets: The networks, by name. A network is a set of interfaces, across all nodes, that can reach each other at layer 2,
+#   or through routers if it is `routed`. A network needs no settings, so `public: {}` is valid. A network cannot be
+#   named `serial` or `capacity`.
 nets:
   public:
     # heartbeat: Whether the network carries heartbeats between the nodes. A `private` network always carries them. A
     #   `public` network carries only enough to verify the path, and takes over when all private paths fail. Default: no
     #   heartbeats.
     heartbeat: public
+    # routed: Whether the nodes reach each other through routers instead of sharing a layer 2 segment. On a routed
+    #   network, baton sends no poll frames, announcements or probes, and a routing daemon or a provider leads clients
+    #   to the active node. Standby interfaces, `mac` and `drain` are not available there. Default: `false`.
+    routed: false
     # targets: Ping targets: addresses in the local subnet that should always answer, such as the router. A reply proves
-    #   that an interface can both send and receive.
+    #   that an interface can both send and receive. On a routed network, they may be in any subnet.
     targets: [10.77.0.254, 'fd77::fe']
     # failureDetection: When baton marks an interface as down. With `inonly_or_inout`, an interface is down if it cannot
     #   receive or cannot send. With `inout`, it is down only if it can do neither. Default: `inonly_or_inout`.
@@ -105,6 +110,8 @@ nodes:
     # NETWORK.address: The node's own (stationary) addresses, which move only between the node's interfaces. Heartbeats
     #   are sent to these addresses. If they are listed, a node that boots with a failed primary interface can configure
     #   them on a standby. Default: baton learns the addresses from the interface.
+    # NETWORK.targets: On a routed network, the ping targets of this node, such as its gateway. The node pings them in
+    #   addition to the network's `targets`.
     public: { primary: eth0, standby: [eth1], address: [10.77.0.1/24, 'fd77::1/64'] }
     private1: { primary: hb0, address: 10.78.0.1/24 }
     # serial: A serial line (null modem cable, RS-232 or USB adapter) to the other node of a two-node cluster. It is an

@@ -154,11 +154,11 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
 
 const NET_FIELDS: SecrecyRulesByField = {
   ...publicFields('heartbeat', 'targets', 'failureDetection', 'mac', 'autoSwitchBack', 'upDelay'),
-  ...publicFields('flapMax', 'flapWindow', 'announceEvery', 'announceRate', 'probeBeforeClaim'),
+  ...publicFields('flapMax', 'flapWindow', 'announceEvery', 'announceRate', 'probeBeforeClaim', 'routed'),
 };
 
 const NODE_FIELDS: SecrecyRulesByField = {
-  [USER_CHOSEN_KEY_WILDCARD]: publicFields('primary', 'standby', 'address'),
+  [USER_CHOSEN_KEY_WILDCARD]: publicFields('primary', 'standby', 'address', 'targets'),
   serial: publicFields('device', 'baud'),
   capacity: 'public',
 };

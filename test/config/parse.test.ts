@@ -232,7 +232,7 @@ describe('errors in an invalid configuration file', () => {
     [
       'an unknown key with no similar name',
       LONE.replace('primary: eth0', 'primary: eth0, speed: 10'),
-      ['c.yaml:4:44: nodes.alpha.public.speed: unknown key "speed"; known: primary, standby, address'],
+      ['c.yaml:4:44: nodes.alpha.public.speed: unknown key "speed"; known: primary, standby, address, targets'],
     ],
     [
       'unknown net',

@@ -5,7 +5,7 @@
 import { leaseMs } from '../../core/membership/lease-duration.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
 import { checkPackageConstraints, indexPackages } from './package-constraints.js';
-import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix } from '../cluster.js';
+import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix, PingTarget } from '../cluster.js';
 import { checkHealthCheckNodes } from './check-rules.js';
 import { checkAddressLabels } from './label-rules.js';
 import { checkCopyJobs } from './copy-rules.js';
@@ -17,6 +17,8 @@ import { checkEtcdOnFloatingAddress } from './etcd-hosts.js';
 import { checkFenceAgents } from './fence-parameters.js';
 import { checkFloatingMacs } from './macs.js';
 import { checkPackagePrograms } from './program-rules.js';
+import { checkRoutedNets } from './routed-rules.js';
+import { isRoutedNet } from '../../core/routed.js';
 import { whySerialTooSlow } from './serial-line.js';
 import { createUnknownNameDescriber, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
 import { checkStorageSettings } from './storage-rules.js';
@@ -150,21 +152,35 @@ function addresses(cluster: Cluster): ConfigFinding[] {
     subnets.set(key, others);
     claim(address, path, `a virtual IP of package ${name}`, others);
   }
-  for (const net of cluster.nets) {
-    for (const [i, target] of net.targets.entries()) {
+  for (const { at, targets: listed } of pingTargetLists(cluster)) {
+    for (const [i, target] of listed.entries()) {
       const before = seen.get(target.address);
-      const path: ConfigKeyPath = ['nets', net.name, 'targets', i];
+      const path: ConfigKeyPath = [...at, i];
       if (before !== undefined)
         found.push({
           path,
           text: `${target.address} is ${before}; a ping target must be a machine outside the cluster, such as the router`,
         });
-      if (net.targets.findIndex((other) => other.address === target.address) < i) {
+      if (listed.findIndex((other) => other.address === target.address) < i) {
         found.push({ path, text: `${target.address} is listed twice; remove one entry` });
       }
     }
   }
   return found;
+}
+
+/** Returns each list of ping targets in the file, with its network and its position. */
+function pingTargetLists({ nets, nodes }: Cluster): { net: string; at: ConfigKeyPath; targets: PingTarget[] }[] {
+  return [
+    ...nets.map((net) => ({ net: net.name, at: ['nets', net.name, 'targets'], targets: net.targets })),
+    ...nodes.flatMap((node) =>
+      node.nets.map((own) => ({
+        net: own.net,
+        at: ['nodes', node.name, own.net, 'targets'],
+        targets: own.targets ?? [],
+      })),
+    ),
+  ];
 }
 
 function* addressResources(cluster: Cluster) {
@@ -179,20 +195,24 @@ function isLinkLocal(address: string): boolean {
   return /^fe[89ab][0-9a-f]:/.test(address);
 }
 
-/** Checks that each ping target is on-link, because a target behind a router proves nothing about the link. */
+/**
+ * Checks that each ping target is on-link, because a target behind a router proves nothing about the link. On a routed
+ * network, the path through the router is what a node has to test.
+ */
 function targets(cluster: Cluster): ConfigFinding[] {
   const found: ConfigFinding[] = [];
-  for (const net of cluster.nets) {
-    for (const [i, target] of net.targets.entries()) {
+  for (const { net, at, targets: listed } of pingTargetLists(cluster)) {
+    for (const [i, target] of listed.entries()) {
       if (isLinkLocal(target.address)) continue;
-      const path: ConfigKeyPath = ['nets', net.name, 'targets', i];
+      const path: ConfigKeyPath = [...at, i];
       const alone = { ...target, prefixLength: target.family === 4 ? 32 : 128 };
-      const unfit = whyNotHostAddressInSubnets(alone, prefixesOn(cluster, net.name, target.family));
+      const unfit = whyNotHostAddressInSubnets(alone, prefixesOn(cluster, net, target.family));
       if (unfit !== null)
         found.push({ path, text: `${unfit}; use the address of another machine on the network, such as the router` });
+      if (at[0] === 'nodes' || isRoutedNet(cluster, net)) continue;
       for (const { name, nets } of cluster.nodes) {
         // Skip /32 and /128 addresses, because for them only the host's routes show what is on-link.
-        const prefixes = prefixesOf(nets, net.name, target.family).filter((one) => !isHostPrefix(one));
+        const prefixes = prefixesOf(nets, net, target.family).filter((one) => !isHostPrefix(one));
         if (prefixes.length === 0 || prefixes.some((prefix) => prefixContains(prefix, target.address))) continue;
         const have = prefixes.map(showPrefix).join(', ');
         found.push({
@@ -398,6 +418,7 @@ export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
     ...checkAddressLabels(cluster),
     ...checkHealthCheckNodes(cluster),
     ...targets(cluster),
+    ...checkRoutedNets(cluster),
     ...quorum(cluster),
     ...checkQuorumNone(cluster),
     ...checkEtcdOnFloatingAddress(cluster),

@@ -7,6 +7,8 @@ import { warnEtcdOnClusterNode } from './etcd-hosts.js';
 import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
 import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
+import { warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
+import { isRoutedNet } from '../../core/routed.js';
 import { findStorageWarnings } from './storage-rules.js';
 import { checkPackageCount } from './size-limits.js';
 
@@ -33,6 +35,7 @@ function checkFailureDetectable(cluster: Cluster, net: Net): ConfigFinding[] {
         text: 'no node has an interface on this network; add one under nodes, or remove the network',
       },
     ];
+  if (net.routed) return warnNodesWithoutTargets(net, nodes);
   if (nodes.length === 1) {
     return [
       {
@@ -96,7 +99,7 @@ function heartbeats(cluster: Cluster): ConfigFinding[] {
  * Warns about pairs of nodes whose addresses cannot exchange heartbeats on the network. Each node is reported once,
  * against the first such node before it in the file.
  */
-function checkHeartbeatAddresses(cluster: Cluster, { name: net, heartbeat }: Net): ConfigFinding[] {
+function checkHeartbeatAddresses(cluster: Cluster, { name: net, heartbeat, routed }: Net): ConfigFinding[] {
   if (heartbeat === undefined) return [];
   const ends = cluster.nodes.flatMap(({ name, nets }) => {
     const addresses = nets.find((it) => it.net === net)?.addresses ?? [];
@@ -112,11 +115,12 @@ function checkHeartbeatAddresses(cluster: Cluster, { name: net, heartbeat }: Net
         const text = `${name} and ${other.name} cannot exchange heartbeats over network ${net}, because ${name} has only ${here} and ${other.name} has only ${there}; give both an address of the same family`;
         return [{ path, text }];
       }
+      if (routed) continue;
       const [own, its] = pair;
       if (subnets.get(own) === subnets.get(its)) continue;
       if (prefixContains(own, its.address) && prefixContains(its, own.address)) continue;
       const [from, to] = pair.map(({ address, prefixLength }) => `${address}/${prefixLength}`);
-      const text = `heartbeats on network ${net} are sent between ${from} (${name}) and ${to} (${other.name}), which are not in the same subnet; check the addresses and prefix lengths`;
+      const text = `heartbeats on network ${net} are sent between ${from} (${name}) and ${to} (${other.name}), which are not in the same subnet; check the addresses and prefix lengths, or set routed: true on the network if routers connect the nodes`;
       return [{ path, text }];
     }
     return [];
@@ -164,7 +168,8 @@ function floatingAddresses(cluster: Cluster): ConfigFinding[] {
       const prefixes = subnetsOn(resource.net, family);
       const path = ['packages', candidate.name, 'resources', i];
       const found: ConfigFinding[] = [];
-      if (prefixes.length > 0 && !prefixes.some((prefix) => prefixContains(prefix, address))) {
+      const isOutside = prefixes.length > 0 && !prefixes.some((prefix) => prefixContains(prefix, address));
+      if (isOutside && !isRoutedNet(cluster, resource.net)) {
         const example = `${address}/${family === 4 ? 24 : 64}`;
         const fix = `; if it belongs to a separate subnet, add the prefix length, as in ${example}`;
         const text = `the virtual IP ${address} is outside the nodes' subnets on network ${resource.net}, so clients in those subnets need a route to it`;
@@ -182,7 +187,7 @@ function floatingAddresses(cluster: Cluster): ConfigFinding[] {
 /** Warns about an announcement rate above 15 per second, at which a switch with ARP inspection disables the port. */
 function announcements(cluster: Cluster): ConfigFinding[] {
   return cluster.nets.flatMap((net): ConfigFinding[] => {
-    if (net.announceRate === undefined || net.announceRate <= 15) return [];
+    if (net.routed || net.announceRate === undefined || net.announceRate <= 15) return [];
     return [
       {
         path: ['nets', net.name, 'announceRate'],
@@ -203,6 +208,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnEtcdOnClusterNode(cluster),
     ...floatingAddresses(cluster),
     ...announcements(cluster),
+    ...warnUnusedLayer2Settings(cluster),
     ...warnMacAging(cluster),
     ...warnMacFollowWithoutStandby(cluster),
     ...findStorageWarnings(cluster),

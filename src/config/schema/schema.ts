@@ -27,6 +27,7 @@ const net = z.preprocess(
   (value) => value ?? {},
   mapping({
     heartbeat: choice('public', 'private').optional(),
+    routed: booleanValue.default(false),
     targets: oneOrMore(field.plainAddress).default([]),
     failureDetection: choice('inonly_or_inout', 'inout').default('inonly_or_inout'),
     mac: choice('follow').optional(),
@@ -45,6 +46,7 @@ const nodeNet = mapping(
     primary: field.nicName,
     standby: oneOrMore(field.nicName).default([]),
     address: oneOrMore(field.hostPrefix).default([]),
+    targets: oneOrMore(field.plainAddress).default([]),
   },
   'a mapping such as { primary: eth0, standby: [eth1], address: [10.77.0.1/24] }',
 );

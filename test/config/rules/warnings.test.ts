@@ -21,14 +21,14 @@ describe('heartbeat paths between each pair of nodes', () => {
       'two nodes are in different subnets',
       [['10.78.0.2/24', '10.87.0.2/24']],
       [
-        'nodes.beta.private1.address: heartbeats on network private1 are sent between 10.87.0.2/24 (beta) and 10.78.0.1/24 (alpha), which are not in the same subnet; check the addresses and prefix lengths',
+        'nodes.beta.private1.address: heartbeats on network private1 are sent between 10.87.0.2/24 (beta) and 10.78.0.1/24 (alpha), which are not in the same subnet; check the addresses and prefix lengths, or set routed: true on the network if routers connect the nodes',
       ],
     ],
     [
       'only one node has the other on-link',
       [['10.78.0.2/24', '10.78.1.2/16']],
       [
-        'nodes.beta.private1.address: heartbeats on network private1 are sent between 10.78.1.2/16 (beta) and 10.78.0.1/24 (alpha), which are not in the same subnet; check the addresses and prefix lengths',
+        'nodes.beta.private1.address: heartbeats on network private1 are sent between 10.78.1.2/16 (beta) and 10.78.0.1/24 (alpha), which are not in the same subnet; check the addresses and prefix lengths, or set routed: true on the network if routers connect the nodes',
       ],
     ],
     [
