@@ -29,6 +29,8 @@ export interface GateConfig {
    * answer for one address.
    */
   nics: readonly string[];
+  /** The TCP ports that accept a load balancer's health probes only under a lease. */
+  probePorts?: readonly number[];
   /**
    * The longest delay between checking the lease and writing it to nftables. An expiring token makes the kernel reject
    * a later write (rule G2).

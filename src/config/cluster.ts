@@ -237,6 +237,8 @@ export interface Package {
   onDrain?: CommandLine;
   /** If false, the package's TCP connections are not reset after it has moved. If absent, they are. */
   resetConnections?: false;
+  /** The TCP port that answers a load balancer's health probes on the active node. */
+  probePort?: number;
   /** The commands that run when the package changes its state on a node. It is absent if there are none. */
   hooks?: Hook[];
   /** The jobs that copy the package's files to its other nodes. It is absent if there are none. */

@@ -460,6 +460,10 @@ packages:
     #   clients reconnect at once instead of waiting for a timeout. baton 0.2.0 does not accept this key.
     #   Default: `true`.
     resetConnections: true
+    # probePort: A TCP port, from 1024 to 65535, that answers the health probes of a cloud load balancer. The port is
+    #   open only on the active node, and only while that node has a lease. See
+    #   docs/configuring/load-balancer-probes.md. baton 0.2.0 does not accept this key. Default: no probe port.
+    probePort: 62000
     resources:
       - { address: 10.77.0.102/24, net: public }
 

@@ -320,6 +320,7 @@ export type DaemonAlarm =
   | 'log'
   | 'recording'
   | 'port-taken'
+  | 'probe-port'
   | 'group'
   | 'keeper'
   | 'file-not-written'

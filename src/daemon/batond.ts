@@ -240,6 +240,8 @@ class Daemon {
       if (addresses.length > 0) this.#alarms.raise('port-taken', text);
       else this.#alarms.clear('port-taken');
     };
+    engine.onProbePortProblem = (text) =>
+      text === null ? this.#alarms.clear('probe-port') : this.#alarms.raise('probe-port', text);
   }
 
   /**

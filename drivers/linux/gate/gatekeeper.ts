@@ -45,8 +45,8 @@ export const GATE_THREAD_NAME = 'baton-gate';
  * leaving the addresses unguarded.
  */
 const OWNED = NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST;
-const FILE_LISTS = ['floating', 'nic'] as const;
-const LIST_LABELS = { floating: 'virtual IPs', nic: 'interfaces' } as const;
+const FILE_LISTS = ['floating', 'nic', 'probe'] as const;
+const LIST_LABELS = { floating: 'virtual IPs', nic: 'interfaces', probe: 'probe ports' } as const;
 /**
  * The errors with which a kernel before 6.9 rejects the table ownership flags. ENOTSUP is libuv's name for EOPNOTSUPP,
  * which has the same number.
@@ -110,9 +110,10 @@ export class GateTableWriter {
   refusals = 0;
 
   /** Opens the netlink socket without changing anything, and throws if that fails. */
-  constructor({ addresses, nics, renewLateMaxMs, ungated = [] }: GateConfig, options: GatekeeperOptions = {}) {
+  constructor(config: GateConfig, options: GatekeeperOptions = {}) {
+    const { addresses, renewLateMaxMs, ungated = [] } = config;
     this.#ungated = ungated.filter((address) => addresses.includes(address));
-    this.#configuredLists = { floating: this.#gatedAmong(addresses), nic: [...new Set(nics)] };
+    this.#configuredLists = this.#listsOf(config);
     this.#lists = this.#configuredLists;
     this.#renewLateMaxMs = renewLateMaxMs;
     this.#renewal = new LeaseRenewalBatches();
@@ -165,22 +166,27 @@ export class GateTableWriter {
    * Applies a new configuration. Its addresses and NICs are added now, and obsolete ones are removed with the next
    * write. Throws `NetlinkError`.
    */
-  async applyConfig({ addresses, nics, renewLateMaxMs }: GateConfig): Promise<void> {
+  async applyConfig(config: GateConfig): Promise<void> {
+    const { addresses, renewLateMaxMs } = config;
     const before = this.#lists;
     const both = (list: keyof GateConfigLists): string[] => [
       ...new Set([...before[list], ...this.#configuredLists[list]]),
     ];
     this.#ungated = this.#ungated.filter((address) => addresses.includes(address));
-    this.#configuredLists = { floating: this.#gatedAmong(addresses), nic: [...new Set(nics)] };
-    this.#lists = { floating: both('floating'), nic: both('nic') };
+    this.#configuredLists = this.#listsOf(config);
+    this.#lists = { floating: both('floating'), nic: both('nic'), probe: both('probe') };
     this.#renewLateMaxMs = renewLateMaxMs;
     const grown = FILE_LISTS.filter((list) => this.#lists[list].length > before[list].length);
     if (this.#tablesExist && grown.length > 0)
       await this.#commit(grown.flatMap((list) => addToGateList(list, this.#lists[list].slice(before[list].length))));
   }
 
-  #gatedAmong(addresses: readonly string[]): string[] {
-    return [...new Set(addresses)].filter((address) => !this.#ungated.includes(address));
+  #listsOf({ addresses, nics, probePorts = [] }: GateConfig): GateConfigLists {
+    return {
+      floating: [...new Set(addresses)].filter((address) => !this.#ungated.includes(address)),
+      nic: [...new Set(nics)],
+      probe: [...new Set(probePorts)].map(String),
+    };
   }
 
   /** Extends the rules to the ungated addresses other than `still`. Throws `NetlinkError`. */
@@ -189,9 +195,9 @@ export class GateTableWriter {
     if (added.length === 0) return;
     await this.#commit(addToGateList('floating', added));
     this.#ungated = this.#ungated.filter((address) => still.includes(address));
-    const extend = ({ floating, nic }: GateConfigLists): GateConfigLists => ({
-      floating: [...new Set([...floating, ...added])],
-      nic,
+    const extend = (lists: GateConfigLists): GateConfigLists => ({
+      ...lists,
+      floating: [...new Set([...lists.floating, ...added])],
     });
     [this.#configuredLists, this.#lists] = [extend(this.#configuredLists), extend(this.#lists)];
   }
@@ -226,7 +232,7 @@ export class GateTableWriter {
     return { is: 'adopted', held, leftMs };
   }
 
-  /** Returns which of the two lists (floating addresses and NICs) differ from the contents of the kernel's sets. */
+  /** Returns which of the configured lists differ from the contents of the kernel's sets. */
   async #mismatchedLists(): Promise<(keyof GateConfigLists)[]> {
     const others: (keyof GateConfigLists)[] = [];
     for (const list of FILE_LISTS)
@@ -244,7 +250,7 @@ export class GateTableWriter {
     const all = (list: keyof GateConfigLists): string[] => [
       ...new Set([...this.#configuredLists[list], ...inKernel[list]]),
     ];
-    return { floating: all('floating'), nic: all('nic') };
+    return { floating: all('floating'), nic: all('nic'), probe: all('probe') };
   }
 
   async #dropLeftovers(): Promise<void> {

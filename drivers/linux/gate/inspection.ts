@@ -138,7 +138,7 @@ export async function gateListMatchesKernelSets(
 }
 
 /**
- * Reads the floating addresses and NICs from the kernel's sets, regardless of the rules. A missing set counts as empty.
+ * Reads the configured lists from the kernel's sets, regardless of the rules. A missing set counts as empty.
  * Throws `NetlinkError`.
  */
 export async function readGateLists(session: Dumping): Promise<GateConfigLists> {
@@ -150,6 +150,7 @@ export async function readGateLists(session: Dumping): Promise<GateConfigLists> 
   return {
     floating: (await elementsIn('floating4', 'floating6')).flatMap(({ key }) => ipBytesToText(key) ?? []),
     nic: (await elementsIn('nic')).map(({ key }) => nicNameFromSetKey(key)),
+    probe: (await elementsIn('probe')).map(({ key }) => String(key.readUInt16BE())),
   };
 }
 

@@ -29,6 +29,7 @@ export const field = {
   destination4: payload(NFT_PAYLOAD_BASE.network, 16, 4),
   source6: payload(NFT_PAYLOAD_BASE.network, 8, 16),
   destination6: payload(NFT_PAYLOAD_BASE.network, 24, 16),
+  sourcePort: payload(NFT_PAYLOAD_BASE.transport, 0, 2),
   icmpType: payload(NFT_PAYLOAD_BASE.transport, 0, 1),
   target: payload(NFT_PAYLOAD_BASE.transport, 8, 16),
 };

@@ -20,6 +20,9 @@
  * announce it. Such addresses are in the `real` sets as long as they are on none of the networks' NICs
  * (`real-server.ts`). Their packets pass, but ARP and neighbor advertisements do not.
  *
+ * The kernel completes TCP handshakes on the probe ports of a hung daemon, which a load balancer would take for health.
+ * Without a lease, the output hook therefore drops SYN-ACK segments from the ports in `probe`.
+ *
  * During a relayed move, some IP packets pass although their address is not in `held` (`relay-exemptions.ts`).
  *
  * Conntrack could provide the same information, but a conntrack rule would enable it for every packet on a host that
@@ -65,8 +68,11 @@ import {
   ofIcmp6,
   ofIp,
   ofIp6,
+  ofTcp,
   plain,
   setOfFlows,
+  TCP_FLAG,
+  tcpFlags,
   timed,
   TYPE,
 } from './rule-parts.js';
@@ -132,6 +138,13 @@ const unlessReal = (address: NftPayloadField, keys: 4 | 6): NftExpression[] => [
  */
 const ofAdvertisement = [...ofIp6, field.icmpType, equal(ICMP6_TYPE.advertisement)];
 const byMacvlan = [meta(NFT_META_KEY.outNic), equal(Buffer.from(MACVLAN_PREFIX).toString('hex'))];
+const acceptsProbe = [
+  ...ofTcp,
+  field.sourcePort,
+  isIn('probe'),
+  ...tcpFlags(TCP_FLAG.synAndAck),
+  equal(TCP_FLAG.synAndAck),
+];
 const toNets = [meta(NFT_META_KEY.outNic), isIn('nic')];
 const remember = (set: string): NftExpression => ({ do: 'remember', set, forMs: PASSING_MS });
 const toThisHost: NftExpression[] = [{ do: 'type-of-destination' }, equal(RTN_LOCAL)];
@@ -167,6 +180,7 @@ export const INET_GATE_TABLE: GateTable = {
     ...setsOfPassing,
     ...EXEMPTION_SETS,
     setOfNics,
+    plain('probe', TYPE.port, 2),
     timed('token', TYPE.mac, GATE_TOKEN_KEY_BYTES),
   ],
   chains: [
@@ -210,6 +224,7 @@ export const INET_GATE_TABLE: GateTable = {
         ...dropUnlessLeased(ofIp6, field.source6, 6, unlessReal(field.source6, 6), jumpToExemptions('out')),
         ...dropUnlessLeased(ofAdvertisement, field.target, '6raw', ofIcmp6),
         [...byMacvlan, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...drop],
+        [...acceptsProbe, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...drop],
       ],
     },
     {
@@ -240,8 +255,11 @@ export const INET_GATE_TABLE: GateTable = {
 
 export const GATE_TABLES = [ARP_GATE_TABLE, INET_GATE_TABLE] as const;
 
-/** The gate's lists from the configuration file: all floating addresses, and this node's NICs on which they may be used. */
-export type GateConfigLists = Record<'floating' | 'nic', readonly string[]>;
+/**
+ * The gate's lists from the configuration file: all floating addresses, this node's NICs on which they may be used, and
+ * the probe ports as decimal numbers.
+ */
+export type GateConfigLists = Record<'floating' | 'nic' | 'probe', readonly string[]>;
 /**
  * The name of one of the address or NIC lists that the rules look up. Each list is stored in one or more nftables sets,
  * which are written together.
@@ -257,6 +275,7 @@ export function nftSetsForGateList(
   names: readonly string[],
 ): { table: NftTable; set: string; keys: Buffer[] }[] {
   if (list === 'nic') return [{ table: INET_GATE_TABLE, set: list, keys: names.map(nicKey) }];
+  if (list === 'probe') return [{ table: INET_GATE_TABLE, set: list, keys: names.map(portKey) }];
   const all = names.flatMap((address) => ipTextToBytes(address) ?? []);
   const [ip, ip6] = [4, 16].map((bytes) => all.filter(({ length }) => length === bytes)) as [Buffer[], Buffer[]];
   const ofPackets = [
@@ -274,6 +293,12 @@ export function nftSetsForGateList(
 function nicKey(name: string): Buffer {
   const key = Buffer.alloc(NIC_NAME_BYTES);
   key.write(name);
+  return key;
+}
+
+function portKey(port: string): Buffer {
+  const key = Buffer.alloc(2);
+  key.writeUInt16BE(Number(port));
   return key;
 }
 
@@ -298,7 +323,7 @@ export const flushGateList = (list: GateListName): NftMessage[] =>
  * Returns the messages that create both nftables tables, with all floating addresses blocked. The tables must not exist
  * yet.
  */
-export function createGateTables({ floating, nic }: GateConfigLists, tableFlags: number): NftMessage[] {
+export function createGateTables({ floating, nic, probe }: GateConfigLists, tableFlags: number): NftMessage[] {
   return [
     ...GATE_TABLES.flatMap((table) => [
       newTable(table, tableFlags),
@@ -306,6 +331,7 @@ export function createGateTables({ floating, nic }: GateConfigLists, tableFlags:
     ]),
     ...addToGateList('floating', floating),
     ...addToGateList('nic', nic),
+    ...addToGateList('probe', probe),
     ...GATE_TABLES.flatMap((table) => [...table.chains.map((chain) => newChain(table, chain)), ...ruleMessages(table)]),
   ];
 }

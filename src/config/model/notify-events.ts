@@ -71,7 +71,7 @@ export const NOTIFY_TOPICS = {
     info: ['file-applied'],
   },
   daemon: {
-    critical: ['port-taken'],
+    critical: ['port-taken', 'probe-port'],
     warning: ['state-directory', 'log', 'recording', 'group', 'keeper', 'companion', 'console', 'notify'],
     info: [],
   },

@@ -10,6 +10,7 @@ import { checkHealthCheckNodes } from './check-rules.js';
 import { checkAddressLabels } from './label-rules.js';
 import { checkCopyJobs } from './copy-rules.js';
 import { checkDrainSettings } from './drain-rules.js';
+import { checkProbePorts } from './probe-port-rules.js';
 import { checkHooks } from './hook-rules.js';
 import { checkNodePriorities } from './priority-rules.js';
 import { formatConfigDuration } from '../values/duration.js';
@@ -428,6 +429,7 @@ export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
     ...checkStorageSettings(cluster),
     ...checkCopyJobs(cluster),
     ...checkDrainSettings(cluster),
+    ...checkProbePorts(cluster),
     ...checkHooks(cluster),
     ...checkNodePriorities(cluster),
     ...serialLines(cluster),

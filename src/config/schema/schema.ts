@@ -199,6 +199,8 @@ const pack = mapping({
   drain: drainTime.optional(),
   onDrain: field.program.optional(),
   resetConnections: booleanValue.default(true),
+  // batond does not have the capability to bind a port below 1024.
+  probePort: integerInRange(1024, 65_535).optional(),
   checks: z.array(check, 'a list of checks such as [{ tcp: 80 }]').default([]),
   hooks: z.array(hookSchema, 'a list such as [{ on: active, command: /usr/local/bin/promote }]').default([]),
   copy: z.array(copyJobSchema, 'a list such as [{ path: /srv/www }]').default([]),

@@ -57,11 +57,12 @@ export function startDriverThreads(
   return threads;
 }
 
-function gateConfig(cluster: Cluster, self: ClusterNode): GateConfig {
+function gateConfig(cluster: Cluster, self: ClusterNode): Required<Omit<GateConfig, 'ungated'>> {
   const { renewLateMaxMs } = cluster.timing;
   return {
     addresses: floatingAddressStrings(cluster),
     nics: floatingInterfaceNames({ cluster, self }),
+    probePorts: cluster.packages.flatMap(({ probePort }) => probePort ?? []),
     renewLateMaxMs,
   };
 }
@@ -101,6 +102,7 @@ export function applyConfigToThreads(
     ...old,
     addresses: [...old.addresses, ...data.addresses],
     nics: [...old.nics, ...data.nics],
+    probePorts: [...old.probePorts, ...data.probePorts],
   });
   gate.settle(finish);
 }

@@ -27,6 +27,7 @@ export class EngineHandle {
   onFile: (action: ConfigFileAction) => void = () => {};
   onListeners: (name: string, news: PlannedMoveNotice) => void = () => {};
   onPortTaken: (addresses: string[]) => void = () => {};
+  onProbePortProblem: (text: string | null) => void = () => {};
   readonly #worker: Worker;
   readonly #settings: EngineSettings;
   readonly #waiting = new Map<number, (message: MessageFromEngine) => void>();
@@ -108,6 +109,9 @@ export class EngineHandle {
         break;
       case 'port-taken':
         this.onPortTaken(message.addresses);
+        break;
+      case 'probe-port':
+        this.onProbePortProblem(message.problem);
         break;
       case 'note':
         log.warn(message.text);

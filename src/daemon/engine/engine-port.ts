@@ -79,6 +79,8 @@ export type MessageFromEngine =
    * again.
    */
   | { say: 'port-taken'; addresses: string[] }
+  /** Describes the probe ports that cannot be opened. `problem` is null when there are none left. */
+  | { say: 'probe-port'; problem: string | null }
   /** Delivers a one-time message for the daemon's log. */
   | { say: 'note'; text: string }
   | { say: 'exit'; code: number };

@@ -31,6 +31,7 @@ import { batchIntervalMs } from '../../core/batching.js';
 import { ConnectionResets } from '../connections/connection-resets.js';
 import { isListDatagram } from '../connections/list-datagram.js';
 import { HookObserver } from '../hooks/hook-observer.js';
+import { ProbePorts } from '../probe/probe-ports.js';
 
 class Engine {
   readonly #settings: EngineSettings;
@@ -43,6 +44,8 @@ class Engine {
   readonly #resets: ConnectionResets | null;
   /** Reports the state changes that run hooks. It is null in shadow mode. */
   readonly #hooks: HookObserver | null;
+  /** Answers the health probes of load balancers. It is null in shadow mode. */
+  readonly #probes: ProbePorts | null;
   #journal: JournalEntry[] = [];
   #agentExited: (input: AgentChannelInput) => void = () => undefined;
   #arbiterAnswered: (input: ArbiterInput) => void = () => undefined;
@@ -94,6 +97,9 @@ class Engine {
     this.#hooks = settings.shadow
       ? null
       : new HookObserver(this.#node, settings.hookStates, (transition) => say({ say: 'hook', transition }));
+    this.#probes = settings.shadow
+      ? null
+      : new ProbePorts(this.#node, (problem) => say({ say: 'probe-port', problem }));
     this.#resets = settings.shadow
       ? null
       : new ConnectionResets(this.#node, {
@@ -210,6 +216,7 @@ class Engine {
     const answers: ReplyToSuppressedAction[] = [];
     const allowed = this.#settings.shadow ? suppressActionsInShadowMode(now, actions, answers) : actions;
     this.#driver.perform(allowed);
+    this.#probes?.observeStep(now);
     if (this.#recording) {
       const journal = actions.flatMap((action) => (action.kind === 'journal' ? [action.entry] : []));
       this.#sendToMain({
@@ -254,6 +261,7 @@ class Engine {
 
   async #exit(code: number): Promise<void> {
     this.#driver.stopInputs();
+    this.#probes?.close();
     await this.#resets?.finish();
     await this.#driver.close();
     this.#hooks?.finish();

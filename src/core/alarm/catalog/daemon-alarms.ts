@@ -11,6 +11,13 @@ export const DAEMON_ALARMS = {
     page: 'docs/operating/troubleshooting.md',
     explains: ['node', 'quorum'],
   },
+  'probe-port': {
+    title: 'Probe port unavailable',
+    meaning: 'batond cannot open the `probePort` of a package that runs on this node. It retries once a second.',
+    effect: 'The load balancer may regard this node as unhealthy, and then sends it no clients.',
+    action: 'Find the program with `ss -tapn` and stop it, or set a different `probePort`.',
+    page: 'docs/configuring/load-balancer-probes.md',
+  },
   keeper: {
     title: 'Keeper process unavailable',
     meaning: 'batond cannot start or reach the keeper, which is the process that supervises the programs of packages.',

@@ -120,7 +120,7 @@ describe('nftables transactions', () => {
 
   it('a transaction is enclosed in batch begin and end messages, and only its last message requests an acknowledgment', () => {
     const { bytes: batch, starts } = encodeNftBatch(
-      createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'] }, 0),
+      createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'], probe: ['62000'] }, 0),
     );
     const messages = decodeMessages(batch);
     expect(messages).toHaveLength(starts.length + 2);
@@ -140,7 +140,9 @@ describe('nftables transactions', () => {
     expect(ofMacvlans?.filter(({ do: what }) => what === 'lookup')).toEqual([
       { do: 'lookup', set: 'lease', not: true },
     ]);
-    const rules = dropping.filter((rule) => !isOfMacvlans(rule));
+    const isOfProbes = (rule: readonly NftExpression[]): boolean =>
+      rule.some((each) => each.do === 'lookup' && each.set === 'probe');
+    const rules = dropping.filter((rule) => !isOfMacvlans(rule) && !isOfProbes(rule));
     const lookups = rules.map((rule) => rule.flatMap((each) => (each.do === 'lookup' ? [[each.set, each.not]] : [])));
     for (const [i, rule] of rules.entries()) {
       const keys = /^floating(4|6|6raw)$/.exec(String(lookups[i]![0]![0]))?.[1];
@@ -269,7 +271,9 @@ describe('decoding of nftables dumps', () => {
   });
 
   it('the nftables decoders do not throw on corrupted gate messages', () => {
-    const whole = encodeNftBatch(createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'] }, 6)).bytes;
+    const whole = encodeNftBatch(
+      createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'], probe: ['62000'] }, 6),
+    ).bytes;
     const drafts = [deleteElements(INET_GATE_TABLE, 'token', [Buffer.alloc(6)])];
     expect(decodeMessages(encodeNftBatch(drafts).bytes)).toHaveLength(3);
     fc.assert(
