@@ -35,3 +35,10 @@ const REVISIONS_PER_TERM = 4096;
 export function metricOfEpoch({ term, revision }: { term: number; revision: number }): number {
   return FIRST_METRIC - ((term * REVISIONS_PER_TERM + revision) % FIRST_METRIC);
 }
+
+/** The protocol number (rtm_protocol) of the host routes that baton adds for the virtual IPs of routed networks. */
+export const HOST_ROUTE_PROTOCOL = 185;
+
+export function isHostRouteOfVirtualIp(route: { family: 4 | 6; destination: string; protocol: number }): boolean {
+  return route.protocol === HOST_ROUTE_PROTOCOL && route.destination.endsWith(route.family === 4 ? '/32' : '/128');
+}

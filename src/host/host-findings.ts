@@ -1,4 +1,5 @@
 /** Pure functions that compare the configuration with one host, and find the NICs that cannot do what it requires. */
+import { isRoutedNet } from '../core/routed.js';
 import { isMacvlanName } from '../core/wire/macvlan.js';
 import type { Cluster, ClusterNode, NodeNet } from '../config/cluster.js';
 import { closestMatch } from '../config/problem.js';
@@ -210,17 +211,20 @@ function checkAddressesOnOtherNics(net: NodeNet, host: readonly HostNic[]): NicF
 /**
  * Finds floating addresses on NICs that baton does not manage, where its nftables rules block them unless this node is
  * active. Interfaces that do not announce addresses, such as `lo`, are exempt: a load balancer's real server has the
- * address there, and the rules let it answer (docs/configuring/gate.md).
+ * address there, and the rules let it answer (docs/configuring/gate.md). A routed network has no such exemption.
  */
 function checkFloatingOnOtherNics(cluster: Cluster, mine: readonly string[], host: readonly HostNic[]): NicFinding[] {
   if (!usesGate(cluster)) return [];
-  const unexpected = host.filter(({ nic, silent }) => !silent && !mine.includes(nic) && !isMacvlanName(nic));
+  const unexpected = host.filter(({ nic }) => !mine.includes(nic) && !isMacvlanName(nic));
   return floatingAddresses(cluster).flatMap(({ package: name, net, prefix: { address } }) =>
     unexpected
+      .filter(({ silent }) => !silent || isRoutedNet(cluster, net))
       .filter(({ addresses }) => addresses.some((it) => it.address === address))
       .map(({ nic }): NicFinding => {
         const text = `the virtual IP ${address} of package ${name} was added to ${nic} outside baton, and baton's nftables rules drop its traffic whenever this node is not the active node`;
-        const fix = `on a real server behind a load balancer, put the address on lo; if keepalived is serving it, run "baton cutover"; otherwise remove it from the configuration of ${nic}`;
+        const fix = isRoutedNet(cluster, net)
+          ? `remove it from the configuration of ${nic}, or a routing daemon may advertise it from a standby node`
+          : `on a real server behind a load balancer, put the address on lo; if keepalived is serving it, run "baton cutover"; otherwise remove it from the configuration of ${nic}`;
         return { nic, net, what: 'floating-elsewhere', severity: 'warning', text, fix };
       }),
   );
@@ -229,7 +233,7 @@ function checkFloatingOnOtherNics(cluster: Cluster, mine: readonly string[], hos
 /** Finds ping targets that are this host's own addresses, and therefore prove nothing about the network. */
 function checkOwnPingTargets(net: NodeNet, cluster: Cluster, host: readonly HostNic[]): NicFinding[] {
   const targets = cluster.nets.find(({ name }) => name === net.net)?.targets ?? [];
-  return targets.flatMap(({ address }) =>
+  return [...(net.targets ?? []), ...targets].flatMap(({ address }) =>
     host
       .filter(({ addresses }) => addresses.some((it) => it.address === address))
       .map(({ nic }): NicFinding => {

@@ -1,4 +1,5 @@
 /** Turns the host facts that `baton doctor` collected into diagnoses, each with an exact fix. The functions are pure. */
+import { isRoutedNet } from '../../core/routed.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
@@ -254,7 +255,7 @@ function fabric({ daemon, cluster }: HostFacts): Diagnosis[] {
       (sum, node) => sum + node.nets.filter((it) => it.net === name).reduce((n, it) => n + 1 + it.standby.length, 0),
       0,
     );
-    if (others < 2 || mine.length === 0) continue;
+    if (others < 2 || mine.length === 0 || isRoutedNet(cluster, name)) continue;
     // If all other nodes are offline, it is normal for a network's only NIC to receive nothing. Each offline node gets
     // its own diagnosis.
     const isAlone = status.peers.length > 0 && status.peers.every(({ health }) => health !== 'alive');

@@ -2,6 +2,7 @@
  * Plans and runs the ping tests of `baton test`, which sends small and large echo requests to the ping targets and the
  * other nodes on every network.
  */
+import { pingTargetsOf } from '../../core/routed.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { HostNic } from '../../host/host.js';
@@ -80,7 +81,7 @@ export function planPingTests(
         `--size ${size} exceeds the MTU of ${carrier} (network ${net}), which is ${mtu} bytes`,
         EXIT.usage,
       );
-    const targets = cluster.nets.find(({ name }) => name === net)?.targets ?? [];
+    const targets = pingTargetsOf(cluster, self.name, net);
     const peers = cluster.nodes
       .filter(({ name }) => name !== self.name)
       .flatMap((other) => other.nets.filter((it) => it.net === net).flatMap(({ addresses }) => addresses));

@@ -90,7 +90,8 @@ function migrateNics(context: HealthContext, fresh: HealthState, before: Cluster
 }
 
 function migrateNic({ world, state }: HealthContext, known: NicState, { role, net }: NicState): NicState {
-  const targets = world.cluster.nets.flatMap((one) => one.targets.map(({ address }) => address));
+  const lists = [...world.cluster.nets, ...world.self.nets];
+  const targets = lists.flatMap((one) => (one.targets ?? []).map(({ address }) => address));
   retainEntries(known.targets, (address) => targets.includes(address));
   for (const byNic of [known.hears, known.expects, known.long?.of ?? {}])
     retainEntries<unknown>(byNic, (key) => state.netOf[key] === net);

@@ -3,8 +3,9 @@
  * configured networks belong to the same bridged network if any node has one standby NIC for both. NIC monitoring works
  * per bridged network, while addresses, heartbeat paths and packages refer to configured networks.
  */
-import type { Cluster, ClusterNode, Net } from '../../config/cluster.js';
+import type { Cluster, ClusterNode, Net, PingTarget } from '../../config/cluster.js';
 import type { NodeContext } from '../world.js';
+import { pingTargetsOf } from '../routed.js';
 import { memoizeByObject } from '../computed-once.js';
 
 interface BridgedNets {
@@ -64,6 +65,19 @@ export function bridgedNetName(world: Pick<NodeContext, 'cluster'>, net: string)
 /** Returns the settings of the bridged network with that name. */
 export function bridgedNetConfig(world: Pick<NodeContext, 'cluster'>, name: string): Net {
   return computeBridgedNets(world.cluster).nets.get(name)!;
+}
+
+/** Returns the ping targets of a node on a bridged network. Only on a routed network do they differ between nodes. */
+export function targetsOnBridgedNet(world: Pick<NodeContext, 'cluster'>, node: string, name: string): PingTarget[] {
+  const net = bridgedNetConfig(world, name);
+  return net.routed ? pingTargetsOf(world.cluster, node, name) : net.targets;
+}
+
+/** Returns whether any network has ping targets, or this node has its own. */
+export function hasPingTargets({ cluster, self }: NodeContext): boolean {
+  return (
+    cluster.nets.some(({ targets }) => targets.length > 0) || self.nets.some(({ targets }) => targets !== undefined)
+  );
 }
 
 /**

@@ -10,6 +10,7 @@
  * The first defends its addresses (RFC 5227 section 2.4), because the peers' heartbeats would otherwise go to the
  * clone's MAC.
  */
+import { isRoutedNet } from '../routed.js';
 import { gratuitousArpRequest } from '../wire/arp.js';
 import { ipFamily } from '../wire/ip.js';
 import { unsolicitedAdvertisement } from '../wire/ndp.js';
@@ -128,7 +129,8 @@ export function updateClonedNodeAlarms(context: HealthContext): void {
  */
 function defend({ world, state, out }: HealthContext): void {
   const announced = new Set<string>();
-  for (const { kind, nic, from, usable } of Object.values(state.paths)) {
+  for (const { kind, net, nic, from, usable } of Object.values(state.paths)) {
+    if (isRoutedNet(world.cluster, net)) continue;
     const mac = world.host[nic]?.mac;
     if (kind === 'serial' || !usable || mac === undefined || announced.has(from)) continue;
     announced.add(from);

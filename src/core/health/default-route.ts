@@ -6,7 +6,7 @@
  */
 import type { Ms, NicObservation, Route } from '../input.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
-import { bridgedNetConfig } from './bridged.js';
+import { targetsOnBridgedNet } from './bridged.js';
 import { memoizeByObject } from '../computed-once.js';
 import { isTargetAnswering } from './target.js';
 import type { HealthContext, HealthContextWithoutActions } from './state.js';
@@ -73,7 +73,8 @@ function nameOf(key: string): string {
 /** Returns whether the route's gateway is a ping target that answers none of the local NICs with carrier. */
 function isGatewaySilent({ world, state }: HealthContextWithoutActions, { nic, gateway }: DefaultRoute): boolean {
   const net = state.nics[nic] && state.nets[state.nics[nic].net];
-  if (!net || !bridgedNetConfig(world, net.name).targets.some(({ address }) => address === gateway)) return false;
+  if (!net || !targetsOnBridgedNet(world, world.self.name, net.name).some(({ address }) => address === gateway))
+    return false;
   const withCarrier = net.nics.flatMap((name) => (state.nics[name]!.link === 'up' ? state.nics[name]! : []));
   const asked = withCarrier.flatMap(({ targets }) => targets[gateway ?? ''] ?? []);
   return withCarrier.length > 0 && !asked.some((target) => isTargetAnswering(world, target));

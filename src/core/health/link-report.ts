@@ -26,7 +26,7 @@ import {
   type ConnectivityReportRow,
 } from '../wire/link-report.js';
 import type { Ms } from '../input.js';
-import { bridgedNetName } from './bridged.js';
+import { bridgedNetConfig, bridgedNetName, hasPingTargets } from './bridged.js';
 import { buildCheckReports } from './check.js';
 import { storePeerConnectivityRows, buildConnectivityRows } from './connectivity.js';
 import { configuredNicNames } from './nic-index.js';
@@ -44,10 +44,11 @@ const TARGET_STATES: readonly PingTargetState[] = ['not-asked', 'answers', 'sile
 export function buildLinkReports(context: HealthContextWithoutActions, sequence: number): HeartbeatPart[] {
   const { world, state } = context;
   const parts = [nicReport(context, sequence)];
-  if (world.cluster.nets.some(({ targets }) => targets.length > 0)) parts.push(targetReport(context, sequence));
+  if (hasPingTargets(world)) parts.push(targetReport(context, sequence));
   if (!usesBatching(world.cluster)) parts.push(...buildCheckReports(context));
   const inFull: NetState[] = [];
-  for (const name in state.nets) if (state.nets[name]!.polling === 'full') inFull.push(state.nets[name]!);
+  for (const name in state.nets)
+    if (state.nets[name]!.polling === 'full' && !bridgedNetConfig(world, name).routed) inFull.push(state.nets[name]!);
   // Report every network on which a fault is being investigated (full polling), as far as space allows, so that
   // networks that fail together are evaluated at the same time.
   for (let i = 0; i < inFull.length; i++) {

@@ -6,11 +6,12 @@ import type { Cause } from '../cause.js';
 import type { Net } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { DownReason, NicUpCaveat } from '../status.js';
-import { bridgedNetConfig } from './bridged.js';
+import { bridgedNetConfig, targetsOnBridgedNet } from './bridged.js';
 import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
 import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from './connectivity.js';
 import { caveatForFailedMtuProbes } from './mtu-probe.js';
 import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
+import { diagnoseRoutedNic } from './routed-diagnosis.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
 import { hasAnsweringPingTarget, isAwaitingFirstTargetReply, pingTargetEvidence } from './target.js';
@@ -56,6 +57,7 @@ function startWaiting(
  */
 export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): boolean {
   const { world, state, now } = context;
+  if (bridgedNetConfig(world, net.name).routed) return evaluateRoutedNic(context, net);
   const frames = missedFramesThreshold(world, worstNetFrameLossRate(context, net));
   const hearing = buildConnectivityMatrix(context, net, frames);
   const windowMs = frames * fullPollIntervalMs(world);
@@ -75,6 +77,14 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs }) || isUnsettled;
   }
   return isUnsettled;
+}
+
+/** Evaluates this node's only NIC on a routed network. Returns whether it is still undecided or its verdict changed. */
+export function evaluateRoutedNic(context: HealthContext, net: NetState): boolean {
+  const [nic] = nicsWithCarrier(context.state, net);
+  if (nic === undefined) return false;
+  const finding = diagnoseRoutedNic(context, net, nic);
+  return finding === 'undecided' || applyFinding(context, nic, finding, { targets: Object.keys(nic.targets) });
 }
 
 /**
@@ -101,7 +111,7 @@ function applyFinding(
   context: HealthContext,
   nic: NicState,
   finding: NicFinding,
-  evidence: NicReachability & Record<string, unknown>,
+  evidence: Record<string, unknown>,
 ): boolean {
   const { world, now } = context;
   const net = bridgedNetConfig(world, nic.net);
@@ -161,7 +171,7 @@ function markWorking(
 /** Marks the NICs up that have received frames for `upDelay`. Returns whether any verdict changed. */
 export function markNicsUpAfterUpDelay(context: HealthContext, net: NetState): boolean {
   const { world, state, now } = context;
-  const { upDelayMs } = bridgedNetConfig(world, net.name);
+  const { upDelayMs, routed } = bridgedNetConfig(world, net.name);
   const { pollMs } = world.cluster.timing;
   let changed = false;
   let waiting = false;
@@ -176,7 +186,9 @@ export function markNicsUpAfterUpDelay(context: HealthContext, net: NetState): b
     }
     // A NIC that is alone on its network receives no test frames from other NICs, but a ping target that answers proves
     // just as well that it works.
-    const note = receives || hasAnsweringPingTarget(world, nic, now) ? caveatForFailedMtuProbes(nic) : 'unproven';
+    const needsNoProof = routed === true && targetsOnBridgedNet(world, world.self.name, net.name).length === 0;
+    const note =
+      receives || needsNoProof || hasAnsweringPingTarget(world, nic, now) ? caveatForFailedMtuProbes(nic) : 'unproven';
     const evidence = { receivingForMs: now - since, upDelayMs };
     changed =
       setNicVerdict(context, bridgedNetConfig(world, net.name), nic, 'up', note, 'up-delay-over', evidence) || changed;

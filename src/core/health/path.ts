@@ -9,6 +9,7 @@ import type { Ms } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { clearAlarm, hasAlarms, raiseAlarm } from '../journal.js';
 import { bridgedNetName } from './bridged.js';
+import { isRoutedNet } from '../routed.js';
 import { usesPublicHeartbeatFallback } from './reroute.js';
 import { emptyReplayWindow } from './replay.js';
 import { hasSerialLine, describeSerialFailure, SERIAL_NET_NAME } from './serial.js';
@@ -226,6 +227,8 @@ function describePathFailure(context: HealthContextWithoutActions, peer: PeerSta
   if (!usable) return `interface ${nic} of this node is down`;
   if (now - path.heardAt <= pathTimeoutMs(world, peer, path))
     return `heartbeats from ${peer.node} arrive, but ${peer.node} receives none from this node. Check that its firewall allows ${port}`;
+  if (isRoutedNet(world.cluster, net))
+    return `no heartbeats arrive from ${path.to}. Check the routes between the nodes, and that every firewall on the way allows ${port}`;
   if (receivesPollFrames(context, peer.node, net))
     return `poll frames from ${peer.node} do arrive, so the link works. Check that the firewalls of both nodes allow ${port}`;
   return `no poll frames arrive from ${peer.node} either. Check the cable, the switch port and the interface at both ends`;

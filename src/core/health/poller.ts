@@ -15,6 +15,7 @@ import type { Cause } from '../cause.js';
 import { encodePoll, POLL_MULTICAST_MAC } from '../wire/poll.js';
 import type { PollFrame, PollKind } from '../wire/poll-content.js';
 import type { Ms } from '../input.js';
+import { bridgedNetConfig } from './bridged.js';
 import { buildConnectivityRows } from './connectivity.js';
 import { keyForMulticast, buildKeyReport } from './keys.js';
 import { listPeerSessionsForPollFrame } from './session.js';
@@ -55,7 +56,7 @@ export function reselectPollingNic(context: HealthContext, net: NetState): void 
 export function sendPollFrame(context: HealthContext, net: NetState, nic: NicState, kind: PollKind): void {
   const { world, state, now, out } = context;
   const observed = world.host[nic.nic];
-  if (observed === undefined || nic.link !== 'up') return;
+  if (observed === undefined || nic.link !== 'up' || bridgedNetConfig(world, net.name).routed) return;
   const destination = kind === 'answer' ? world.host[net.poller]?.mac : POLL_MULTICAST_MAC;
   if (destination === undefined) return;
   nic.sequence++;

@@ -1,7 +1,7 @@
 /** Determines whether this node or a peer can reach anything outside the cluster. */
 import type { Ms } from '../input.js';
 import type { NodeContext } from '../world.js';
-import { bridgedNetName, bridgedNetConfig } from './bridged.js';
+import { bridgedNetName, hasPingTargets, targetsOnBridgedNet } from './bridged.js';
 import { hasRxCounterMoved } from './counter.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
 import { hasAnsweringPingTarget } from './target.js';
@@ -12,7 +12,7 @@ import { isNetUp } from './peer-messaging.js';
  * only recent replies count.
  */
 export function reachesPingTarget(world: NodeContext, state: HealthState, now?: Ms): boolean | null {
-  if (world.cluster.nets.every(({ targets }) => targets.length === 0)) return null;
+  if (!hasPingTargets(world)) return null;
   return Object.values(state.nics).some((nic) => hasAnsweringPingTarget(world, nic, now));
 }
 
@@ -44,7 +44,7 @@ export function clientReachability(
 function hasOutsideTraffic({ world, state, now }: HealthContextWithoutActions, net: string): boolean {
   const bridged = bridgedNetName(world, net);
   const nics = (state.nets[bridged]?.nics ?? []).map((name) => state.nics[name]!);
-  if (bridgedNetConfig(world, bridged).targets.length > 0)
+  if (targetsOnBridgedNet(world, world.self.name, bridged).length > 0)
     return nics.some((nic) => hasAnsweringPingTarget(world, nic));
   return nics.some((nic) => nic.link === 'up' && hasRxCounterMoved(nic, silenceMs(world), now));
 }
@@ -55,7 +55,7 @@ function hasOutsideTraffic({ world, state, now }: HealthContextWithoutActions, n
  */
 function peerReachesTarget({ world, state, now }: HealthContextWithoutActions, node: string, net: string): boolean {
   const bridged = bridgedNetName(world, net);
-  if (bridgedNetConfig(world, bridged).targets.length === 0) return true;
+  if (targetsOnBridgedNet(world, node, bridged).length === 0) return true;
   const answeredAt = state.peers[node]?.targetAt[bridged] ?? NEVER;
   return now - answeredAt <= silenceMs(world) + world.cluster.timing.nodeTimeoutMs;
 }

@@ -9,7 +9,7 @@ import { bridgedNetConfig } from './bridged.js';
 import { updateCablingAlarms } from './cabling.js';
 import { collectOverduePolls, type MissedPoll } from './expectation.js';
 import { expireNicFlapHoldDown } from './flap.js';
-import { markNicsUpAfterUpDelay, evaluateNicHealthOnNet } from './nic-evaluation.js';
+import { markNicsUpAfterUpDelay, evaluateNicHealthOnNet, evaluateRoutedNic } from './nic-evaluation.js';
 import { runMtuProbes } from './mtu-probe.js';
 import { lightPollIntervalMs, updatePollDeadlineForNet } from './poll-schedule.js';
 import {
@@ -77,6 +77,8 @@ function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
   if (now < net.pollDueAt) return;
   net.pollDueAt = Math.min(next, nextDue(net.pollDueAt, lightPollIntervalMs(world), now));
   if (runMtuProbes(context, net)) handleNicHealthChange(context, net);
+  // On a routed network, the evidence against a NIC comes with the peers' heartbeats, which start no full polling.
+  if (bridgedNetConfig(world, net.name).routed && evaluateRoutedNic(context, net)) handleNicHealthChange(context, net);
   if (sendLightPolls(context, net)) {
     startFullPollingOnSuspicion(context, net, 'target-missed', {});
     return;

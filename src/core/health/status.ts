@@ -11,7 +11,7 @@ import type {
   PeerStatus,
 } from '../status.js';
 import type { NodeContext } from '../world.js';
-import { bridgedNetName } from './bridged.js';
+import { bridgedNetConfig, bridgedNetName } from './bridged.js';
 import { receptionTimesInReport } from './connectivity.js';
 import { keysStatus } from './keys.js';
 import { configuredNicNames } from './nic-index.js';
@@ -113,7 +113,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     health,
     ...(reason === undefined ? {} : { reason }),
     since,
-    poller: nic.nic === net.poller,
+    poller: nic.nic === net.poller && !bridgedNetConfig(world, net.name).routed,
     rxPackets: Math.max(0, nic.rxPackets),
     txPackets: Math.max(0, nic.txPackets),
     polls: { heard: 0, lost: 0, ...nic.polls },

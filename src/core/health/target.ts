@@ -2,7 +2,7 @@
  * Probes the ping targets, which are on-link addresses that should always answer. A NIC with an address of the target's
  * family sends an ICMP echo request. Any other NIC sends an ARP probe from 0.0.0.0, or a neighbor solicitation from its
  * link-local address or from :: if it has none. It never uses the node's stationary address, which belongs to another
- * NIC.
+ * NIC. On a routed network, a target may be behind a router, and is probed only with echo requests.
  */
 import { arpProbe, decodeArp, isArpReplyFrame } from '../wire/arp.js';
 import { decodeEthernet, readEtherType, ETHERTYPE_ARP } from '../wire/ethernet.js';
@@ -11,7 +11,7 @@ import { decodeNdp, neighborProbeFrame, neighborSolicitationFrame } from '../wir
 import type { PingTargetState } from '../wire/poll-content.js';
 import type { Address, Ms, NicObservation } from '../input.js';
 import type { NodeContext } from '../world.js';
-import { bridgesSeveralConfiguredNets, bridgedNetConfig } from './bridged.js';
+import { bridgesSeveralConfiguredNets, bridgedNetConfig, targetsOnBridgedNet } from './bridged.js';
 import { countDroppedInput, NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState, PingTargetTracker } from './nic-state.js';
 import { updateLossEstimate, missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from './window.js';
@@ -53,7 +53,8 @@ export function probePingTargets({ world, state, now, out }: HealthContext, nic:
     return false;
   }
   let missed = false;
-  for (const { family, address } of bridgedNetConfig(world, nic.net).targets) {
+  const { routed } = bridgedNetConfig(world, nic.net);
+  for (const { family, address } of targetsOnBridgedNet(world, world.self.name, nic.net)) {
     const target = (nic.targets[address] ??= {
       since: now,
       askedAt: NEVER,
@@ -73,7 +74,7 @@ export function probePingTargets({ world, state, now, out }: HealthContext, nic:
       if (target.missed === 1 && target.answeredAt > NEVER) missed = true;
     }
     target.askedAt = now;
-    const bytes = probeFrameFor(world, nic, observed, family, address);
+    const bytes = routed ? null : probeFrameFor(world, nic, observed, family, address);
     const byProbe = bytes !== null;
     // When a NIC loses its address and switches from ping to ARP or NDP probes, a target that was already silent
     // continues to count as silent.
@@ -85,7 +86,7 @@ export function probePingTargets({ world, state, now, out }: HealthContext, nic:
     else {
       out.push({ kind: 'send-echo', nic: nic.nic, target: address });
       target.shunsEchoes ||= target.missed > 0;
-      if (target.shunsEchoes)
+      if (target.shunsEchoes && !routed)
         out.push({ kind: 'send-frame', nic: nic.nic, bytes: buildAddressProbeFrame(observed, family, address) });
     }
   }
@@ -282,7 +283,7 @@ function probesNeeded(context: HealthContextWithoutActions, net: NetState, asked
  * the target works. An earlier answer does not count, or a failure of the whole network would mark down the NIC that
  * noticed it first.
  */
-function targetAnsweredPeer({ world, state, now }: HealthContextWithoutActions, nic: NicState): boolean {
+export function targetAnsweredPeer({ world, state, now }: HealthContextWithoutActions, nic: NicState): boolean {
   const { pollMs, nodeTimeoutMs } = world.cluster.timing;
   const lastAnswer = Object.values(nic.targets).reduce((latest, it) => Math.max(latest, it.answeredAt), NEVER);
   const after = Math.max(lastAnswer + 2 * pollMs, now - nodeTimeoutMs - pollMs);

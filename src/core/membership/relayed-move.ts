@@ -2,6 +2,7 @@
  * The coordinator's side of a relayed move (rules M1 to M7). The coordinator only names both nodes in the placement,
  * and removes the source node once it has released the package. The two nodes sequence the rest (`takeover/relay`).
  */
+import { routedNetOf } from '../routed.js';
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { NodeContext } from '../world.js';
@@ -37,6 +38,7 @@ function whyConfigForbidsRelay({ cluster }: NodeContext, one: Package): string |
   if (cluster.fence !== 'gate') return `the cluster is configured with "fence: ${cluster.fence}"`;
   if (one.exclusive === true) return 'the package is exclusive';
   if (addresses.length === 0) return 'the package has no virtual IP';
+  if (routedNetOf(cluster, one) !== undefined) return 'a virtual IP of the package is on a routed network';
   if (addresses.some(({ mac }) => mac !== undefined)) return 'a virtual IP of the package has its own MAC address';
   if (addresses.length < one.resources.length && one.drainMs === undefined) return 'the package has programs';
   if (one.answers === 'in-order') return 'the package is configured with "answers: in-order"';

@@ -6,6 +6,7 @@
  *   observation of a NIC ──read──▶ configuration in terms of the primary ──translate──▶ what another NIC should have
  */
 import { isDeepEqual } from '../equality.js';
+import { isHostRouteOfVirtualIp } from '../routed.js';
 import { samePrefix } from '../wire/ip.js';
 import type { Address, Ms, Neighbour, NicObservation, Route } from '../input.js';
 import { isFromRouterAdvertisement, isCopiedRaRoute, readAdvertisedRoutes } from './advertised-routes.js';
@@ -83,7 +84,7 @@ export function isMovableAddress(address: Address): boolean {
  */
 export function routeHandlingOnFailover(route: Route, addresses: readonly Address[]): RouteHandling {
   if (route.nextHopId !== undefined) return { stays: 'nexthop object' };
-  if (isFromRouterAdvertisement(route) || isCopiedRaRoute(route)) return 'follows';
+  if (isFromRouterAdvertisement(route) || isCopiedRaRoute(route) || isHostRouteOfVirtualIp(route)) return 'follows';
   if (route.protocol === 1) return { stays: 'redirect' };
   const daemon = DAEMON_PROTOCOLS[route.protocol] ?? (route.protocol >= 186 ? `protocol ${route.protocol}` : undefined);
   if (daemon !== undefined) return { stays: `routing daemon (${daemon})` };

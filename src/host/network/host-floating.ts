@@ -3,6 +3,7 @@
  * as the configured ones.
  */
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
+import { isRoutedNet } from '../../core/routed.js';
 import { samePrefix } from '../../core/wire/ip.js';
 import {
   floatingAddressesOfPackage,
@@ -38,6 +39,7 @@ function checkSubnet(
   net: NodeNet,
   nics: readonly HostNic[],
 ): NicFinding[] {
+  if (isRoutedNet(cluster, net.net)) return [];
   const { prefix, package: name } = floating;
   // Collect the addresses that give this host a subnet route. The floating address itself counts if it is on the NIC
   // with a prefix shorter than /32, regardless of who added it.

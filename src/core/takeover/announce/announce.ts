@@ -7,6 +7,7 @@
  * an older one, so the last announcement on the wire always comes from the current owner. If the network limits the
  * announcement rate, first rounds go before repeats, and the longest-waiting burst goes first.
  */
+import { isRoutedNet } from '../../routed.js';
 import type { Cause } from '../../cause.js';
 import type { Action } from '../../action.js';
 import { memoizeByObject } from '../../computed-once.js';
@@ -119,7 +120,8 @@ export function sendDueAnnouncements(
     }
     const nic = world.host[burst.nic];
     const ours = stillOurs(burst.nic, burst.address);
-    if (nic === undefined) end(state, burst, 'announcement-nic-missing');
+    if (isRoutedNet(world.cluster, burst.net)) cancelAnnouncements(state, burst.net, burst.address);
+    else if (nic === undefined) end(state, burst, 'announcement-nic-missing');
     else if (ours === false) end(state, burst, 'announcement-not-ours');
     else {
       const mac = macOf(burst.nic, burst.address) ?? nic.mac;

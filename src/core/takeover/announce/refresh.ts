@@ -2,6 +2,7 @@
  * Announces every running address periodically, spread evenly over `announceEvery`, so that no neighbor cache forgets
  * it or stays wrong for long.
  */
+import { isRoutedNet } from '../../routed.js';
 import type { Ms } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { type FloatingAddress, floatingAddresses } from '../floating-address.js';
@@ -9,7 +10,9 @@ import { activeNicForNet, findNetConfig } from '../own-nets.js';
 import { announceOnce } from './announce.js';
 import type { PeriodicAnnouncementSchedule } from './state.js';
 
+/** Returns the addresses to announce and probe for periodically. A routed network has none. */
 export function runningAddressesOnNet({ world }: TakeoverContext, net: string): FloatingAddress[] {
+  if (isRoutedNet(world.cluster, net)) return [];
   return floatingAddresses(world.cluster).filter((x) => x.net === net && world.jobs[x.package]?.state === 'running');
 }
 

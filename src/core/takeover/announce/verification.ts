@@ -7,6 +7,7 @@
  * The package runs in the meantime. If the wrong MAC answers, or none does, the address is announced and verified
  * again. After several attempts an alarm is raised, and the attempts continue.
  */
+import { isRoutedNet } from '../../routed.js';
 import { memoizeByObject } from '../../computed-once.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeProbeRequest, PROBE_ADDRESSES_MAX, type AddressProbeResult } from '../../wire/address-probe.js';
@@ -40,7 +41,8 @@ const RETRY_DELAY_MAX_MS: Ms = 60_000;
 export function startAddressVerification({ world, state, now }: TakeoverContext, name: string): void {
   const { unconfirmed } = state.floating.verification;
   const counts = countsOf(unconfirmed);
-  for (const { prefix } of floatingAddressesOfPackage(world.cluster, name)) {
+  for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, name)) {
+    if (isRoutedNet(world.cluster, net)) continue;
     if (!(prefix.address in unconfirmed)) counts.set(name, (counts.get(name) ?? 0) + 1);
     unconfirmed[prefix.address] = { package: name, since: now, tries: 0, askAt: now, others: [] };
   }
@@ -86,11 +88,13 @@ function requestProbes(context: TakeoverContext, net: string): void {
   if (due.length === 0) return;
   const limit = findNetConfig(world, net)?.announceRate;
   const rate = limit === undefined ? Infinity : limit * PROBE_RATE_SHARE;
-  const asked = peers.askable(net).slice(0, limit === undefined ? ASKED_PEERS : 1);
+  const askable = isRoutedNet(world.cluster, net) ? [] : peers.askable(net);
+  const asked = askable.slice(0, limit === undefined ? ASKED_PEERS : 1);
   if (asked.length === 0) {
     // No peer can be asked to probe, and none could hold the address by mistake, so stop verifying the addresses for
     // which no probe has been requested yet.
-    for (const [address, { tries }] of due) if (tries === 0) stopVerifying(context, address);
+    for (const [address, { tries }] of due)
+      if (tries === 0 || isRoutedNet(world.cluster, net)) stopVerifying(context, address);
     for (const [, each] of due) each.askAt = now + RETRY_DELAY_MS;
     return;
   }

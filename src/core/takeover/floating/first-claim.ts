@@ -8,6 +8,7 @@
  *
  * `baton cutover` gives the address a lifetime once it has ended keepalived.
  */
+import { isRoutedNet } from '../../routed.js';
 import { buildAddressProbeFrame } from '../../health/target.js';
 import type { Address, Ms } from '../../input.js';
 import type { NodeContext } from '../../world.js';
@@ -154,6 +155,7 @@ function addressesToProbe(context: TakeoverContext, claims: FirstClaimsState, na
   return floatingAddressesOfPackage(world.cluster, name).filter(
     ({ net, prefix }) =>
       activeNicForNet(context, net) !== null &&
+      !isRoutedNet(world.cluster, net) &&
       findNetConfig(world, net)?.probeBeforeClaim !== false &&
       !claims.inherited[name]?.addresses.includes(prefix.address),
   );

@@ -7,6 +7,7 @@
  *
  * Each evaluation compares the desired state with the actual one. The lease is checked first, on every input.
  */
+import { isRoutedNet } from '../../routed.js';
 import { type DecisionInputs, isDeepEqual } from '../../equality.js';
 import { PART_KIND } from '../../wire/part.js';
 import { decodeProbeRequest, decodeProbeResult } from '../../wire/address-probe.js';
@@ -147,6 +148,8 @@ function handleFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): 
     return;
   const claim = parseAddressClaim(bytes);
   if (claim === null) return;
+  // On a routed network, the gateway may answer ARP for any address.
+  if (isRoutedNet(world.cluster, findFloatingAddress(world.cluster, claim.address)?.net ?? '')) return;
   recordProbeReply(context, claim);
   recordFirstClaimAnswer(context, claim);
   if (isServing) checkForAddressConflict(context, nic, claim);
@@ -429,6 +432,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   if (adopting.length > 0) wait(adoptionEnd(context));
   wait((lastEvaluation ? lastEvaluation.programsDueAt : nextProgramDeadline(context)) ?? Infinity);
   wait(addressChangeDeadline(context));
+  wait(state.floating.hostRouteRepair?.at ?? Infinity);
   wait(macvlansDeadline(context));
   wait(nextAddressRenewalAt(context));
   wait(addressRepairBackOffDeadline(context));

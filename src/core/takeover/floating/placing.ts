@@ -36,6 +36,7 @@ import { joinInterfaceFailover, requestKernelChange } from '../pending-changes.j
 import { floatingInterfaceNames } from '../floating-interfaces.js';
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
+import { metricField, withHostRoutes } from './host-route.js';
 import { hasAddressExpired, addressLifetimeS, mustRenewAddress } from './lifetime.js';
 import { withPrefixLengthForReplies } from './reply-route.js';
 import type { RequestedAddressChange } from './state.js';
@@ -103,8 +104,8 @@ export function reconcileAddresses(
     const nic = isPlaced ? targetInterfaceFor(context, floating) : null;
     const intendedNic = isPlaced ? targetInterfaceFor(context, floating, true) : null;
     const kept = found.find((location) => intendedNic !== null && isAt(location, intendedNic, floating));
-    const isRelabeled = kept !== undefined && nic !== null && beginRelabeling(context, floating, kept);
-    if (isRelabeled) {
+    const isReplaced = kept !== undefined && nic !== null && beginReplacing(context, floating, kept);
+    if (isReplaced) {
       leaving.add(kept.address.local);
       first.push({ do: 'delete-address', nic, address: kept.address });
     }
@@ -125,13 +126,13 @@ export function reconcileAddresses(
     }
     used.add(nic);
     const step =
-      kept && !isRelabeled && !hasFailedDad(kept.address)
+      kept && !isReplaced && !hasFailedDad(kept.address)
         ? renewal(context, floating, kept)
         : addition(context, floating, nic);
     if (step !== null) adds.push(step);
   }
   detachRoutesFromLeavingSources(context, leaving);
-  requestSteps(context, [...first, ...macvlanUpSteps(context, used), ...adds, ...deletes]);
+  requestSteps(context, withHostRoutes(context, [...first, ...macvlanUpSteps(context, used), ...adds, ...deletes]));
 }
 
 /**
@@ -180,22 +181,38 @@ function mayRemove(context: TakeoverContext, floating: FloatingAddress, { nic, a
   return true;
 }
 
-/**
- * Returns whether the address must be removed and added again now, which is the only way to change its label. A label
- * that the configuration does not mention is left alone, unless an earlier configuration had set it.
- */
-function beginRelabeling(
+/** Returns whether the address must be removed and added again now, to change its label or its metric. */
+function beginReplacing(context: TakeoverContext, floating: FloatingAddress, location: AddressLocation): boolean {
+  const { until, ordered, refusals } = context.state.floating;
+  if (!hasWrongLabel(context, floating, location) && !hasMetricOfEarlierTurn(context, floating, location)) return false;
+  const key = nicAddressKey(location.nic, location.address);
+  if (key in ordered || (refusals[key]?.until ?? 0) > context.now || addressLifetimeS(context) <= 0) return false;
+  delete until[key];
+  return true;
+}
+
+/** A label that the configuration does not mention is left alone, unless an earlier configuration had set it. */
+function hasWrongLabel(
   context: TakeoverContext,
   floating: FloatingAddress,
   { nic, address }: AddressLocation,
 ): boolean {
-  const { until, ordered, refusals, unlabeled } = context.state.floating;
-  if (floating.label === undefined && !unlabeled?.includes(address.local)) return false;
-  if ((address.label ?? nic) === (labelField(context, floating, nic).label ?? nic)) return false;
-  const key = nicAddressKey(nic, address);
-  if (key in ordered || (refusals[key]?.until ?? 0) > context.now || addressLifetimeS(context) <= 0) return false;
-  delete until[key];
-  return true;
+  if (floating.label === undefined && !context.state.floating.unlabeled?.includes(address.local)) return false;
+  return (address.label ?? nic) !== (labelField(context, floating, nic).label ?? nic);
+}
+
+/**
+ * Returns whether another node may be advertising the address with a better metric than this one has. FRR notices a new
+ * metric only when an address is added. While a package runs, no other node can have held it, so a renewal is enough.
+ */
+function hasMetricOfEarlierTurn(
+  context: TakeoverContext,
+  floating: FloatingAddress,
+  { address }: AddressLocation,
+): boolean {
+  const { metric } = metricField(context, floating);
+  if (metric === undefined || metric === address.metric) return false;
+  return address.metric === undefined || context.world.jobs[floating.package]!.state === 'starting';
 }
 
 function labelField({ world }: TakeoverContext, { label }: FloatingAddress, nic: string): Pick<Address, 'label'> {
@@ -224,7 +241,11 @@ function addition(context: TakeoverContext, floating: FloatingAddress, nic: stri
     recordTampering(context, floating, nic, 'removed-by-other');
   }
   delete state.floating.until[key];
-  return { do: 'add-address', nic, address: { ...address, ...labelField(context, floating, nic) } };
+  return {
+    do: 'add-address',
+    nic,
+    address: { ...address, ...labelField(context, floating, nic), ...metricField(context, floating) },
+  };
 }
 
 function renewal(
@@ -237,10 +258,12 @@ function renewal(
   // Do not renew an address whose change is still pending or has failed, because it may not be there.
   if ((ordered[key] !== undefined && ordered[key].outcome !== 'done') || (refusals[key]?.until ?? 0) > context.now)
     return null;
-  if (!mustRenewAddress(context, key, nic, address)) return null;
+  const { metric } = metricField(context, floating);
+  if (!mustRenewAddress(context, key, nic, address) && (metric === undefined || metric === address.metric)) return null;
   const renewed = {
     ...floatingKernelAddress(floating, addressLifetimeS(context), stationaryOn(context, floating)),
     ...labelField(context, floating, nic),
+    ...metricField(context, floating),
   };
   // Keep the existing prefix length, because IPv6 identifies an address without it and does not change it on renewal.
   return { do: 'add-address', nic, address: { ...renewed, prefixLength: address.prefixLength }, renew: true };

@@ -4,6 +4,7 @@
  * covers is added as a /64, the size of an IPv6 subnet (RFC 4291 section 2.5.1). IPv4 has no such rule, so baton raises
  * an alarm there, as it does if IPv6 is disabled.
  */
+import { isRoutedNet } from '../../routed.js';
 import type { IpPrefix } from '../../../config/cluster.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { Ms, Route } from '../../input.js';
@@ -32,7 +33,8 @@ export function withPrefixLengthForReplies(context: TakeoverContext, floating: F
  * route.
  */
 function hasReplyRoute({ world, state }: TakeoverContext, { package: owner, net, prefix }: FloatingAddress): boolean {
-  if (!isSingle(prefix)) return true;
+  // On a routed network, the routes to the clients usually belong to a routing daemon, and baton does not record them.
+  if (!isSingle(prefix) || isRoutedNet(world.cluster, net)) return true;
   const contains = (family: 4 | 6, address: string, prefixLength: number): boolean =>
     family === prefix.family &&
     !isSingle({ family, prefixLength }) &&

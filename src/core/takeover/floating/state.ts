@@ -105,6 +105,8 @@ export interface FloatingAddressesState {
    * at which that began.
    */
   unanswerable?: Record<string, Ms>;
+  /** The earliest time of the next repair of host routes, and the number of repairs in a row. It is absent if none was needed. */
+  hostRouteRepair?: { at: Ms; times: number };
   startedAt: Ms;
   /**
    * The packages whose addresses an earlier daemon left. They stay until there is a lease, or until that daemon's lease

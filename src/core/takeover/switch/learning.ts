@@ -4,6 +4,7 @@
  * addition is recorded at once. A removal is recorded only after a settle time, because a network manager may strip an
  * interface that lost its link before baton notices the loss.
  */
+import { isRoutedNet } from '../../routed.js';
 import type { NodeNet, IpPrefix } from '../../../config/cluster.js';
 import { isMacvlanName } from '../../wire/macvlan.js';
 import { PACKAGE_ROUTE_PROTOCOL, type Address, type Ms, type NicObservation, type Route } from '../../input.js';
@@ -127,7 +128,7 @@ export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetS
   if (isSameNicConfig(before, fresh)) {
     net.missingSince = {};
     net.portfolio = { ...before, at: fresh.at };
-    logUnmovableItems(context, net, seen);
+    if (!isRoutedNet(context.world.cluster, net.net)) logUnmovableItems(context, net, seen);
     return;
   }
   const owned = managedAddressKeys(context, own);
