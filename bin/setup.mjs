@@ -62,6 +62,8 @@ const TO_TEST = {
   chromium: 'chromium',
   haproxy: 'haproxy',
   keepalived: 'keepalived',
+  bird: 'bird2',
+  vtysh: 'frr',
   nginx: 'nginx-light',
   'systemd-run': 'systemd',
   'ocf-tester': 'resource-agents',

@@ -39,7 +39,7 @@ export interface NetlinkWorkerConfig {
    * the lease, or there is nothing to serve.
    */
   realServer?: {
-    /** All floating addresses in the configuration file, in canonical form. */
+    /** The floating addresses for which this host may be a real server, in canonical form. */
     floating: readonly string[];
     gate: MessagePort;
   };

@@ -93,7 +93,9 @@ export class NetlinkWorker {
     this.#mirror = new KernelStateCache(this.#session, data);
     const { realServer } = data;
     this.#realServer = realServer
-      ? new LvsRealServerDetector(this.#session, this.#mirror.links, realServer.floating)
+      ? new LvsRealServerDetector(this.#session, this.#mirror.links, realServer.floating, (nic) =>
+          this.#mirror.isMonitored(nic),
+        )
       : null;
     this.#notifyGate = (addresses) => realServer?.gate.postMessage(addresses);
     this.#tools = {

@@ -11,7 +11,8 @@ import type { NetlinkWorkerConfig, NetlinkWorkerPort } from '../../../drivers/li
 import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/serial-port.js';
 import { WorkerPort } from '../../../drivers/linux/thread-port.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { isRoutedNet } from '../../core/routed.js';
+import { floatingAddresses, floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
 import { OBSERVED_SYSCTLS } from '../../core/takeover/settings.js';
@@ -38,7 +39,7 @@ export function startDriverThreads(
   const { cluster } = settings;
   const line = usesGate(cluster) && !settings.shadow ? new MessageChannel() : null;
   const workerConfig = netlinkWorkerConfig(settings, self);
-  if (line) workerConfig.realServer = { floating: floatingAddressStrings(cluster), gate: line.port1 };
+  if (line) workerConfig.realServer = { floating: possibleRealServerAddresses(cluster), gate: line.port1 };
   hands.postMessage(workerConfig, line ? [line.port1] : []);
   const threads: DriverThreads = { hands: new WorkerPort(hands) };
   if (!usesGate(cluster) && !settings.shadow) threads.gate = new LeftoverGateRemover();
@@ -55,6 +56,14 @@ export function startDriverThreads(
   }
   for (const thread of Object.values(threads) as DriverThreads[keyof DriverThreads][]) thread?.onNote?.(log);
   return threads;
+}
+
+/**
+ * Returns the virtual IPs that the gate may let through on a real server. Those of routed networks are always gated,
+ * because there an address on `lo` can attract clients through a route, without any ARP.
+ */
+function possibleRealServerAddresses(cluster: Cluster): string[] {
+  return floatingAddresses(cluster).flatMap(({ net, prefix }) => (isRoutedNet(cluster, net) ? [] : prefix.address));
 }
 
 function gateConfig(cluster: Cluster, self: ClusterNode): Required<Omit<GateConfig, 'ungated'>> {
@@ -92,7 +101,7 @@ export function applyConfigToThreads(
       kind: 'watch-file',
       nics: [...data.nics],
       peers: peerAddresses(cluster, self),
-      floating: data.addresses,
+      floating: possibleRealServerAddresses(cluster),
     });
     then();
   };

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import type { Cluster } from '../../config/cluster.js';
+import { isRoutedNet } from '../../core/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { HostNic } from '../host.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
@@ -30,7 +31,9 @@ export function checkNetworkConfigFiles(
   // An address on `lo` or a similar interface is exempt, because a load balancer's real server has it there.
   const isReal = (address: string): boolean =>
     host.some(({ silent, addresses }) => silent === true && addresses.some((it) => it.address === address));
-  const floating = floatingAddresses(cluster).filter(({ prefix }) => !isReal(prefix.address));
+  const floating = floatingAddresses(cluster).filter(
+    ({ net, prefix }) => isRoutedNet(cluster, net) || !isReal(prefix.address),
+  );
   const inFolders = FOLDERS.flatMap((folder) =>
     listDirectoryOrEmpty(join(etc, folder)).map((file) => join(folder, file)),
   );

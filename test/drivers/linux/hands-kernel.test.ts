@@ -53,6 +53,10 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
     expect(await call('realServer')).toEqual([['10.7.0.100'], [], ['10.7.0.100'], both, ['fd07::100'], []]);
   });
 
+  it('a virtual IP on a configured interface is never exempt from the gate, even if that interface has no ARP', async () => {
+    expect(await call('realServerAmongManagedAddresses')).toEqual(['10.7.0.100']);
+  });
+
   it('an interface failover writes its crash-recovery record, preserves the routes, reports completion, and then reports the new host state', async () => {
     const run = await call('wholeSwitch');
     expect(run.said).toMatchObject({ kind: 'host-changed', id: 7, undone: false });

@@ -402,6 +402,26 @@ export async function realServer() {
   return heard;
 }
 
+/** Returns the real server addresses of a host whose virtual IPs are all on interfaces without ARP. */
+export async function realServerAmongManagedAddresses() {
+  buildNics();
+  ip('link set lo up');
+  ip('link set eth0 arp off');
+  ip('addr add 10.7.0.100/32 dev lo');
+  ip('addr add 10.7.0.101/32 dev eth0');
+  ip('addr add 10.7.0.102/32 dev lo');
+  ip('addr add 10.7.0.102/32 dev eth0');
+  const { port1: gate, port2: line } = new MessageChannel();
+  const heard = new Promise<string[]>((resolve) => line.once('message', resolve));
+  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const realServer = { floating: ['10.7.0.100', '10.7.0.101', '10.7.0.102'], gate };
+  new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir, realServer }, () => undefined);
+  const addresses = await heard;
+  line.close();
+  rmSync(runDir, { recursive: true });
+  return addresses;
+}
+
 /** Performs interface failovers while hundreds of links are being deleted. */
 export async function rtnlBusy(count: number) {
   buildNics();
