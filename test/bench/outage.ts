@@ -56,7 +56,7 @@ export async function startBenchLab(network: Scenario, daemons: boolean): Promis
   return lab;
 }
 
-export async function destroyLab(lab: ScenarioTestEnvironment): Promise<void> {
+export async function destroyLab(lab: Pick<ScenarioTestEnvironment, 'destroy'>): Promise<void> {
   await lab.destroy();
   activeLabs.delete(lab);
 }

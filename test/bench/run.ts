@@ -28,12 +28,14 @@ import { storageBench } from './storage.js';
 import { packagesBench } from './packages.js';
 import { movesBench } from './moves.js';
 import { memoryBench } from './memory.js';
+import { routedBench } from './routed.js';
 
 const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
   moves: movesBench,
+  routed: routedBench,
   cutover: cutoverBench,
   connections: connectionsBench,
   change: configChangeBench,

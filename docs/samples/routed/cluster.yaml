@@ -1,0 +1,21 @@
+# Two nodes in different subnets. BIRD or FRR on each node advertises the virtual IPs while the node has them.
+# See docs/configuring/routed-networks.md.
+cluster: shop
+key: /etc/baton/cluster.key
+quorum: { arbiter: { etcd: { endpoints: ['http://10.0.3.2:2379'] } } }
+
+nets:
+  public: { routed: true, heartbeat: public }
+
+nodes:
+  alpha:
+    public: { primary: eth0, address: [10.0.1.2/24, 'fd00:1::2/64'], targets: [10.0.1.1] }
+  beta:
+    public: { primary: eth0, address: [10.0.2.2/24, 'fd00:2::2/64'], targets: [10.0.2.1] }
+
+packages:
+  web:
+    nodes: [alpha, beta]
+    resources:
+      - { address: 192.0.2.100, net: public }
+      - { address: '2001:db8::100', net: public }
