@@ -5,6 +5,7 @@
  */
 import type { Ms } from '../../src/core/input.js';
 import type { AgentOutcome } from '../../src/core/input.js';
+import { monotonicMs } from '../linux/wake-timer.js';
 import type { AgentExitedInput, RunFenceAgentAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type RunningCommand, type CommandSpawnReservation } from './child.js';
 import { wrapCommandForUser, commandRefusalReason, whyRunAsUserWasRefused } from './user.js';
@@ -68,6 +69,7 @@ export class AgentRunner {
     const reason = commandRefusalReason(action.command, user);
     if (reason !== null) return { outcome: { how: 'refused', text: reason }, output: '', tookMs: took() };
     const slot = await this.#reserve();
+    if (monotonicMs() >= (action.until ?? Infinity)) run.cut ??= { how: 'ended' };
     // Do not start a program that was canceled while it waited for its turn to run.
     if (run.cut !== null) {
       slot.release();

@@ -7,6 +7,7 @@ import type { CopyJob } from './model/copy-job.js';
 import type { DrillPlan } from './model/drill-plan.js';
 import type { Hook } from './model/hook.js';
 import type { Notification } from './model/notification.js';
+import type { ProviderAddress } from './model/provider-address.js';
 import type { WebConsoleConfig } from './model/web-console.js';
 
 export interface Timing {
@@ -241,6 +242,8 @@ export interface Package {
   probePort?: number;
   /** The commands that run when the package changes its state on a node. It is absent if there are none. */
   hooks?: Hook[];
+  /** The addresses that a provider's API directs to the active node. It is absent if there are none. */
+  providerAddresses?: ProviderAddress[];
   /** The jobs that copy the package's files to its other nodes. It is absent if there are none. */
   copy?: CopyJob[];
   drill?: DrillPlan;

@@ -21,12 +21,13 @@ import { buildCopyJobFromConfig } from './schema/copy-schema.js';
 import { buildHookFromConfig } from './schema/hook-schema.js';
 import { buildNotificationFromConfig } from './schema/notify-schema.js';
 import { buildProgramFromConfig, isStorageResource } from './schema/program-schema.js';
+import { buildProviderAddressFromConfig } from './schema/provider-schema.js';
 import type { ParsedClusterConfig, ParsedNodeNetSection } from './schema/schema.js';
 import { withDefaultTimingSettings, TIMING_PROFILES } from './timing.js';
 
 type NetOfFile = ParsedClusterConfig['nets'][string];
 type PackageOfFile = ParsedClusterConfig['packages'][string];
-type ResourceOfFile = PackageOfFile['resources'][number];
+type ResourceOfFile = NonNullable<PackageOfFile['resources']>[number];
 
 type Present<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
   [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined>;
@@ -111,7 +112,7 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     nodePriorities,
     movesWindow,
     stopAfterMoves,
-    resources: written,
+    resources: written = [],
     checks,
     exclusive: configuredExclusive,
     answers,
@@ -123,6 +124,7 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     resetConnections,
     probePort,
     hooks,
+    providerAddresses,
     copy,
     drill,
     ...rest
@@ -147,6 +149,7 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     ...(!resetConnections && { resetConnections }),
     ...(probePort !== undefined && { probePort }),
     ...(hooks.length > 0 && { hooks: hooks.map(buildHookFromConfig) }),
+    ...(providerAddresses.length > 0 && { providerAddresses: providerAddresses.map(buildProviderAddressFromConfig) }),
     ...(copy.length > 0 && { copy: copy.map(buildCopyJobFromConfig) }),
     ...(drill && { drill }),
     resources,

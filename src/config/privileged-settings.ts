@@ -79,6 +79,8 @@ function packageSettings(one: Package, node: string): PrivilegedSetting[] {
   for (const { nodes, ...hook } of one.hooks ?? [])
     if (nodes?.includes(node) ?? true) add('a hook', hook, [hook.command], hook.user);
     else settings.push({ label: `a hook of package ${one.name}`, value: omitKeys(hook, isSchedulingKey) });
+  for (const entry of one.providerAddresses ?? [])
+    add('a provider address', entry, entry.provider ? [] : Object.values(entry.commands));
   for (const job of one.copy ?? []) add('a copy job', job, job.when ? [job.ssh, job.when] : [job.ssh]);
   return settings;
 }

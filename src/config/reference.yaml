@@ -464,6 +464,36 @@ packages:
     #   open only on the active node, and only while that node has a lease. See
     #   docs/configuring/load-balancer-probes.md. baton 0.2.0 does not accept this key. Default: no probe port.
     probePort: 62000
+    # providerAddresses: The addresses and routes that a cloud or hosting provider directs to a server through its API.
+    #   The active node claims each one, waits for the provider to confirm it, and keeps verifying it. A package that has
+    #   this key may omit `resources`. baton 0.2.0 does not accept this key. Default: none.
+    providerAddresses:
+      # address: The address as the provider knows it, or the destination prefix of a route. baton does not add it to an
+      #   interface unless it is also listed under `resources`.
+      - address: 10.200.0.0/24
+        # provider: Selects commands that baton ships: `hetzner-floating-ip`, `aws-elastic-ip` or `aws-route`.
+        provider: aws-route
+        # ids: The ID of each of the package's nodes at the provider. For Hetzner it is the numeric server ID, and for
+        #   AWS the ID of the instance or of its network interface.
+        ids: { alpha: eni-0a1b2c3d, beta: eni-0e4f5a6b }
+        # routeTable: The route table that holds the route. It is required for `aws-route`, and applies to nothing else.
+        routeTable: rtb-0a1b2c3d
+        # environmentFile: A file of `NAME=value` lines, readable only by root, that gives a shipped command its
+        #   credentials. Default: the provider's CLI uses root's own settings.
+        environmentFile: /etc/baton/aws.env
+        # verifyEvery: How often the active node asks the provider who has the address, from `2s` to `1h`. For two
+        #   minutes after a takeover, it asks at least every 5 s. Default: `60s`.
+        verifyEvery: 60s
+        # timeout: How long a command may run, and how long an accepted claim may stay unconfirmed before it is
+        #   repeated, from `1s` to `1h`. Default: `30s`.
+        timeout: 30s
+      - address: 203.0.113.10
+        # claim: Your own command that asks the provider to direct the address to this node. It runs as root, and
+        #   replaces `provider` together with `holder`.
+        claim: /usr/local/sbin/claim-address
+        # holder: Your own command that prints `holder=` and the ID of the server that has the address.
+        holder: /usr/local/sbin/address-holder
+        ids: { alpha: server-1, beta: server-2 }
     resources:
       - { address: 10.77.0.102/24, net: public }
 

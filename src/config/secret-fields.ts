@@ -114,6 +114,12 @@ export const HOOK_FIELDS: SecrecyRulesByField = {
   ...publicFields('on', 'user', 'timeout', 'nodes', 'keepalivedArguments'),
 };
 
+const PROVIDER_ADDRESS_FIELDS: SecrecyRulesByField = {
+  claim: 'program',
+  holder: 'program',
+  ...publicFields('address', 'provider', 'ids', 'routeTable', 'environmentFile', 'verifyEvery', 'timeout'),
+};
+
 const TIMEOUTS: SecrecyRulesByField = publicFields('timeout', 'startTimeout', 'stopTimeout');
 const RESTARTS: SecrecyRulesByField = publicFields('restarts', 'restartWindow');
 const MONITORING: SecrecyRulesByField = { ...TIMEOUTS, ...RESTARTS, ...publicFields('every', 'monitorTimeout') };
@@ -143,6 +149,7 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
   checks: [CHECK_FIELDS],
   copy: [COPY_FIELDS],
   hooks: [HOOK_FIELDS],
+  providerAddresses: [PROVIDER_ADDRESS_FIELDS],
   resources: [RESOURCE_FIELDS],
   onDrain: 'program',
   drill: publicFields('every', 'within', 'notice', 'stay', 'days', 'hours', 'zone'),

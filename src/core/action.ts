@@ -204,9 +204,10 @@ export type Action =
   /**
    * Runs one executable with its arguments, without a shell, in its own process group. Only root may be able to modify
    * the executable. `id` consists of the requesting stage and a counter, such as `fence 3`. Several agents may run at
-   * once. The result is `agent-exited`.
+   * once. The result is `agent-exited`. A command that has not started by `until`, when the node's lease expires, is
+   * not run and has the outcome `ended`.
    */
-  | ({ kind: 'run-agent'; id: string } & RunAgentOptions)
+  | ({ kind: 'run-agent'; id: string; until?: Ms } & RunAgentOptions)
   /** Kills the agent's process group. An `agent-exited` input is still delivered. */
   | { kind: 'end-agent'; id: string }
   /** Runs a health check once. The check fails if there is no answer within `withinMs`. The result is `check-answered`. */

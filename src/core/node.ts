@@ -181,6 +181,7 @@ export class Node {
       actions,
       membershipEvaluated,
     );
+    takeover.handleInputForProviders(this.#world, state.takeover, now, state.health, state.membership, input, actions);
     if (change.hasWork(this.#world, state.change, state.membership, now, input)) {
       const stages = { health: state.health, membership: state.membership, takeover: state.takeover };
       change.handleInput({ world: this.#world, state: state.change, now, ...stages, out: actions }, input);
@@ -306,7 +307,8 @@ export class Node {
       packages: run.packages.map((one) => {
         const programs = moved.programs[one.name];
         const drain = moved.drains[one.name];
-        return { ...one, ...(programs && { programs }), ...(drain && { drain }) };
+        const provider = takeover.providerStatus(this.#world, state.takeover.provider, state.membership, now, one);
+        return { ...one, ...(programs && { programs }), ...(drain && { drain }), ...(provider && { provider }) };
       }),
       roles: run.roles,
       halted: run.halted,

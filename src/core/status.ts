@@ -145,6 +145,8 @@ export type JournalEvent =
    */
   | CompanionServiceName
   | 'announce-confirmed'
+  /** This node claimed an address at its provider, or the provider confirmed it, refused it or gave it away. */
+  | 'provider'
   /** This node tickled the clients of a package that it took over, or destroyed the sockets of one that it gave up. */
   | 'connections-reset'
   | 'address-conflict'
@@ -273,6 +275,27 @@ export interface ProgramStatus {
   restarts: number;
 }
 
+/** All fields but `address` are present only in the status of the node that runs the package. */
+export interface ProviderAddressStatus {
+  /** The address, followed by its route table if it has one, as in `10.1.0.0/16 in rtb-0a1b2c3d`. */
+  address: string;
+  isConfirmed?: boolean;
+  /** The node or foreign ID that had the address when the provider last answered, and how long ago that was. */
+  holder?: string;
+  verifiedAgoMs?: Ms;
+  /** The latest failure since the provider last confirmed the address. */
+  error?: string;
+}
+
+export interface ProviderStatus {
+  /**
+   * `waiting` means that the provider has yet to confirm an address, and `unverified` that it has confirmed all of
+   * them but can no longer be asked. `inactive` means that the package is not running.
+   */
+  state: 'confirmed' | 'waiting' | 'unverified' | 'inactive';
+  addresses: ProviderAddressStatus[];
+}
+
 export interface PackageStatus {
   name: string;
   /**
@@ -327,6 +350,8 @@ export interface PackageStatus {
    * or if no other node is available. It is absent if there are none.
    */
   barred?: string[];
+  /** The state of the package's provider addresses. It is absent if it has none. */
+  provider?: ProviderStatus;
   /** The drain in progress: the node that the package has left, its open connections, and the time to the deadline. */
   drain?: { node: string; connections: number; remainingMs: Ms };
   /** Why planned moves of the package are not relayed, and so interrupt it briefly. It is absent if that is expected. */

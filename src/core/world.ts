@@ -57,6 +57,11 @@ export interface LocalPackageState {
   isUntold?: true;
   /** Set while the package does not start because other software serves its addresses, on this host or on another. */
   servedByOther?: 'here' | 'elsewhere';
+  /**
+   * Set while the package runs and a provider has yet to confirm one of its addresses (`waiting`), or has confirmed
+   * them all but can no longer be asked (`unverified`).
+   */
+  provider?: 'waiting' | 'unverified';
   /** Whether one of the package's programs is being started or stopped. */
   isBusy?: true;
   /** Whether part of an exclusive package is not confirmed stopped, and baton has nothing left to try (rule X5). */

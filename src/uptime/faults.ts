@@ -11,19 +11,23 @@ import type { Input, Ms } from '../core/input.js';
 import type { Node } from '../core/node.js';
 
 /** Why clients cannot use a package on the node that runs it. `check` is the index of the failing health check. */
-export type ServiceFault = { cause: 'check-failed'; check: number } | { cause: 'net-down'; net: string };
+export type ServiceFault = { cause: 'check-failed'; check: number } | { cause: 'net-down'; net: string } | { cause: 'provider-unconfirmed' };
 
-/** Returns null if the networks and health checks of the package are not known to fail on that node. */
+/** Returns null if the networks, health checks and provider addresses of the package are not known to fail on that node. */
 export function serviceFaultOn(node: Node, one: Package, where: string): ServiceFault | null {
   for (const resource of one.resources)
     if (resource.kind === 'address' && isNetDown(node, where, resource.net))
       return { cause: 'net-down', net: resource.net };
   const check = failingCheck(node, one, where);
-  return check < 0 ? null : { cause: 'check-failed', check };
+  if (check >= 0) return { cause: 'check-failed', check };
+  const { jobs, membership } = node.state;
+  const job = where === node.options.node ? jobs[one.name] : membership.peers[where]?.standing?.jobs[one.name];
+  return job?.provider === 'waiting' ? { cause: 'provider-unconfirmed' } : null;
 }
 
 export function describeServiceFault(fault: ServiceFault, { checks = [] }: Package, where: string): string {
   if (fault.cause === 'net-down') return `network ${fault.net} is down on ${where}`;
+  if (fault.cause === 'provider-unconfirmed') return `${where} is waiting for the provider`;
   const check = checks[fault.check];
   return `health check ${check === undefined ? '' : `${describeCheck(check.target)} `}fails on ${where}`;
 }

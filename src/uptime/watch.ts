@@ -124,6 +124,8 @@ export class PackageAvailabilityLogger {
         index,
       };
       this.#tracks.set(one.name, track);
+      // An announcement does not end the outage of a package whose clients follow the provider.
+      if (one.providerAddresses !== undefined) continue;
       for (const it of one.resources) if (it.kind === 'address') this.#tracksByAddress.set(it.address.address, track);
     }
     for (const { name } of packages) before.delete(name);
@@ -166,6 +168,7 @@ export class PackageAvailabilityLogger {
    */
   #isServedThroughRelay({ one, relayEpoch, sureAt }: PackageTrack): boolean {
     const placement = sight.currentPlacement(this.#node, one.name);
+    if (one.providerAddresses !== undefined) return false;
     if (placement?.state !== 'run' || this.#now - sureAt > this.#node.cluster.timing.nodeTimeoutMs / 2) return false;
     return placement.giver?.relay === 'run' || sight.isSameEpoch(placement.epoch, relayEpoch);
   }
@@ -199,6 +202,7 @@ export class PackageAvailabilityLogger {
     const fault = serviceFaultOn(this.#node, one, where);
     const ofCheck = (index: number): FaultOnset => this.#attempts.firstAttempt(one, index, where, false, this.#now);
     if (fault?.cause === 'check-failed') return ofCheck(fault.check);
+    if (fault?.cause === 'provider-unconfirmed') return null;
     if (where !== this.#node.options.node) {
       // The coordinator's decision can arrive before the heartbeat that names the failing check.
       const isDecided =

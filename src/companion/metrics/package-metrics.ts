@@ -9,6 +9,7 @@ import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSampl
 
 const PACKAGE_STATES = ['running', 'starting', 'halting', 'halted', 'failed', 'unclean'] as const;
 const PROGRAM_STATES = [...PACKAGE_STATES, 'degraded'] as const;
+const PROVIDER_STATES = ['confirmed', 'waiting', 'unverified', 'inactive'] as const;
 const DELIBERATE_STOP_CAUSES: readonly string[] = [
   'package-halted',
   'cluster-halted',
@@ -52,6 +53,13 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
     name: 'baton_package_state',
     help: 'The state of the package in the cluster: 1 for the current state, 0 for the others.',
     samples: samplesPerPackage(({ state }, labels) => stateSetSamples(labels, 'state', PACKAGE_STATES, state)),
+  },
+  {
+    name: 'baton_package_provider_state',
+    help: "The state of the package's provider addresses: 1 for the current state, 0 for the others. Absent if it has none.",
+    samples: samplesPerPackage(({ provider }, labels) =>
+      provider ? stateSetSamples(labels, 'state', PROVIDER_STATES, provider.state) : [],
+    ),
   },
   {
     name: 'baton_package_held',

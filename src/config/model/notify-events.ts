@@ -14,7 +14,7 @@ export const NOTIFY_TOPICS = {
     info: ['node-stopped', 'node-started'],
   },
   packages: {
-    critical: ['package-down', 'unclean', 'stale-storage', 'net-down-nowhere-to-go', 'check-failed-nowhere-to-go'],
+    critical: ['package-down', 'unclean', 'stale-storage', 'net-down-nowhere-to-go', 'check-failed-nowhere-to-go', 'provider-unconfirmed'],
     warning: [
       'package-failed-over',
       'too-many-moves',
@@ -23,6 +23,7 @@ export const NOTIFY_TOPICS = {
       'program-died',
       'program-failed',
       'program-degraded',
+      'provider-failing',
     ],
     info: ['package-moved', 'package-started'],
   },

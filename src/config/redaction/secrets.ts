@@ -42,6 +42,9 @@ export function withoutSecrets(cluster: Cluster): Cluster {
     ...(one.copy && { copy: maskSecrets(one.copy, [COPY_FIELDS]) }),
     ...(one.hooks && { hooks: maskSecrets(one.hooks, [HOOK_FIELDS]) }),
     ...(one.onDrain && redactCommands({ onDrain: one.onDrain })),
+    ...(one.providerAddresses && {
+      providerAddresses: one.providerAddresses.map((it) => ({ ...it, commands: redactCommands(it.commands) })),
+    }),
     resources: one.resources.map(redactResource),
   }));
   return {
@@ -223,6 +226,8 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
     }
     add(`the onDrain command of ${one.name}`, inCommand(one.onDrain));
     for (const { command } of one.hooks ?? []) add(`a hook of ${one.name}`, inCommand(command));
+    for (const { commands } of one.providerAddresses ?? [])
+      add(`a provider command of ${one.name}`, Object.values(commands).flatMap(inCommand));
     for (const { ssh, when } of one.copy ?? []) add(`a copy job of ${one.name}`, [ssh, when].flatMap(inCommand));
   }
   for (const to of cluster.notify) add(`${to.kind} notifications`, receiverPasswords(to));

@@ -12,6 +12,7 @@ import { checkCopyJobs } from './copy-rules.js';
 import { checkDrainSettings } from './drain-rules.js';
 import { checkProbePorts } from './probe-port-rules.js';
 import { checkHooks } from './hook-rules.js';
+import { checkProviderAddresses } from './provider-rules.js';
 import { checkNodePriorities } from './priority-rules.js';
 import { formatConfigDuration } from '../values/duration.js';
 import { checkEtcdOnFloatingAddress } from './etcd-hosts.js';
@@ -431,6 +432,7 @@ export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
     ...checkDrainSettings(cluster),
     ...checkProbePorts(cluster),
     ...checkHooks(cluster),
+    ...checkProviderAddresses(cluster),
     ...checkNodePriorities(cluster),
     ...serialLines(cluster),
     ...checkFenceAgents(cluster),

@@ -12,6 +12,7 @@ import { notificationSchema } from './notify-schema.js';
 import { joinWithOr } from '../problem.js';
 import { parseDuration } from '../values/duration.js';
 import { PROGRAM_KINDS, programSchemas } from './program-schema.js';
+import { providerAddressSchema } from './provider-schema.js';
 import * as field from './value-schemas.js';
 import {
   unionSchemaByValueType,
@@ -205,8 +206,12 @@ const pack = mapping({
   hooks: z.array(hookSchema, 'a list such as [{ on: active, command: /usr/local/bin/promote }]').default([]),
   copy: z.array(copyJobSchema, 'a list such as [{ path: /srv/www }]').default([]),
   drill: drillPlanSchema.optional(),
-  resources: z.array(resource, 'a list of resources').min(1, 'at least one resource'),
-});
+  providerAddresses: z.array(providerAddressSchema, 'a list of provider addresses').default([]),
+  resources: z.array(resource, 'a list of resources').min(1, 'at least one resource').optional(),
+}).refine(
+  (it) => it.resources !== undefined || it.providerAddresses.length > 0,
+  field.multiKeyValidationOptions('a package needs the key resources, such as resources: [{ address: 10.77.0.100, net: public }]'),
+);
 
 const fenceAgent = mapping({
   agent: field.fenceAgentName.optional(),

@@ -24,6 +24,7 @@ export type PackageNotUpReason =
   | 'network'
   | 'route'
   | 'address'
+  | 'provider'
   | 'check'
   | 'program'
   | 'changing'
@@ -74,10 +75,15 @@ export function serviceStates(status: NodeStatus): ServiceState[] {
   return status.packages.map((one) => ({
     name: one.name,
     node: one.node,
-    addresses: one.addresses,
+    addresses: clientAddresses(one),
     programs: one.programs?.map(({ name }) => name) ?? [],
     ...assessPackage(status, one, (what) => alarms.get(one.name)?.find((alarm) => alarm.what === what)),
   }));
+}
+
+/** Returns the package's virtual IPs, followed by the provider addresses that are on no interface. */
+export function clientAddresses({ addresses, provider }: PackageStatus): string[] {
+  return provider ? [...new Set([...addresses, ...provider.addresses.map(({ address }) => address)])] : addresses;
 }
 
 /** Returns whether the package is down, or may be down because of a fault. */
@@ -167,6 +173,8 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
   const programs = isHere ? (one.programs ?? []) : [];
   const broken = programs.find(({ state }) => state === 'failed' || state === 'starting');
   if (broken) return down('program', `its program ${broken.name} is not running on ${node}`);
+  if (one.provider?.state === 'waiting')
+    return down('provider', `it is waiting for the provider to direct its address to ${node}`);
   if (alarm('address-conflict')) {
     const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
     return { state: 'degraded', severity: 'critical', cause: 'address', reason };
@@ -179,6 +187,10 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
   if (degraded) {
     const reason = `its program ${degraded.name} is degraded`;
     return { state: 'degraded', severity: 'warning', cause: 'program', reason };
+  }
+  if (one.provider?.state === 'unverified') {
+    const reason = "the provider's API fails, so baton cannot verify that the address still leads there";
+    return { state: 'degraded', severity: 'warning', cause: 'provider', reason };
   }
   if (isHere && alarm('announce-unconfirmed')) {
     const reason = 'the other nodes have not confirmed that its virtual IP can be reached';

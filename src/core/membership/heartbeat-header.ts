@@ -41,8 +41,9 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   if (asksForTime) facts.push('restart');
   if (state.relayError !== undefined) facts.push('no relay');
   for (const name in world.jobs) {
-    const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null } = world.jobs[name]!;
+    const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null, provider } = world.jobs[name]!;
     facts.push(name, as, epoch, held, isBusy, isUnclean, failure);
+    if (provider) facts.push(provider);
   }
   if (isDeepEqual(facts, state.words)) return;
   state.words = facts;

@@ -21,6 +21,7 @@ import { PART_KIND } from '../wire/part.js';
 import { isLaterClone, sendToPeer } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput } from '../input.js';
+import { PROVIDER_RUN_PREFIX } from '../provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../relay.js';
 import type { Alarm, DecisionExplanation, MembershipStatus } from '../status.js';
 import type { AcceptedHeartbeat, NodeContext } from '../world.js';
@@ -204,7 +205,7 @@ export function handleInput(
       break;
     }
     case 'agent-exited':
-      if (!input.id.startsWith(DRAIN_HOOK_PREFIX)) handleFenceAgentExited(context, input);
+      if (![DRAIN_HOOK_PREFIX, PROVIDER_RUN_PREFIX].some((prefix) => input.id.startsWith(prefix))) handleFenceAgentExited(context, input);
       break;
     case 'relay-probed':
       if (input.error === null && !hasReleased) return false;

@@ -51,6 +51,8 @@ export interface SavedNicFailoverState {
   floating?: SavedFloatingAddresses;
   /** The ifindex of each NIC that has been up. If such a NIC is down when the next daemon starts, it is left down. */
   linksUp?: Record<string, number>;
+  /** The provider addresses that are confirmed for this node, each with the epoch of its package's placement. */
+  providerConfirmed?: Record<string, string>;
 }
 
 type Json = Record<string, unknown>;
@@ -180,11 +182,12 @@ function isSetting(value: Json): boolean {
  */
 export function parseSavedNicFailoverState(value: unknown, now: Ms): SavedNicFailoverState | null {
   if (!isRecord(value) || value['version'] !== 1) return null;
-  const { cluster, node, nets, locks, floating, linksUp } = value;
+  const { cluster, node, nets, locks, floating, linksUp, providerConfirmed } = value;
   if (typeof cluster !== 'string' || typeof node !== 'string' || !isRecord(nets) || !isRecord(locks)) return null;
   if (!Object.values(nets).every(isSavedNetState) || !Object.values(locks).every(isLock)) return null;
   if (!optional(floating, isFloatingRecord)) return null;
   if (!optional(linksUp, (links) => isRecord(links) && Object.values(links).every(isCount))) return null;
+  if (!optional(providerConfirmed, (epochs) => isRecord(epochs) && isTexts(Object.values(epochs)))) return null;
   const read = value as unknown as SavedNicFailoverState;
   for (const net of Object.values(read.nets)) net.portfolio.at = now;
   return read;

@@ -11,11 +11,13 @@ import { ownedResourcesAfterSteps, type OwnedResources } from './owned-resources
 import { primaryNicNames } from './own-nets.js';
 import { floatingInterfaceNames } from './floating-interfaces.js';
 
+type RecordContext = Pick<TakeoverContext, 'world' | 'state' | 'now' | 'out'>;
+
 /**
  * Builds the state that is saved for the next daemon. Its list of objects that baton added already includes what
  * pending kernel changes will add, and still includes what they will remove.
  */
-export function buildRunDirectoryRecord({ world, state, now }: TakeoverContext): RunDirectoryRecord {
+export function buildRunDirectoryRecord({ world, state, now }: RecordContext): RunDirectoryRecord {
   const nets: Record<string, SavedNetState> = {};
   for (const each of Object.values(state.nets)) {
     const { net, active, portfolio, change, manual, macs, residents, refusedRoutes } = each;
@@ -38,6 +40,7 @@ export function buildRunDirectoryRecord({ world, state, now }: TakeoverContext):
     ...{ version: 1, cluster: world.cluster.name, node: world.self.name, nets, locks },
     ...(floating.addresses.length > 0 && { floating }),
     ...(state.linksUp && { linksUp: { ...state.linksUp } }),
+    ...(state.provider && { providerConfirmed: { ...state.provider.confirmed } }),
   };
   return { switch: record, ledger: ownedResourcesIncludingPending(world, state) };
 }
@@ -71,7 +74,7 @@ export function buildSavedFloatingAddresses(
  * Saves the failover state in the run directory. Nothing is saved before the NICs have first been read, because the
  * files would then contain less than the earlier daemon saved.
  */
-export function saveRunDirectoryRecord(context: TakeoverContext): void {
+export function saveRunDirectoryRecord(context: RecordContext): void {
   if (context.state.ready) context.out.push({ kind: 'persist', record: buildRunDirectoryRecord(context) });
 }
 

@@ -13,6 +13,7 @@ import type { SavedFloatingAddresses, SavedNicFailoverState } from './earlier-ru
 import { type FloatingAddressesState, initialFloatingState } from './floating/state.js';
 import { emptyOwnedResources, type OwnedResources } from './owned-resources.js';
 import { ensureProgramState, type ProgramStatesByPackage, type WatchdogState } from './program/state.js';
+import type { ProviderState } from './provider/state.js';
 import type { SysctlChange } from './settings.js';
 import type { RelayState } from './relay/state.js';
 import { type NetState, initialNetState } from './switch/state.js';
@@ -26,6 +27,8 @@ export interface NicLock {
 export interface TakeoverState {
   /** The relayed moves that this node takes part in or shows in its status. It is absent if there are none. */
   relays?: RelayState;
+  /** The state of the provider addresses. It is absent if the configuration has never had one. */
+  provider?: ProviderState;
   startedAt: Ms;
   /** The state that an earlier daemon saved. It is kept until all NICs have been observed for the first time. */
   run: SavedNicFailoverState | null;

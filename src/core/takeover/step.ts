@@ -32,6 +32,7 @@ import { netsAffectedByInput, primaryAndStandbyNics } from './own-nets.js';
 import { popPendingChange, hasPendingChange } from './pending-changes.js';
 import { floatingInterfaceNames } from './floating-interfaces.js';
 import { applyInputToPrograms } from './program/inputs.js';
+import { initialProviderState } from './provider/state.js';
 import { saveRunDirectoryRecord } from './run-record.js';
 import { handleSysctlResult, applyNicSysctls } from './apply-sysctls.js';
 import { countDroppedInput, type TakeoverState } from './state.js';
@@ -194,6 +195,7 @@ function loadSavedState(context: TakeoverContext, run: (Input & { kind: 'started
   if (!left) return;
   state.run = left;
   if (left.linksUp) state.linksUp = { ...left.linksUp };
+  if (left.providerConfirmed) state.provider = initialProviderState(left.providerConfirmed);
   for (const [nic, { owner, reason, leftMs }] of Object.entries(left.locks)) {
     if (!hasConfiguredNic(world.self, nic)) continue;
     state.locks[nic] = leftMs === undefined ? { owner, reason } : { owner, reason, until: now + leftMs };

@@ -31,8 +31,11 @@ import { canSkipNetEvaluation } from './switch/interface-failover.js';
 import { handleHostChanged, nextTakeoverStepAt, runTakeoverStep } from './step.js';
 import { findPackage } from '../lookup.js';
 import { applyInputToPrograms } from './program/inputs.js';
+import { advanceProviderAddresses } from './provider/provider.js';
+import { initialProviderState, providerTargets } from './provider/state.js';
 
 export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
+export { providerStatus } from './provider/status.js';
 export { status } from './status.js';
 export type { TakeoverState } from './state.js';
 
@@ -82,6 +85,26 @@ export function handleInput(
   if (lastEvaluation !== undefined && state.floating.lastEvaluation === lastEvaluation) return;
   if (!isPermissionUnchanged(world, state, now, currentPermission(world, now, health, membership, packages, false)))
     state.floating.lastPermission = null;
+}
+
+/** Claims and verifies the provider addresses. It must follow `handleInput`, whose package states it reads. */
+export function handleInputForProviders(
+  world: NodeContext,
+  state: TakeoverState,
+  now: Ms,
+  health: HealthState,
+  membership: member.MembershipState,
+  input: Input,
+  out: Action[],
+): void {
+  if (state.provider === undefined && providerTargets(world.cluster).length === 0) return;
+  const provider = (state.provider ??= initialProviderState());
+  if (state.stopping?.phase === 'done') return void (provider.dueAt = null);
+  // Every change of a package's state is logged, so NIC traffic that caused no event has changed nothing here.
+  const isIdle = isNicTrafficInput(input) && !out.some(({ kind }) => kind === 'journal');
+  if (isIdle && now < (provider.dueAt ?? Infinity)) return;
+  const leaseEnd = isInMaintenance(world, membership) ? null : member.leaseEnd(world, membership, now);
+  advanceProviderAddresses({ world, state, provider, now, out }, health, leaseEnd, input);
 }
 
 /**
@@ -267,5 +290,5 @@ export function usesOutdatedMac(
 }
 
 export function deadline(_world: NodeContext, state: TakeoverState): Ms {
-  return state.dueAt ?? Infinity;
+  return Math.min(state.dueAt ?? Infinity, state.provider?.dueAt ?? Infinity);
 }

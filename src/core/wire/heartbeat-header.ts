@@ -8,7 +8,8 @@
  * If the epochs do not all fit, only those of failed packages are sent, and the receiver takes the others from the
  * cluster state.
  *
- * The flags other than `HELD` apply only to packages with programs. Older versions
+ * The flags other than `HELD` apply only to packages with programs, and the provider states only to packages with
+ * provider addresses. Older versions
  * never see them, because they reject such a configuration and ignore heartbeats from nodes with a different one.
  */
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
@@ -17,6 +18,8 @@ import type { WireStateVersion } from './membership-message.js';
 
 const ROLES = ['follower', 'pre-candidate', 'candidate', 'coordinator'] as const;
 const STATES = ['halted', 'starting', 'running', 'halting', 'suspended'] as const;
+/** The codes after those of `STATES` mean `running`, with one of these provider states. */
+const PROVIDER_STATES = ['waiting', 'unverified'] as const;
 const HELD = 0x80;
 const FAILURES = { here: 0x40, everywhere: 0x20 } as const;
 const BUSY = 0x10;
@@ -35,6 +38,7 @@ export interface ReportedPackageState {
   isBusy?: true;
   isUnclean?: true;
   failure?: keyof typeof FAILURES;
+  provider?: (typeof PROVIDER_STATES)[number];
 }
 
 export interface HeartbeatHeader {
@@ -66,7 +70,8 @@ export function encodeHeartbeatHeader(header: HeartbeatHeader, packages: readonl
   const epochs: [number, WireStateVersion][] = [];
   for (let i = 0; i < count; i++) {
     const job = header.jobs[packages[i]!];
-    const state = STATES.indexOf(job?.state ?? 'halted');
+    const provider = job?.state === 'running' ? job.provider : undefined;
+    const state = provider ? STATES.length + PROVIDER_STATES.indexOf(provider) : STATES.indexOf(job?.state ?? 'halted');
     const flags =
       ((job?.held ?? true) ? HELD : 0) |
       (job?.isBusy ? BUSY : 0) |
@@ -114,9 +119,12 @@ function jobsAt(bytes: Uint8Array, count: number, packages: readonly string[]): 
   const jobs: HeartbeatHeader['jobs'] = {};
   for (let i = 0; i < count; i++) {
     const byte = bytes[FIXED_LENGTH + i]!;
-    const state = STATES[byte & STATE];
+    const code = byte & STATE;
+    const provider = code < STATES.length ? undefined : PROVIDER_STATES[code - STATES.length];
+    const state = provider ? 'running' : STATES[code];
     if (state === undefined) return null;
     const job: ReportedPackageState = { state, epoch: null, held: (byte & HELD) !== 0 };
+    if (provider) job.provider = provider;
     if (byte & BUSY) job.isBusy = true;
     if (byte & UNCLEAN) job.isUnclean = true;
     if (byte & FAILURES.here) job.failure = 'here';

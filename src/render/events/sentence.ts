@@ -100,6 +100,17 @@ const ADDRESSES: Sentences = {
   'address-conflict': ({ address, nic, fact }) =>
     `A host outside the cluster (MAC address ${fact('mac')}) is also using ${address}, as seen on ${nic}`,
   rival: ({ address, peer }) => `Node ${peer} is also answering for virtual IP ${address}`,
+  provider: ({ name, node, address, cause, fact }) =>
+    lookUpCode(
+      {
+        claiming: `Asking the provider to direct ${address} of package ${name} to ${node}`,
+        confirmed: `The provider confirmed after ${fact('tookMs')} ms that ${address} of package ${name} leads to ${node}`,
+        'taken-away': `The provider directs ${address} of package ${name} to ${fact('holder')}, so ${node} claims it again`,
+        failed: `A request to the provider about ${address} failed, and baton retries in ${fact('retryInMs')} ms${detail(fact('text'))}`,
+        'rate-limited': `The provider limits the request rate, so baton retries ${address} in ${fact('retryInMs')} ms${detail(fact('text'))}`,
+      },
+      cause,
+    ),
   relay: ({ name, peer, cause, fact }) =>
     lookUpCode(
       {

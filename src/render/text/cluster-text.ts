@@ -18,6 +18,7 @@ import { failbackText, prioritiesText, priorityNotes } from './priority-text.js'
 import { drainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
 import { nextNodeFailureWarnings, lockAndMaintenanceTexts } from './findings.js';
 import { alarmMentionsNode } from './subject.js';
+import { providerAddressText } from './provider-text.js';
 import { formatTable } from './table.js';
 import { pluralize, formatTimeSpan } from './words.js';
 
@@ -178,6 +179,7 @@ function paintPackage({ state, enabled }: PackageStatus, service: ServiceState, 
   if (service.state === 'up') return `${paint.good(stateText)}${note}`;
   const painted = service.severity === 'critical' ? paint.bad : paint.warn;
   if (service.state === 'unknown') return `${painted('unknown')}${note}`;
+  if (service.state === 'down' && service.cause === 'provider') return `${painted('waiting for the provider')}${note}`;
   const isImpaired = state === 'running' && service.state !== 'stopped';
   return `${painted(isImpaired ? `${stateText} but ${service.state}` : stateText)}${note}`;
 }
@@ -208,7 +210,7 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
     paintPackage(one, services[i]!, paint),
     stateAge(one, services[i]!, status) ?? '',
     one.node ?? paint.dim('-'),
-    one.addresses.join(' '),
+    services[i]!.addresses.join(' '),
   ]);
   const here = packages.flatMap(({ name, programs = [] }) =>
     programs.some(({ state }) => state !== 'halted')
@@ -250,6 +252,7 @@ export function packageDetailText(one: PackageStatus, status: NodeStatus, paint:
     ...(service.state === 'up' ? [] : [`  ${serviceSentence(service)}`]),
     `  addresses ${one.addresses.join(' ') || 'none'}`,
     `  placement ${one.epoch === null ? 'none yet' : `decided in cluster state version ${one.epoch}`}`,
+    ...(one.provider?.addresses ?? []).map((address) => `  provider  ${providerAddressText(address)}`),
     ...(one.drain === undefined ? [] : [`  draining  ${drainText(one.drain)}`]),
     ...(one.moveFallback === undefined ? [] : [`  moves     ${moveFallbackText(one.moveFallback)}`]),
     ...(one.checks === undefined ? [] : [`  checks    ${checksText(one.checks, paint)}`]),

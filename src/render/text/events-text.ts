@@ -30,6 +30,7 @@ const RECOVERY_EVENTS: readonly JournalEvent[] = [
  */
 const SEVERE_CAUSES: Readonly<Partial<Record<JournalEvent, readonly string[]>>> = {
   drill: ['failed'],
+  provider: ['failed', 'rate-limited', 'taken-away'],
   copy: ['failed', 'refused', 'drift'],
   notify: ['rejected', 'begun-anew'],
 };

@@ -3,6 +3,7 @@
  * could take over.
  */
 import { serviceSentence, type ServiceState } from '../../../core/alarm/service-state.js';
+import { providerAddressText } from '../../../render/text/provider-text.js';
 import { drainText, moveFallbackText } from '../../../render/text/relay-text.js';
 import { pluralize } from '../../../render/text/words.js';
 import { isNodeOnline } from '../../../core/alarm/heard.js';
@@ -92,7 +93,7 @@ function card(snapshot: ConsoleSnapshot, one: PackageStatus, service: ServiceSta
             .join(', ') + more,
         ],
   )}
-${detailRow('Draining', drain ? [drainText(drain)] : [])}${detailRow('Planned moves', moveFallback ? [moveFallbackText(moveFallback)] : [])}
+${detailRow('Provider', providerTexts(snapshot, one))}${detailRow('Draining', drain ? [drainText(drain)] : [])}${detailRow('Planned moves', moveFallback ? [moveFallbackText(moveFallback)] : [])}
 ${detailRow('Programs', programChips(one, programs))}${detailRow('Health checks', checked)}${detailRow('Standby', standby)}
 ${detailRow(
   'Banned from',
@@ -124,6 +125,13 @@ function reportedPrograms(
   return node === null
     ? programs
     : statusReportedBy(snapshot, node)?.packages.find((one) => one.name === name)?.programs;
+}
+
+/** Only the active node knows the provider's answers. */
+function providerTexts(snapshot: ConsoleSnapshot, { name, node, provider }: PackageStatus): string[] {
+  if (provider === undefined) return [];
+  const reported = node === null ? undefined : statusReportedBy(snapshot, node)?.packages.find((it) => it.name === name);
+  return [(reported?.provider ?? provider).addresses.map(providerAddressText).join('. ')];
 }
 
 function programChips({ programs = [], node }: PackageStatus, known: readonly ProgramStatus[] | undefined): Markup[] {

@@ -62,6 +62,27 @@ export const PACKAGE_ALARMS = {
     page: 'docs/configuring/services.md',
     isAboutPackage: true,
   },
+  'provider-unconfirmed': {
+    title: 'Waiting for the provider',
+    meaning:
+      'The package runs on this node, but after 10 s the provider has not confirmed that it directs the address here. baton keeps trying, and does not move the package, because the other nodes use the same API.',
+    effect: 'Clients cannot reach the package at that address.',
+    action:
+      "Read the provider's latest answer with `baton why PACKAGE` on this node, and check the provider's status page. If the API is down, assign the address to this node in the provider's web interface.",
+    page: 'docs/configuring/cloud-providers.md',
+    isAboutPackage: true,
+  },
+  'provider-failing': {
+    title: 'Provider API fails',
+    meaning:
+      'The commands that claim and verify a provider address have failed twice in a row, or the provider has limited the request rate. baton retries with a growing delay, and does not move the package.',
+    effect:
+      'An address that the provider has already confirmed keeps working. A failover cannot move the address until the API works again.',
+    action:
+      "Check the credentials, their permissions and the provider's rate limit. To test the commands on a node, run `baton check --host` there.",
+    page: 'docs/configuring/cloud-providers.md',
+    isAboutPackage: true,
+  },
   unclean: {
     title: 'Package not stopped completely',
     meaning:

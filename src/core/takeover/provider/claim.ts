@@ -1,0 +1,177 @@
+/**
+ * Decides from each answer of the provider which command runs next for an address, and when. No answer ever moves a
+ * package, because the other nodes depend on the same API.
+ *
+ *   claim ──accepted──▶ holder ──this node──▶ confirmed: holder, at a slow rate
+ *     ▲                   │                        │
+ *     └──still elsewhere──┘◀───────taken away──────┘
+ */
+import type { Cause } from '../../cause.js';
+import type { Ms } from '../../input.js';
+import { clearAlarm, logEvent, raiseAlarm } from '../../journal.js';
+import { formatStateVersion } from '../../membership/cluster-state.js';
+import type { ProviderAnswer } from '../../provider-command.js';
+import type { NodeContext } from '../../world.js';
+import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../back-off.js';
+import { saveRunDirectoryRecord } from '../run-record.js';
+import { apiPacing, type ClaimState, type ProviderContext, type ProviderTarget } from './state.js';
+
+const POLL_FIRST_MS: Ms = 500;
+const POLL_LONGEST_MS: Ms = 5000;
+const RETRY_FIRST_MS: Ms = 1000;
+const RETRY_LONGEST_MS: Ms = 30_000;
+/** A longer `retry-after` is cut to this, so that a wrong value cannot prolong an outage by hours. */
+const RETRY_AFTER_MAX_MS: Ms = 600_000;
+/** How long and how often an address is verified while a late claim from another node is likely. */
+const WATCH_MS: Ms = 120_000;
+const WATCH_INTERVAL_MS: Ms = 5000;
+/** A single failure raises no alarm, because providers routinely refuse a request while a server is locked. */
+const FAILURES_UNTIL_ALARM = 2;
+
+export const isConfirmed = ({ provider }: ProviderContext, { key }: ProviderTarget): boolean =>
+  key in provider.confirmed;
+
+export const failingAlarmKey = (key: string): string => `provider-failing ${key}`;
+
+/** Begins to look after an address whose package has started to run on this node. */
+export function beginClaim(context: ProviderContext, target: ProviderTarget): ClaimState {
+  const { now } = context;
+  const isKnown = isConfirmed(context, target);
+  if (!isKnown) logProviderEvent(context, target, 'claiming');
+  return {
+    ...{ package: target.package, since: now, command: isKnown ? 'holder' : 'claim', dueAt: now, run: null },
+    ...{ accepted: null, failures: 0, error: null, losses: 0, watchUntil: now + WATCH_MS, seen: null },
+  };
+}
+
+/** Verifies a confirmed address soon, and more often for a while. */
+export function watchClosely({ now }: ProviderContext, claim: ClaimState): void {
+  claim.watchUntil = now + WATCH_MS;
+  if (claim.failures === 0) claim.dueAt = Math.min(claim.dueAt, now + WATCH_INTERVAL_MS);
+}
+
+export function handleProviderAnswer(
+  context: ProviderContext,
+  target: ProviderTarget,
+  claim: ClaimState,
+  answer: ProviderAnswer,
+): void {
+  const { world, now } = context;
+  if (answer.is === 'rate-limited') return pauseApi(context, target, claim, answer);
+  if (answer.is === 'failed') return retryLater(context, target, claim, answer.text);
+  apiPacing(context, target).pauses = 0;
+  if (answer.is === 'accepted') {
+    claim.accepted = { at: now, polls: 0 };
+    return schedule(claim, 'holder', now);
+  }
+  claim.seen = { holder: answer.id, at: now };
+  if (answer.id === target.entry.ids[world.self.name]) return confirm(context, target, claim);
+  if (isConfirmed(context, target)) return claimBack(context, target, claim, answer.id);
+  if (claim.accepted === null) return schedule(claim, 'claim', now);
+  if (isAwaitingEffect(context, target, claim))
+    return schedule(claim, 'holder', now + backOffDelayMs(claim.accepted.polls++, POLL_FIRST_MS, POLL_LONGEST_MS));
+  const text = `the claim was accepted, but the address still leads to ${describeHolder(target, answer.id)}`;
+  retryLater(context, target, claim, text);
+}
+
+function schedule(claim: ClaimState, command: ClaimState['command'], dueAt: Ms): void {
+  claim.command = command;
+  claim.dueAt = dueAt;
+}
+
+function isAwaitingEffect({ now }: ProviderContext, { entry }: ProviderTarget, { accepted }: ClaimState): boolean {
+  return accepted !== null && now < accepted.at + entry.timeoutMs;
+}
+
+function confirm(context: ProviderContext, target: ProviderTarget, claim: ClaimState): void {
+  const { world, provider, now } = context;
+  if (!isConfirmed(context, target)) {
+    provider.confirmed[target.key] = runningEpoch(world, target.package)!;
+    saveRunDirectoryRecord(context);
+    logProviderEvent(context, target, 'confirmed', { tookMs: Math.round(now - claim.since) });
+    claim.since = now;
+    claim.watchUntil = now + WATCH_MS;
+  }
+  Object.assign(claim, { accepted: null, failures: 0, error: null });
+  clearAlarm(context, failingAlarmKey(target.key), { package: target.package });
+  const intervalMs = Math.min(target.entry.verifyEveryMs, now < claim.watchUntil ? WATCH_INTERVAL_MS : Infinity);
+  schedule(claim, 'holder', now + intervalMs);
+}
+
+/** The delay grows if the address keeps being taken away, so that a fight with other software spares the rate limit. */
+function claimBack(context: ProviderContext, target: ProviderTarget, claim: ClaimState, holder: string): void {
+  const { provider, now } = context;
+  delete provider.confirmed[target.key];
+  saveRunDirectoryRecord(context);
+  logProviderEvent(context, target, 'taken-away', { holder: describeHolder(target, holder) });
+  claim.losses = now - claim.since < REPAIR_BACK_OFF_RESET_MS ? claim.losses + 1 : 1;
+  claim.since = now;
+  schedule(claim, 'claim', repairBackOff(claim.losses, now).holdUntil);
+}
+
+/**
+ * A claim that failed may still have taken effect, and a provider that cannot be asked may still accept a claim. The
+ * two commands therefore take turns until the address is confirmed.
+ */
+function retryLater(context: ProviderContext, target: ProviderTarget, claim: ClaimState, text: string): void {
+  const asks = isConfirmed(context, target) || isAwaitingEffect(context, target, claim) || claim.command === 'claim';
+  if (!asks) claim.accepted = null;
+  schedule(claim, asks ? 'holder' : 'claim', context.now + retryDelayMs(claim.failures));
+  recordFailure(context, target, claim, 'failed', text);
+}
+
+function pauseApi(
+  context: ProviderContext,
+  target: ProviderTarget,
+  claim: ClaimState,
+  { retryAfterMs, text }: ProviderAnswer & { is: 'rate-limited' },
+): void {
+  const { now } = context;
+  const api = apiPacing(context, target);
+  // The commands that were already running when the pause began do not lengthen the back-off.
+  const backOffMs = now < api.pausedUntil ? 0 : retryDelayMs(api.pauses++);
+  api.pausedUntil = Math.max(api.pausedUntil, now + Math.max(backOffMs, Math.min(retryAfterMs, RETRY_AFTER_MAX_MS)));
+  claim.dueAt = api.pausedUntil;
+  recordFailure(context, target, claim, 'rate-limited', text);
+}
+
+const retryDelayMs = (failures: number): Ms => backOffDelayMs(failures, RETRY_FIRST_MS, RETRY_LONGEST_MS);
+
+function recordFailure(
+  context: ProviderContext,
+  target: ProviderTarget,
+  claim: ClaimState,
+  cause: 'failed' | 'rate-limited',
+  text: string,
+): void {
+  const key = failingAlarmKey(target.key);
+  claim.failures++;
+  claim.error = text;
+  // Once the alarm is raised, it shows the latest error, so that a long API outage does not flood the event log.
+  if (!(key in context.state.alarms))
+    logProviderEvent(context, target, cause, { text, retryInMs: Math.round(claim.dueAt - context.now) });
+  if (cause === 'failed' && claim.failures < FAILURES_UNTIL_ALARM) return;
+  const problem = `package ${target.package} has trouble with the provider of ${target.label}: ${text}`;
+  raiseAlarm(context, key, 'provider-failing', problem, { package: target.package });
+}
+
+/** Returns the epoch in which the package runs on this node, or null if it does not run here. */
+export function runningEpoch({ jobs }: NodeContext, name: string): string | null {
+  const job = jobs[name];
+  return job?.state === 'running' && job.epoch !== null ? formatStateVersion(job.epoch) : null;
+}
+
+/** Returns the name of the node that has this ID at the provider or, for any other holder, the ID itself. */
+export function describeHolder({ entry: { ids } }: ProviderTarget, id: string): string {
+  return Object.keys(ids).find((node) => ids[node] === id) ?? (id.slice(0, 100) || 'no server');
+}
+
+function logProviderEvent(
+  context: ProviderContext,
+  target: ProviderTarget,
+  cause: Cause,
+  evidence?: Record<string, unknown>,
+): void {
+  const about = { package: target.package, address: target.label };
+  logEvent(context, { event: 'provider', ...about, cause, ...(evidence && { evidence }) });
+}

@@ -1,0 +1,43 @@
+/** Starts the provider commands that are due, at a pace that spares the provider's rate limit and this host. */
+import type { Ms } from '../../input.js';
+import { PROVIDER_RUN_PREFIX, providerCommandOptions } from '../../provider-command.js';
+import { isConfirmed } from './claim.js';
+import { apiPacing, providerTargets, type ProviderContext } from './state.js';
+
+/** The number of commands that run at once for one API. Each run of the AWS CLI needs about 100 MB. */
+const CONCURRENT_MAX = 4;
+/** The shortest time between two verifications. It keeps any number of addresses within 1,800 of them per hour. */
+const VERIFY_SPACING_MS: Ms = 2000;
+
+/**
+ * Starts commands under the lease that ends at `leaseEnd`. Returns the time at which the next one may start, which is
+ * Infinity if it has to wait for a running one.
+ */
+export function startDueProviderCommands(context: ProviderContext, leaseEnd: Ms): Ms {
+  const { world, provider, now, out } = context;
+  const running: Record<string, number> = {};
+  const queue = providerTargets(world.cluster).flatMap((target) => {
+    const claim = provider.claims[target.key];
+    running[target.api] = (running[target.api] ?? 0) + (claim?.run ? 1 : 0);
+    return claim?.run === null ? { target, claim, verifies: isConfirmed(context, target) } : [];
+  });
+  // Clients are waiting for the addresses that are not confirmed, so those go first.
+  queue.sort((a, b) => Number(a.verifies) - Number(b.verifies) || a.claim.dueAt - b.claim.dueAt);
+  let next = Infinity;
+  for (const { target, claim, verifies } of queue) {
+    const api = apiPacing(context, target);
+    if (running[target.api]! >= (api.pauses > 0 ? 1 : CONCURRENT_MAX)) continue;
+    const startAt = Math.max(claim.dueAt, api.pausedUntil, verifies ? api.verifyAt : -Infinity);
+    if (startAt > now) {
+      next = Math.min(next, startAt);
+      continue;
+    }
+    running[target.api]!++;
+    if (verifies) api.verifyAt = now + VERIFY_SPACING_MS;
+    claim.run = `${PROVIDER_RUN_PREFIX}${provider.nextRun++}`;
+    const names = { cluster: world.cluster.name, package: target.package, node: world.self.name };
+    const options = providerCommandOptions(target.entry, claim.command, names);
+    out.push({ kind: 'run-agent', id: claim.run, ...options, until: leaseEnd });
+  }
+  return next;
+}
