@@ -86,6 +86,8 @@ const TO_TEST = {
   'qemu-aarch64': 'qemu-user',
   'musl-gcc': 'musl-tools',
   rpmbuild: 'rpm',
+  hcloud: 'hcloud-cli',
+  '/usr/bin/aws': 'awscli',
 };
 
 /** The tools that this run needs, why it needs them, and what happens without them. */

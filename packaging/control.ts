@@ -43,7 +43,7 @@ Maintainer: ${release.maintainer}
 Installed-Size: ${sizeKiB}
 Depends: ${[libraries, ...ofNode, ...DEBIAN_DEPENDS].join(', ')}
 Recommends: openssh-client
-Suggests: bash-completion, etcd-server, fence-agents, resource-agents, rsync
+Suggests: awscli, bash-completion, etcd-server, fence-agents, hcloud-cli, resource-agents, rsync
 Section: admin
 Priority: optional
 Node-Version: ${node.version}

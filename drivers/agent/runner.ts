@@ -12,7 +12,7 @@ import { wrapCommandForUser, commandRefusalReason, whyRunAsUserWasRefused } from
 import { redactSecrets } from '../../src/core/secret.js';
 
 /** The environment variables that every program gets. */
-const CLEAN_ENVIRONMENT = {
+export const CLEAN_ENVIRONMENT = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   HOME: '/root',
   LC_ALL: 'C.UTF-8',

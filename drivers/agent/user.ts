@@ -1,6 +1,7 @@
 /** Decides whether a configured command may run, and wraps it in `baton-keeper --as` (drivers/keeper/user.c) if it has a user. */
 import type { AgentOutcome } from '../../src/core/input.js';
 import { keeperExecutablePath } from '../keeper/unit.js';
+import { shippedProviderProgramPath } from '../provider/shipped.js';
 import { whyProgramIsUnsafeToRun } from './trust.js';
 
 const REFUSED = 126;
@@ -12,6 +13,8 @@ const REFUSAL_PREFIX = 'baton-keeper: ';
  */
 export function commandRefusalReason(command: readonly string[], user: string | undefined): string | null {
   const [program = ''] = command;
+  // batond already runs on this Node, so the provider commands that baton ships gain nothing by it.
+  if (program === process.execPath && command[1] === shippedProviderProgramPath()) return null;
   if (program === keeperExecutablePath() || (user !== undefined && program !== '')) return null;
   return whyProgramIsUnsafeToRun(program);
 }

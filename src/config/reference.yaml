@@ -465,7 +465,7 @@ packages:
     #   docs/configuring/load-balancer-probes.md. baton 0.2.0 does not accept this key. Default: no probe port.
     probePort: 62000
     # providerAddresses: The addresses and routes that a cloud or hosting provider directs to a server through its API.
-    #   The active node claims each one, waits for the provider to confirm it, and keeps verifying it. A package that has
+    #   The active node claims each one, waits for the provider to confirm it, and keeps verifying it. A package with
     #   this key may omit `resources`. baton 0.2.0 does not accept this key. Default: none.
     providerAddresses:
       # address: The address as the provider knows it, or the destination prefix of a route. baton does not add it to an

@@ -44,7 +44,8 @@ export function providerCommandOptions(
     },
     withinMs: entry.timeoutMs,
     outputMax: OUTPUT_MAX,
-    secrets: secretsInCommand(command),
+    // An argument that is part of an ID must not be masked, or the answer would never match.
+    secrets: secretsInCommand(command).filter((secret) => !Object.values(entry.ids).some((id) => id.includes(secret))),
   };
 }
 

@@ -61,7 +61,8 @@ export class MainThreadServices {
     const drained = cluster.packages.filter(({ drainMs, nodes }) => drainMs !== undefined && nodes.includes(node));
     if (!shadow && (cluster.fenceAgents.length > 0 || drained.some(({ onDrain }) => onDrain))) runners.openLauncher();
     if (!shadow && cluster.packages.some((one) => hooksOnNode(one, node).length > 0)) runners.openLauncher();
-    if (!shadow && cluster.packages.some((one) => one.providerAddresses && one.nodes.includes(node))) runners.openLauncher();
+    if (!shadow && cluster.packages.some((one) => one.providerAddresses && one.nodes.includes(node)))
+      runners.openLauncher();
     if (!shadow && drained.length > 0 && isSystemdService()) this.#orderShutdown();
     if (!isDeepEqual(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
     this.#roleGroups?.applyConfig(cluster);

@@ -9,6 +9,7 @@ import { AgentRunner } from '../../drivers/agent/runner.js';
 import { KeeperClient, type KeeperOptions } from '../../drivers/keeper/keeper.js';
 import { monotonicMs } from '../../drivers/linux/wake-timer.js';
 import { Watchdog } from '../../drivers/linux/watchdog.js';
+import { resolveShippedCommand } from '../../drivers/provider/shipped.js';
 import type { Cluster } from '../config/cluster.js';
 import type { JournalEntry } from '../core/status.js';
 import { isSystemdService } from './startup/systemd-notify.js';
@@ -66,7 +67,7 @@ export class MainThreadActionRunner {
   }
 
   perform(action: AgentAction): void {
-    if (action.kind === 'run-agent') this.#agents.run(action);
+    if (action.kind === 'run-agent') this.#agents.run({ ...action, command: resolveShippedCommand(action.command) });
     else if (action.kind === 'end-agent') this.#agents.end(action.id);
     else if (action.kind === 'run-check') this.#checks.add(action);
     else if (action.kind === 'feed-watchdog' || action.kind === 'disarm-watchdog') this.#watchdog?.perform(action);

@@ -17,9 +17,10 @@ import { checkPrivilegesIfRoot } from './privileges.js';
 import { listHostNics } from './host.js';
 import { findOwnNode } from './own-node.js';
 import { checkPackagePrograms } from './programs/program-readiness.js';
+import { askProviders } from './programs/provider-readiness.js';
 import { checkFilePermissions } from './trust/unsafe-files.js';
 
-/** Also checks who can change the configuration file at `path` and the scripts that it names. */
+/** Also checks who can change the configuration file at `path` and the scripts that it names, and calls the providers. */
 export async function checkHostAndFiles(
   path: string,
   cluster: Cluster,
@@ -27,7 +28,8 @@ export async function checkHostAndFiles(
 ): Promise<HostCheckResult> {
   const { findings, testable } = await checkFilePermissions(path, cluster, findOwnNode(cluster, node).name);
   const result = await checkHost(testable, node);
-  return { ...result, commands: [...findings, ...result.commands] };
+  const providers = await askProviders(testable, findOwnNode(cluster, node).name);
+  return { ...result, programs: [...result.programs, ...providers], commands: [...findings, ...result.commands] };
 }
 
 export async function checkHost(cluster: Cluster, node: string | undefined): Promise<HostCheckResult> {

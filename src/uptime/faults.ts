@@ -11,7 +11,8 @@ import type { Input, Ms } from '../core/input.js';
 import type { Node } from '../core/node.js';
 
 /** Why clients cannot use a package on the node that runs it. `check` is the index of the failing health check. */
-export type ServiceFault = { cause: 'check-failed'; check: number } | { cause: 'net-down'; net: string } | { cause: 'provider-unconfirmed' };
+export type ServiceFault =
+  { cause: 'check-failed'; check: number } | { cause: 'net-down'; net: string } | { cause: 'provider-unconfirmed' };
 
 /** Returns null if the networks, health checks and provider addresses of the package are not known to fail on that node. */
 export function serviceFaultOn(node: Node, one: Package, where: string): ServiceFault | null {

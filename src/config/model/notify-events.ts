@@ -14,7 +14,14 @@ export const NOTIFY_TOPICS = {
     info: ['node-stopped', 'node-started'],
   },
   packages: {
-    critical: ['package-down', 'unclean', 'stale-storage', 'net-down-nowhere-to-go', 'check-failed-nowhere-to-go', 'provider-unconfirmed'],
+    critical: [
+      'package-down',
+      'unclean',
+      'stale-storage',
+      'net-down-nowhere-to-go',
+      'check-failed-nowhere-to-go',
+      'provider-unconfirmed',
+    ],
     warning: [
       'package-failed-over',
       'too-many-moves',

@@ -1,7 +1,7 @@
 /** Defines the addresses and routes that a hosting provider directs to a server when its API is asked to. */
 import type { Ms } from '../../core/time.js';
 
-/** The providers for which baton ships commands. Each has a script of the same name in `drivers/provider`. */
+/** The providers for which baton ships commands, which are in `drivers/provider`. */
 export const SHIPPED_PROVIDERS = ['hetzner-floating-ip', 'aws-elastic-ip', 'aws-route'] as const;
 export type ShippedProvider = (typeof SHIPPED_PROVIDERS)[number];
 

@@ -210,7 +210,9 @@ const pack = mapping({
   resources: z.array(resource, 'a list of resources').min(1, 'at least one resource').optional(),
 }).refine(
   (it) => it.resources !== undefined || it.providerAddresses.length > 0,
-  field.multiKeyValidationOptions('a package needs the key resources, such as resources: [{ address: 10.77.0.100, net: public }]'),
+  field.multiKeyValidationOptions(
+    'a package needs the key resources, such as resources: [{ address: 10.77.0.100, net: public }]',
+  ),
 );
 
 const fenceAgent = mapping({

@@ -205,7 +205,8 @@ export function handleInput(
       break;
     }
     case 'agent-exited':
-      if (![DRAIN_HOOK_PREFIX, PROVIDER_RUN_PREFIX].some((prefix) => input.id.startsWith(prefix))) handleFenceAgentExited(context, input);
+      if (![DRAIN_HOOK_PREFIX, PROVIDER_RUN_PREFIX].some((prefix) => input.id.startsWith(prefix)))
+        handleFenceAgentExited(context, input);
       break;
     case 'relay-probed':
       if (input.error === null && !hasReleased) return false;

@@ -62,6 +62,10 @@ function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): C
         commands.push({ owner: `a health check of package ${one.name}`, path: target.command[0]!, user: target.user });
     if (one.onDrain)
       commands.push({ owner: `the onDrain command of package ${one.name}`, path: one.onDrain[0]!, user: undefined });
+    for (const {
+      commands: { claim },
+    } of one.providerAddresses ?? [])
+      commands.push({ owner: `a provider command of package ${one.name}`, path: claim[0]!, user: undefined });
     for (const { command, user } of hooksOnNode(one, self.name))
       commands.push({ owner: `a hook of package ${one.name}`, path: command[0]!, user });
     const programs = programsInStartOrder(one);

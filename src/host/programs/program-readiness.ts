@@ -9,6 +9,7 @@ import { programsInStartOrder } from '../../core/placement/programs.js';
 import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../prerequisites.js';
 import { checkOcfResource } from './ocf-readiness.js';
 import type { ProgramFinding } from './program-finding.js';
+import { checkProviderCommands } from './provider-readiness.js';
 import { checkBootMounts, checkWatchdogDevice } from './storage-readiness.js';
 import { checkSystemdUnits } from './unit-readiness.js';
 
@@ -23,6 +24,7 @@ export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode):
       ...checkCommandPermissions(one, self),
       ...(await checkMissingPrerequisites(one)),
       ...checkBootMounts(one),
+      ...checkProviderCommands(one),
     );
     for (const program of programsInStartOrder(one)) {
       if (program.kind === 'ocf') found.push(...(await checkOcfResource(one, program)));

@@ -42,7 +42,7 @@ export async function checkScriptPermissions(settings: readonly PrivilegedSettin
 
 /**
  * Checks the configuration file and the scripts that it names. `testable` is the configuration for further host checks.
- * Those run agents as root with their parameters, so it has no agents if other users could have written them.
+ * Those run agents and provider commands as root, so it has none of them if other users could have written them.
  */
 export async function checkFilePermissions(
   path: string,
@@ -55,6 +55,7 @@ export async function checkFilePermissions(
   const packages = cluster.packages.map((one) => ({
     ...one,
     resources: one.resources.filter(({ kind }) => kind !== 'ocf'),
+    providerAddresses: [],
   }));
   return { findings, testable: { ...cluster, packages, fenceAgents: [] } };
 }

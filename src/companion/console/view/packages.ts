@@ -130,7 +130,8 @@ function reportedPrograms(
 /** Only the active node knows the provider's answers. */
 function providerTexts(snapshot: ConsoleSnapshot, { name, node, provider }: PackageStatus): string[] {
   if (provider === undefined) return [];
-  const reported = node === null ? undefined : statusReportedBy(snapshot, node)?.packages.find((it) => it.name === name);
+  const reported =
+    node === null ? undefined : statusReportedBy(snapshot, node)?.packages.find((it) => it.name === name);
   return [(reported?.provider ?? provider).addresses.map(providerAddressText).join('. ')];
 }
 

@@ -14,7 +14,8 @@ import type { ProviderAnswer } from '../../provider-command.js';
 import type { NodeContext } from '../../world.js';
 import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../back-off.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
-import { apiPacing, type ClaimState, type ProviderContext, type ProviderTarget } from './state.js';
+import { apiPacing, type ProviderContext } from './context.js';
+import type { ClaimState, ProviderTarget } from './state.js';
 
 const POLL_FIRST_MS: Ms = 500;
 const POLL_LONGEST_MS: Ms = 5000;

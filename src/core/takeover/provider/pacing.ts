@@ -2,7 +2,8 @@
 import type { Ms } from '../../input.js';
 import { PROVIDER_RUN_PREFIX, providerCommandOptions } from '../../provider-command.js';
 import { isConfirmed } from './claim.js';
-import { apiPacing, providerTargets, type ProviderContext } from './state.js';
+import { apiPacing, type ProviderContext } from './context.js';
+import { providerTargets } from './state.js';
 
 /** The number of commands that run at once for one API. Each run of the AWS CLI needs about 100 MB. */
 const CONCURRENT_MAX = 4;

@@ -8,8 +8,9 @@ import { clearAlarm, raiseAlarm } from '../../journal.js';
 import { parseProviderAnswer } from '../../provider-command.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
 import { beginClaim, failingAlarmKey, handleProviderAnswer, isConfirmed, runningEpoch, watchClosely } from './claim.js';
+import type { ProviderContext } from './context.js';
 import { startDueProviderCommands } from './pacing.js';
-import { providerTargets, type ProviderContext } from './state.js';
+import { providerTargets } from './state.js';
 
 const UNCONFIRMED_ALARM_AFTER_MS: Ms = 10_000;
 

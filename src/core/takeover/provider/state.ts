@@ -4,7 +4,6 @@ import type { ProviderAddress } from '../../../config/model/provider-address.js'
 import { memoizeByObject } from '../../computed-once.js';
 import type { Ms } from '../../input.js';
 import type { ProviderCommand } from '../../provider-command.js';
-import type { TakeoverContext } from '../context.js';
 
 export interface ProviderState {
   /** The addresses of the packages that run on this node, by the key of their `ProviderTarget`. */
@@ -62,10 +61,6 @@ export interface ProviderTarget {
   entry: ProviderAddress;
 }
 
-export type ProviderContext = Pick<TakeoverContext, 'world' | 'state' | 'now' | 'out'> & {
-  readonly provider: ProviderState;
-};
-
 export const providerTargets = memoizeByObject(({ packages }: Cluster): ProviderTarget[] =>
   packages.flatMap(({ name, providerAddresses = [] }) =>
     providerAddresses.map((entry) => {
@@ -78,8 +73,4 @@ export const providerTargets = memoizeByObject(({ packages }: Cluster): Provider
 
 export function initialProviderState(confirmed: Record<string, string> = {}): ProviderState {
   return { claims: {}, confirmed: { ...confirmed }, apis: {}, online: [], nextRun: 1, dueAt: null };
-}
-
-export function apiPacing({ provider, now }: ProviderContext, { api }: ProviderTarget): ApiPacing {
-  return (provider.apis[api] ??= { pausedUntil: now, pauses: 0, verifyAt: now });
 }

@@ -1,0 +1,23 @@
+/**
+ * The program behind the provider commands that baton ships. Its argument names the provider, and it follows the same
+ * contract as a user's own commands (src/core/provider-command.ts).
+ */
+import type { ShippedProvider } from '../../src/config/model/provider-address.js';
+import { RATE_LIMITED_EXIT_CODE } from '../../src/core/provider-command.js';
+import { readEnvironmentFile } from './environment-file.js';
+import { RateLimitedError } from './provider-cli.js';
+import { SHIPPED_COMMANDS } from './shipped.js';
+
+const commands = SHIPPED_COMMANDS[process.argv[2] as ShippedProvider];
+const { BATON_ACTION, BATON_ENVIRONMENT_FILE } = process.env;
+const { BATON_ADDRESS: address = '', BATON_PROVIDER_ID: id = '', BATON_ROUTE_TABLE: routeTable = '' } = process.env;
+
+try {
+  if (BATON_ENVIRONMENT_FILE !== undefined) Object.assign(process.env, readEnvironmentFile(BATON_ENVIRONMENT_FILE));
+  if (BATON_ACTION === 'claim') commands.claim({ address, id, routeTable });
+  else process.stdout.write(`holder=${commands.holder({ address, id, routeTable })}\n`);
+} catch (error) {
+  if (error instanceof RateLimitedError) process.stdout.write(`retry-after=${commands.cli.retryAfterS}\n`);
+  process.stderr.write(`${(error as Error).message}\n`);
+  process.exitCode = error instanceof RateLimitedError ? RATE_LIMITED_EXIT_CODE : 1;
+}

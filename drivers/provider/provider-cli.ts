@@ -1,0 +1,60 @@
+/** Finds and runs a provider's own command-line program, which does the authentication and speaks the API. */
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+import { isSecret, redactSecrets } from '../../src/core/secret.js';
+import { whyProgramIsUnsafeToRun } from '../agent/trust.js';
+
+const OUTPUT_MAX_BYTES = 64 << 20;
+/** Masking a shorter value would garble the message. */
+const SECRET_LENGTH_MIN = 8;
+
+export interface ProviderCli {
+  name: string;
+  debianPackage: string;
+  /** Matches the program's error output if the provider has limited the request rate. */
+  rateLimit: RegExp;
+  retryAfterS: number;
+}
+
+/** What baton asks about. `id` identifies this node at the provider. */
+export interface ProviderRequest {
+  address: string;
+  id: string;
+  routeTable: string;
+}
+
+export interface ProviderCommands {
+  cli: ProviderCli;
+  claim(request: ProviderRequest): void;
+  /** Returns the ID of the holder in the same form as `request.id`, or '' if there is none. */
+  holder(request: ProviderRequest): string;
+}
+
+export class RateLimitedError extends Error {}
+
+/** Returns the program's path. Throws if it is not in `searchPath`, or if root must not run it. */
+export function findCli({ name, debianPackage }: ProviderCli, searchPath: string): string {
+  const folders = searchPath.split(':').filter((folder) => isAbsolute(folder));
+  const path = folders.map((folder) => join(folder, name)).find((candidate) => existsSync(candidate));
+  if (path === undefined) throw new Error(`${name} is not installed (the Debian package is ${debianPackage})`);
+  const refusal = whyProgramIsUnsafeToRun(path);
+  if (refusal !== null) throw new Error(`${name} cannot be run as root: ${refusal}`);
+  return path;
+}
+
+/** Returns the program's standard output. Throws an error with a one-line message if the program fails. */
+export function runCli(cli: ProviderCli, args: readonly string[], defaults: Record<string, string> = {}): string {
+  const env = { ...defaults, ...process.env };
+  const options = { env, encoding: 'utf8', maxBuffer: OUTPUT_MAX_BYTES } as const;
+  const { status, signal, stdout, stderr, error } = spawnSync(findCli(cli, env['PATH'] ?? ''), args, options);
+  if (error !== undefined) throw error;
+  if (status === 0) return stdout;
+  const secrets = Object.entries(env).flatMap(([name, value = '']) =>
+    isSecret(name) && value.length >= SECRET_LENGTH_MIN ? value : [],
+  );
+  const text = redactSecrets(stderr, secrets).replace(/\s+/g, ' ').trim();
+  throw cli.rateLimit.test(text)
+    ? new RateLimitedError(text)
+    : new Error(text || `${cli.name} ended with ${signal ?? `exit code ${status}`}`);
+}

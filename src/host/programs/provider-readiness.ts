@@ -1,0 +1,59 @@
+/** Checks that this host can claim its packages' provider addresses, because a standby does not try before a failover. */
+import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
+import { CLEAN_ENVIRONMENT } from '../../../drivers/agent/runner.js';
+import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
+import { readEnvironmentFile } from '../../../drivers/provider/environment-file.js';
+import { findCli } from '../../../drivers/provider/provider-cli.js';
+import { resolveShippedCommand, SHIPPED_COMMANDS } from '../../../drivers/provider/shipped.js';
+import type { Cluster, Package } from '../../config/cluster.js';
+import type { ProviderAddress } from '../../config/model/provider-address.js';
+import { parseProviderAnswer, providerCommandOptions } from '../../core/provider-command.js';
+import type { ProgramFinding } from './program-finding.js';
+
+const FIX = 'see docs/configuring/cloud-providers.md';
+
+/** Checks the commands, the provider's CLI and the environment file, without calling the provider. */
+export function checkProviderCommands({ name, providerAddresses = [] }: Package): ProgramFinding[] {
+  const reasons = new Set(providerAddresses.flatMap((entry) => whyCommandsCannotRun(entry) ?? []));
+  return [...reasons].map((reason) => ({
+    severity: 'error',
+    text: `the provider commands of package ${name} cannot be run: ${reason}`,
+    fix: FIX,
+  }));
+}
+
+function whyCommandsCannotRun({ provider, commands, environmentFile }: ProviderAddress): string | null {
+  if (provider === undefined)
+    return whyProgramIsUnsafeToRun(commands.claim[0]!) ?? whyProgramIsUnsafeToRun(commands.holder[0]!);
+  try {
+    const variables = environmentFile === undefined ? {} : readEnvironmentFile(environmentFile);
+    findCli(SHIPPED_COMMANDS[provider].cli, variables['PATH'] ?? CLEAN_ENVIRONMENT.PATH);
+    return null;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    // The commands run with root's normal rights, which the caller may lack.
+    if (code === 'EACCES') return null;
+    return code === 'ENOENT' ? `${environmentFile} does not exist` : message;
+  }
+}
+
+/**
+ * Asks the providers who has each address, which tests the credentials and changes nothing. A failure is only a warning,
+ * because the API may be down, and the remaining addresses of that command are then skipped.
+ */
+export async function askProviders(cluster: Cluster, node: string): Promise<ProgramFinding[]> {
+  if (process.getuid?.() !== 0) return [];
+  const found = new Map<string, ProgramFinding>();
+  for (const one of cluster.packages.filter(({ nodes }) => nodes.includes(node)))
+    for (const entry of one.providerAddresses ?? []) {
+      const program = entry.commands.holder[0]!;
+      if (found.has(program) || whyCommandsCannotRun(entry) !== null) continue;
+      const options = providerCommandOptions(entry, 'holder', { cluster: cluster.name, package: one.name, node });
+      const { outcome, output } = await runConfiguredCommand(resolveShippedCommand(options.command), options);
+      const answer = parseProviderAnswer('holder', outcome, output);
+      if (!('text' in answer)) continue;
+      const text = `the provider of ${entry.label} (package ${one.name}) cannot be asked: ${answer.text}`;
+      found.set(program, { severity: 'warning', text, fix: `check the credentials and the path to the API; ${FIX}` });
+    }
+  return [...found.values()];
+}
