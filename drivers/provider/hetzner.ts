@@ -11,7 +11,7 @@ const HCLOUD: ProviderCli = {
 
 interface FloatingIp {
   id: number;
-  /** An IPv4 address, or an IPv6 /64. */
+  /** An IPv4 address, or an IPv6 /64. Some versions of hcloud omit the prefix length. */
   ip: string;
   server: number | null;
 }
@@ -19,7 +19,7 @@ interface FloatingIp {
 /** One listing gives both the floating IP's ID and its server, which spares the rate limit. */
 function findFloatingIp(address: string): FloatingIp {
   const all = JSON.parse(runCli(HCLOUD, ['floating-ip', 'list', '--output', 'json'])) as FloatingIp[] | null;
-  const found = all?.find(({ ip }) => ip === address);
+  const found = all?.find(({ ip }) => ip === address || `${ip}/64` === address);
   if (found === undefined) throw new Error(`the token's project has no floating IP ${address}`);
   return found;
 }

@@ -10,6 +10,8 @@ const epoch = { term: 3, revision: 7 };
 
 test.each<[ReportedPackageState, number]>([
   [{ state: 'running', epoch, held: true }, 0x82],
+  [{ state: 'running', epoch, held: true, provider: 'waiting' }, 0x85],
+  [{ state: 'running', epoch, held: true, provider: 'unverified' }, 0x86],
   [{ state: 'starting', epoch, held: true, isBusy: true }, 0x91],
   [{ state: 'halting', epoch, held: true, isBusy: true, failure: 'here' }, 0xd3],
   [{ state: 'halted', epoch, held: false, failure: 'everywhere' }, 0x20],

@@ -1,0 +1,170 @@
+/** Runs the shipped provider commands with the real CLIs, against local APIs in a namespace that has no route out. */
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { CLEAN_ENVIRONMENT } from '../../../drivers/agent/runner.js';
+import { BackgroundProcess, runUnchecked } from '../../../drivers/namespaces/shell.js';
+import { resolveShippedCommand } from '../../../drivers/provider/shipped.js';
+import { parseProviderAnswer, type ProviderAnswer, type ProviderCommand } from '../../../src/core/provider-command.js';
+import { asRoot, Namespace } from '../linux/inside.js';
+import { FakeHetznerApi, HETZNER_TOKEN } from './hetzner-api.js';
+import { findMoto } from './moto.js';
+
+const ACCEPTED = { is: 'accepted' };
+const holder = (id: string) => ({ is: 'holder', id });
+const failed = (text: string) => ({ is: 'failed', text: expect.stringContaining(text) as string });
+
+describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout: 180_000 }, () => {
+  let namespace: Namespace;
+  let folder: string;
+  const inside = (command: string[], env: object) =>
+    runUnchecked('ip', ['netns', 'exec', namespace.name, ...command], '', { ...CLEAN_ENVIRONMENT, HOME: folder, ...env });
+  const commandsOf =
+    (provider: string, address: string, file: string, more = {}) =>
+    async (does: ProviderCommand, id: string): Promise<ProviderAnswer> => {
+      const { code, stdout, stderr } = await inside(resolveShippedCommand([provider]), {
+        ...{ BATON_ACTION: does, BATON_ADDRESS: address, BATON_PROVIDER_ID: id },
+        ...{ BATON_ENVIRONMENT_FILE: `${folder}/${file}`, ...more },
+      });
+      return parseProviderAnswer(does, { how: 'exited', code }, stdout + stderr);
+    };
+
+  beforeAll(() => {
+    namespace = new Namespace('provider', 'api');
+    folder = mkdtempSync('/var/lib/baton-provider-');
+  });
+  afterAll(() => {
+    namespace.remove();
+    rmSync(folder, { recursive: true });
+  });
+
+  describe.skipIf(!existsSync('/usr/bin/hcloud'))('for Hetzner Cloud (needs hcloud-cli)', () => {
+    const api = new FakeHetznerApi(['203.0.113.10', '2001:db8:1:2::/64']);
+    const hetzner = (address = '203.0.113.10', file = 'hetzner.env') => commandsOf('hetzner-floating-ip', address, file);
+    beforeAll(() => api.listen(namespace.name, '127.0.0.1', folder));
+    afterAll(() => api.close());
+
+    it.each(Object.keys(api.servers))('assign %s, and ask for its holder with one request', async (address) => {
+      const run = hetzner(address);
+      expect(await run('holder', '4711')).toEqual(holder(''));
+      expect(await run('claim', '4712')).toEqual(ACCEPTED);
+      api.requests.length = 0;
+      expect(await run('holder', '4711')).toEqual(holder('4712'));
+      expect(api.requests).toHaveLength(1);
+    });
+
+    it('unassign first if the API refuses to reassign', async () => {
+      api.refusesReassignment = true;
+      for (const _ of ['moves it', 'has it already']) expect(await hetzner()('claim', '4711')).toEqual(ACCEPTED);
+      expect(api.servers['203.0.113.10']).toBe(4711);
+      expect(api.requests.filter(({ line }) => line.includes('unassign'))).toHaveLength(1);
+    });
+
+    it('tell a rate limit from other errors', async () => {
+      api.locks = 1;
+      expect(await hetzner()('claim', '4711')).toEqual(failed('locked'));
+      expect(await hetzner('203.0.113.99')('holder', '4711')).toEqual(failed('has no floating IP 203.0.113.99'));
+      api.failure = 'server_error';
+      expect(await hetzner()('holder', '4711')).toEqual(failed('server_error'));
+      api.failure = 'rate_limit_exceeded';
+      expect(await hetzner()('claim', '4711')).toMatchObject({ is: 'rate-limited', retryAfterMs: 6000 });
+      api.failure = null;
+    });
+
+    it.each([
+      ['a wrong token', (text: string) => text.replace('dummy', 'wrong'), 0o600, 'unauthorized'],
+      ['a file that others can read', (text: string) => text, 0o640, 'its mode must be 600'],
+      ['a line without a name', (text: string) => `${text}${HETZNER_TOKEN}`, 0o600, 'line 4 of'],
+      ['a missing CLI', (text: string) => `${text}PATH=/nowhere`, 0o600, 'the Debian package is hcloud-cli'],
+    ])('explain %s without showing the token', async (name, change, mode, text) => {
+      writeFileSync(`${folder}/${name}`, change(readFileSync(`${folder}/hetzner.env`, 'utf8')), { mode });
+      const answer = await hetzner(undefined, name)('holder', '4711');
+      expect(answer).toEqual(failed(text));
+      expect(JSON.stringify(answer)).not.toContain(HETZNER_TOKEN.slice(-20));
+    });
+  });
+
+  const moto = asRoot && existsSync('/usr/bin/aws') ? findMoto() : { reason: 'needs awscli' };
+
+  describe.skipIf('reason' in moto)(`for AWS ${'reason' in moto ? `(${moto.reason})` : ''}`, () => {
+    const ENDPOINT = 'http://127.0.0.1:8991';
+    const THROTTLING_ENDPOINT = 'http://127.0.0.1:8992';
+    const THROTTLING_SERVER = `require('http').createServer((_, response) => response.writeHead(503).end(
+      '<Response><Errors><Error><Code>RequestLimitExceeded</Code><Message>refused</Message></Error></Errors></Response>')).listen(8992)`;
+    const POST = `const [url, body] = process.argv.slice(1), headers = { 'content-type': 'application/x-www-form-urlencoded',
+      authorization: 'AWS4-HMAC-SHA256 Credential=dummy/20260101/eu-central-1/ec2/aws4_request' };
+      require('http').request(url, { method: 'POST', headers }, (response) => response.pipe(process.stdout)).end(body)`;
+    const servers: BackgroundProcess[] = [];
+    const instances: string[] = [];
+    const nics: string[] = [];
+    let subnet: string;
+    let vpc: string;
+
+    /** Calls moto directly, because each run of the CLI takes a second. Returns the text of one element of the answer. */
+    async function ec2(query: string, element = 'requestId'): Promise<string> {
+      const body = `Version=2016-11-15&Action=${query}`;
+      const { stdout, stderr } = await inside([process.execPath, '-e', POST, ENDPOINT, body], {});
+      const found = new RegExp(`<${element}>([^<]+)`).exec(stdout)?.[1];
+      if (found === undefined) throw new Error(`${query}: ${stdout}${stderr}`);
+      return found;
+    }
+
+    beforeAll(async () => {
+      const start = (...command: string[]) =>
+        servers.push(new BackgroundProcess('ip', ['netns', 'exec', namespace.name, ...command]));
+      start('path' in moto ? moto.path : '', '--host', '127.0.0.1', '--port', '8991');
+      start(process.execPath, '-e', THROTTLING_SERVER);
+      const common = `AWS_ACCESS_KEY_ID=dummy\nAWS_SECRET_ACCESS_KEY="dummy"\nAWS_DEFAULT_REGION=eu-central-1\nAWS_EC2_METADATA_DISABLED=true\n`;
+      writeFileSync(`${folder}/aws.env`, `${common}AWS_ENDPOINT_URL=${ENDPOINT}`, { mode: 0o600 });
+      writeFileSync(`${folder}/throttled.env`, `${common}AWS_ENDPOINT_URL=${THROTTLING_ENDPOINT}`, { mode: 0o600 });
+      vpc = await vi.waitFor(() => ec2('CreateVpc&CidrBlock=10.0.0.0/16', 'vpcId'), { timeout: 150_000, interval: 300 });
+      subnet = await ec2(`CreateSubnet&VpcId=${vpc}&CidrBlock=10.0.1.0/24`, 'subnetId');
+      for (const _ of ['alpha', 'beta']) {
+        const id = await ec2(`RunInstances&ImageId=ami-12c6146b&MinCount=1&MaxCount=1&SubnetId=${subnet}`, 'instanceId');
+        instances.push(id);
+        nics.push(await ec2(`DescribeInstances&InstanceId.1=${id}`, 'networkInterfaceId'));
+      }
+    }, 180_000);
+    afterAll(() => Promise.all(servers.map((server) => server.stop())));
+
+    it('move an Elastic IP from an instance to a network interface', async () => {
+      const run = commandsOf('aws-elastic-ip', await ec2('AllocateAddress&Domain=vpc', 'publicIp'), 'aws.env');
+      for (const id of [instances[0]!, nics[1]!]) {
+        expect(await run('claim', id)).toEqual(ACCEPTED);
+        expect(await run('holder', id)).toEqual(holder(id));
+      }
+    });
+
+    it('replace the target of a route, and find no holder for a missing one', async () => {
+      const table = await ec2(`CreateRouteTable&VpcId=${vpc}`, 'routeTableId');
+      const run = commandsOf('aws-route', '192.168.100.10', 'aws.env', { BATON_ROUTE_TABLE: table });
+      expect(await run('holder', nics[0]!)).toEqual(holder(''));
+      await ec2(`CreateRoute&RouteTableId=${table}&DestinationCidrBlock=192.168.100.10/32&NetworkInterfaceId=${nics[0]}`);
+      expect(await run('claim', nics[1]!)).toEqual(ACCEPTED);
+      expect(await run('holder', nics[0]!)).toEqual(holder(nics[1]!));
+    });
+
+    it('report throttling as a rate limit', async () => {
+      const run = commandsOf('aws-elastic-ip', '203.0.113.10', 'throttled.env');
+      expect(await run('holder', nics[0]!)).toMatchObject({ is: 'rate-limited', retryAfterMs: 2000 });
+    });
+
+    it.runIf(process.env['BATON_REPEAT']).each([
+      ['0.0.0.0/0', 'DestinationCidrBlock=0.0.0.0/0'],
+      ['2001:db8::10', 'DestinationIpv6CidrBlock=2001:db8::10/128'],
+    ])('move the route to %s between instances', async (address, destination) => {
+      const table = await ec2(`CreateRouteTable&VpcId=${vpc}`, 'routeTableId');
+      await ec2(`CreateRoute&RouteTableId=${table}&${destination}&InstanceId=${instances[0]}`);
+      const run = commandsOf('aws-route', address, 'aws.env', { BATON_ROUTE_TABLE: table });
+      expect(await run('claim', instances[1]!)).toEqual(ACCEPTED);
+      expect(await run('holder', instances[0]!)).toEqual(holder(instances[1]!));
+    });
+
+    it.runIf(process.env['BATON_REPEAT'])('move an Elastic IP to a given private address', async () => {
+      const nic = await ec2(`CreateNetworkInterface&SubnetId=${subnet}&PrivateIpAddress=10.0.1.11`, 'networkInterfaceId');
+      const run = commandsOf('aws-elastic-ip', await ec2('AllocateAddress&Domain=vpc', 'publicIp'), 'aws.env');
+      expect(await run('holder', `${nic}/10.0.1.11`)).toEqual(holder(''));
+      expect(await run('claim', `${nic}/10.0.1.11`)).toEqual(ACCEPTED);
+      expect(await run('holder', `${nic}/10.0.1.11`)).toEqual(holder(`${nic}/10.0.1.11`));
+    });
+  });
+});
