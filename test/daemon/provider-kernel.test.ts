@@ -16,6 +16,8 @@ const ADDRESS = '203.0.113.10';
 const PATIENCE = { timeout: 60_000, interval: 50 };
 const reason = kernelLabUnavailableReason() ?? (existsSync('/usr/bin/hcloud') ? null : 'needs hcloud-cli');
 
+const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
+
 type Active = keyof typeof IDS;
 
 describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? ''}`, { timeout: 120_000 }, () => {
@@ -69,7 +71,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     await vi.waitUntil(() => api.held.length > 0, PATIENCE);
     await expectState('alpha', 'waiting');
     expect((await baton('beta', 'status')).stdout).toMatch(/web +waiting for the provider/);
-    expect(await baton('beta', 'status --check')).toMatchObject({ code: 2 });
+    expect(await baton('beta', 'status --check')).toMatchObject({ code: 5, stderr: matching(/critical: .*waiting for the provider/) });
     expect((await report('beta')).outages).toMatchObject([{ cause: 'provider-unconfirmed', lasts: true }]);
     api.delayMs = 0;
     api.applyHeld();
@@ -83,7 +85,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     await lab.injectFault({ fault: 'restart', node: 'alpha' });
     await expectState('alpha', 'unverified');
     expect(await alarms('alpha')).toContain('provider-failing');
-    expect(await baton('beta', 'status --check')).toMatchObject({ code: 1 });
+    expect(await baton('beta', 'status --check')).toMatchObject({ code: 5, stderr: matching(/^baton: warning: .*cannot verify/) });
     for (const node of ['alpha', 'beta']) expect((await report(node)).outages).toHaveLength(1);
     expect(causes('alpha').filter((cause) => cause === 'claiming')).toHaveLength(1);
   });

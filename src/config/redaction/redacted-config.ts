@@ -6,7 +6,7 @@ import { maskSecrets, redactCommands } from './secrets.js';
 
 interface PackageOfFile {
   checks?: object[];
-  resources: Record<string, unknown>[];
+  resources?: Record<string, unknown>[];
 }
 
 /** Hides the secrets in the text of a valid cluster file, and removes its comments. */
@@ -26,13 +26,13 @@ export function textWithoutSecrets(text: string): string {
  * file diff` also shows files with misspelled keys.
  */
 function redactPackage(one: PackageOfFile): PackageOfFile {
-  const resources = one.resources.map((written) => {
+  const resources = one.resources?.map((written) => {
     const resource = redactCommands(written);
     for (const [kind, form] of Object.entries(resource))
       if (typeof form === 'object' && form !== null && !Array.isArray(form)) resource[kind] = redactCommands(form);
     return resource;
   });
-  return { ...one, ...(Array.isArray(one.checks) && { checks: one.checks.map(redactCommands) }), resources };
+  return { ...one, ...(Array.isArray(one.checks) && { checks: one.checks.map(redactCommands) }), ...(resources && { resources }) };
 }
 
 function redactWrittenReceiver(written: unknown): unknown {
