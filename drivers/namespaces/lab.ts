@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { floatingAddressesBySwitch, getNamedConfig } from '../scenario/floating.js';
-import { parseFault, type ArbiterFault, type Fault, type Scenario } from '../scenario/scenario.js';
+import { isRoutingFault, parseFault, type ArbiterFault, type Fault, type Scenario } from '../scenario/scenario.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type {
   ObservedAnnouncement,
@@ -329,6 +329,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
 
   async #inject(fault: Fault): Promise<UndoFault | null> {
     if (!this.#wire) throw new Error('the test network has not been built yet');
+    if (isRoutingFault(fault)) throw new Error(`the fault ${fault.fault} is available only in the simulator`);
     switch (fault.fault) {
       case 'cut':
       case 'drop':

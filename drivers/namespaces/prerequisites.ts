@@ -22,6 +22,8 @@ const ARBITER_PROGRAMS: Record<string, string> = { etcd: 'etcd-server', etcdctl:
  * can run.
  */
 export function kernelLabUnavailableReason(scenario?: Scenario): LabUnavailableReason {
+  if (scenario?.topology.router ?? scenario?.topology.provider)
+    return 'a topology with a router or a provider runs only in the simulator. Use --on simulator';
   if (process.getuid?.() !== 0) return 'running on the kernel needs root, because it creates network namespaces';
   if (!canCreateNamespaces())
     return 'running on the kernel needs permission to create network namespaces with their own mounts, sysctls and IPv6. In a container, use docker run --privileged';

@@ -124,6 +124,20 @@ const FAULTS = {
   'fence-lie': [device],
   /** Delays each command of the fence device by the given time. */
   'fence-slow': [device, requiredArg('forMs', parseDurationArg)],
+  /** Makes the router drop all frames, while its links stay up. It works only in the simulator. */
+  'router-off': [],
+  /** Kills the node's routing daemon, so that the router loses the node's routes. It works only in the simulator. */
+  'bgp-off': [node],
+  /** Delays each answer of the provider's API by the given time. The provider faults work only in the simulator. */
+  'provider-slow': [requiredArg('byMs', parseDurationArg)],
+  /** Makes the provider's API answer every request with an error. */
+  'provider-fail': [],
+  /** Makes the provider's API refuse every request as rate limited, and ask the node to wait for the given time. */
+  'provider-throttle': [requiredArg('retryAfterMs', parseDurationArg)],
+  /** Makes the provider accept the node's claims, but carry them out only when the fault is healed. */
+  'provider-late': [node],
+  /** Assigns the provider address to the node once, as an administrator or a late claim would. */
+  'provider-reassign': [address, node],
   /** Disconnects the serial cable at one end, without any error on either node. */
   'serial-cut': [],
   /** Unplugs the node's serial adapter, so that its device disappears. */
@@ -301,6 +315,20 @@ export type FenceFault = Extract<Fault, { fault: `fence-${string}` }>;
 
 /** A fault of a package's programs or of the keeper (the process supervisor) that runs them. */
 export type ProgramFault = Extract<Fault, { fault: `${'program' | 'keeper'}-${string}` }>;
+
+/** A fault of the provider that assigns provider addresses. */
+export type ProviderFault = Extract<Fault, { fault: `provider-${string}` }>;
+
+export function isProviderFault(fault: Fault): fault is ProviderFault {
+  return fault.fault.startsWith('provider-');
+}
+
+/** A fault of the router, of a node's routing daemon or of the provider. Only the simulator has them. */
+export type RoutingFault = ProviderFault | Extract<Fault, { fault: 'router-off' | 'bgp-off' }>;
+
+export function isRoutingFault(fault: Fault): fault is RoutingFault {
+  return isProviderFault(fault) || fault.fault === 'router-off' || fault.fault === 'bgp-off';
+}
 
 /** A fault of the serial line. */
 export type SerialFault = Extract<Fault, { fault: `serial-${string}` }>;

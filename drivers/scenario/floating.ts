@@ -11,7 +11,10 @@ export interface ScenarioFloatingAddress {
 }
 
 interface WrittenPackages {
-  [name: string]: { resources?: { address?: string; net?: string; mac?: string }[] } | null;
+  [name: string]: {
+    resources?: { address?: string; net?: string; mac?: string }[];
+    providerAddresses?: { address?: string; routeTable?: string }[];
+  } | null;
 }
 
 interface WrittenNodes {
@@ -34,6 +37,22 @@ export function floatingAddresses(scenario: Scenario): ScenarioFloatingAddress[]
           ],
     ),
   );
+}
+
+/**
+ * Returns the addresses at which clients reach each package: its floating addresses, and its other provider addresses,
+ * each followed by its route table if it has one. Only the simulator knows who has the latter.
+ */
+export function packageAddresses(scenario: Scenario): Pick<ScenarioFloatingAddress, 'package' | 'address'>[] {
+  const floating = floatingAddresses(scenario);
+  const packages = (scenario.cluster['packages'] ?? {}) as WrittenPackages;
+  const provided = Object.entries(scenario.topology.provider ? packages : {}).flatMap(([name, given]) =>
+    (given?.providerAddresses ?? []).map(({ address = '', routeTable }) => ({
+      package: name,
+      address: [address.replace(address.includes(':') ? /\/128$/ : /\/32$/, ''), routeTable ?? []].flat().join(' in '),
+    })),
+  );
+  return [...floating, ...provided.filter(({ address }) => !floating.some((one) => one.address === address))];
 }
 
 /**

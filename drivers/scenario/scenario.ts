@@ -67,6 +67,26 @@ const fenceDevice = z.strictObject({
   takes: duration.default(50),
 });
 
+/** The router between the subnets of a routed network, which is also the nodes' BGP peer. It works only in the simulator. */
+export const routerSchema = z.strictObject({
+  /** Maps each switch to the router's addresses on it. The first of each family is the gateway of the clients there. */
+  ports: z.record(name, z.array(z.string()).min(1)),
+  /** The router's static routes in the syntax of `ip route add`. Each port is named after its switch. */
+  routes: z.array(z.string()).default([]),
+  /** The time from a change in a node's kernel until the router has changed its route. */
+  updateDelay: duration.default(20),
+  /** The time after which the router removes the routes of a silent node: the BGP hold time, or that of BFD. */
+  holdTime: duration.default(9000),
+});
+
+/** The delays of the provider that assigns the packages' `providerAddresses`. It works only in the simulator. */
+export const providerSchema = z.strictObject({
+  /** The time that a claim or holder command takes. */
+  answersIn: duration.default(500),
+  /** The time from accepting a claim until the traffic reaches the node. */
+  takes: duration.default(2000),
+});
+
 const topology = z.strictObject({
   switches: z.array(name).min(1),
   /** The links between switches. `left-right` connects the switches `left` and `right`. */
@@ -85,6 +105,8 @@ const topology = z.strictObject({
     .default({}),
   clients: z.record(name, client).default({}),
   fences: z.record(name, fenceDevice).default({}),
+  router: routerSchema.optional(),
+  provider: providerSchema.optional(),
   /**
    * The client that runs etcd, or an equivalent register in the simulator. The configuration file refers to it by the
    * client's address and port 2379.

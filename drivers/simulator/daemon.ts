@@ -70,6 +70,8 @@ export interface DaemonOptions {
   settle: () => void;
   /** Creates the agent runner for one run of the daemon. If it is absent, the host has no agents. */
   agents?: () => AgentChannel;
+  /** Creates the runner of provider commands for one run of the daemon. */
+  providerCommands?: () => AgentChannel;
   journal: (at: Ms, entry: JournalEntry) => void;
   made: (step: KernelNetworkChange, code: Errno | null) => void;
   /** Called before the node handles each input. */
@@ -197,6 +199,7 @@ export class Daemon {
       arbiter: this.#arbiter(),
       pauseMs: (where) => this.#pauseMs(where),
       ...(this.#options.agents && { agents: this.#options.agents() }),
+      ...(this.#options.providerCommands && { providerCommands: this.#options.providerCommands() }),
       ...(this.#options.serial && { line: this.#options.serial.open(host) }),
       offsetMs,
       settle,

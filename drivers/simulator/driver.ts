@@ -18,6 +18,7 @@ import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/core/wi
 import { ipFamily } from '../../src/core/wire/ip.js';
 import type { ArbiterAnswer } from '../../src/core/membership/arbiter-record.js';
 import type { NicCounters, Input, Ms } from '../../src/core/input.js';
+import { PROVIDER_RUN_PREFIX } from '../../src/core/provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../../src/core/relay.js';
 import { passesArpFilter, type ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
 import type { AgentChannel, FenceAgentAction, RunHealthCheckAction } from '../agent/agent-port.js';
@@ -87,6 +88,8 @@ export interface DriverOptions extends SimulatorDriverConfig {
   line?: SerialPort;
   /** Runs agents on this host. If it is absent, the host has no agents. */
   agents?: AgentChannel<FenceAgentAction>;
+  /** Runs the commands of provider addresses. It is absent if the cluster has none. */
+  providerCommands?: AgentChannel<FenceAgentAction>;
   /**
    * Returns how long the process pauses before its next action (`effect`), or between two steps of an nftables lease
    * write (`gate`). The result is usually 0.
@@ -219,6 +222,7 @@ export class SimulatorDriver implements Driver {
       ledger: ledger === undefined ? null : (JSON.parse(ledger) as unknown),
     };
     this.#options.agents?.onInput((input) => this.#deliver(input));
+    this.#options.providerCommands?.onInput((input) => this.#deliver(input));
     this.#options.line?.onInput((input) => this.#deliver(input));
     host.keeper.onInput = (input) => this.#results.add(input);
     const runs = host.keeper.open();
@@ -543,7 +547,16 @@ export class SimulatorDriver implements Driver {
   }
 
   #runAgent(action: FenceAgentAction): void {
-    const { agents, host } = this.#options;
+    const { agents, providerCommands, host } = this.#options;
+    if (action.kind === 'run-agent' && this.now() >= (action.until ?? Infinity))
+      return this.#deliverSoon({
+        kind: 'agent-exited',
+        id: action.id,
+        outcome: { how: 'ended' },
+        output: '',
+        tookMs: 0,
+      });
+    if (providerCommands && action.id.startsWith(PROVIDER_RUN_PREFIX)) return providerCommands.post(action);
     // A simulated `onDrain` command succeeds at once and has no effect on the connections.
     const isHook = action.id.startsWith(DRAIN_HOOK_PREFIX);
     if (agents && !isHook) return agents.post(action);

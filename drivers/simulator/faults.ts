@@ -159,6 +159,17 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
     case 'fence-lie':
     case 'fence-slow':
       return injectFenceFault(network, fault);
+    case 'router-off':
+      return muteRouter(network);
+    case 'bgp-off':
+      return killRoutingDaemon(network, fault.node);
+    case 'provider-slow':
+    case 'provider-fail':
+    case 'provider-throttle':
+    case 'provider-late':
+    case 'provider-reassign':
+      if (network.provider === null) throw new Error(`the fault ${fault.fault} needs a package with providerAddresses`);
+      return network.provider.injectFault(fault);
     case 'serial-cut':
     case 'serial-unplug':
     case 'serial-noise':
@@ -207,6 +218,18 @@ function drop(cable: Cable, direction: 'in' | 'out' | 'both'): HealFault {
   return () => {
     for (const end of ends) cable.drop(end, false);
   };
+}
+
+function muteRouter({ router }: Network): HealFault {
+  if (router === null) throw new Error('the topology has no router');
+  const heals = [...router.host.nics.values()].map(({ cable }) => drop(cable!, 'both'));
+  return () => heals.forEach((heal) => heal());
+}
+
+function killRoutingDaemon({ router }: Network, name: string): HealFault {
+  const heals = (router?.sessions ?? []).filter(({ node }) => node.name === name).map((session) => session.kill());
+  if (heals.length === 0) throw new Error(`${name} has no BGP session with a router`);
+  return () => heals.forEach((heal) => heal());
 }
 
 /** Drops frames in one direction on a trunk. The name `left-right` means from left to right. */

@@ -49,6 +49,12 @@ export class Host {
   bootedAt: Ms = 0;
   /** Whether the host forwards packets for other hosts with source NAT. */
   masquerades = false;
+  /** If the host is a router, this forwards a frame whose packet or datagram is for another host. */
+  forward: ((frame: Frame) => void) | null = null;
+  /** The provider addresses that are on no NIC, such as Elastic IPs, and whose package runs on this host. */
+  readonly translated = new Set<string>();
+  /** A counter that increases whenever a kernel table or a NIC changes. */
+  changes = 0;
   /** The services that the health checks of packages test on this host. */
   readonly services = new SimulatedCheckedServices(() => this.world.clock.now);
   /** The extra delay that is added to each netlink or nftables call. */
@@ -100,6 +106,7 @@ export class Host {
     this.boot++;
     this.gate.forget();
     this.sockets.clear();
+    this.translated.clear();
     this.keeper.powerOff();
     this.watchdog.disarm();
     for (const nic of [...this.nics.values()]) {
@@ -188,6 +195,7 @@ export class Host {
   }
 
   notifyChanged(nic: string): void {
+    this.changes++;
     this.world.changed();
     this.world.onTouched?.(this.name);
     this.onTouched(nic);
@@ -255,6 +263,11 @@ export class Host {
   }
 
   receive(nic: Nic, frame: Frame): void {
+    const payload = this.forward && (frame.datagram ?? frame.packet);
+    if (payload && !this.owns(payload.destination)) {
+      if (frame.destination === nic.mac) this.forward?.(frame);
+      return;
+    }
     if (frame.datagram) {
       const { destination, port } = frame.datagram;
       if (port === this.closedPort) return;
@@ -270,11 +283,14 @@ export class Host {
   }
 
   /**
-   * Sends a packet according to the routing table, or through `out` to an on-link neighbor. A packet that waits for
-   * address resolution is sent afterward, unless it is only being traced.
+   * Sends a packet according to the routing table, or from a socket that is bound to the NIC `out`. A packet that waits
+   * for address resolution is sent afterward, unless it is only being traced.
    */
   send(packet: Packet, out?: Nic, preferred?: Nic): void {
-    const route = out ? { nic: out, gateway: packet.destination } : this.routes.lookup(packet.destination, preferred);
+    const { destination } = packet;
+    const route = out
+      ? { nic: out, gateway: this.routes.nextHopOn(out, destination) }
+      : this.routes.lookup(destination, preferred);
     if (!route) return;
     const { nic, gateway } = route;
     const again = packet.trace.chance === null ? () => this.send(packet, out, preferred) : undefined;
@@ -289,8 +305,9 @@ export class Host {
   sendDatagram(out: string, datagram: Datagram, confirms = false): void {
     const nic = this.nics.get(out);
     if (!nic || !nic.has(datagram.source)) return;
-    this.#sendDatagram(nic, datagram.destination, datagram);
-    if (confirms) this.neighbours.confirm(out, datagram.destination);
+    const nextHop = this.routes.nextHopOn(nic, datagram.destination);
+    this.#sendDatagram(nic, nextHop, datagram);
+    if (confirms) this.neighbours.confirm(out, nextHop);
   }
 
   /** Sends a datagram from an unbound socket, according to the routing table. */
@@ -341,7 +358,7 @@ export class Host {
       if (nic.joined(packet.destination)) this.onDatagram(packet);
       return;
     }
-    if (!this.owns(packet.destination)) {
+    if (!this.owns(packet.destination) && !this.translated.has(packet.destination)) {
       if (this.masquerades) this.#forward(packet);
       return;
     }

@@ -10,7 +10,7 @@
  */
 import type { Cluster } from '../../src/config/cluster.js';
 import { parseOperatorCommand } from '../scenario/operate.js';
-import type { Fault, Scenario } from '../scenario/scenario.js';
+import { isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
 import type { Ms, Route } from '../../src/core/input.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
@@ -40,7 +40,10 @@ import { MacLocationTracker } from './port-watch.js';
 import { SimulatedKeys } from './key-file.js';
 import { simulateKeygen } from './keygen.js';
 import { isLinkLocal } from './prefix.js';
+import { SimulatedProviderCommands } from './provider-commands.js';
+import { connectProvider, trackTranslatedAddresses } from './provider-network.js';
 import { SimulatedFlightRecordings } from './recordings.js';
+import { connectRouter } from './routed-network.js';
 import { formatSimulationTrace, type TraceLine } from './trace.js';
 import { AddressOwnerWatcher } from './watcher.js';
 import { SimulationEnvironment } from './wire.js';
@@ -107,7 +110,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       boots: new Map(),
       fences: new Map(),
     };
-    const none = { arbiter: null, sharedDisk: null, serial: null };
+    const none = { arbiter: null, sharedDisk: null, serial: null, router: null, provider: null };
     this.#network = {
       world: new SimulationEnvironment(options.seed ?? 1),
       ...maps,
@@ -128,12 +131,15 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     const { world, hosts, bridges } = this.#network;
     const clusters = new Map(Object.keys(scenario.topology.nodes).map((name) => [name, files.forNode(name)]));
     buildNetwork(this.#network, scenario, (name) => clusters.get(name)!);
+    connectRouter(this.#network, scenario.topology, (name) => clusters.get(name)!);
     if ([...scenario.before, ...scenario.steps.map(({ fault }) => fault)].some((fault) => fault?.startsWith('replay')))
       for (const bridge of bridges.values()) bridge.record();
-    for (const [name, host] of hosts) this.#createDaemon(name, host, clusters.get(name)!);
     const later = [...clusters.keys()].map((name) => files.forNode(name, true));
-    const floating = [...clusters.values(), ...later, ...files.applicable()].flatMap(floatingAddressStrings);
-    this.#watcher = new AddressOwnerWatcher(world, hosts, [...new Set(floating)]);
+    const all = [...clusters.values(), ...later, ...files.applicable()];
+    connectProvider(this.#network, scenario, all);
+    for (const [name, host] of hosts) this.#createDaemon(name, host, clusters.get(name)!);
+    const floating = [...new Set(all.flatMap(floatingAddressStrings))];
+    this.#watcher = new AddressOwnerWatcher(world, hosts, floating, this.#network);
     world.clock.runUntil(SETTLE_MS);
   }
 
@@ -170,6 +176,8 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     host.onDatagram = () => this.#datagrams.push(this.#network.world.clock.now);
     host.watchdog.onExpired = () => powerOff(this.#network.boots, daemon)();
     const key = this.#scenario!.differs[name]?.['key'] === undefined ? KEY : OTHER_KEY;
+    const { provider, router } = this.#network;
+    const trackPackages = provider && trackTranslatedAddresses(host);
     const daemon = new Daemon({
       host,
       files: this.#files!,
@@ -178,6 +186,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       probesBeforeClaim: this.#scenario!.before.some((fault) => fault.startsWith('claim')),
       settle: () => this.#settle(),
       ...(this.#network.fences.size > 0 && { agents: () => new SimulatedFenceAgents(this.#network) }),
+      ...(provider && { providerCommands: () => new SimulatedProviderCommands(host, provider, router) }),
       journal: (at, entry) => this.#logEvent(name, at, entry),
       ...(this.#network.sharedDisk && hasDiskArbiter(cluster) && { sharedDisk: this.#network.sharedDisk }),
       ...(this.#network.serial && { serial: this.#network.serial }),
@@ -188,6 +197,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       ...(this.#recordings && { record: this.#recordings.writerFor(name) }),
       stepping: (...rest) => this.witness?.stepping?.(name, ...rest),
       stepped: (...rest) => {
+        trackPackages?.(rest[2]);
         stepped?.(name, ...rest);
         this.witness?.stepped?.(name, ...rest);
       },
@@ -292,7 +302,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     return this.#healing.size > 0 ? Infinity : this.#disturbedUntil;
   }
 
-  /** Returns the same as `calmSince`, but does not count clock drift or a daemon's orderly stop as a fault. */
+  /** Returns the same as `calmSince`, but does not count clock drift, a daemon's orderly stop or a provider's fault. */
   faultFreeSince(): Ms {
     return this.activeFaults.every(isHarmless) ? this.#failedUntil : Infinity;
   }
@@ -329,7 +339,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     if (!injection) throw new Error(`the fault ${fault.fault} cannot be healed, because it is not active`);
     this.#note('world', `heal ${key}`);
     this.#healing.delete(key);
-    this.#disturb(0);
+    this.#disturb(0, !isProviderFault(fault));
     injection.heal();
   }
 
@@ -528,8 +538,8 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   }
 }
 
-function isHarmless({ fault }: Fault): boolean {
-  return fault === 'drift' || fault === 'stop';
+function isHarmless(fault: Fault): boolean {
+  return fault.fault === 'drift' || fault.fault === 'stop' || isProviderFault(fault);
 }
 
 /** Returns the duration of a fault that ends by itself. */

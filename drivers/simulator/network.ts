@@ -18,6 +18,8 @@ import { FenceDevice } from './fence-device.js';
 import { Host } from './host.js';
 import { NUD } from './neighbours.js';
 import { IFA_F } from './nic.js';
+import type { SimulatedProvider } from './provider.js';
+import type { SimulatedRouter } from './router.js';
 import { SerialWire } from './serial-wire.js';
 import { SharedDisk } from './shared-disk.js';
 import type { SimulationEnvironment } from './wire.js';
@@ -35,6 +37,9 @@ export interface Network {
   /** The shared disk, if the cluster uses a disk arbiter. */
   sharedDisk: SharedDisk | null;
   serial: SerialWire | null;
+  router: SimulatedRouter | null;
+  /** The provider, if a package has provider addresses. */
+  provider: SimulatedProvider | null;
   fences: Map<string, FenceDevice>;
   /** Maps each node to a function that configures a fresh kernel as its boot scripts would. */
   boots: Map<string, () => void>;

@@ -191,7 +191,7 @@ export class Nic implements CableEnd {
 
   #accept(frame: Frame): void {
     if (!this.#admin || !this.#carrier) return;
-    if (this.host.deafTo.size > 0 && this.host.deafTo.has(frame.source)) return;
+    if (this.host.deafTo.size > 0 && this.host.deafTo.has(frame.origin ?? frame.source)) return;
     this.rx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'rx' });
     for (const macvlan of this.macvlans) if (macvlan.receiveFromLower(frame)) return;

@@ -137,6 +137,17 @@ export class Routes {
     return nic ? { nic, gateway: leg.gateway ?? destination } : null;
   }
 
+  /** Returns the next hop for a socket that is bound to the NIC. Without a route, the destination counts as on-link. */
+  nextHopOn(nic: Nic, destination: string): string {
+    if (!this.list.some((route) => route.gateway !== undefined && route.nic === nic.name)) return destination;
+    let best: Route | undefined;
+    for (const route of this.list) {
+      if (route.nic !== nic.name || route.table !== MAIN || !prefixContains(route.destination, destination)) continue;
+      if (best === undefined || comparePriority(route, best) > 0) best = route;
+    }
+    return best?.gateway ?? destination;
+  }
+
   #usable(route: Route): boolean {
     const legs: { nic: string }[] = route.nextHops ?? [route];
     return legs.some((leg) => {

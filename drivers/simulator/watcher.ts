@@ -1,12 +1,14 @@
 /**
  * Tracks which hosts answer for each floating address. At every change, it checks in the simulated kernels which hosts
- * have the address on a NIC and allow it through their nftables rules.
+ * have the address on a NIC and allow it through their nftables rules. A provider address that is on no NIC belongs to
+ * the host to which the provider directs it, if its package runs there.
  */
 import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
 import { Port } from './bridge.js';
 import type { Cable } from './cable.js';
 import type { Host } from './host.js';
 import { Macvlan } from './macvlan.js';
+import type { Network } from './network.js';
 import type { Nic } from './nic.js';
 import type { SimulationEnvironment } from './wire.js';
 
@@ -14,6 +16,10 @@ export class AddressOwnerWatcher {
   /** Called once for each instant in which something changed, after all changes of that instant. */
   onLooked: () => void = () => {};
   readonly addresses: readonly string[];
+  /** The provider addresses that are not floating addresses. */
+  readonly #translated: readonly string[];
+  readonly #watched: readonly string[];
+  readonly #routing: Pick<Network, 'provider' | 'router'>;
   readonly #world: SimulationEnvironment;
   readonly #hosts: ReadonlyMap<string, Host>;
   /** Maps each address to the names of the hosts that currently answer for it. */
@@ -27,11 +33,19 @@ export class AddressOwnerWatcher {
   readonly #open = new Map<string, SplitBrainInterval>();
   #due = false;
 
-  constructor(world: SimulationEnvironment, hosts: ReadonlyMap<string, Host>, addresses: readonly string[]) {
+  constructor(
+    world: SimulationEnvironment,
+    hosts: ReadonlyMap<string, Host>,
+    addresses: readonly string[],
+    routing: Pick<Network, 'provider' | 'router'> = { provider: null, router: null },
+  ) {
     this.#world = world;
     this.#hosts = hosts;
     this.addresses = addresses;
-    for (const address of addresses) {
+    this.#routing = routing;
+    this.#translated = [...(routing.provider?.ids.keys() ?? [])].filter((label) => !addresses.includes(label));
+    this.#watched = [...addresses, ...this.#translated];
+    for (const address of this.#watched) {
       this.#answering.set(address, []);
       this.#holders.set(address, new Set());
     }
@@ -53,7 +67,11 @@ export class AddressOwnerWatcher {
    * Returns null if there is none.
    */
   holder(address: string): string | null {
-    return this.answering(address).find((name) => isVisibleToClients(this.#hosts.get(name)!, address)) ?? null;
+    const isVisible = (name: string): boolean =>
+      this.#translated.includes(address)
+        ? (this.#routing.router?.sessionOf(name)?.isReachable ?? true)
+        : isVisibleToClients(this.#hosts.get(name)!, address);
+    return this.answering(address).find(isVisible) ?? null;
   }
 
   /** Returns every host that has ever answered for the address, in chronological order. */
@@ -85,7 +103,7 @@ export class AddressOwnerWatcher {
   }
 
   check(): void {
-    for (const address of this.addresses) {
+    for (const address of this.#watched) {
       const before = this.#answering.get(address)!;
       const nodes = this.#whoAnswers(address);
       if (nodes.length === before.length && nodes.every((name, i) => name === before[i])) continue;
@@ -97,6 +115,10 @@ export class AddressOwnerWatcher {
   }
 
   #whoAnswers(address: string): string[] {
+    if (this.#translated.includes(address)) {
+      const assigned = this.#routing.provider!.assignedNode(address) ?? '';
+      return this.#hosts.get(assigned)?.translated.has(address) ? [assigned] : [];
+    }
     const nodes: string[] = [];
     for (const host of this.#hosts.values()) if (answers(host, address)) nodes.push(host.name);
     return nodes;

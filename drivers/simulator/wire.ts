@@ -76,8 +76,10 @@ export interface Frame {
   bytes: Uint8Array;
   packet?: Packet;
   datagram?: Datagram;
-  /** The number of times that the rules of a relayed move have forwarded the packet. */
+  /** The number of times that the router or the rules of a relayed move have forwarded the packet. */
   relayed?: number;
+  /** The MAC of the first sender, if the router has forwarded the packet. */
+  origin?: string;
   /** The decoded payload, cached so that it is parsed only once for all receivers. */
   arp?: ReturnType<typeof decodeArp>;
   ndp?: ReturnType<typeof decodeNdp>;

@@ -12,7 +12,7 @@ import { originalRouteText } from '../../drivers/route-text.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/input.js';
 import type { JournalEntry, PackageStatus } from '../core/status.js';
-import { floatingAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
+import { floatingAddresses, packageAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
 import { formatConvergenceProblem, findConvergenceProblems } from './invariant/convergence.js';
 import { checkSplitBrainLimit } from './invariant/single-owner.js';
 import { findMacFlaps } from './invariant/one-port.js';
@@ -277,7 +277,7 @@ async function checkVoters(
 }
 
 function checkOwner(lab: ScenarioTestEnvironment, scenario: Scenario, name: string, wanted: string | null): string[] {
-  const addresses = floatingAddresses(scenario).filter((floating) => floating.package === name);
+  const addresses = packageAddresses(scenario).filter((floating) => floating.package === name);
   if (addresses.length === 0) return [`package ${name} has no address`];
   return addresses.flatMap(({ address }) => {
     const found = lab.currentOwner(address);

@@ -39,7 +39,9 @@ function validateFault(topology: Scenario['topology'], text: string): string[] {
  * instead.
  */
 function findUnknownNames(topology: Scenario['topology'], fault: Fault): string[] {
-  const { switches, trunks, nodes, clients, fences } = topology;
+  const { switches, trunks, nodes, clients, fences, router } = topology;
+  if ((fault.fault === 'router-off' || fault.fault === 'bgp-off') && router === undefined)
+    return ['the topology has no router'];
   const members = [...Object.keys(nodes), 'arbiter'];
   const named: [what: string, name: string, known: string[]][] = [];
   if ('at' in fault && fault.at) named.push(['node', fault.at.node, Object.keys(nodes)]);

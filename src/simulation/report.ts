@@ -5,7 +5,7 @@
 import type { OwnershipInterval, ScenarioTestEnvironment, SplitBrainInterval } from '../../drivers/lab.js';
 import type { Ms } from '../core/input.js';
 import type { JournalEntry } from '../core/status.js';
-import { floatingAddresses } from '../../drivers/scenario/floating.js';
+import { packageAddresses } from '../../drivers/scenario/floating.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { describeScenarioLayout, type ScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 
@@ -139,7 +139,7 @@ function lastOwner(lab: ScenarioTestEnvironment, address: string): string | null
 
 /** Maps each package to the node that answers for all its addresses now, or to null if no node does. */
 export function currentPackageOwners(lab: ScenarioTestEnvironment, scenario: Scenario): ScenarioReport['holders'] {
-  const floating = floatingAddresses(scenario);
+  const floating = packageAddresses(scenario);
   const names = [...new Set(floating.map((one) => one.package))];
   return Object.fromEntries(
     names.map((name) => {

@@ -7,7 +7,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { OwnershipInterval, ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/input.js';
-import { floatingAddresses } from '../../drivers/scenario/floating.js';
+import { floatingAddresses, packageAddresses } from '../../drivers/scenario/floating.js';
 import {
   checkAlwaysConditions,
   describeEventLogEntry,
@@ -136,7 +136,7 @@ class ScenarioRun {
     this.#options = options;
     this.#startupPings = new StartupPingLossTracker(
       lab,
-      floatingAddresses(scenario).map(({ address }) => address),
+      packageAddresses(scenario).map(({ address }) => address),
     );
   }
 
@@ -288,7 +288,7 @@ class ScenarioRun {
    * outage.
    */
   #probes(): ClientProbeReport[] {
-    const floating = floatingAddresses(this.#scenario).map((one) => one.address);
+    const floating = packageAddresses(this.#scenario).map((one) => one.address);
     return this.#lab
       .probes()
       .map((probe) => (floating.includes(probe.address) ? withoutStartupDowntime(probe) : probe));

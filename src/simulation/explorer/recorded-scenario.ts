@@ -57,6 +57,7 @@ export function formatScenarioYaml({
   until,
   always,
 }: Scenario): string {
+  const { router, provider } = topology;
   const content = {
     title,
     labs: ['simulator'],
@@ -73,6 +74,8 @@ export function formatScenarioYaml({
         })),
       })),
       fences: mapped(topology.fences, (one) => ({ ...one, takes: ms(one.takes) })),
+      ...(router && { router: { ...router, updateDelay: ms(router.updateDelay), holdTime: ms(router.holdTime) } }),
+      ...(provider && { provider: mapped(provider, ms) }),
     }),
     cluster,
     ...(Object.keys(later).length > 0 && { later }),

@@ -33,6 +33,10 @@ import { TimelyNicFailoverInvariant } from './timely-nic-failover.js';
 import { ConnectionOwnerInvariant } from './connection-owner.js';
 import { LosslessMoveInvariant } from './lossless-move.js';
 import { HitlessReconfigurationInvariant } from './hitless-reconfiguration.js';
+import { BestRouteInvariant } from './best-route.js';
+import { ProviderAssignmentInvariant } from './provider-assignment.js';
+import { ClaimUnderLeaseInvariant, RateLimitInvariant } from './provider-commands.js';
+import { ProviderMovesNothingInvariant } from './provider-no-move.js';
 
 export interface InvariantOptions {
   /**
@@ -103,6 +107,15 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
     new ConflictDetectedInvariant(facts, lab),
     new AvailabilityInvariant(facts, lab),
     new BootRoutesIntactAtEndInvariant(facts, lab),
+    ...(lab.network.router ? [new BestRouteInvariant(facts, lab.network.router)] : []),
+    ...(lab.network.provider
+      ? [
+          new ClaimUnderLeaseInvariant(facts, lab),
+          new RateLimitInvariant(facts),
+          new ProviderMovesNothingInvariant(facts, lab),
+          new ProviderAssignmentInvariant(facts, lab),
+        ]
+      : []),
     ...(lab.appliesFiles ? [new HitlessReconfigurationInvariant(facts)] : []),
     ...(lab.appliesFiles && hasVoters ? [new RevisionStoredByQuorumInvariant(facts)] : []),
   ];

@@ -4,9 +4,10 @@ import type { Ms } from '../../core/input.js';
 import type { ClusterState, OperatorOverrides } from '../../core/membership/cluster-state.js';
 import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
 import { canServeAlone } from '../explorer/losses.js';
-import type { Fault } from '../../../drivers/scenario/fault.js';
+import { isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { pingTargetsOf } from '../../core/routed.js';
 import { FailoverCounts, isFailover } from './back-off.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
@@ -214,7 +215,7 @@ function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInv
   // If a port drops frames but keeps its carrier, only a ping target can show which side has failed.
   const hasTargets = cluster.packages.every((one) =>
     one.resources.every(
-      (it) => it.kind !== 'address' || cluster.nets.find(({ name }) => name === it.net)!.targets.length > 0,
+      (it) => it.kind !== 'address' || one.nodes.every((node) => pingTargetsOf(cluster, node, it.net).length > 0),
     ),
   );
   const markNicDown = ({ node, nic }: NicRef): void => {
@@ -222,6 +223,8 @@ function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInv
     deaf.add(`${node}.${nic}`);
   };
   for (const injected of faults) {
+    // A package must run whatever the provider does.
+    if (isProviderFault(injected)) continue;
     switch (injected.fault) {
       case 'power-off':
       case 'kill':

@@ -1,6 +1,8 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/input.js';
 import type { Fault } from '../../../drivers/scenario/fault.js';
+import { isRoutedNet } from '../../core/routed.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
@@ -20,10 +22,15 @@ export class ConflictDetectedInvariant implements Invariant {
   readonly #overdue: ConditionTimeLimitTracker;
   /** The addresses whose owner has detected the conflicting host. */
   readonly #noticed = new Set<string>();
+  /** The addresses on routed networks, where baton sends no probes. */
+  readonly #routed: readonly string[];
 
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
+    this.#routed = floatingAddresses(facts.cluster).flatMap(({ net, prefix }) =>
+      isRoutedNet(facts.cluster, net) ? [prefix.address] : [],
+    );
     this.#overdue = new ConditionTimeLimitTracker(facts, WITHIN_MS);
   }
 
@@ -32,6 +39,7 @@ export class ConflictDetectedInvariant implements Invariant {
     const claimed = injections.flatMap(addressClaimed);
     const isAlone = claimed.length === injections.length;
     for (const address of this.#facts.floating) {
+      if (this.#routed.includes(address)) continue;
       const isClaimed = claimed.includes(address);
       if (!isClaimed) this.#noticed.delete(address);
       const [owner = ''] = this.#facts.answering(address);

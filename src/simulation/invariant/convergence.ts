@@ -1,12 +1,14 @@
-/** Checks that the surviving nodes reach a steady state after the last fault (rules L1, L3). */
+/** Checks that the surviving nodes reach a steady state after the last fault (rules L1, L3, L11). */
 import { ipFamily } from '../../core/wire/ip.js';
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import type { NodeStatus } from '../../core/status.js';
 import { floatingAddresses } from '../../../drivers/scenario/floating.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { findMisdirectedAddresses } from './provider-assignment.js';
 
 export interface ConvergenceProblem {
-  name: 'L1' | 'L3' | 'L5' | 'L7';
+  name: 'L1' | 'L3' | 'L5' | 'L7' | 'L11';
   text: string;
 }
 
@@ -40,6 +42,7 @@ export async function findConvergenceProblems(
   const found: ConvergenceProblem[] = [];
   for (const text of packagesDown(lab, scenario, core, isWhole)) found.push({ name: 'L1', text });
   for (const text of await guestsCutOff(lab, scenario, core)) found.push({ name: 'L1', text });
+  for (const text of providerProblems(lab)) found.push({ name: 'L11', text });
   const statuses: NodeStatus[] = [];
   for (const name of core) {
     const status = await lab.status(name);
@@ -55,6 +58,13 @@ export async function findConvergenceProblems(
     for (const { what, text } of alarms)
       if (!LINGERING_ALARMS.includes(what)) found.push({ name: 'L3', text: `${node} has the alarm ${what}: ${text}` });
   return found;
+}
+
+function providerProblems(lab: ScenarioTestEnvironment): string[] {
+  if (lab.name !== 'simulator') return [];
+  const { network } = lab as SimulatorLab;
+  const isBusy = (network.provider?.pendingClaims ?? 0) > 0;
+  return [...findMisdirectedAddresses(network), ...(isBusy ? ['the provider has yet to carry out a claim'] : [])];
 }
 
 function packagesDown(

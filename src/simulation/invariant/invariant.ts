@@ -8,6 +8,7 @@
  */
 import type { MacLocationInterval } from '../../../drivers/lab.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { ProviderRequest } from '../../../drivers/simulator/provider.js';
 import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
@@ -116,6 +117,8 @@ export interface Invariant {
   macMoved?(from: MacLocationInterval, to: MacLocationInterval): void;
   /** Called for each packet that passes a gate, and when a client notices a loss or a reset. Recordings have none. */
   traffic?(event: TrafficEvent): void;
+  /** Called when a node starts a command that calls the provider's API. Recordings have none. */
+  providerAsked?(request: ProviderRequest): void;
   /** Activates an invariant that holds only from a certain time, which the caller knows. */
   arm?(): void;
   /** Called at the end, when all faults are healed and the cluster is in a steady state. */
@@ -142,6 +145,7 @@ export class InvariantSet {
       spoken: having('spoken'),
       macMoved: having('macMoved'),
       traffic: having('traffic'),
+      providerAsked: having('providerAsked'),
       arm: having('arm'),
       ended: having('ended'),
     };
@@ -182,6 +186,10 @@ export class InvariantSet {
 
   traffic(event: TrafficEvent): void {
     for (const one of this.#by.traffic) one.traffic!(event);
+  }
+
+  providerAsked(request: ProviderRequest): void {
+    for (const one of this.#by.providerAsked) one.providerAsked!(request);
   }
 
   arm(): void {

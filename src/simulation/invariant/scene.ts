@@ -88,6 +88,7 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
     };
     world.onSpoken = (host, bytes) => invariants.spoken(host, bytes);
     world.onTraffic = (event) => invariants.traffic(event);
+    if (lab.network.provider) lab.network.provider.onRequest = (request) => invariants.providerAsked(request);
     lab.ports.onMoved = (from, to) => invariants.macMoved(from, to);
     lab.watcher.onLooked = () => this.#changed();
     lab.witness = {

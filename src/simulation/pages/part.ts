@@ -61,7 +61,7 @@ const MOMENTARY: readonly string[] = [
     'copy-key',
     'new-file',
   ],
-  ...['arbiter-forget', 'arbiter-backup', 'arbiter-restore', 'disk-lost', 'rtnl-busy', 'rename'],
+  ...['arbiter-forget', 'arbiter-backup', 'arbiter-restore', 'disk-lost', 'rtnl-busy', 'rename', 'provider-reassign'],
 ];
 
 /**

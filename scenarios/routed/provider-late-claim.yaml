@@ -1,0 +1,76 @@
+# The provider carries out the claim of beta only after the package has returned to alpha. alpha notices that at its
+# next verification, and claims the address again. It does the same if an administrator reassigns the address.
+#
+#      client, arbiter ── outside ── router ─┬─ left ─── alpha
+#                                            └─ right ── beta
+title: a late claim from the previous node takes the address away from the active node
+labs: [simulator]
+why: only the simulator has a provider
+topology:
+  switches: [left, right, outside]
+  nodes:
+    alpha: { eth0: left }
+    beta: { eth0: right }
+  routes:
+    alpha: [default via 10.77.1.254 dev eth0]
+    beta: [default via 10.77.2.254 dev eth0]
+  router:
+    ports: { left: [10.77.1.254/24], right: [10.77.2.254/24], outside: [10.99.0.254/24] }
+  provider: { answersIn: 200ms, takes: 1s }
+  clients:
+    client: { switch: outside, addresses: [10.99.0.1/24], probes: [192.0.2.100] }
+    arbiter: { switch: outside, addresses: [10.99.0.9/24] }
+  arbiter: arbiter
+cluster:
+  nets:
+    public: { heartbeat: public, routed: true }
+  nodes:
+    alpha:
+      public: { primary: eth0, address: 10.77.1.1/24, targets: [10.77.1.254] }
+    beta:
+      public: { primary: eth0, address: 10.77.2.1/24, targets: [10.77.2.254] }
+  quorum: { arbiter: { etcd: { endpoints: ['http://10.99.0.9:2379'] } } }
+  packages:
+    web:
+      nodes: [alpha, beta]
+      resources: [{ address: 192.0.2.100, net: public }]
+      providerAddresses:
+        - address: 192.0.2.100
+          claim: /lab/claim
+          holder: /lab/holder
+          ids: { alpha: '4711', beta: '4712' }
+steps:
+  - at: 0s
+    expect:
+      within: 4s
+      holder: { web: alpha }
+      answers: [192.0.2.100]
+  - at: 4s
+    fault: provider-late beta
+  - at: 4s
+    ask: 'alpha: package move web --to beta'
+    expect:
+      within: 1s
+      holder: { web: beta }
+  - at: 5s
+    ask: 'alpha: package move web --to alpha'
+    expect:
+      within: 2s
+      holder: { web: alpha }
+      answers: [192.0.2.100]
+  - at: 7s
+    heal: provider-late beta
+  - at: 9s
+    expect:
+      within: 6s
+      holder: { web: alpha }
+      answers: [192.0.2.100]
+  - at: 15s
+    fault: provider-reassign 192.0.2.100 beta
+    expect:
+      within: 7s
+      holder: { web: alpha }
+      answers: [192.0.2.100]
+until: 22s
+always:
+  outage: { 192.0.2.100: 7s }

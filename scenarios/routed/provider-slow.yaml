@@ -1,0 +1,60 @@
+# The package moves at once, but clients reach beta only after the provider has carried out the claim.
+#
+#      client, arbiter ── outside ── router ─┬─ left ─── alpha
+#                                            └─ right ── beta
+title: the provider's API is slow during a failover
+labs: [simulator]
+why: only the simulator has a provider
+topology:
+  switches: [left, right, outside]
+  nodes:
+    alpha: { eth0: left }
+    beta: { eth0: right }
+  routes:
+    alpha: [default via 10.77.1.254 dev eth0]
+    beta: [default via 10.77.2.254 dev eth0]
+  router:
+    ports: { left: [10.77.1.254/24], right: [10.77.2.254/24], outside: [10.99.0.254/24] }
+  provider: { answersIn: 200ms, takes: 1s }
+  clients:
+    client: { switch: outside, addresses: [10.99.0.1/24], probes: [192.0.2.100] }
+    arbiter: { switch: outside, addresses: [10.99.0.9/24] }
+  arbiter: arbiter
+cluster:
+  nets:
+    public: { heartbeat: public, routed: true }
+  nodes:
+    alpha:
+      public: { primary: eth0, address: 10.77.1.1/24, targets: [10.77.1.254] }
+    beta:
+      public: { primary: eth0, address: 10.77.2.1/24, targets: [10.77.2.254] }
+  quorum: { arbiter: { etcd: { endpoints: ['http://10.99.0.9:2379'] } } }
+  packages:
+    web:
+      nodes: [alpha, beta]
+      resources: [{ address: 192.0.2.100, net: public }]
+      providerAddresses:
+        - address: 192.0.2.100
+          claim: /lab/claim
+          holder: /lab/holder
+          ids: { alpha: '4711', beta: '4712' }
+steps:
+  - at: 0s
+    expect:
+      within: 4s
+      holder: { web: alpha }
+      answers: [192.0.2.100]
+  - at: 4s
+    fault: provider-slow 3s
+  - at: 4s
+    fault: power-off alpha
+    expect:
+      within: 2s
+      holder: { web: beta }
+  - at: 7s
+    expect:
+      within: 4s
+      answers: [192.0.2.100]
+until: 11s
+always:
+  outage: { 192.0.2.100: 6s }

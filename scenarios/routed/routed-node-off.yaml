@@ -1,0 +1,56 @@
+# The router keeps the route to alpha for the whole BGP hold time, but the route to beta is better.
+#
+#      client, arbiter ── outside ── router ─┬─ left ─── alpha
+#                                            └─ right ── beta
+title: the active node of a routed network loses power
+labs: [simulator]
+why: only the simulator has a router
+topology:
+  switches: [left, right, outside]
+  nodes:
+    alpha: { eth0: left }
+    beta: { eth0: right }
+  routes:
+    alpha: [default via 10.77.1.254 dev eth0]
+    beta: [default via 10.77.2.254 dev eth0]
+  router:
+    ports: { left: [10.77.1.254/24], right: [10.77.2.254/24], outside: [10.99.0.254/24] }
+  clients:
+    client: { switch: outside, addresses: [10.99.0.1/24], probes: [192.0.2.100] }
+    arbiter: { switch: outside, addresses: [10.99.0.9/24] }
+  arbiter: arbiter
+cluster:
+  nets:
+    public: { heartbeat: public, routed: true }
+  nodes:
+    alpha:
+      public: { primary: eth0, address: 10.77.1.1/24, targets: [10.77.1.254] }
+    beta:
+      public: { primary: eth0, address: 10.77.2.1/24, targets: [10.77.2.254] }
+  quorum: { arbiter: { etcd: { endpoints: ['http://10.99.0.9:2379'] } } }
+  packages:
+    web:
+      nodes: [alpha, beta]
+      resources: [{ address: 192.0.2.100, net: public }]
+steps:
+  - at: 0s
+    expect:
+      within: 4s
+      holder: { web: alpha }
+      answers: [192.0.2.100]
+  - at: 4s
+    fault: power-off alpha
+    expect:
+      within: 2s
+      holder: { web: beta }
+      answers: [192.0.2.100]
+  - at: 6s
+    heal: power-off alpha
+    expect:
+      within: 3s
+      peace: [alpha, beta]
+      holder: { web: beta }
+      answers: [192.0.2.100]
+until: 9s
+always:
+  outage: { 192.0.2.100: 1200ms }

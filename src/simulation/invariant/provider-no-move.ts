@@ -1,0 +1,27 @@
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { moveKindOf } from '../../core/cause.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+
+/**
+ * Rule S22: a fault of the provider alone never makes a package fail over. The rule applies until the first fault of
+ * another kind, because the effects of such a fault may come much later.
+ */
+export class ProviderMovesNothingInvariant implements Invariant {
+  readonly name = 'S22';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+    this.#facts = facts;
+    this.#lab = lab;
+  }
+
+  journalled({ event, node, package: name, from, to, cause }: NodeEvent): void {
+    if (event !== 'placed' || from === undefined || from === to || moveKindOf(cause) !== 'failure') return;
+    if (this.#lab.faultFreeSince() === -Infinity)
+      this.#facts.violated(
+        'S22',
+        `${node} moved package ${name} away from ${from} (${cause}), but no node had a fault`,
+      );
+  }
+}
