@@ -7,6 +7,7 @@ import type { Mutant } from './mutant.js';
 import { PACKAGE_MUTANTS } from './package.js';
 import { PROGRAM_MUTANTS } from './programs.js';
 import { RELAY_MUTANTS } from './relay.js';
+import { ROUTED_MUTANTS } from './routed.js';
 import { STORAGE_MUTANTS } from './storage.js';
 import { TAKEOVER_MUTANTS } from './takeover.js';
 
@@ -20,4 +21,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...STORAGE_MUTANTS,
   ...CHANGE_MUTANTS,
   ...RELAY_MUTANTS,
+  ...ROUTED_MUTANTS,
 ];

@@ -16,6 +16,7 @@ import { ELECTION_STRATEGIES } from './aim/elections.js';
 import { PRIORITY_STRATEGIES } from './aim/priorities.js';
 import { PROGRAM_STRATEGIES } from './aim/programs.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
+import { ROUTED_STRATEGIES } from './aim/routed.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
 import { STORAGE_STRATEGIES } from './aim/storage.js';
 import { pick } from './sampling.js';
@@ -34,6 +35,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...MISSED_CONFIG_STRATEGIES,
   ...RELAYED_MOVE_STRATEGIES,
   ...PRIORITY_STRATEGIES,
+  ...ROUTED_STRATEGIES,
 };
 
 const SHARE = 0.2;
