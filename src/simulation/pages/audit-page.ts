@@ -131,6 +131,7 @@ function toDiagramParts(
         .map((nic) => ({ kind: 'nic', node: node!, nic: nic.name }));
     case 'node':
     case 'daemon':
+    case 'routing daemon':
       return [{ kind: 'node', name }];
     case 'switch':
       return setting.switches.filter((one) => one.name.split('/')[0] === name).map((one) => ({ kind, name: one.name }));
@@ -148,6 +149,8 @@ function toDiagramParts(
       return [{ kind: 'arbiter' }];
     case 'serial line':
       return [{ kind: 'serial' }];
+    case 'provider':
+      return [];
   }
 }
 

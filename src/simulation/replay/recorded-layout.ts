@@ -3,7 +3,7 @@ import { prefixContains, parseAddress } from '../../config/values/address.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { Cluster } from '../../config/cluster.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
-import { inferWiring, type NetworkSegment } from '../what-if/wiring.js';
+import { inferWiring, pingTargetAddresses, type NetworkSegment } from '../what-if/wiring.js';
 import type { ScenarioLayout, ScenarioLayoutNic } from '../../../drivers/scenario/scenario-layout.js';
 
 export function layoutFromConfig(cluster: Cluster): ScenarioLayout {
@@ -70,8 +70,7 @@ function nicsOf(
 
 function targetsOf(cluster: Cluster, segments: readonly NetworkSegment[]): ScenarioLayout['clients'] {
   const all = segments.flatMap(({ nets, hub }) => {
-    const targets = cluster.nets.filter(({ name }) => nets.includes(name)).flatMap((net) => net.targets);
-    return [...new Set(targets.map(({ address }) => address))].map((address) => ({ address, hub }));
+    return pingTargetAddresses(cluster, nets).map((address) => ({ address, hub }));
   });
   return all.map(({ address, hub }, i) => ({
     name: all.length === 1 ? 'target' : `target${i + 1}`,

@@ -1,11 +1,25 @@
 /** Lists the components of a cluster that can fail, each with its failure modes. */
 import type { Cluster } from '../../config/cluster.js';
 import { arbiterKind } from './user-faults.js';
+import { packagesUsingProvider, runsRoutingDaemon } from './routing.js';
 import type { WhatIfClusterInput } from './situation.js';
+import { failableSwitches, pingTargetAddresses } from './wiring.js';
 
 export interface FailableComponent {
   /** The kind of component. A `card` is a physical NIC that several VLAN interfaces share. */
-  kind: 'NIC' | 'card' | 'switch' | 'trunk' | 'net' | 'node' | 'daemon' | 'arbiter' | 'target' | 'serial line';
+  kind:
+    | 'NIC'
+    | 'card'
+    | 'switch'
+    | 'trunk'
+    | 'net'
+    | 'node'
+    | 'daemon'
+    | 'arbiter'
+    | 'target'
+    | 'serial line'
+    | 'routing daemon'
+    | 'provider';
   /** The name of the component, such as `alpha.eth0`, `left` or `alpha`. */
   name: string;
   /** The node that the component belongs to. */
@@ -28,10 +42,10 @@ export function listComponents(situation: WhatIfClusterInput): FailableComponent
     well: nicsOf(cluster, node).filter((nic) => !(nic in standing.nics)),
   }));
   const trunks = Object.keys(wiring.trunks);
-  const targets = [...new Set(cluster.nets.flatMap((net) => net.targets.map(({ address }) => address)))];
+  const targets = pingTargetAddresses(cluster);
   const hasArbiter = arbiterKind(cluster) !== null && !standing.arbiterDead;
   const parts: FailableComponent[] = [
-    ...Object.keys(wiring.switches).map((name): FailableComponent => ({
+    ...failableSwitches(wiring).map((name): FailableComponent => ({
       kind: 'switch',
       name,
       ways: [[`switch-off ${name}`], [`switch-mute ${name}`]],
@@ -41,12 +55,22 @@ export function listComponents(situation: WhatIfClusterInput): FailableComponent
     ...nics.flatMap(({ node, well }) => well.map((nic) => nicComponent(node, nic))),
     ...nics.flatMap(({ node, well }) => sharedCardComponents(node, well)),
     ...ofNodes,
+    ...living
+      .filter(({ name }) => runsRoutingDaemon(cluster, name))
+      .map(({ name }): FailableComponent => ({
+        kind: 'routing daemon',
+        name,
+        node: name,
+        ways: [[`bgp-off ${name}`]],
+      })),
     ...targets.map((name): FailableComponent => ({ kind: 'target', name, ways: [[`client-off ${name}`]] })),
   ];
   if (hasArbiter)
     parts.push({ kind: 'arbiter', name: arbiterKind(cluster)!, ways: [['arbiter-off'], ['arbiter-freeze']] });
   if (cluster.nodes.some(({ serial }) => serial))
     parts.push({ kind: 'serial line', name: 'serial line', ways: [['serial-cut']] });
+  if (packagesUsingProvider(cluster).length > 0 && !standing.providerFailing)
+    parts.push({ kind: 'provider', name: 'API', ways: [['provider-fail'], ['provider-throttle 60s']] });
   return parts;
 }
 
@@ -92,8 +116,8 @@ function privateNetComponents({ cluster, wiring }: WhatIfClusterInput): Failable
     const segment = wiring.segments.find(({ nets }) => nets.includes(name));
     if (heartbeat !== 'private' || segment === undefined) return [];
     const [only] = segment.bridges;
-    const isSwitch = segment.bridges.length === 1 && wiring.switches[only!.switch]!.bridges.length === 1;
-    if (isSwitch) return [];
+    const { bridges, isRouters } = wiring.switches[only!.switch]!;
+    if (segment.bridges.length === 1 && bridges.length === 1 && !isRouters) return [];
     return [
       { kind: 'net', name, ways: [segment.bridges.flatMap(({ nics }) => nics).map((nic) => `drop both ${nic}`)] },
     ];

@@ -99,6 +99,7 @@ function union(one: Cluster, other: Cluster): Cluster {
   const joinNets = (a: NodeNet, b: NodeNet): NodeNet => ({
     ...a,
     standby: [...new Set([...a.standby, b.primary, ...b.standby])].filter((nic) => nic !== a.primary),
+    ...((a.targets ?? b.targets) && { targets: [...(a.targets ?? []), ...(b.targets ?? [])] }),
     addresses: [
       ...a.addresses,
       ...b.addresses.filter((it) => !a.addresses.some(({ address }) => address === it.address)),
@@ -120,7 +121,7 @@ function union(one: Cluster, other: Cluster): Cluster {
       one.nets,
       other.nets,
       ({ name }) => name,
-      (a, b) => ({ ...a, targets: [...a.targets, ...b.targets] }),
+      (a, b) => ({ ...a, targets: [...a.targets, ...b.targets], ...(b.routed && { routed: true }) }),
     ),
     nodes: joined(one.nodes, other.nodes, ({ name }) => name, joinNodes),
     packages: [...one.packages, ...added],

@@ -1,6 +1,8 @@
 /** Finds the single points of failure that an audit reports, each with a suggested fix. */
 import type { Cluster } from '../../config/cluster.js';
 import { storageFenceAgentNames } from '../../core/membership/exclusive.js';
+import { isRoutedNet, pingTargetsOf } from '../../core/routed.js';
+import { packagesUsingProvider } from './routing.js';
 import { physicalNicName, type FailableComponent } from './components.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { servicesLostIn, type AuditCaseResult } from './audit-case.js';
@@ -73,6 +75,8 @@ function componentLabel({ kind, name }: { kind: FailableComponent['kind']; name:
     arbiter: `the ${name} arbiter`,
     target: `ping target ${name}`,
     'serial line': 'the serial line',
+    'routing daemon': `the routing daemon on ${name}`,
+    provider: "the provider's API",
   };
   return labels[kind] ?? `${kind} ${name}`;
 }
@@ -99,7 +103,14 @@ function suggestFix(
   part: AuditCaseResult['parts'][number],
   trials: readonly AuditCaseResult[],
 ): string {
-  const { cluster, wiring } = situation;
+  const { cluster, wiring, standing } = situation;
+  if (
+    standing.providerFailing &&
+    packagesUsingProvider(cluster).some(({ name }) => trials.flatMap(servicesLostIn).includes(name))
+  )
+    return PROVIDER_FIX;
+  const routedFix = routedNetFix(situation, part);
+  if (routedFix !== null) return routedFix;
   switch (part.kind) {
     case 'switch': {
       const { nets, nics } = wiring.switches[part.name]!;
@@ -137,7 +148,30 @@ function suggestFix(
     case 'net':
     case 'serial line':
       return SECOND_NET_FIX;
+    case 'routing daemon':
+      return 'Give the package a health check that fails when the routing daemon is not running, such as: { process: bird }';
+    case 'provider':
+      return PROVIDER_FIX;
   }
+}
+
+const PROVIDER_FIX = "Restore access to the provider's API. To see the error, run baton status on the active node.";
+
+/** Returns the fix for a link of a routed network, where a standby interface is impossible. */
+function routedNetFix(situation: WhatIfClusterInput, part: AuditCaseResult['parts'][number]): string | null {
+  const { cluster, wiring } = situation;
+  if (part.kind !== 'switch' && part.kind !== 'NIC' && part.kind !== 'trunk') return null;
+  const nets = part.kind === 'switch' ? wiring.switches[part.name]!.nets : netsOfPart(situation, part);
+  const net = nets.find((name) => isRoutedNet(cluster, name));
+  if (net === undefined) return null;
+  const members = cluster.nodes.filter((node) => node.nets.some((own) => own.net === net));
+  const nics = part.kind === 'switch' ? wiring.switches[part.name]!.nics : [];
+  if (nodesWithout(cluster, [net], nics).length > 1)
+    return `Connect the nodes of network ${net} to different switches, or give each a bond that spans two switches.`;
+  const blind = members.filter(({ name }) => pingTargetsOf(cluster, name, net).length === 0).map(({ name }) => name);
+  return blind.length > 0
+    ? `Add a ping target, such as the node's gateway, to ${blind.join(' and ')} on network ${net}, so that baton can tell which nodes still reach the clients.`
+    : `Make sure that the package can fail over to another node, or use a bond that spans two switches on network ${net}.`;
 }
 
 /** Returns the fix if the present state of the cluster keeps a package down, rather than its configuration. */

@@ -11,7 +11,8 @@ import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { fenceAgentEffectOnAddresses } from '../../core/membership/fence-agent.js';
-import type { NetworkSegment } from './wiring.js';
+import { addressesBehindRouter, isRoutedSegment, remoteAddress, withRouter } from './routing.js';
+import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
 import { hasLeaderCheck } from '../../core/placement/check-results.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
 
@@ -53,11 +54,12 @@ export function buildSimulationModel(situation: WhatIfClusterInput): SimulationM
     clients[name] = { switch: segment.hub, addresses, probes, tcp: [], stuck: false };
   };
   for (const [i, segment] of wiring.segments.entries()) {
-    for (const target of targetsOf(cluster, segment)) {
+    for (const target of pingTargetAddresses(cluster, segment.nets)) {
       const name = `target${Object.keys(targets).length + 1}`;
       add(name, segment, [withLength(cluster, segment, target)]);
       targets[target] = name;
     }
+    if (isRoutedSegment(cluster, segment)) continue;
     const probes = addressesToProbe(cluster, segment, assumed);
     if (probes.length === 0) continue;
     const own = ([4, 6] as const).flatMap((family) => freeAddress(cluster, segment, family, used) ?? []);
@@ -67,6 +69,7 @@ export function buildSimulationModel(situation: WhatIfClusterInput): SimulationM
     if (asked.length > 0) add(i === 0 ? 'client' : `client${i + 1}`, segment, own, asked);
   }
   const { quorum, arbiter } = withArbiter(situation, used, targets, clients, add, assumed);
+  const routing = withRouter(cluster, wiring, clients, assumed);
   const { fenceAgents, fences } = withFences(situation, assumed);
   return {
     topology: {
@@ -85,6 +88,7 @@ export function buildSimulationModel(situation: WhatIfClusterInput): SimulationM
       asking: {},
       ...(situation.noRelays && { noRelays: situation.noRelays }),
       addressesAtBoot: true,
+      ...routing,
     },
     cluster: {
       ...withoutKey(file),
@@ -124,11 +128,6 @@ function prefixesOf(cluster: Cluster, { nets }: NetworkSegment): IpPrefix[] {
   );
 }
 
-function targetsOf(cluster: Cluster, { nets }: NetworkSegment): string[] {
-  const named = cluster.nets.filter(({ name }) => nets.includes(name)).flatMap(({ targets }) => targets);
-  return [...new Set(named.map(({ address }) => address))];
-}
-
 function withLength(cluster: Cluster, segment: NetworkSegment, address: string): string {
   const around = prefixesOf(cluster, segment).find((prefix) => prefixContains(prefix, address));
   return `${address}/${around?.prefixLength ?? (address.includes(':') ? 64 : 24)}`;
@@ -141,8 +140,9 @@ function withLength(cluster: Cluster, segment: NetworkSegment, address: string):
 function addressesToProbe(cluster: Cluster, segment: NetworkSegment, assumed: string[]): string[] {
   const { nets } = segment;
   const prefixes = prefixesOf(cluster, segment);
+  const behindRouter = addressesBehindRouter(cluster).map(({ address }) => address);
   const floating = floatingAddresses(cluster)
-    .filter(({ net }) => nets.includes(net))
+    .filter(({ net, prefix }) => nets.includes(net) && !behindRouter.includes(prefix.address))
     .map(({ prefix }) => prefix.address);
   const onLink = floating.filter((address) => prefixes.some((prefix) => prefixContains(prefix, address)));
   for (const address of floating)
@@ -159,15 +159,16 @@ function usedAddresses(cluster: Cluster): Set<string> {
   return new Set([
     ...stationary.map(({ address }) => address),
     ...floatingAddresses(cluster).map(({ prefix }) => prefix.address),
-    ...cluster.nets.flatMap(({ targets }) => targets.map(({ address }) => address)),
+    ...pingTargetAddresses(cluster),
     ...etcdHosts(cluster),
   ]);
 }
 
-/** Returns an unused on-link address of the segment with its prefix length, or null if there is none. */
+/** Returns an unused address with its prefix length that the segment's nodes can reach, or null if there is none. */
 function freeAddress(cluster: Cluster, segment: NetworkSegment, family: 4 | 6, used: Set<string>): string | null {
   const prefix = prefixesOf(cluster, segment).find((one) => one.family === family);
   if (!prefix) return null;
+  if (isRoutedSegment(cluster, segment)) return remoteAddress(family, 9);
   const stem = prefix.address.replace(/[^.:]*$/, '');
   for (let last = 250; last > 0; last--) {
     const address = parseAddress(`${stem}${family === 4 ? last : last.toString(16)}`)?.address;
@@ -213,7 +214,7 @@ function withArbiter(
   );
   const segmentForArbiter = public_ ?? wiring.segments[0]!;
   assumed.push(
-    `the nodes are assumed to reach the arbiter (${address}) through the switches of network ${segmentForArbiter.nets[0]!}`,
+    `the nodes are assumed to reach the arbiter (${address}) through ${isRoutedSegment(cluster, segmentForArbiter) ? 'the routers' : 'the switches'} of network ${segmentForArbiter.nets[0]!}`,
   );
   const free = freeAddress(cluster, segmentForArbiter, 4, used) ?? freeAddress(cluster, segmentForArbiter, 6, used);
   if (free !== null) {

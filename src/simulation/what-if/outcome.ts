@@ -2,6 +2,7 @@
 import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { ScenarioReport } from '../report.js';
+import { translatedAddresses } from './routing.js';
 import type { SimulationResult } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
 
@@ -51,8 +52,10 @@ export function computeOutcome(situation: WhatIfClusterInput, { report, fromMs }
   );
   const probed = new Set(report.outages.map(({ address }) => address));
   return {
-    packages: cluster.packages.map(({ name }) => {
+    packages: cluster.packages.map((it) => {
+      const { name } = it;
       const own = floating.filter((one) => one.package === name).map(({ prefix }) => prefix.address);
+      own.push(...translatedAddresses(cluster, it));
       const outages = own.map((address) =>
         probed.has(address) ? probedOutage(report, address, fromMs) : unprobedOutage(report, address, fromMs),
       );

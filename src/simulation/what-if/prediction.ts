@@ -99,7 +99,7 @@ export async function predictFaultImpact(
     node,
     faults: sortedFaults,
     rehearsals: runs.length,
-    assumed: buildSimulationModel(situation).assumed,
+    assumed: [...buildSimulationModel(situation).assumed, ...reassignmentAssumptions(sortedFaults)],
     differs: [...new Set(runs.flatMap(({ differs }) => differs))],
     timeline: buildTimeline(first!, sortedFaults),
     packages: outcomes[0]!.packages.map(({ package: name, before }, i) => ({
@@ -119,6 +119,13 @@ export async function predictFaultImpact(
     twoHolders: outcomes.flatMap(({ twoHolders }) => twoHolders),
     drill: first!.report,
   };
+}
+
+function reassignmentAssumptions(faults: readonly TimedFault[]): string[] {
+  if (!faults.some(({ fault }) => fault.startsWith('provider-reassign'))) return [];
+  return [
+    'the address is assumed to be reassigned within two minutes of a claim, while baton verifies it every 5 s (later, detection can take as long as verifyEvery)',
+  ];
 }
 
 function outageRange(outages: readonly { ms: Ms; forGood: boolean }[]): OutageRange {

@@ -22,6 +22,8 @@ const STEADY_FAULTS: readonly Fault['fault'][] = [
   'client-off',
   'arbiter-off',
   'arbiter-freeze',
+  'provider-fail',
+  'provider-throttle',
 ];
 /** The events that only report a condition, and lead to no further action. */
 const PASSIVE_EVENTS: readonly JournalEvent[] = ['alarm-raised', 'alarm-cleared', 'polling'];
@@ -51,6 +53,7 @@ export function hasRecovered(lab: SimulatorLab, { nodes, packages }: Cluster, fr
   );
   const now = lab.now();
   return (
+    (lab.network.provider?.pendingClaims ?? 0) === 0 &&
     lab.ownershipIntervals().every(({ address, toMs }) => toMs < fromMs || lab.currentOwner(address) !== null) &&
     lab
       .probes()

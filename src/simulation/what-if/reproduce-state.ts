@@ -110,6 +110,7 @@ export function faultsToReproduce(standing: DeviationsFromHealthyCluster): strin
     ...standing.left.map((node) => [`stop ${node}`]),
     ...standing.lost.map((node) => [`power-off ${node}`]),
     standing.arbiterDead ? ['arbiter-off'] : [],
+    standing.providerFailing ? ['provider-fail'] : [],
   ].filter((faultGroup) => faultGroup.length > 0);
 }
 
@@ -168,6 +169,7 @@ async function settle(
 function isBusy({ nics, nets, membership, packages }: NodeStatus, awaited: readonly string[]): boolean {
   if (nics.some(({ health }) => health === 'suspect') || nets.some(({ switching }) => switching)) return true;
   if (packages.some(({ state }) => state === 'starting' || state === 'halting')) return true;
+  if (packages.some(({ provider }) => provider?.state === 'waiting')) return true;
   if (awaited.length === 0) return false;
   return (
     membership?.quorum !== true || packages.some(({ name, state }) => awaited.includes(name) && state !== 'running')

@@ -79,7 +79,7 @@ export function buildWhatIfScenario(
   const last = Math.max(0, ...timedFaults.map(({ at, fault }) => at + transientFaultDurationMs(parseFault(fault))));
   // Allow extra time if a fault stops a service. With the default settings, a health check takes longer to notice that
   // than the cluster takes to notice a dead node.
-  const checksMs = timedFaults.some(({ fault }) => fault.startsWith('service-off'))
+  const checksMs = steps.some(({ fault }) => fault.startsWith('service-off'))
     ? maxHealthCheckDetectionMs(situation.cluster)
     : 0;
   const always = scenarioSchema.shape.always.parse({ tcp: false });
@@ -119,6 +119,7 @@ const MOMENTARY: readonly Fault['fault'][] = [
   'arbiter-torn',
   'disk-lost',
   'disk-torn',
+  'provider-reassign',
 ];
 
 /** Returns whether the fault is already active, in which case it cannot be injected again. */

@@ -55,6 +55,8 @@ export interface DeviationsFromHealthyCluster {
   /** The number of failovers of each package that count toward `stopAfterMoves`. */
   failovers: Record<string, number>;
   arbiterDead: boolean;
+  /** It is set if the commands of a provider address are failing or rate limited. */
+  providerFailing?: true;
 }
 
 export interface WhatIfClusterInput {
@@ -182,7 +184,12 @@ function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFr
     ),
     failovers: Object.fromEntries(packages.flatMap(({ name, failovers }) => (failovers ? [[name, failovers]] : []))),
     arbiterDead: status.alarms.some(({ what }) => what === 'arbiter-unreachable'),
+    ...(packages.some(isProviderFailing) && { providerFailing: true }),
   };
+}
+
+function isProviderFailing({ provider }: PackageStatus): boolean {
+  return provider?.state === 'unverified' || provider?.addresses.some(({ error }) => error !== undefined) === true;
 }
 
 function failingChecksOf({ packages }: Cluster, { name, checks = {} }: PackageStatus): FailingCheck[] {

@@ -5,13 +5,16 @@ import type { Ms } from '../../core/input.js';
 import {
   isArbiterFault,
   isDiskOnlyFault,
+  isProviderFault,
   parseFault,
   type Fault,
   type NicRef,
 } from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';
 import { simulatedFenceDeviceName } from './model.js';
+import { routingDaemonCheckFaults, runsRoutingDaemon } from './routing.js';
 import type { WhatIfClusterInput } from './situation.js';
+import { failableSwitches, pingTargetAddresses } from './wiring.js';
 
 export interface TimedFault {
   at: Ms;
@@ -27,9 +30,13 @@ export function listFailableComponents({ cluster, wiring }: WhatIfClusterInput):
   const all = {
     nodes: cluster.nodes.map(({ name }) => name),
     interfaces: [...new Set(nics)],
-    switches: Object.keys(wiring.switches),
+    switches: failableSwitches(wiring),
     trunks: Object.keys(wiring.trunks),
-    targets: targetsOf(cluster),
+    targets: pingTargetAddresses(cluster),
+    'routing daemons': cluster.nodes.flatMap(({ name }) => (runsRoutingDaemon(cluster, name) ? [name] : [])),
+    'provider addresses': cluster.packages.flatMap(({ providerAddresses = [] }) =>
+      providerAddresses.map(({ label }) => label),
+    ),
     'packages with checks': cluster.packages.flatMap(({ name, checks }) => (checks === undefined ? [] : [name])),
     arbiter: arbiterKind(cluster) === null ? [] : [arbiterKind(cluster)!],
     'serial line': cluster.nodes.some(({ serial }) => serial)
@@ -42,10 +49,6 @@ export function listFailableComponents({ cluster, wiring }: WhatIfClusterInput):
 
 export function arbiterKind({ quorum }: WhatIfClusterInput['cluster']): 'etcd' | 'disk' | null {
   return typeof quorum === 'object' ? (quorum.arbiter?.kind ?? null) : null;
-}
-
-function targetsOf({ nets }: WhatIfClusterInput['cluster']): string[] {
-  return [...new Set(nets.flatMap(({ targets }) => targets.map(({ address }) => address)))];
 }
 
 const EXAMPLES =
@@ -72,7 +75,7 @@ export function validateUserFault(situation: WhatIfClusterInput, text: string): 
 
 /** The faults that do not apply to a running cluster, or that need the kernel lab or a scenario file. */
 const SCENARIO_ONLY_FAULTS: readonly Fault['fault'][] = [
-  ...(['rtnl-busy', 'cpu-busy', 'firewall-busy', 'new-file', 'copy-key'] as const),
+  ...(['rtnl-busy', 'cpu-busy', 'firewall-busy', 'new-file', 'copy-key', 'provider-late'] as const),
   ...(['replay', 'claim', 'claim-silently', 'arbiter-backup', 'arbiter-restore', 'certificate-over'] as const),
 ];
 
@@ -91,6 +94,15 @@ function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string |
     if ('member' in fault) return 'what-if treats all members of the arbiter as one. Leave out the member.';
   }
   if (fault.fault.startsWith('serial-') && !known['serial line']) return 'this cluster has no serial line';
+  if (isProviderFault(fault) && !known['provider addresses']) return 'no package in this cluster has providerAddresses';
+  if (fault.fault === 'provider-reassign' && !known['provider addresses']!.includes(fault.address))
+    return among('provider address', fault.address, 'provider addresses');
+  if (fault.fault === 'router-off' && !cluster.nets.some(({ routed }) => routed))
+    return 'this cluster has no routed network';
+  if (fault.fault === 'bgp-off')
+    return known['routing daemons']
+      ? among('node with a routing daemon', fault.node, 'routing daemons')
+      : 'no package in this cluster depends on a routing daemon';
   const ends = 'groups' in fault ? fault.groups.flat() : fault.fault === 'block' ? [fault.from, fault.to] : [];
   const unknownNode = ends.find((end) => end !== 'arbiter' && !known['nodes']!.includes(end));
   if (unknownNode !== undefined) return unknownNameMessage('node', unknownNode, [...known['nodes']!, 'arbiter']);
@@ -129,6 +141,7 @@ export function toLabFaults(
   if ('switch' in fault) return wiring.switches[fault.switch]!.bridges.map((bridge) => `${fault.fault} ${bridge}`);
   if ('trunk' in fault) return wiring.trunks[fault.trunk]!.map((trunk) => `${fault.fault} ${trunk}`);
   if (fault.fault === 'client-off') return [`client-off ${targets[fault.client]!}`];
+  if (fault.fault === 'bgp-off') return [text, ...routingDaemonCheckFaults(cluster, fault.node)];
   if (fault.fault === 'power-off' && nodesHostingArbiter(cluster).includes(fault.node)) return [text, 'arbiter-off'];
   return [text];
 }
@@ -136,5 +149,7 @@ export function toLabFaults(
 /** Returns how long a fault that ends by itself keeps disturbing the cluster. */
 export function transientFaultDurationMs(fault: Fault): Ms {
   if (fault.fault === 'flap') return fault.times * (fault.downMs + fault.upMs);
+  // A slow API delays a claim, and then the question that confirms it.
+  if (fault.fault === 'provider-slow') return 2 * fault.byMs;
   return fault.fault === 'freeze-for' || fault.fault === 'slow-restart' ? fault.forMs : 0;
 }

@@ -2,7 +2,9 @@
 import type { Cluster, Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../core/placement/programs.js';
+import { isRoutedNet } from '../../core/routed.js';
 import { physicalNicName } from './components.js';
+import { packagesUsingProvider } from './routing.js';
 import type { FailingCheck, WhatIfClusterInput } from './situation.js';
 import type { AuditCaseResult } from './audit-case.js';
 
@@ -13,6 +15,7 @@ export function collectAuditWarnings(situation: WhatIfClusterInput, singles: rea
     ...healthCheckWarnings(situation),
     ...recentFailures(situation),
     ...packagesWithPrograms(cluster).flatMap(unmonitoredWarnings),
+    ...packagesUsingProvider(cluster).map(providerWarning),
     ...cyclicPlans(cluster),
     ...sharedByHeartbeats(situation),
     ...timeouts(cluster),
@@ -57,6 +60,10 @@ function recentFailures({ cluster, standing }: WhatIfClusterInput): string[] {
         `Package ${name} will not fail over, because it has reached its limit of failovers (stopAfterMoves: ${stopAfterMoves}). ${advice}`,
     ].filter((text) => text !== false);
   });
+}
+
+function providerWarning({ name }: Package): string {
+  return `Every failover of package ${name} needs the provider's API. A failing API alone causes no outage, but after a failover, ${name} is down until the API works again.`;
 }
 
 function unmonitoredWarnings(one: Package): string[] {
@@ -138,11 +145,12 @@ function timeouts({ timing, nets, nodes, packages, quorum, fenceAgents }: Cluste
   const foundMs = pollMs + (pollMisses * pollMs) / 4;
   const found: string[] = [];
   const onlyPublic = nets.filter(({ heartbeat }) => heartbeat === 'private').length === 0;
-  if (packages.length > 0 && nodes.length > 1 && onlyPublic && foundMs > nodeTimeoutMs)
+  const mayHaveStandby = nets.some(({ routed }) => !routed);
+  if (packages.length > 0 && nodes.length > 1 && onlyPublic && mayHaveStandby && foundMs > nodeTimeoutMs)
     found.push(
       `Detecting an interface that drops traffic takes ${show(foundMs)} (poll, pollMisses), but a node is declared offline after ${show(nodeTimeoutMs)} (nodeTimeout). Packages will move to another node before the standby interface is tried. Increase nodeTimeout or reduce poll.`,
     );
-  for (const { name, upDelayMs, flapWindowMs } of nets) {
+  for (const { name, upDelayMs, flapWindowMs } of nets.filter(({ routed }) => !routed)) {
     if (upDelayMs < foundMs)
       found.push(
         `On network ${name}, upDelay (${show(upDelayMs)}) is shorter than the time needed to detect a failed interface (${show(foundMs)}). Addresses can move back to an interface that is still faulty. Increase upDelay.`,
@@ -191,9 +199,9 @@ function movesForNic({ cluster }: WhatIfClusterInput, singles: readonly AuditCas
     const [node] = nic.split('.');
     const nets = cluster.nodes.find(({ name }) => name === node)?.nets ?? [];
     // Skip a NIC that has standbys. They must already be down, which is reported separately and is not a flaw in the
-    // configuration.
+    // configuration. A routed network cannot have any.
     const own = nets.find(({ primary, standby }) => nic === `${node}.${primary}` && standby.length === 0);
-    return own === undefined
+    return own === undefined || isRoutedNet(cluster, own.net)
       ? []
       : [
           `If ${nic} fails, packages must move to another node, because ${node!} has no other interface on network ${own.net}. Add a standby interface to avoid this failover.`,
@@ -205,6 +213,7 @@ function movesForNic({ cluster }: WhatIfClusterInput, singles: readonly AuditCas
 function downNow({ standing }: WhatIfClusterInput): string[] {
   const down = [...[...standing.lost, ...standing.left].map((name) => `node ${name}`), ...Object.keys(standing.nics)];
   if (standing.arbiterDead) down.push('the arbiter');
+  if (standing.providerFailing) down.push("the provider's API");
   return down.length === 0
     ? []
     : [

@@ -10,9 +10,11 @@
  *        └─┬───────┬─┘                   │     └───────────┘     │
  *     all NICs of the network          left                    right
  *
- * A switch may carry several separate networks (VLANs). The simulator then uses one bridge per network.
+ * A switch may carry several separate networks (VLANs). The simulator then uses one bridge per network. On a routed
+ * network, the NICs without a `switches:` entry need not share any switch, so their bridge stands for the routers.
  */
 import type { Cluster } from '../../config/cluster.js';
+import { isRoutedNet } from '../../core/routed.js';
 import type { NodeStatus } from '../../core/status.js';
 
 /** An entry of the connectivity matrix, such as that frames from `alpha/eth0` were received by `beta/eth0`. */
@@ -29,8 +31,11 @@ export interface NetworkSegment {
 
 export interface InferredWiring {
   segments: NetworkSegment[];
-  /** Maps each switch to its bridges, its networks and the NICs that are connected to it, such as `alpha.eth0`. */
-  switches: Record<string, { bridges: string[]; nics: string[]; nets: string[] }>;
+  /**
+   * Maps each switch to its bridges, its networks and the NICs that are connected to it, such as `alpha.eth0`. An entry
+   * with `isRouters` stands for all routers of a routed network, and is not a component that can fail.
+   */
+  switches: Record<string, { bridges: string[]; nics: string[]; nets: string[]; isRouters?: true }>;
   /** Maps each uplink, such as `left-core`, to the cables between bridges that model it. */
   trunks: Record<string, string[]>;
   /** Descriptions of the assumptions that were made where information was missing. */
@@ -56,13 +61,18 @@ export function inferWiring(cluster: Cluster, connectivity: readonly Connectivit
       switch: name,
       nics,
     }));
-    const hub = bridges.length === 1 ? bridges[0]!.bridge : trunked > 1 ? `${core}/${nets[0]!}` : core;
+    const routers = isRoutedNet(cluster, nets[0]!)
+      ? bridges.find((one) => cluster.switches?.[one.switch] === undefined)
+      : undefined;
+    const center = bridges.length === 1 ? bridges[0] : routers;
+    const hub = center?.bridge ?? (trunked > 1 ? `${core}/${nets[0]!}` : core);
     wiring.segments.push({ nets, bridges, hub });
     for (const one of bridges) {
       const known = (wiring.switches[one.switch] ??= { bridges: [], nics: [], nets: [] });
       known.bridges.push(one.bridge);
       known.nics.push(...one.nics);
       known.nets.push(...nets);
+      if (one === routers) known.isRouters = true;
       if (one.bridge !== hub) (wiring.trunks[`${one.switch}-${core}`] ??= []).push(`${one.bridge}-${hub}`);
     }
   }
@@ -113,8 +123,14 @@ function assignSwitches(
     else silent.push(nic);
   }
   if (silent.length === 0) return places;
-  const groups = connectedGroups(silent, connectivity);
   const taken = hints.map(([name]) => name);
+  if (isRoutedNet(cluster, nets[0]!)) {
+    assumed.push(
+      `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} assumed to reach the routers of network ${nets[0]!} without a shared switch, because the configuration file has no "switches" entry for ${silent.length === 1 ? 'it' : 'them'}`,
+    );
+    return places.set(freeName(nets[0]!, taken), silent);
+  }
+  const groups = connectedGroups(silent, connectivity);
   groups.forEach((group, i) => {
     const name = freeName(groups.length > 1 ? `${nets[0]!}${i + 1}` : nets[0]!, taken);
     for (const nic of group) put(name, nic);
@@ -124,6 +140,18 @@ function assignSwitches(
     `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} assumed to be connected to ${where} (${[...places.keys()].filter((name) => !taken.includes(name)).join(', ')}), because the configuration file has no "switches" entry for ${silent.length === 1 ? 'it' : 'them'}`,
   );
   return places;
+}
+
+/** Returns the names of the switches that can fail. */
+export function failableSwitches({ switches }: InferredWiring): string[] {
+  return Object.keys(switches).filter((name) => !switches[name]!.isRouters);
+}
+
+/** Returns the addresses of the networks' ping targets, including those that only one node has. */
+export function pingTargetAddresses(cluster: Cluster, nets = cluster.nets.map(({ name }) => name)): string[] {
+  const shared = cluster.nets.filter(({ name }) => nets.includes(name));
+  const own = cluster.nodes.flatMap((node) => node.nets.filter(({ net }) => nets.includes(net)));
+  return [...new Set([...shared, ...own].flatMap(({ targets = [] }) => targets.map(({ address }) => address)))];
 }
 
 export function nicsOnNets(cluster: Cluster, nets: readonly string[]): string[] {
