@@ -28,6 +28,7 @@ const ETCD_ADDRESS = '10.99.0.9';
 const LAYER_2_FAULTS = ['claim', 'claim-silently', 'target'];
 /** The ordinary faults that most often take a package from its node. They are drawn as often as all others together. */
 const FAILOVER_FAULTS = ['power-off', 'kill', 'freeze', 'stop', 'stutter', 'isolate', 'cut', 'drop'];
+const ENDS_DAEMON = /^(?:power-off|kill|stop|restart) /;
 const FAULT_MAX_MS: Ms = 2500;
 
 type Packages = NonNullable<StrategyClusterSpec['packages']>;
@@ -126,10 +127,16 @@ function generateSchedule(
     return faultAt(at, fault, healAfterMs);
   });
   const pauses = mayPause && chance(random, 0.3) ? { chance: 0.005, maxMs: 1500 } : NO_PROCESS_PAUSES;
+  const faults = injections.filter((it) => it.do === 'inflict');
+  // Setting an interface down removes its default route. baton restores that route a second after the link is back, but
+  // only if the same run of the daemon has seen it.
+  if (faults.some(({ fault }) => ENDS_DAEMON.test(fault)))
+    for (const it of faults) it.fault = it.fault.replace('admin-down', 'cut');
+  const isRouteLost = faults.some(({ fault }) => fault.startsWith('admin-down'));
   return buildSchedule(injections, {
     pauses: { effect: pauses, gate: pauses },
     healsAll: chance(random, 0.7),
-    stableForMs: 500,
+    stableForMs: isRouteLost ? 2000 : 500,
     driftPpm: chance(random, 0.3) ? Object.fromEntries(drawn.nodes.map((it) => [it, pick(random, [-1000, 1000])])) : {},
   });
 }
