@@ -97,7 +97,7 @@ function addLicenses(
 
 function addSystemFiles(tree: PackageTree, root: string, layout: Layout, scratch: string): void {
   tree.copy(join(root, 'packaging/scripts/baton'), 'usr/bin/baton', EXECUTABLE_MODE);
-  for (const unit of ['batond.service', 'baton-gate.service'])
+  for (const unit of ['batond.service', 'baton-gate.service', 'baton-tie-breaker.service'])
     tree.copy(join(root, 'docs', unit), join(layout.units, unit));
   tree.copy(join(root, 'packaging/scripts/keeper.conf'), join(layout.units, 'baton-keeper-.service.d/no-restart.conf'));
   const { bash, zsh } = generateShellCompletions(root, scratch);

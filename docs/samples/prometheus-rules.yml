@@ -80,7 +80,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.node }} cannot reach the arbiter'
-          description: 'The cluster may lose its quorum if a node fails now. Check the etcd server or the shared disk.'
+          description: 'The cluster may lose its quorum if a node fails now. Check the tie-breaker, the etcd server or the shared disk.'
       - alert: BatonHeldStill
         expr: max by (job, cluster) (baton_maintenance or baton_package_locked) == 1
         for: 4h

@@ -1,6 +1,6 @@
 /**
- * Sends requests to the arbiter, which is either etcd or shared disks, from batond's main thread. Disk I/O can hang, so
- * a separate process performs it.
+ * Sends requests to the arbiter, which is a tie-breaker, etcd or shared disks, from batond's main thread. Disk I/O can
+ * hang, so a separate process performs it.
  */
 import { configuredArbiter } from '../../src/config/model/arbiter.js';
 import type { Cluster } from '../../src/config/cluster.js';
@@ -15,8 +15,8 @@ export interface ArbiterClient {
 interface ArbiterClientOptions {
   cluster: Cluster;
   node: string;
-  /** The cluster keys, with the newest last. */
-  keys: readonly Uint8Array[];
+  /** Returns the current cluster keys, with the newest last. */
+  keys: () => readonly Uint8Array[];
 }
 
 /**
@@ -30,12 +30,17 @@ export async function createArbiterClient({
 }: ArbiterClientOptions): Promise<ArbiterClient | null> {
   const arbiter = configuredArbiter(cluster);
   if (arbiter === undefined) return null;
+  if (arbiter.kind === 'baton') {
+    const { TieBreakerArbiter } = await import('./tie-breaker/client.js');
+    const client = new TieBreakerArbiter({ cluster: cluster.name, address: arbiter, keys });
+    return { ask: ({ request, withinMs }) => client.ask(request, withinMs), close: () => client.close() };
+  }
   if (arbiter.kind === 'etcd') {
     const etcd = new (await import('./etcd.js')).EtcdArbiter({ cluster: cluster.name, arbiter });
     return { ask: ({ request, withinMs }) => etcd.ask(request, withinMs), close: () => etcd.close() };
   }
   const { DiskArbiterClient: DiskLine } = await import('./disk/disk-client.js');
-  const inHex = keys.map((key) => Buffer.from(key).toString('hex'));
+  const inHex = keys().map((key) => Buffer.from(key).toString('hex'));
   const client = new DiskLine({ paths: arbiter.paths, cluster: cluster.name, node, keys: inHex, keyFile: cluster.key });
   return {
     ask: async ({ request, withinMs }) =>

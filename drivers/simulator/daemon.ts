@@ -5,7 +5,7 @@
 import type { Action, ConfigFileAction, KernelNetworkChange } from '../../src/core/action.js';
 import { computeConfigChange } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
-import { etcdHosts } from '../../src/config/rules/etcd-hosts.js';
+import { arbiterHosts } from '../../src/config/rules/arbiter-hosts.js';
 import type { Input, MoveListenerInput, Ms } from '../../src/core/input.js';
 import {
   CryptoCallRecorder,
@@ -166,7 +166,7 @@ export class Daemon {
   #arbiter(): ArbiterConnection | null {
     const { host, sharedDisk } = this.#options;
     if (sharedDisk) return new SimulatedDiskClient(host, sharedDisk, this.#diskLine);
-    const [address] = etcdHosts(this.#cluster);
+    const [address] = arbiterHosts(this.#cluster);
     return address === undefined ? null : new SimulatedEtcdClient(host, address, `${host.name} ${this.#runs}`);
   }
 

@@ -12,6 +12,8 @@ if [ -d /run/systemd/system ]; then
   systemctl --system daemon-reload || true
   [ "$is_upgrade" = no ] || systemctl try-restart batond.service ||
     echo "baton: batond failed to start. For details, run: journalctl -u batond" >&2
+  [ "$is_upgrade" = no ] || systemctl try-restart baton-tie-breaker.service ||
+    echo "baton: The tie-breaker failed to start. For details, run: journalctl -u baton-tie-breaker" >&2
 fi
 remove_unused_copies
 print_first_steps
@@ -24,8 +26,8 @@ write_code_cache "$home/current"
 %preun
 # The argument is the number of versions that remain installed. During an upgrade, batond keeps running.
 if [ "$1" -eq 0 ]; then
-  if [ -d /run/systemd/system ]; then systemctl stop batond.service baton-gate.service || true; fi
-  systemctl --no-reload --quiet disable batond.service baton-gate.service || true
+  if [ -d /run/systemd/system ]; then systemctl stop batond.service baton-gate.service baton-tie-breaker.service || true; fi
+  systemctl --no-reload --quiet disable batond.service baton-gate.service baton-tie-breaker.service || true
   rm -rf /usr/lib/baton/current /usr/lib/baton/next /usr/lib/baton/copy-*
 fi
 
@@ -36,6 +38,9 @@ if [ "$1" -eq 0 ]; then
   nft delete table netdev baton 2>/dev/null || true
   if [ -d /etc/baton ]; then
     echo "baton: The configuration, the cluster key and the state were kept. To remove them, run: rm -rf /etc/baton /var/lib/baton /run/baton"
+  fi
+  if [ -d /var/lib/private/baton-tie-breaker ]; then
+    echo "baton: The tie-breaker's record was kept. To remove it, run: rm -rf /var/lib/baton-tie-breaker /var/lib/private/baton-tie-breaker"
   fi
   if nft list table inet baton >/dev/null 2>&1; then
     echo "baton: baton's nftables rules still block the virtual IPs until the next boot. To remove the rules now, run: nft delete table inet baton; nft delete table arp baton"

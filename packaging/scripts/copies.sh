@@ -32,14 +32,16 @@ remove_unused_copies() {
 
 # Files that npm installed take precedence over this package's files, both in the shell and in systemd.
 warn_of_other_installation() {
-  for other in /usr/local/bin/baton /etc/systemd/system/batond.service /etc/systemd/system/baton-gate.service; do
+  for other in /usr/local/bin/baton /etc/systemd/system/batond.service /etc/systemd/system/baton-gate.service \
+    /etc/systemd/system/baton-tie-breaker.service; do
     if [ -f "$other" ]; then echo "baton: $other overrides the file that this package installs. Remove it to use the packaged version." >&2; fi
   done
 }
 
 print_first_steps() {
-  [ ! -e /etc/baton/cluster.yaml ] || return 0
+  [ ! -e /etc/baton/cluster.yaml ] && [ ! -e /etc/baton/tie-breaker.key ] || return 0
   echo "baton: batond was not started, because /etc/baton/cluster.yaml does not exist yet."
   echo "baton: On the first node, run: baton discover --write && baton keygen"
   echo "baton: On each other node, run: baton join FIRST-NODE"
+  echo "baton: On a host that only breaks ties, run: baton join FIRST-NODE --tie-breaker"
 }

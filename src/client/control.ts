@@ -1,6 +1,6 @@
 /** Implements the client of batond's control socket, which the CLI, the web console and third-party programs use. */
 import { once } from 'node:events';
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -257,7 +257,14 @@ function connectFailureMessage(path: string, error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code;
   if (code === 'EACCES' || code === 'EPERM')
     return `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups. For read-only access, set "readGroup: NAME".`;
-  return `cannot connect to batond: the control socket ${path} ${reasonOf(error)}\nTo start batond, run: systemctl start batond (or, in the foreground: baton daemon)`;
+  const advice = isOnlyTieBreaker()
+    ? 'This host is a tie-breaker, which does not run batond. Run this command on a node, or check the service with: systemctl status baton-tie-breaker'
+    : 'To start batond, run: systemctl start batond (or, in the foreground: baton daemon)';
+  return `cannot connect to batond: the control socket ${path} ${reasonOf(error)}\n${advice}`;
+}
+
+function isOnlyTieBreaker(): boolean {
+  return existsSync('/etc/baton/tie-breaker.key') && !existsSync('/etc/baton/cluster.yaml');
 }
 
 function reasonOf(error: unknown): string {

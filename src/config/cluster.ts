@@ -82,7 +82,9 @@ export interface ClusterNode {
 export type Arbiter =
   | { kind: 'etcd'; endpoints: string[]; ca?: string; cert?: string; key?: string }
   /** A disk arbiter on one or two block devices or files. If there are two, both are required. */
-  | { kind: 'disk'; paths: string[] };
+  | { kind: 'disk'; paths: string[] }
+  /** A tie-breaker, which is `baton arbiter serve` on a host outside the cluster. */
+  | { kind: 'baton'; host: string; port: number };
 
 export interface Quorum {
   arbiter?: Arbiter;

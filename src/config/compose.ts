@@ -83,10 +83,12 @@ function composeTiming(timing: ParsedClusterConfig['timing']): Timing {
 }
 
 function composeQuorum(quorum: Exclude<ParsedClusterConfig['quorum'], undefined | string>): Quorum {
-  const { etcd, disk } = quorum.arbiter ?? {};
+  const { baton, etcd, disk } = quorum.arbiter ?? {};
   const arbiter: Arbiter | undefined = etcd
     ? omitUndefined({ kind: 'etcd' as const, ...etcd })
-    : disk && { kind: 'disk', paths: disk };
+    : baton
+      ? { kind: 'baton', ...baton.address }
+      : disk && { kind: 'disk', paths: disk };
   return omitUndefined({ arbiter, onArbiterLoss: quorum.onArbiterLoss, startWaitMs: quorum.startWait });
 }
 

@@ -1,5 +1,5 @@
 /** Edits the text of a configuration file while preserving its comments and the spelling of its values. */
-import { isScalar, isSeq, visit, type Document } from 'yaml';
+import { isMap, isScalar, isSeq, visit, type Document } from 'yaml';
 import { parseYamlDocument } from './reading/yaml-reader.js';
 
 interface Layout {
@@ -27,6 +27,16 @@ export class ConfigEditor {
     });
     if (comment !== undefined) node.comment = ` ${comment}`;
     this.#document.setIn(path, node);
+  }
+
+  hasMapping(path: readonly string[]): boolean {
+    return isMap(this.#document.getIn(path));
+  }
+
+  /** Returns the text of the scalar at a key path, or undefined if there is none. */
+  scalar(path: readonly string[]): string | undefined {
+    const value: unknown = this.#document.getIn(path);
+    return typeof value === 'string' ? value : undefined;
   }
 
   remove(path: readonly string[]): void {

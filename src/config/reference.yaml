@@ -132,8 +132,12 @@ nodes:
 #   arbiter or `quorum: none`. With `none`, both nodes may serve while they cannot reach each other (split brain). See
 #   docs/configuring/quorum.md. Default: a majority of the nodes.
 quorum:
-  # arbiter: A tie-breaker outside the cluster that has one vote. Set either `etcd` or `disk`.
+  # arbiter: A tie-breaker outside the cluster that has one vote. Set one of `baton`, `etcd` and `disk`.
   arbiter:
+    # baton: A third host that runs only baton's tie-breaker. `baton join NODE --tie-breaker` on that host sets it up
+    #   and adds this key. See docs/configuring/tie-breaker.md.
+    # baton.address: The host name or IP address at which the nodes reach the tie-breaker, optionally followed by a TCP
+    #   port, as in `192.0.2.9:7788` or `'[2001:db8::9]:7788'`. The port must be 1024 or higher, and is 7788 if omitted.
     # disk: One or two shared disks or files to use as the arbiter, such as `/dev/disk/by-id/shared`. Initialize them
     #   with `baton arbiter init`. If you list two, both must be reachable. See docs/configuring/disk-arbiter.md.
     # etcd: An etcd server or etcd cluster to use as the arbiter. See docs/configuring/etcd-arbiter.md.

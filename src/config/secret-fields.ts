@@ -179,7 +179,11 @@ export const CONFIG_FILE_SECRECY_RULES: SecrecyRulesByField = {
   nodes: { [USER_CHOSEN_KEY_WILDCARD]: NODE_FIELDS },
   timing: publicFields('poll', 'pollMisses', 'carrierPoll', 'heartbeat', 'nodeTimeout', 'margin', 'renewLateMax'),
   quorum: {
-    arbiter: { etcd: { endpoints: ['url'], ...publicFields('ca', 'cert', 'key') }, disk: 'public' },
+    arbiter: {
+      baton: publicFields('address'),
+      etcd: { endpoints: ['url'], ...publicFields('ca', 'cert', 'key') },
+      disk: 'public',
+    },
     [SHORTHAND_VALUE_RULE_KEY]: 'only-none',
     ...publicFields('onArbiterLoss', 'startWait'),
   },

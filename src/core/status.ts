@@ -399,7 +399,7 @@ export interface MembershipStatus {
   arbiter?: {
     reachable: boolean;
     agoMs: Ms | null;
-    kind: 'etcd' | 'disk';
+    kind: 'baton' | 'etcd' | 'disk';
     /** Why the latest request to the arbiter failed. */ trouble?: string;
   };
 }

@@ -7,13 +7,22 @@ import { readArbiterDisk, wipeArbiterDisk, type ArbiterDiskSnapshot } from '../.
 import { DiskError } from '../../drivers/arbiter/disk/device.js';
 import { EtcdArbiter } from '../../drivers/arbiter/etcd.js';
 import { formatEtcdFailure, type EtcdFailure } from '../../drivers/arbiter/etcd-errors.js';
+import { TieBreakerArbiter } from '../../drivers/arbiter/tie-breaker/client.js';
+import {
+  describeTieBreaker,
+  formatTieBreakerFailure,
+  type TieBreakerFailure,
+} from '../../drivers/arbiter/tie-breaker/failures.js';
 import type { Arbiter, Cluster } from '../config/cluster.js';
+import { readClusterKeys } from '../config/key.js';
+import type { TieBreakerAddress } from '../config/values/tie-breaker-address.js';
+import type { ArbiterRecord } from '../core/membership/arbiter-record.js';
 import type { Ms } from '../core/input.js';
 import { ARBITER_WRITE_INTERVAL_MAX_MS } from '../core/membership/arbiter.js';
 import { NODE_TIMEOUTS_PER_DISK_REWRITE } from '../core/membership/disk-arbiter.js';
 import { ARBITER_VOTER_NAME } from '../core/membership/cluster-state.js';
 
-/** The data found in one arbiter location, which is an etcd key or a disk. */
+/** The data found in one arbiter location, which is a tie-breaker, an etcd key or a disk. */
 export interface DataFoundInArbiter {
   place: string;
   /** The nodes of the cluster that wrote the data. The list is empty if baton did not write it. */
@@ -55,6 +64,7 @@ export async function clearArbiter(
   options: ClearArbiterOptions,
 ): Promise<ClearArbiterResult> {
   if (arbiter.kind === 'disk') return clearDisks(cluster, arbiter.paths, options).catch(rethrowAsNotCleared);
+  if (arbiter.kind === 'baton') return clearTieBreaker(cluster, arbiter, options);
   const etcd = new EtcdArbiter({ cluster: cluster.name, arbiter });
   try {
     return await clearEtcd(cluster.name, etcd, options);
@@ -76,9 +86,7 @@ async function clearEtcd(
   const contents = requireAnswer(await etcd.inspect(ANSWERS_WITHIN_MS));
   if (contents === 'missing') return { found: [], did: 'nothing' };
   const { record, writtenAt, stamp } = contents;
-  const nodes = (record?.document.voters.next ?? [])
-    .map(({ name }) => name)
-    .filter((name) => name !== ARBITER_VOTER_NAME);
+  const nodes = nodesOf(record);
   const found = [{ place, nodes, writtenAt: writtenAt?.toISOString() ?? null }];
   if (!force) {
     if (record === null)
@@ -90,12 +98,7 @@ async function clearEtcd(
       throw new ArbiterNotClearedError(
         `${of}. An older version of baton wrote it without a timestamp. If that cluster no longer exists, use --force.`,
       );
-    const waitMs = writtenAt.getTime() + SLACK * ARBITER_WRITE_INTERVAL_MAX_MS - Date.now();
-    if (waitMs > 0)
-      throw new ArbiterNotClearedError(
-        `${of}, which may still be running: the key was last written at ${writtenAt.toISOString()}, and a running cluster writes it every ${ARBITER_WRITE_INTERVAL_MAX_MS / 60_000} minutes\n` +
-          `If all of those nodes were reinstalled, or batond is stopped on all of them, use --force. Otherwise try again in ${Math.ceil(waitMs / 60_000)} min.`,
-      );
+    assertNotWrittenRecently(of, 'the key', writtenAt);
   }
   if (dryRun) return { found, did: 'nothing' };
   if (requireAnswer(await etcd.remove(stamp, ANSWERS_WITHIN_MS)) === 'written')
@@ -103,6 +106,61 @@ async function clearEtcd(
       `${place} was written to just now, so a cluster with that name is running; stop batond on all its nodes first`,
     );
   return { found, did: 'cleared' };
+}
+
+async function clearTieBreaker(
+  cluster: Cluster,
+  address: TieBreakerAddress,
+  { force, dryRun }: ClearArbiterOptions,
+): Promise<ClearArbiterResult> {
+  const keys = readClusterKeys(cluster.key);
+  const client = new TieBreakerArbiter({ cluster: cluster.name, address, keys: () => keys });
+  const place = describeTieBreaker(address);
+  const unreachable = (failure: TieBreakerFailure): Error =>
+    new ArbiterNotClearedError(formatTieBreakerFailure(failure));
+  try {
+    const contents = await client.inspect(ANSWERS_WITHIN_MS);
+    if ('text' in contents) throw unreachable(contents);
+    if (contents.found === 'missing') return { found: [], did: 'nothing' };
+    const { record, writtenAt } = contents.found === 'unreadable' ? { record: null, writtenAt: null } : contents.found;
+    const nodes = nodesOf(record);
+    const found = [{ place, nodes, writtenAt: writtenAt?.toISOString() ?? null }];
+    if (!force) {
+      if (writtenAt === null)
+        throw new ArbiterNotClearedError(
+          `${place} holds a record that was written with another cluster key; if no node uses that key any more, delete the record with --force`,
+        );
+      assertNotWrittenRecently(
+        `${place} serves the cluster with the nodes ${nodes.join(', ')}`,
+        'its record',
+        writtenAt,
+      );
+    }
+    if (dryRun) return { found, did: 'nothing' };
+    const removed = await client.remove(contents.version, ANSWERS_WITHIN_MS);
+    if (typeof removed === 'object') throw unreachable(removed);
+    if (removed === 'written')
+      throw new ArbiterNotClearedError(
+        `${place} was written to just now, so its cluster is running; stop batond on all its nodes first`,
+      );
+    return { found, did: 'cleared' };
+  } finally {
+    client.close();
+  }
+}
+
+function nodesOf(record: ArbiterRecord | null): string[] {
+  return (record?.document.voters.next ?? []).map(({ name }) => name).filter((name) => name !== ARBITER_VOTER_NAME);
+}
+
+/** `owner` says which cluster the data belongs to, and `data` names the data. */
+function assertNotWrittenRecently(owner: string, data: string, writtenAt: Date): void {
+  const waitMs = writtenAt.getTime() + SLACK * ARBITER_WRITE_INTERVAL_MAX_MS - Date.now();
+  if (waitMs > 0)
+    throw new ArbiterNotClearedError(
+      `${owner}, which may still be running: ${data} was last written at ${writtenAt.toISOString()}, and a running cluster writes it every ${ARBITER_WRITE_INTERVAL_MAX_MS / 60_000} minutes\n` +
+        `If all of those nodes were reinstalled, or batond is stopped on all of them, use --force. Otherwise try again in ${Math.ceil(waitMs / 60_000)} min.`,
+    );
 }
 
 function requireAnswer<T>(answer: T | EtcdFailure): T {

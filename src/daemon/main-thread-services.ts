@@ -55,7 +55,7 @@ export class MainThreadServices {
     this.#cluster = cluster;
     if (!isDeepEqual(before ? configuredArbiter(before) : undefined, configuredArbiter(cluster))) {
       void this.#arbiterClient.then((client) => client?.close());
-      this.#arbiterClient = createArbiterClient({ cluster, node, keys: keys() });
+      this.#arbiterClient = createArbiterClient({ cluster, node, keys });
     }
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
     const drained = cluster.packages.filter(({ drainMs, nodes }) => drainMs !== undefined && nodes.includes(node));

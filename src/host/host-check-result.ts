@@ -15,7 +15,7 @@ import type { ProgramFinding } from './programs/program-readiness.js';
 
 /** The findings of a host check, grouped by topic. An empty list means that no problem was found. */
 export interface HostCheckResult {
-  /** Problems with the etcd arbiter's certificates or reachability. */
+  /** Problems with the tie-breaker, or with the etcd arbiter's certificates or reachability. */
   arbiter: ArbiterFinding[];
   /** Problems with the arbiter's shared disks. */
   disks: ArbiterDiskFinding[];

@@ -55,7 +55,7 @@ function shown(status: NodeStatus): string {
 
 test('`baton why arbiter` shows the state of the arbiter and its alarm', () => {
   expect(arbiterText(withoutArbiter, noColors).join('\n')).toMatch(
-    /^arbiter unreachable.*\n.*\[arbiter-unreachable\]\n +What to do: Check the etcd/,
+    /^arbiter unreachable.*\n.*\[arbiter-unreachable\]\n +What to do: Check .* the etcd/,
   );
 });
 

@@ -369,19 +369,19 @@ describe('errors in an invalid configuration file', () => {
       'two nodes, packages, no arbiter',
       `${TWO}${PACKAGE}`,
       [
-        'c.yaml:8:1: packages: a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
+        'c.yaml:8:1: packages: a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; run "baton join NODE --tie-breaker" on a third host, add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
       ],
     ],
     [
       'etcd and disk',
       `${TWO}quorum: { arbiter: { etcd: { endpoints: ["http://e"] }, disk: /d } }\n`,
-      ['c.yaml:8:20: quorum.arbiter: an arbiter needs exactly one of the keys etcd and disk'],
+      ['c.yaml:8:20: quorum.arbiter: an arbiter needs exactly one of the keys baton, etcd and disk'],
     ],
     [
       'an invalid quorum value',
       `${TWO}quorum: majority\n`,
       [
-        'c.yaml:8:9: quorum: found "majority"; expected none, or a mapping such as { arbiter: { etcd: { endpoints: [...] } } } (omit the quorum key to use a majority of the nodes)',
+        'c.yaml:8:9: quorum: found "majority"; expected none, or a mapping such as { arbiter: { baton: { address: HOST } } } (omit the quorum key to use a majority of the nodes)',
       ],
     ],
     [

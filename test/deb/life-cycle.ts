@@ -33,8 +33,8 @@ packages:
 
 export const show = (on: DebianMachine, name: string, unit = 'batond'): string =>
   on.run(`systemctl show --value -p ${name} ${unit}`);
-export const homeOfDaemon = (on: DebianMachine): string =>
-  on.run(`readlink /proc/${show(on, 'MainPID')}/exe`).replace('/bin/node', '');
+export const homeOfDaemon = (on: DebianMachine, unit = 'batond'): string =>
+  on.run(`readlink /proc/${show(on, 'MainPID', unit)}/exe`).replace('/bin/node', '');
 export const serves = (on: DebianMachine): boolean =>
   on.try(`ip -o address | grep -F ' ${ADDRESS}/'; mountpoint /mnt; pidof sleep`).ok;
 

@@ -12,6 +12,7 @@ import { QUICK_START_STEPS } from './quick-start.js';
 import { buildDeb, buildRpm, makeDebianRoot } from './root.js';
 import { RPM_STEPS } from './rpm-life-cycle.js';
 import { DebianTestSite } from './site.js';
+import { TIE_BREAKER_STEPS } from './tie-breaker.js';
 
 /** Each part gets two fresh servers. */
 const PARTS: Record<string, Record<string, DebTestStep>> = {
@@ -19,6 +20,7 @@ const PARTS: Record<string, Record<string, DebTestStep>> = {
   'quick-start': QUICK_START_STEPS,
   'life-cycle': LIFE_CYCLE_STEPS,
   ansible: ANSIBLE_STEPS,
+  'tie-breaker': TIE_BREAKER_STEPS,
 };
 /** The servers cannot reach a mirror, so apt's lists and cache must hold what the quick start installs. */
 const CACHE_HAPROXY = [
@@ -69,7 +71,7 @@ async function main(): Promise<void> {
   try {
     mkdirSync(shared);
     // Only the parts that upgrade need a second version.
-    const hasUpgrade = hasLifeCycle || parts.includes('ansible');
+    const hasUpgrade = hasLifeCycle || parts.includes('ansible') || parts.includes('tie-breaker');
     let file = '';
     await timed('the packages are built', () => {
       for (const version of hasUpgrade ? Object.values(DEB_VERSIONS) : [DEB_VERSIONS.first])

@@ -91,11 +91,11 @@ export class DebianTestSite {
     this.alpha.run('usermod -aG sudo admin; echo admin:secret | chpasswd; echo 10.77.0.1 alpha >> /etc/hosts');
   }
 
-  /** Lets root on beta log in to alpha without a prompt. */
-  allowSsh(): void {
-    const key = this.beta.run('ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519; cat .ssh/id_ed25519.pub');
-    this.alpha.run(`mkdir -p .ssh; echo '${key}' > .ssh/authorized_keys`);
-    this.beta.run('echo 10.77.0.1 alpha >> /etc/hosts; ssh-keyscan alpha > .ssh/known_hosts');
+  /** Lets root on the server log in to alpha without a prompt. */
+  allowSsh(from = this.beta): void {
+    const key = from.run('ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519; cat .ssh/id_ed25519.pub');
+    this.alpha.run(`mkdir -p .ssh; echo '${key}' >> .ssh/authorized_keys`);
+    from.run('echo 10.77.0.1 alpha >> /etc/hosts; ssh-keyscan alpha > .ssh/known_hosts');
   }
 
   /** The network namespace outlives the machine and would keep answering, so its switch ports go down first. */

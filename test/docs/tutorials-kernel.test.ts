@@ -17,12 +17,12 @@ import { missingSampleLines, parseTutorial, type TutorialStep } from './tutorial
 /** Disables this host's services and name servers in the overlay, and installs baton from the checkout, which is /srv/shared. */
 const INSTALL = `set -e
 mount -t overlay overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" "$1/root"; cd "$1/root"
-rm -rf etc/systemd/system etc/init.d etc/rc?.d etc/baton var/lib/baton var/lib/etcd/* var/log/journal root/.ssh etc/ssh/ssh_host_*
+rm -rf etc/systemd/system etc/init.d etc/rc?.d etc/baton var/lib/baton var/lib/private/baton-tie-breaker var/log/journal root/.ssh etc/ssh/ssh_host_*
 rm -f usr/local/bin/baton usr/bin/baton etc/hosts etc/resolv.conf
 mkdir -p etc/systemd/system root/.ssh; : > etc/fstab; : > etc/machine-id
 printf '127.0.0.1 localhost\\n10.77.0.1 alpha\\n10.77.0.2 beta\\n10.77.0.9 gamma\\n' > etc/hosts
 printf '#!/bin/sh\\nexec %s /srv/shared/bin/baton.js "$@"\\n' "$3" > usr/bin/baton; chmod 755 usr/bin/baton
-cp "$2"/docs/batond.service "$2"/docs/baton-gate.service etc/systemd/system/
+cp "$2"/docs/*.service etc/systemd/system/
 systemctl -q --root=. mask systemd-udevd.service systemd-udev-trigger.service systemd-firstboot.service getty.target timers.target`;
 
 /** A reader repeats these commands until they show the expected state. All others must succeed at once. */
@@ -118,6 +118,7 @@ test.runIf(asRoot && hasSystemd)(
     const { site, servers } = await bootSite(['alpha', 'beta', 'gamma'], ['eth0']);
     site.alpha.run('ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key; systemctl start ssh');
     site.allowSsh();
+    site.allowSsh(servers.get('gamma'));
     for (const step of steps) await perform(step, site, servers);
   },
   300_000,

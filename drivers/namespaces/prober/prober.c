@@ -161,7 +161,7 @@ static const char *USAGE =
     "  receive GROUP NIC   tell each datagram\n"
     "  watch ADDRESS NIC   ask every 20 ms who has it, tell every answer\n"
     "  claim ADDRESS NIC   say each second that it is here\n"
-    "  relay TAP PORT MS   what comes to the tap leaves by the port, up to so much later\n"
+    "  relay TAP PORT MS   what comes to the tap leaves by the port, up to MS (or MIN-MAX) later\n"
     "  seek MAC            tell by which port frames under it come in\n"
     "  port PORT           which is one of these; after all MACs\n"
     "  record PORT         keep baton's frames that come in\n"

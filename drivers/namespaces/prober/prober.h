@@ -92,7 +92,7 @@ void watcher_tick(double now);
 void claim(const char *address, const char *nic);
 void claim_tick(double now);
 
-void relay_add(const char *tap, const char *port, const char *late_max_ms);
+void relay_add(const char *tap, const char *port, const char *late_ms);
 void relay_tick(double now);
 
 void ports_seek(const char *mac);

@@ -1,6 +1,6 @@
 /*
  * Relays frames that a switch port's egress hook diverts to a tap (nft `dup to` or `fwd to`). They leave by the
- * original port, either immediately or after a random delay that reorders them, and do not pass the hook again.
+ * original port, immediately or after a delay, and do not pass the hook again. A random delay reorders them.
  */
 #define _GNU_SOURCE
 #include "prober.h"
@@ -19,7 +19,7 @@ enum { RELAYS_MAX = 32, HELD_MAX = 4096, FRAME_MAX = 2048 };
 
 static struct relay {
     int tap, port;
-    double late_max_ms;
+    double late_min_ms, late_max_ms;
     struct watch watch;
 } relays[RELAYS_MAX];
 static int relay_count;
@@ -43,14 +43,16 @@ static void receive_frames(void *self, uint32_t events) {
             continue;
         }
         struct held *one = &held[held_count++];
-        *one = (struct held){now_ms() + relay->late_max_ms * drand48(), relay->port, length, malloc(length)};
+        double late_ms = relay->late_min_ms + (relay->late_max_ms - relay->late_min_ms) * drand48();
+        *one = (struct held){now_ms() + late_ms, relay->port, length, malloc(length)};
         if (!one->frame)
             die("malloc");
         memcpy(one->frame, frame, length);
     }
 }
 
-void relay_add(const char *tap, const char *port, const char *late_max_ms) {
+/* `late_ms` is the range of the delay, either MAX or MIN-MAX. */
+void relay_add(const char *tap, const char *port, const char *late_ms) {
     struct ifreq request = {.ifr_flags = IFF_TAP | IFF_NO_PI};
     if (relay_count == RELAYS_MAX) {
         errno = E2BIG;
@@ -62,19 +64,22 @@ void relay_add(const char *tap, const char *port, const char *late_max_ms) {
     if (relay->tap < 0 || ioctl(relay->tap, TUNSETIFF, &request))
         die(tap);
     relay->port = open_sender(port);
-    relay->late_max_ms = atof(late_max_ms);
+    const char *dash = strchr(late_ms, '-');
+    relay->late_min_ms = dash ? atof(late_ms) : 0;
+    relay->late_max_ms = atof(dash ? dash + 1 : late_ms);
     relay->watch = (struct watch){receive_frames, relay};
     watch(relay->tap, &relay->watch, EPOLLIN);
 }
 
 void relay_tick(double now) {
-    for (int i = 0; i < held_count;) {
+    int kept = 0;
+    for (int i = 0; i < held_count; i++) {
         if (held[i].due > now) {
-            i++;
+            held[kept++] = held[i];
             continue;
         }
         (void)!send(held[i].port, held[i].frame, held[i].length, 0);
         free(held[i].frame);
-        held[i] = held[--held_count];
     }
+    held_count = kept;
 }

@@ -5,6 +5,8 @@ import { dirname, resolve } from 'node:path';
 import { parseCluster } from '../../config/parse.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
 import { addNodeToConfig, type ConfigDraft } from '../setup/draft.js';
+import { joinAsTieBreaker, type TieBreakerJoinResult } from '../setup/tie-breaker-join.js';
+import { DEFAULT_CREDENTIALS_PATH } from '../../config/tie-breaker-credentials.js';
 import { shellQuote } from '../../host/shell-quote.js';
 import { EXIT, CommandFailure } from '../command.js';
 import {
@@ -17,17 +19,22 @@ import { createRemoteShell } from '../remote-shell.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 export default class Join extends GenerateConfigCommand {
-  static override summary = 'Add this host to an existing cluster';
-  static override description =
-    'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. batond is not started or restarted on either host.';
+  static override summary = 'Add this host to an existing cluster, as a node or as its tie-breaker';
+  static override description = [
+    'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. batond is not started or restarted on either host.',
+    'With --tie-breaker, this host becomes the arbiter instead of a node. It receives neither the configuration file nor the cluster key, but only credentials of its own. The command starts baton-tie-breaker.service, checks that the node reaches it, and adds it to the configuration file on the node. Run the command again during a key rotation.',
+  ].join('\n\n');
   static override examples = [
     '<%= config.bin %> <%= command.id %> alpha',
     '<%= config.bin %> <%= command.id %> admin@alpha --sudo',
     '<%= config.bin %> <%= command.id %> root@10.77.0.1 --node beta --ssh "ssh -p 2222" --dry-run',
+    '<%= config.bin %> <%= command.id %> alpha --tie-breaker',
+    '<%= config.bin %> <%= command.id %> alpha --tie-breaker --address gamma.example.com:7788',
   ];
   static override args = {
     host: Args.string({
-      description: 'SSH destination of an existing node. Log in as root, or use --sudo',
+      description:
+        'SSH destination of an existing node. Log in as root, or use --sudo. With --tie-breaker, - reads the output of "baton arbiter credentials" from standard input',
       required: true,
     }),
   };
@@ -35,16 +42,33 @@ export default class Join extends GenerateConfigCommand {
     node: nodeFlag,
     ssh: Flags.string({ description: 'SSH command to use, including its options', default: 'ssh' }),
     sudo: Flags.boolean({ description: 'Use sudo to become root on the other node', default: false }),
+    'tie-breaker': Flags.boolean({ description: "Make this host the cluster's tie-breaker instead of a node" }),
+    address: Flags.string({
+      description:
+        'HOST[:PORT] at which the nodes reach the tie-breaker (default: the configured address, or else the source address of the SSH connection)',
+      dependsOn: ['tie-breaker'],
+    }),
+    credentials: Flags.string({
+      description: `Write the tie-breaker's credentials to this file instead of ${DEFAULT_CREDENTIALS_PATH}, and do not start the service`,
+      dependsOn: ['tie-breaker'],
+    }),
+    force: Flags.boolean({
+      description: "Replace the tie-breaker's credentials even if they belong to another cluster or key",
+      dependsOn: ['tie-breaker'],
+    }),
     'dry-run': Flags.boolean({
-      description: 'Print the resulting configuration file without writing anything',
+      description: "Print the resulting configuration file, or the tie-breaker's address, without writing anything",
       default: false,
     }),
   };
 
-  async run(): Promise<GeneratedConfigResult> {
+  async run(): Promise<GeneratedConfigResult | TieBreakerJoinResult> {
     const { args, flags } = await this.parse(Join);
     const { host } = args;
-    if (host.startsWith('-')) throw new CommandFailure(`${host} is not a valid host name`, EXIT.usage);
+    if (host.startsWith('-') && !(host === '-' && flags['tie-breaker']))
+      throw new CommandFailure(`${host} is not a valid host name`, EXIT.usage);
+    if (flags['tie-breaker'])
+      return joinAsTieBreaker({ ...flags, host, dryRun: flags['dry-run'] }, (line) => this.log(line));
     const path = resolve(flags.config);
     const remote = createRemoteShell(host, flags);
     const remoteFile = remote(readFileScript(path, 'baton discover --write'));
@@ -56,7 +80,7 @@ export default class Join extends GenerateConfigCommand {
       : { text, notes: [] };
     if (draft === null)
       throw new CommandFailure(
-        `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry.`,
+        `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry. To make it the cluster's tie-breaker instead, add --tie-breaker.`,
       );
     if (flags['dry-run']) return this.writeOrPrint(draft, null);
     this.assertValid(draft);

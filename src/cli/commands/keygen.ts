@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { addRotationKey, dropOldKey, keyId, readClusterKeys, writeNewKeyFile } from '../../config/key.js';
 import { readClusterFile } from '../../config/parse.js';
 import { checkArbiterDisks } from '../../host/quorum/disk-readiness.js';
+import { prepareTieBreakerForNewKey } from '../../host/quorum/tie-breaker-readiness.js';
+import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { ClusterKeysStatus } from '../../core/status.js';
 import { BatonCommand, CommandFailure } from '../command.js';
 
@@ -20,6 +22,7 @@ export default class Keygen extends BatonCommand {
   static override description = [
     'Writes a new key, one line of 64 hexadecimal digits, to a file with mode 0600. An existing file is never overwritten. Every node needs a copy of the file.',
     'To rotate the key, run "baton keygen --rotate", which adds a new key as a second line, and copy the file to all other nodes. Each batond reloads the file within a second, accepts both keys, and uses the new key with every node that has it. Once all nodes have the new key, the old key is retired.',
+    'If the cluster has a tie-breaker, run "baton join NODE --tie-breaker" on it each time that you copy the key file.',
     'Then run "baton keygen --rotate --finish" on one node to remove the old key from the file, and copy the file to the other nodes again. A node that was offline during the rotation cannot rejoin until it has the new file.',
   ].join('\n\n');
   static override examples = [
@@ -51,12 +54,17 @@ export default class Keygen extends BatonCommand {
     const { flags } = await this.parse(Keygen);
     const file = flags.out ?? configuredKeyPath(flags.config) ?? DEFAULT_KEY_PATH;
     if (!flags.rotate) return this.make(file, flags['dry-run']);
-    if (!flags.finish) return this.rotate(file, flags['dry-run']);
-    if (!flags.force) {
+    if (flags.finish && !flags.force) {
       await this.requireNewKeyOnAllNodes(file, flags['run-dir']);
       requireNewKeyOnDisks(flags.config, file);
+      await requireNewKeyOnTieBreaker(flags.config, file);
     }
-    return this.finish(file, flags['dry-run']);
+    const result = flags.finish ? this.finish(file, flags['dry-run']) : this.rotate(file, flags['dry-run']);
+    if (result.made && hasTieBreaker(flags.config))
+      this.log(
+        `The tie-breaker ${flags.finish ? 'still accepts the old key' : 'needs the new key too'}. Run on its host: baton join THIS-NODE --tie-breaker`,
+      );
+    return result;
   }
 
   private make(file: string, dryRun: boolean): KeygenResult {
@@ -122,6 +130,26 @@ function requireNewKeyOnDisks(config: string, file: string): void {
     withErrorsAsFailure(() => readClusterKeys(file)),
   ).find(({ what }) => what === 'old-key');
   if (old !== undefined) throw new CommandFailure(`${old.text}; ${old.fix}`);
+}
+
+/** Throws `CommandFailure` if the nodes could no longer use the tie-breaker without the old key. */
+async function requireNewKeyOnTieBreaker(config: string, file: string): Promise<void> {
+  if (!existsSync(config)) return;
+  const keys = withErrorsAsFailure(() => readClusterKeys(file));
+  const problem = await prepareTieBreakerForNewKey(readClusterFile(config).cluster, keys);
+  if (problem !== null)
+    throw new CommandFailure(
+      `${problem.text}; ${problem.fix}\nTo finish anyway, without the tie-breaker's vote, add --force.`,
+    );
+}
+
+/** With --out, the key can be rotated without a valid configuration file. */
+function hasTieBreaker(config: string): boolean {
+  try {
+    return configuredArbiter(readClusterFile(config).cluster)?.kind === 'baton';
+  } catch {
+    return false;
+  }
 }
 
 /** Returns the reason why the rotation cannot finish yet, or null if every node accepts the new key. */

@@ -62,7 +62,7 @@ export interface HostFacts {
   nftables: boolean;
   /** The problem with the cluster key, or null if there is none. */
   key: string | null;
-  /** The problems with the etcd arbiter or its certificates. */
+  /** The problems with the tie-breaker, or with the etcd arbiter or its certificates. */
   arbiter: ArbiterFinding[];
   /** The problems with the arbiter disks. */
   disks: ArbiterDiskFinding[];

@@ -18,7 +18,7 @@ const HEADER = `# The baton configuration file. It must be the same on every nod
 # All keys are described in docs/reference/configuration.md and, with the Debian package, in: man 5 baton-config`;
 const SAMPLE_SECTIONS = `
 # Two nodes with packages need an arbiter (tie-breaker) to prevent split brain. Three or more nodes do not.
-# quorum: { arbiter: { etcd: { endpoints: ['http://ADDRESS:2379'] } } }
+# quorum: { arbiter: { baton: { address: ADDRESS } } }   # added by running on a third host: baton join NODE --tie-breaker
 
 # A package is a group of virtual IPs and programs that fail over together. Replace the words in capitals.
 # packages:
@@ -100,6 +100,15 @@ export function addNodeToConfig(
   if (cluster.packages.length > 0)
     more.push(`to let a package run on ${node}, add ${node} to the package's nodes list`);
   return joined.size === 0 ? null : { text: file.text(), notes: [...withNoteOnAddingNicsByHand(notes, node), ...more] };
+}
+
+/** Makes a tie-breaker the arbiter, and keeps the other quorum settings. */
+export function setTieBreakerInConfig(text: string, address: string): string {
+  const file = new ConfigEditor(text.replace(/\n# Two nodes with packages need .*\n# quorum: .*ADDRESS.*\n/, ''));
+  const arbiter = { baton: { address } };
+  if (file.hasMapping(['quorum'])) file.set(['quorum', 'arbiter'], arbiter, { isLine: true });
+  else file.set(['quorum'], { arbiter }, { isLine: true });
+  return file.text();
 }
 
 function putNet(file: ConfigEditor, node: string, name: string, { primary, standby, addresses }: DiscoveredNet): void {

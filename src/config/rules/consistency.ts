@@ -15,7 +15,7 @@ import { checkHooks } from './hook-rules.js';
 import { checkProviderAddresses } from './provider-rules.js';
 import { checkNodePriorities } from './priority-rules.js';
 import { formatConfigDuration } from '../values/duration.js';
-import { checkEtcdOnFloatingAddress } from './etcd-hosts.js';
+import { checkArbiterOnFloatingAddress } from './arbiter-hosts.js';
 import { checkFenceAgents } from './fence-parameters.js';
 import { checkFloatingMacs } from './macs.js';
 import { checkPackagePrograms } from './program-rules.js';
@@ -243,7 +243,7 @@ function quorum(cluster: Cluster): ConfigFinding[] {
     {
       path: cluster.quorum === undefined ? ['packages'] : ['quorum'],
       atKey: true,
-      text: 'a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
+      text: 'a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; run "baton join NODE --tie-breaker" on a third host, add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
     },
   ];
 }
@@ -423,7 +423,7 @@ export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
     ...checkRoutedNets(cluster),
     ...quorum(cluster),
     ...checkQuorumNone(cluster),
-    ...checkEtcdOnFloatingAddress(cluster),
+    ...checkArbiterOnFloatingAddress(cluster),
     ...checkLifetimeFence(cluster),
     ...packages(cluster),
     ...checkPackagePrograms(cluster),

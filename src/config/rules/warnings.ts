@@ -3,7 +3,7 @@ import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
 import { warnUnusableDrains } from './drain-rules.js';
 import { warnUnusedFailbackDelays } from './priority-rules.js';
-import { warnEtcdOnClusterNode } from './etcd-hosts.js';
+import { warnArbiterOnClusterNode } from './arbiter-hosts.js';
 import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
 import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
@@ -205,7 +205,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...cluster.nets.flatMap((net) => checkHeartbeatAddresses(cluster, net)),
     ...checkQuorumNone(cluster),
     ...checkReservedNames(cluster),
-    ...warnEtcdOnClusterNode(cluster),
+    ...warnArbiterOnClusterNode(cluster),
     ...floatingAddresses(cluster),
     ...announcements(cluster),
     ...warnUnusedLayer2Settings(cluster),

@@ -13,6 +13,7 @@ import { joinWithOr } from '../problem.js';
 import { parseDuration } from '../values/duration.js';
 import { PROGRAM_KINDS, programSchemas } from './program-schema.js';
 import { providerAddressSchema } from './provider-schema.js';
+import { parseTieBreakerAddress, TIE_BREAKER_ADDRESS_FORMAT } from '../values/tie-breaker-address.js';
 import * as field from './value-schemas.js';
 import {
   unionSchemaByValueType,
@@ -83,6 +84,8 @@ const timing = unionSchemaByValueType('default, fast, calm or a mapping', {
   }),
 });
 
+const tieBreaker = mapping({ address: field.parsedString(TIE_BREAKER_ADDRESS_FORMAT, parseTieBreakerAddress) });
+
 const etcd = mapping({
   endpoints: z.array(field.url, 'a list of URLs').min(1, 'at least one URL'),
   ca: field.absolutePath.optional(),
@@ -96,15 +99,18 @@ const disk = unionSchemaByValueType('a path, or a list of two paths', {
 });
 
 const QUORUM =
-  'none, or a mapping such as { arbiter: { etcd: { endpoints: [...] } } } (omit the quorum key to use a majority of the nodes)';
+  'none, or a mapping such as { arbiter: { baton: { address: HOST } } } (omit the quorum key to use a majority of the nodes)';
 
 const quorum = unionSchemaByValueType(QUORUM, {
   text: z.literal('none', QUORUM),
   mapping: mapping({
-    arbiter: mapping({ etcd: etcd.optional(), disk: disk.optional() }, 'a mapping with the key etcd or disk')
+    arbiter: mapping(
+      { baton: tieBreaker.optional(), etcd: etcd.optional(), disk: disk.optional() },
+      'a mapping with the key baton, etcd or disk',
+    )
       .refine(
-        (arbiter) => (arbiter.etcd === undefined) !== (arbiter.disk === undefined),
-        field.multiKeyValidationOptions('an arbiter needs exactly one of the keys etcd and disk'),
+        (arbiter) => [arbiter.baton, arbiter.etcd, arbiter.disk].filter((kind) => kind !== undefined).length === 1,
+        field.multiKeyValidationOptions('an arbiter needs exactly one of the keys baton, etcd and disk'),
       )
       .optional(),
     onArbiterLoss: choice('surrender', 'keep').default('surrender'),

@@ -1,5 +1,5 @@
 /**
- * The newest state that this node has seen in the etcd arbiter. If the arbiter later shows an older state, it was
+ * The newest state that this node has seen in a tie-breaker or etcd. If the arbiter later shows an older state, it was
  * restored from a backup and may have forgotten its votes and acknowledgments. Rule A6 then requires it to be ignored,
  * until it is registered as a new voter or shows the newer state again.
  */
@@ -28,7 +28,7 @@ export function describeArbiterRollback(
     return `its cluster state went back from version ${versionText(known.version)} to ${versionText(version)}`;
   if (record.beat < known.beat) return `its write counter went back from ${known.beat} to ${record.beat}`;
   if (stamp.created === known.stamp.created && isLess(stamp.modified, known.stamp.modified))
-    return `its etcd revision went back from ${known.stamp.modified} to ${stamp.modified}`;
+    return `its revision went back from ${known.stamp.modified} to ${stamp.modified}`;
   return null;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The record that the arbiter stores. The arbiter is either a compare-and-swap register (etcd) or a set of shared
- * disks.
+ * The record that the arbiter stores. The arbiter is either a compare-and-swap register (a tie-breaker or etcd) or
+ * a set of shared disks.
  */
 import {
   parseClusterState,

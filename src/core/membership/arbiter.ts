@@ -27,6 +27,7 @@ import { policyForSkippingArbiterWrite, isArbiterUnusedByCoordinators } from './
 import {
   randomHexWords,
   FAR_FUTURE,
+  minElectionTimeoutMs,
   NEVER,
   replyTimeoutMs,
   selfVoter,
@@ -110,7 +111,23 @@ function isUpToDate(state: MembershipState, { document }: ArbiterRecord): boolea
 export function wouldArbiterGrantVote(context: MembershipContextWithoutActions): boolean {
   const { state } = context;
   const seen = state.arbiter?.seen;
-  return !!seen && isArbiterUnusedByCoordinators(context, seen) && isUpToDate(state, seen.record);
+  if (!seen || isTieBreakerReadTooOld(context)) return false;
+  return isArbiterUnusedByCoordinators(context, seen) && isUpToDate(state, seen.record);
+}
+
+/**
+ * Rule A4: returns whether the tie-breaker has yet to answer a read that was sent after the election timeout. A
+ * tie-breaker may be far away, so an earlier read can have missed the first write of a coordinator that lost only its
+ * link to this node. Campaigning on that read would be safe, but would cause a needless failover.
+ */
+function isTieBreakerReadTooOld({ world, state }: MembershipContextWithoutActions): boolean {
+  if (!hasTieBreaker(world)) return false;
+  const { question, askedAt, answeredAt } = state.arbiter!;
+  return (question === null ? askedAt : answeredAt) < state.heardAt + minElectionTimeoutMs(world);
+}
+
+export function hasTieBreaker({ cluster: { quorum } }: NodeContext): boolean {
+  return typeof quorum === 'object' && quorum.arbiter?.kind === 'baton';
 }
 
 /** Sends the next arbiter request, if one is due. A request is abandoned if it is unanswered after twice its timeout. */

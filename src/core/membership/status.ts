@@ -2,6 +2,7 @@
 import type { Ms } from '../input.js';
 import type { MembershipStatus } from '../status.js';
 import type { NodeContext } from '../world.js';
+import { hasTieBreaker } from './arbiter.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { ARBITER_VOTER_NAME, formatStateVersion, type ClusterState } from './cluster-state.js';
 import { isWaitingForPeersAfterBoot } from './election.js';
@@ -244,8 +245,10 @@ function reviewArbiterAlarms(context: MembershipContext, arbiter: ArbiterState):
   const { world, state, now, out } = context;
   const { missed, trouble } = arbiter;
   const isBack = missed > 0 && trouble?.why === 'stale' && arbiter.disk === null;
-  const key = `/baton/${world.cluster.name}/voter`;
-  const text = `the arbiter was restored from an older backup and cannot vote (${trouble?.text ?? ''}). Run: etcdctl del ${key}`;
+  const command = hasTieBreaker(world)
+    ? 'baton arbiter clear --force'
+    : `etcdctl del /baton/${world.cluster.name}/voter`;
+  const text = `the arbiter was restored from an older backup and cannot vote (${trouble?.text ?? ''}). Run: ${command}`;
   if (isBack) return raiseMembershipAlarm(state, 'arbiter-restored', text, now, out);
   clearMembershipAlarm(state, 'arbiter-restored', now, out);
   const isForeign = trouble?.why === 'foreign' || trouble?.why === 'unprepared';
@@ -311,7 +314,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
       arbiter: {
         reachable: isArbiterReached(state),
         agoMs: arbiter.answeredAt === NEVER ? null : now - arbiter.answeredAt,
-        kind: arbiter.disk === null ? 'etcd' : 'disk',
+        kind: hasTieBreaker(context.world) ? 'baton' : arbiter.disk === null ? 'etcd' : 'disk',
         ...(arbiter.missed > 0 && arbiter.trouble !== null && { trouble: arbiter.trouble.text }),
       },
     }),

@@ -1,15 +1,13 @@
-/** Checks whether this node can reach the cluster's etcd arbiter. */
+/** Checks whether this node can reach the cluster's tie-breaker or etcd arbiter. */
 import { X509Certificate } from 'node:crypto';
 import { accessSync, constants } from 'node:fs';
 import type { EtcdFailure } from '../../../drivers/arbiter/etcd-errors.js';
 import type { Arbiter, Cluster } from '../../config/cluster.js';
+import { configuredArbiter } from '../../config/model/arbiter.js';
 import { PEM_FILE_MAX_BYTES, readRegularFileSync } from '../../config/reading/bounded-file.js';
+import type { ArbiterFinding } from './arbiter-finding.js';
 
-export interface ArbiterFinding {
-  severity: 'error' | 'warning';
-  text: string;
-  fix: string;
-}
+export type { ArbiterFinding };
 
 type EtcdArbiter = Extract<Arbiter, { kind: 'etcd' }>;
 
@@ -51,6 +49,8 @@ const ANSWERS_WITHIN_MS = 3000;
  * answers.
  */
 export async function checkArbiterEndpoints(cluster: Cluster): Promise<ArbiterFinding[]> {
+  if (configuredArbiter(cluster)?.kind === 'baton')
+    return (await import('./tie-breaker-readiness.js')).checkTieBreaker(cluster);
   const found = checkArbiterCertificates(cluster);
   const arbiter = configuredEtcdArbiter(cluster);
   if (arbiter === null || found.length > 0) return found;

@@ -69,7 +69,7 @@ function membershipText({ gate }: NodeStatus, membership: MembershipStatus, pain
 
 function arbiterState(arbiter: NonNullable<MembershipStatus['arbiter']>, paint: Colorizer): string {
   const ago = arbiter.agoMs === null ? '' : ` (last answer ${formatTimeSpan(arbiter.agoMs)} ago)`;
-  const name = arbiter.kind === 'disk' ? 'disk arbiter' : 'arbiter';
+  const name = { baton: 'arbiter (tie-breaker)', etcd: 'arbiter', disk: 'disk arbiter' }[arbiter.kind];
   const trouble = arbiter.trouble === undefined ? '' : `: ${arbiter.trouble}`;
   return arbiter.reachable ? `${name} reachable${ago}` : paint.bad(`${name} unreachable${ago}${trouble}`);
 }

@@ -1,5 +1,6 @@
 /** Builds the layout of a recorded cluster from its configuration file, including the switches if the file names them. */
 import { prefixContains, parseAddress } from '../../config/values/address.js';
+import { formatTieBreakerAddress } from '../../config/values/tie-breaker-address.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { Cluster } from '../../config/cluster.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
@@ -31,6 +32,9 @@ export function layoutFromConfig(cluster: Cluster): ScenarioLayout {
     serial: cluster.nodes.filter(({ serial }) => serial !== undefined).map(({ name }) => name),
     clients: [
       ...targetsOf(cluster, segments),
+      ...(arbiter?.kind === 'baton'
+        ? [endpointOf(cluster, segments, `tcp://${formatTieBreakerAddress(arbiter)}`, 'arbiter')]
+        : []),
       ...(arbiter?.kind === 'etcd'
         ? arbiter.endpoints.map((url, i, all) =>
             endpointOf(cluster, segments, url, all.length > 1 ? `etcd${i + 1}` : 'arbiter'),
@@ -80,7 +84,7 @@ function targetsOf(cluster: Cluster, segments: readonly NetworkSegment[]): Scena
   }));
 }
 
-/** Places an etcd endpoint on the network whose subnet contains it, or else on the first public network. */
+/** Places an arbiter's endpoint on the network whose subnet contains it, or else on the first public network. */
 function endpointOf(
   cluster: Cluster,
   segments: readonly NetworkSegment[],

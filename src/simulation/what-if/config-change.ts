@@ -1,4 +1,5 @@
 /** Simulates a configuration change to predict which packages move and how long each floating address is unreachable. */
+import { arbiterHosts } from '../../config/rules/arbiter-hosts.js';
 import { floatingAddressMap } from '../../config/change.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
@@ -66,12 +67,15 @@ export async function simulateConfigChange(
 function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, moves: readonly string[][]): Scenario {
   const both = union(now.cluster, next.cluster);
   const wiring = inferWiring(both);
-  const hasEtcd = ({ cluster: { quorum } }: WhatIfClusterInput): boolean =>
-    typeof quorum === 'object' && quorum.arbiter?.kind === 'etcd';
-  const { quorum } = (hasEtcd(now) ? now : next).cluster;
+  const hasArbiterHost = ({ cluster }: WhatIfClusterInput): boolean => arbiterHosts(cluster).length > 0;
+  const { quorum } = (hasArbiterHost(now) ? now : next).cluster;
   // One simulated etcd serves as the arbiter for both configurations.
   const [first, second] = [now, next].map((one) => {
-    const cluster: Cluster = { ...both, fenceAgents: one.cluster.fenceAgents, quorum: hasEtcd(one) ? quorum! : 'none' };
+    const cluster: Cluster = {
+      ...both,
+      fenceAgents: one.cluster.fenceAgents,
+      quorum: hasArbiterHost(one) ? quorum! : 'none',
+    };
     return buildSimulationModel({ ...one, cluster, wiring });
   });
   const { scenario, fromMs } = buildWhatIfScenario(now, []);
@@ -84,7 +88,7 @@ function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, 
     ...scenario,
     topology: {
       ...first!.topology,
-      ...(hasEtcd(next) && !hasEtcd(now) && second!.topology),
+      ...(hasArbiterHost(next) && !hasArbiterHost(now) && second!.topology),
       fences: { ...first!.topology.fences, ...second!.topology.fences },
     },
     cluster: first!.cluster,

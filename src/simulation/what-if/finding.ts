@@ -84,7 +84,7 @@ function componentLabel({ kind, name }: { kind: FailableComponent['kind']; name:
 const STANDBY_AND_TARGET_FIX = 'Add another standby node and a second ping target.';
 
 const ARBITER_FIX =
-  'Add an arbiter (a tie-breaker) under quorum.arbiter: either etcd on another machine, or a shared disk.';
+  'Add an arbiter: run "baton join NODE --tie-breaker" on another machine, or set etcd or a shared disk under quorum.arbiter.';
 
 /** Returns the fix for a split brain, which happens because there is no tie-breaker or nothing fences the losing node. */
 function splitBrainFix({ quorum, fence }: Cluster): string {

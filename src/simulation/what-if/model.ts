@@ -4,7 +4,7 @@
  */
 import { prefixContains, parseAddress, whyNotHostAddress } from '../../config/values/address.js';
 import type { Cluster, IpPrefix } from '../../config/cluster.js';
-import { etcdHosts, nodeWithAddress, nodesHostingArbiter } from '../../config/rules/etcd-hosts.js';
+import { arbiterHosts, nodeWithAddress, nodesHostingArbiter } from '../../config/rules/arbiter-hosts.js';
 import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
@@ -160,7 +160,7 @@ function usedAddresses(cluster: Cluster): Set<string> {
     ...stationary.map(({ address }) => address),
     ...floatingAddresses(cluster).map(({ prefix }) => prefix.address),
     ...pingTargetAddresses(cluster),
-    ...etcdHosts(cluster),
+    ...arbiterHosts(cluster),
   ]);
 }
 
@@ -181,8 +181,8 @@ function freeAddress(cluster: Cluster, segment: NetworkSegment, family: 4 | 6, u
 }
 
 /**
- * Adds the etcd arbiter to the topology as a simulated host on the central switch of its network. A disk arbiter needs
- * no host.
+ * Adds the arbiter to the topology as a simulated host on the central switch of its network. A tie-breaker is simulated
+ * as etcd, because both are the same compare-and-swap register. A disk arbiter needs no host.
  */
 function withArbiter(
   { cluster, wiring, file }: WhatIfClusterInput,
@@ -192,7 +192,7 @@ function withArbiter(
   add: (name: string, segment: NetworkSegment, addresses: string[]) => void,
   assumed: string[],
 ): { quorum?: unknown; arbiter?: string } {
-  const hosts = etcdHosts(cluster);
+  const hosts = arbiterHosts(cluster);
   if (hosts.length === 0) return {};
   const isNode = (host: string): boolean => nodeWithAddress(cluster, host) !== undefined;
   // Simulate the whole etcd cluster as one member. Prefer a member that does not run on a baton node, because it would

@@ -1,5 +1,5 @@
 /** Validates the faults that a user enters against the names in the cluster, and translates them to faults in the lab. */
-import { nodesHostingArbiter } from '../../config/rules/etcd-hosts.js';
+import { nodesHostingArbiter } from '../../config/rules/arbiter-hosts.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { Ms } from '../../core/input.js';
 import {
@@ -47,8 +47,9 @@ export function listFailableComponents({ cluster, wiring }: WhatIfClusterInput):
   return Object.fromEntries(Object.entries(all).filter(([, names]) => names.length > 0));
 }
 
-export function arbiterKind({ quorum }: WhatIfClusterInput['cluster']): 'etcd' | 'disk' | null {
-  return typeof quorum === 'object' ? (quorum.arbiter?.kind ?? null) : null;
+export function arbiterKind({ quorum }: WhatIfClusterInput['cluster']): 'tie-breaker' | 'etcd' | 'disk' | null {
+  const kind = typeof quorum === 'object' ? (quorum.arbiter?.kind ?? null) : null;
+  return kind === 'baton' ? 'tie-breaker' : kind;
 }
 
 const EXAMPLES =
@@ -90,7 +91,7 @@ function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string |
   if (isArbiterFault(fault)) {
     if (arbiter === null) return 'this cluster has no arbiter';
     if (isDiskOnlyFault(fault) && arbiter !== 'disk')
-      return `the fault ${fault.fault} needs a disk arbiter, but this cluster uses etcd`;
+      return `the fault ${fault.fault} needs a disk arbiter, but this cluster uses ${arbiter === 'etcd' ? 'etcd' : 'a tie-breaker'}`;
     if ('member' in fault) return 'what-if treats all members of the arbiter as one. Leave out the member.';
   }
   if (fault.fault.startsWith('serial-') && !known['serial line']) return 'this cluster has no serial line';

@@ -105,7 +105,7 @@ test('the commented samples of a new file are valid once they are filled in', ()
   )!;
   const filled = both.text
     .replace(/^# (?=quorum:|packages:| {2})/gm, '')
-    .replace('//ADDRESS', '//10.77.0.9')
+    .replace('ADDRESS', '10.77.0.9')
     .replace('ADDRESS', '10.77.0.100')
     .replace('NODE, OTHER-NODE', 'alpha, beta');
   expect(parseCluster(filled).packages).toMatchObject([{ name: 'web' }]);

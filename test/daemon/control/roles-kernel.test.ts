@@ -26,15 +26,25 @@ const ROLES = {
 };
 type RoleName = keyof typeof ROLES;
 
-/** These commands have nothing to do with this node's batond. They use test clusters, or SSH to another node. */
-const WITHOUT_ROLES = ['demo', 'join', 'scenario:explore', 'scenario:list', 'scenario:replay', 'scenario:run'];
+/** These commands have nothing to do with this node's batond. They use test clusters, or run on another host. */
+const WITHOUT_ROLES = [
+  'arbiter:serve',
+  'demo',
+  'join',
+  'scenario:explore',
+  'scenario:list',
+  'scenario:replay',
+  'scenario:run',
+];
 
 /** The arguments for each row of the table. They leave the cluster as it is. `OUT` is a folder that anyone may write to. */
 const ARGUMENTS: Record<string, string> = {
   'agent:report': 'web ok',
   apply: 'OUT/same.yaml',
   'arbiter:clear': '--dry-run',
+  'arbiter:credentials': '--address 10.77.0.9',
   'arbiter:init': '--dry-run',
+  'arbiter:set': '10.77.0.9 --no-check --dry-run',
   audit: '--jobs 1',
   check: '',
   'cluster:halt': '--dry-run',

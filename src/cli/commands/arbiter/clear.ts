@@ -8,8 +8,8 @@ import { formatTimeSpan } from '../../../render/text/words.js';
 export default class ArbiterClear extends BatonCommand {
   static override summary = "Erase the arbiter's record of a cluster that no longer exists";
   static override description = [
-    'If you reinstall the servers and reuse the cluster name, the new nodes find the old cluster on the arbiter (tie-breaker) and wait for it. This command deletes the record from etcd, or erases the arbiter disks. After erasing disks, run "baton arbiter init". It is also the last step when you remove baton from all hosts.',
-    'The command is refused if a cluster may still be using the arbiter. To find out, it watches a disk for writes for several seconds, or checks the time of the last write to etcd.',
+    'If you reinstall the servers and reuse the cluster name, the new nodes find the old cluster on the arbiter and wait for it. This command deletes the record from the tie-breaker or from etcd, or erases the arbiter disks. After erasing disks, run "baton arbiter init". It is also the last step when you remove baton from all hosts.',
+    'The command is refused if a cluster may still be using the arbiter. To find out, it watches a disk for writes for several seconds, or checks the time of the last write to the tie-breaker or etcd.',
   ].join('\n\n');
   static override examples = [
     '<%= config.bin %> <%= command.id %> --dry-run',
@@ -46,10 +46,11 @@ export default class ArbiterClear extends BatonCommand {
       }),
     );
     for (const { place, nodes, writtenAt } of cleared.found) {
-      const of =
-        nodes.length === 0
-          ? 'data that baton did not write'
-          : `the record of a cluster with the nodes ${nodes.join(', ')}`;
+      const unknown =
+        arbiter.kind === 'baton'
+          ? 'a record that was written with another cluster key'
+          : 'data that baton did not write';
+      const of = nodes.length === 0 ? unknown : `the record of a cluster with the nodes ${nodes.join(', ')}`;
       const when = writtenAt === null ? '' : `, last written at ${writtenAt}`;
       this.log(`${place} ${cleared.did === 'cleared' ? 'held' : 'holds'} ${of}${when}`);
     }
@@ -58,6 +59,10 @@ export default class ArbiterClear extends BatonCommand {
     else if (flags['dry-run']) this.log('The arbiter would be cleared.');
     else if (arbiter.kind === 'disk')
       this.log('The arbiter was cleared. To use it for a new cluster, run: baton arbiter init');
+    else if (arbiter.kind === 'baton')
+      this.log(
+        'The arbiter was cleared. As soon as all nodes are online, they add it as a new voter or form a new cluster.',
+      );
     else
       this.log(`The arbiter was cleared. A new cluster ${cluster.name} will form as soon as all its nodes are online.`);
     return cleared;

@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { readClusterKeys } from '../../../config/key.js';
+import { configuredArbiter } from '../../../config/model/arbiter.js';
 import { readClusterFile } from '../../../config/parse.js';
 import {
   configuredArbiterDisks,
@@ -25,6 +26,11 @@ export default class ArbiterInit extends BatonCommand {
     const { flags } = await this.parse(ArbiterInit);
     const { cluster } = readClusterFile(flags.config);
     const paths = configuredArbiterDisks(cluster);
+    if (configuredArbiter(cluster)?.kind === 'baton')
+      throw new CommandFailure(
+        `${flags.config} configures a tie-breaker, which needs no initialization. To set it up, run on its host: baton join NODE --tie-breaker`,
+        EXIT.usage,
+      );
     if (paths.length === 0)
       throw new CommandFailure(
         `${flags.config} does not configure a disk arbiter. Add: quorum: { arbiter: { disk: PATH } }`,

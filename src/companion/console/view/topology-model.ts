@@ -16,6 +16,7 @@ export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
   );
   const front = switches.find((one) => !one.private)?.name ?? '';
   const etcd = arbiter?.kind === 'etcd' ? arbiter.endpoints.map((url) => new URL(url).hostname) : null;
+  const hosts = arbiter?.kind === 'baton' ? [arbiter.host] : etcd;
   // The switches of one network are known to be connected, but not how, so they are shown as a chain.
   const trunks = wiring.segments.flatMap(({ bridges }) =>
     bridges.slice(1).map((one, i): [string, string] => [bridges[i]!.switch, one.switch]),
@@ -25,7 +26,7 @@ export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
     trunks: trunks.map((ends) => ({ name: ends.join('-'), ends })),
     nodes: cluster.nodes.map((node) => ({ name: node.name, nics: topologyNics(snapshot, node), addresses: [] })),
     serial: cluster.nodes.filter(({ serial }) => serial !== undefined).map(({ name }) => name),
-    clients: [...targets, ...(etcd ? [{ name: 'arbiter', switch: front, addresses: etcd, arbiter: true }] : [])],
+    clients: [...targets, ...(hosts ? [{ name: 'arbiter', switch: front, addresses: hosts, arbiter: true }] : [])],
     disks: arbiter?.kind === 'disk' ? arbiter.paths.length : 0,
     packages: daemon.status.packages.map(({ name, addresses }) => ({
       name,

@@ -25,20 +25,21 @@ export const QUORUM_ALARMS = {
   'arbiter-unreachable': {
     title: 'Arbiter unreachable',
     meaning:
-      'The etcd server or shared disk that acts as the arbiter (tie-breaker) does not answer, or cannot be written.',
+      'The tie-breaker, etcd server or shared disk that acts as the arbiter does not answer, or cannot be written.',
     effect:
       'Clients are not affected while the nodes have a quorum without the arbiter. If a node fails as well, the cluster may lose its quorum.',
-    action: 'Check the etcd server and its certificates, or the arbiter disk, and the connection to it from this node.',
+    action:
+      'Check the service baton-tie-breaker on the tie-breaker, the etcd server and its certificates, or the arbiter disk, and the connection to it from this node.',
     page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
   },
   'arbiter-foreign': {
     title: 'Arbiter belongs to another cluster',
     meaning:
-      'The arbiter holds the data of another cluster or of an earlier cluster with the same name, or its disk is not initialized. baton does not write to it.',
+      'The arbiter holds the data of another cluster or of an earlier cluster with the same name, was set up with another cluster key, or is a disk that is not initialized. baton does not write to it.',
     effect: "A new cluster cannot form. A running cluster continues without the arbiter's vote.",
     action:
-      'Check that the configuration names the right arbiter. If the earlier cluster no longer exists, run `baton arbiter clear`. Initialize an arbiter disk with `baton arbiter init`.',
+      'Check that the configuration names the right arbiter. If the earlier cluster no longer exists, run `baton arbiter clear`. Initialize an arbiter disk with `baton arbiter init`. To give a tie-breaker the current key, run `baton join NODE --tie-breaker --force` on it.',
     page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
   },
@@ -55,11 +56,11 @@ export const QUORUM_ALARMS = {
   'arbiter-restored': {
     title: 'Arbiter restored from a backup',
     meaning:
-      'The etcd arbiter returns older data than it did before. It could vote twice in the same election, so baton does not count its vote.',
+      'The tie-breaker or etcd arbiter returns older data than it did before. It could vote twice in the same election, so baton does not count its vote.',
     effect: 'Clients are not affected while the nodes have a quorum without the arbiter.',
     action:
-      "Delete the cluster's key from etcd with the `etcdctl del` command that the alarm shows. The coordinator then adds the arbiter again.",
-    page: 'docs/configuring/etcd-arbiter.md',
+      "Delete the cluster's record from the arbiter with the command that the alarm shows. The coordinator then adds the arbiter again.",
+    page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
   },
   'state-lost': {
