@@ -98,8 +98,10 @@ export function phaseOfUnservedPackage(node: Node, one: Package, former: Serving
   // their daemons.
   if (orders === undefined || orders.kept !== undefined) return 'unknown';
   if (orders.clusterHalted || order?.halted || (!placement && !(order?.enabled ?? enabled))) return 'halted';
-  if (placement?.node == null || findPackageDownAlarm(node, name) || currentFault(node, one)) return 'down';
+  if (placement?.node == null || findPackageDownAlarm(node, name)) return 'down';
   const hasNewPlacement = placement.state === 'run' && !isSameEpoch(placement.epoch, former?.epoch);
+  const fault = currentFault(node, one);
+  if (fault !== null) return hasNewPlacement && fault.cause === 'provider-unconfirmed' ? 'starting' : 'down';
   const job = packageStateOnNode(node, placement.node, name);
   if (hasNewPlacement && job?.state === 'starting') return 'starting';
   if (former !== null && packageStateOnNode(node, former.node, name)?.state === 'halting') return 'halting';

@@ -5,6 +5,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { currentProblems } from '../../src/companion/notify/problem.js';
 import type { AvailabilityReport } from '../../src/uptime/report.js';
 import { plainNetwork } from '../bench/network.js';
 import { FakeHetznerApi, HETZNER_TOKEN } from '../drivers/provider/hetzner-api.js';
@@ -73,6 +74,9 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     expect((await baton('beta', 'status')).stdout).toMatch(/web +waiting for the provider/);
     expect(await baton('beta', 'status --check')).toMatchObject({ code: 5, stderr: matching(/critical: .*waiting for the provider/) });
     expect((await report('beta')).outages).toMatchObject([{ cause: 'provider-unconfirmed', lasts: true }]);
+    expect(currentProblems((await lab.status('beta'))!, [])).toContainEqual(
+      expect.objectContaining({ event: 'package-down', countsAfterMs: 15_000 }),
+    );
     api.delayMs = 0;
     api.applyHeld();
     await expectState('alpha', 'confirmed');
@@ -101,6 +105,16 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     expect(api.requests.find(({ at }) => at > refusedAt)!.at - refusedAt).toBeGreaterThan(5900);
     for (const node of NODES) expect(await alarms(node)).toEqual([]);
     expect((await report('gamma')).outages.at(-1)!.ms).toBeGreaterThan(5900);
+  });
+
+  it.runIf(process.env['BATON_REPEAT'])('a drill waits for the provider, and counts that time', async () => {
+    api.delayMs = 600;
+    wanted.push('alpha', 'beta');
+    const drill = await baton('beta', 'drill web --json');
+    api.delayMs = 0;
+    expect(api.servers[ADDRESS], drill.stdout).toBe(IDS.beta);
+    const outages = [...drill.stdout.matchAll(/"outageMs": ?([\d.]+)/g)].map(([, ms]) => Number(ms) > 2400);
+    expect(outages, drill.stdout).toEqual([true, true]);
   });
 
   it.each(Array.from({ length: repetitions(1) }, (_, i) => i + 1))(

@@ -33,6 +33,8 @@ const POLL_INTERVAL_MS: Ms = 50;
 const POLLS_MAX = 200;
 /** After this many polls, the `service` entry of a move is assumed to have been pushed out of the event log. */
 const POLLS_FOR_ENTRY_MAX = 40;
+/** The additional polls, two minutes' worth, for which a move may wait for the provider of an address. */
+const POLLS_FOR_PROVIDER_MAX = 2400;
 /** The maximum number of programs to list, because an event log entry has limited space. */
 const PROGRAMS_MAX = 12;
 
@@ -49,9 +51,16 @@ export async function runAndMeasureDrillMove(
   const askedAt = (await environment.status()).now;
   const answer = await environment.ask({ ask: 'package-move', package: name, to });
   if (!answer.ok) return { trouble: `the move to ${to} failed: ${answer.text}` };
-  for (let polls = 0; polls < POLLS_MAX; polls++) {
+  for (let polls = 0, providerPolls = 0; polls < POLLS_MAX; ) {
     const status = await environment.status();
-    if (nodeRunningPackage(status, name) === to) {
+    const isThere = nodeRunningPackage(status, name) === to;
+    if (isThere && findPackageStatus(status, name)!.provider?.state === 'waiting') {
+      if (++providerPolls > POLLS_FOR_PROVIDER_MAX)
+        return { trouble: `${name} runs on ${to}, but the provider has not directed its address there` };
+      await environment.sleep(POLL_INTERVAL_MS);
+      continue;
+    }
+    if (isThere) {
       const journal = await environment.journal();
       // Only this daemon run's entries are used, because entries from an earlier boot have a different clock.
       const ofThisRun = journal.slice(journal.findLastIndex(({ event }) => event === 'node-started') + 1);
@@ -64,6 +73,7 @@ export async function runAndMeasureDrillMove(
           epoch: findPackageStatus(status, name)!.epoch,
         };
     }
+    polls++;
     await environment.sleep(POLL_INTERVAL_MS);
   }
   return { trouble: `the move was accepted, but ${name} was not seen running on ${to}` };

@@ -158,6 +158,8 @@ function outage({ packages }: NodeStatus, service: ServiceState): Problem {
     text: serviceSentence(service),
     past: `${serviceLabel(service)} was ${service.state}`,
     action: catalogEntry('package-down').action.replaceAll('PACKAGE', name),
+    // The provider's delay is part of every move, including planned ones.
+    ...(cause === 'provider' && { countsAfterMs: FAILOVER_TAKES_MS }),
     ...(isStarting && { countsAfterMs: isPlanned && isShared ? PLANNED_TAKES_MS : FAILOVER_TAKES_MS }),
   };
 }
