@@ -51,7 +51,9 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     const web = {
       nodes: Object.keys(IDS),
       resources: [{ address: ADDRESS, net: 'public' }],
-      providerAddresses: [{ address: ADDRESS, provider: 'hetzner-floating-ip', ids: IDS, environmentFile, verifyEvery: '2s' }],
+      providerAddresses: [
+        { address: ADDRESS, provider: 'hetzner-floating-ip', ids: IDS, environmentFile, verifyEvery: '2s' },
+      ],
     };
     const nets = { public: { heartbeat: 'public', routed: true, upDelay: '200ms' } };
     lab.watchOnly([]);
@@ -72,7 +74,10 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     await vi.waitUntil(() => api.held.length > 0, PATIENCE);
     await expectState('alpha', 'waiting');
     expect((await baton('beta', 'status')).stdout).toMatch(/web +waiting for the provider/);
-    expect(await baton('beta', 'status --check')).toMatchObject({ code: 5, stderr: matching(/critical: .*waiting for the provider/) });
+    expect(await baton('beta', 'status --check')).toMatchObject({
+      code: 5,
+      stderr: matching(/critical: .*waiting for the provider/),
+    });
     expect((await report('beta')).outages).toMatchObject([{ cause: 'provider-unconfirmed', lasts: true }]);
     expect(currentProblems((await lab.status('beta'))!, [])).toContainEqual(
       expect.objectContaining({ event: 'package-down', countsAfterMs: 15_000 }),
@@ -89,7 +94,10 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     await lab.injectFault({ fault: 'restart', node: 'alpha' });
     await expectState('alpha', 'unverified');
     expect(await alarms('alpha')).toContain('provider-failing');
-    expect(await baton('beta', 'status --check')).toMatchObject({ code: 5, stderr: matching(/^baton: warning: .*cannot verify/) });
+    expect(await baton('beta', 'status --check')).toMatchObject({
+      code: 5,
+      stderr: matching(/^baton: warning: .*cannot verify/),
+    });
     for (const node of ['alpha', 'beta']) expect((await report(node)).outages).toHaveLength(1);
     expect(causes('alpha').filter((cause) => cause === 'claiming')).toHaveLength(1);
   });

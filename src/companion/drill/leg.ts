@@ -51,7 +51,7 @@ export async function runAndMeasureDrillMove(
   const askedAt = (await environment.status()).now;
   const answer = await environment.ask({ ask: 'package-move', package: name, to });
   if (!answer.ok) return { trouble: `the move to ${to} failed: ${answer.text}` };
-  for (let polls = 0, providerPolls = 0; polls < POLLS_MAX; ) {
+  for (let polls = 0, providerPolls = 0; polls < POLLS_MAX;) {
     const status = await environment.status();
     const isThere = nodeRunningPackage(status, name) === to;
     if (isThere && findPackageStatus(status, name)!.provider?.state === 'waiting') {

@@ -32,7 +32,11 @@ function redactPackage(one: PackageOfFile): PackageOfFile {
       if (typeof form === 'object' && form !== null && !Array.isArray(form)) resource[kind] = redactCommands(form);
     return resource;
   });
-  return { ...one, ...(Array.isArray(one.checks) && { checks: one.checks.map(redactCommands) }), ...(resources && { resources }) };
+  return {
+    ...one,
+    ...(Array.isArray(one.checks) && { checks: one.checks.map(redactCommands) }),
+    ...(resources && { resources }),
+  };
 }
 
 function redactWrittenReceiver(written: unknown): unknown {

@@ -23,7 +23,10 @@ export function checkProviderAddresses({ packages }: Cluster): ConfigFinding[] {
       if (owner !== undefined)
         problems.push({ path: ['address'], text: `${label} is already a provider address of package ${owner}` });
       if (entry.provider === 'hetzner-floating-ip' && !/^[\d.]+$|::\/64$/.test(entry.address))
-        problems.push({ path: ['address'], text: 'a floating IP is one IPv4 address or a whole IPv6 /64, such as "2001:db8:1:2::/64"' });
+        problems.push({
+          path: ['address'],
+          text: 'a floating IP is one IPv4 address or a whole IPv6 /64, such as "2001:db8:1:2::/64"',
+        });
       if (entry.provider === 'aws-elastic-ip') problems.push(...elasticIpProblems(entry, elasticIps));
       return problems.map(({ path, text }) => ({
         path: ['packages', one.name, 'providerAddresses', i, ...path],

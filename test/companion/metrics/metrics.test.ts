@@ -84,6 +84,16 @@ test.each<[Partial<PackageStatus>, number]>([
   expect(await scrape({ packages: [{ ...web, ...more }] })).toContain(`baton_package_wanted{package="web"} ${wanted}`);
 });
 
+test('a package that waits for its provider is not available', async () => {
+  const provider = { state: 'waiting', addresses: [] } satisfies PackageStatus['provider'];
+  expect(await scrape({ packages: [{ ...web, provider }] })).toEqual(
+    expect.arrayContaining([
+      'baton_package_available{package="web"} 0',
+      'baton_package_provider_state{package="web",state="waiting"} 1',
+    ]),
+  );
+});
+
 const START = { event: 'package', package: 'web', from: 'halted', to: 'starting', cause: 'placed' } as const;
 const CAME = { cause: 'node-lost', text: '', from: 'beta' };
 

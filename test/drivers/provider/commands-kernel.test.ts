@@ -17,7 +17,11 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
   let namespace: Namespace;
   let folder: string;
   const inside = (command: string[], env: object) =>
-    runUnchecked('ip', ['netns', 'exec', namespace.name, ...command], '', { ...CLEAN_ENVIRONMENT, HOME: folder, ...env });
+    runUnchecked('ip', ['netns', 'exec', namespace.name, ...command], '', {
+      ...CLEAN_ENVIRONMENT,
+      HOME: folder,
+      ...env,
+    });
   const commandsOf =
     (provider: string, address: string, file: string, more = {}) =>
     async (does: ProviderCommand, id: string): Promise<ProviderAnswer> => {
@@ -39,7 +43,8 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
 
   describe.skipIf(!existsSync('/usr/bin/hcloud'))('for Hetzner Cloud (needs hcloud-cli)', () => {
     const api = new FakeHetznerApi(['203.0.113.10', '2001:db8:1:2::/64']);
-    const hetzner = (address = '203.0.113.10', file = 'hetzner.env') => commandsOf('hetzner-floating-ip', address, file);
+    const hetzner = (address = '203.0.113.10', file = 'hetzner.env') =>
+      commandsOf('hetzner-floating-ip', address, file);
     beforeAll(() => api.listen(namespace.name, '127.0.0.1', folder));
     afterAll(() => api.close());
 
@@ -54,7 +59,8 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
 
     it('unassign first if the API refuses to reassign', async () => {
       api.refusesReassignment = true;
-      for (const _ of ['moves it', 'has it already']) expect(await hetzner()('claim', '4711')).toEqual(ACCEPTED);
+      for (const step of ['moves it', 'has it already'])
+        expect(await hetzner()('claim', '4711'), step).toEqual(ACCEPTED);
       expect(api.servers['203.0.113.10']).toBe(4711);
       expect(api.requests.filter(({ line }) => line.includes('unassign'))).toHaveLength(1);
     });
@@ -116,10 +122,16 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       const common = `AWS_ACCESS_KEY_ID=dummy\nAWS_SECRET_ACCESS_KEY="dummy"\nAWS_DEFAULT_REGION=eu-central-1\nAWS_EC2_METADATA_DISABLED=true\n`;
       writeFileSync(`${folder}/aws.env`, `${common}AWS_ENDPOINT_URL=${ENDPOINT}`, { mode: 0o600 });
       writeFileSync(`${folder}/throttled.env`, `${common}AWS_ENDPOINT_URL=${THROTTLING_ENDPOINT}`, { mode: 0o600 });
-      vpc = await vi.waitFor(() => ec2('CreateVpc&CidrBlock=10.0.0.0/16', 'vpcId'), { timeout: 150_000, interval: 300 });
+      vpc = await vi.waitFor(() => ec2('CreateVpc&CidrBlock=10.0.0.0/16', 'vpcId'), {
+        timeout: 150_000,
+        interval: 300,
+      });
       subnet = await ec2(`CreateSubnet&VpcId=${vpc}&CidrBlock=10.0.1.0/24`, 'subnetId');
-      for (const _ of ['alpha', 'beta']) {
-        const id = await ec2(`RunInstances&ImageId=ami-12c6146b&MinCount=1&MaxCount=1&SubnetId=${subnet}`, 'instanceId');
+      while (instances.length < 2) {
+        const id = await ec2(
+          `RunInstances&ImageId=ami-12c6146b&MinCount=1&MaxCount=1&SubnetId=${subnet}`,
+          'instanceId',
+        );
         instances.push(id);
         nics.push(await ec2(`DescribeInstances&InstanceId.1=${id}`, 'networkInterfaceId'));
       }
@@ -138,7 +150,9 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       const table = await ec2(`CreateRouteTable&VpcId=${vpc}`, 'routeTableId');
       const run = commandsOf('aws-route', '192.168.100.10', 'aws.env', { BATON_ROUTE_TABLE: table });
       expect(await run('holder', nics[0]!)).toEqual(holder(''));
-      await ec2(`CreateRoute&RouteTableId=${table}&DestinationCidrBlock=192.168.100.10/32&NetworkInterfaceId=${nics[0]}`);
+      await ec2(
+        `CreateRoute&RouteTableId=${table}&DestinationCidrBlock=192.168.100.10/32&NetworkInterfaceId=${nics[0]}`,
+      );
       expect(await run('claim', nics[1]!)).toEqual(ACCEPTED);
       expect(await run('holder', nics[0]!)).toEqual(holder(nics[1]!));
     });
@@ -160,7 +174,10 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
     });
 
     it.runIf(process.env['BATON_REPEAT'])('move an Elastic IP to a given private address', async () => {
-      const nic = await ec2(`CreateNetworkInterface&SubnetId=${subnet}&PrivateIpAddress=10.0.1.11`, 'networkInterfaceId');
+      const nic = await ec2(
+        `CreateNetworkInterface&SubnetId=${subnet}&PrivateIpAddress=10.0.1.11`,
+        'networkInterfaceId',
+      );
       const run = commandsOf('aws-elastic-ip', await ec2('AllocateAddress&Domain=vpc', 'publicIp'), 'aws.env');
       expect(await run('holder', `${nic}/10.0.1.11`)).toEqual(holder(''));
       expect(await run('claim', `${nic}/10.0.1.11`)).toEqual(ACCEPTED);

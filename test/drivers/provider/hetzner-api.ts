@@ -11,7 +11,14 @@ import { BackgroundProcess } from '../../../drivers/namespaces/shell.js';
 
 export const HETZNER_TOKEN = 'dummy'.padEnd(64, '0');
 const PORT = 8990;
-const STATUS = { unauthorized: 401, not_found: 404, floating_ip_assigned: 422, locked: 423, rate_limit_exceeded: 429, server_error: 500 };
+const STATUS = {
+  unauthorized: 401,
+  not_found: 404,
+  floating_ip_assigned: 422,
+  locked: 423,
+  rate_limit_exceeded: 429,
+  server_error: 500,
+};
 const RELAY = `const net = require('net'), [path, port] = process.argv.slice(1);
 net.createServer((a) => { const b = net.connect(path); a.pipe(b).pipe(a); for (const s of [a, b]) s.on('error', () => { a.destroy(); b.destroy(); }); })
   .listen(Number(port), () => console.error('ready'));`;
@@ -52,9 +59,22 @@ export class FakeHetznerApi {
   async listen(namespace: string, host: string, folder: string): Promise<void> {
     const socket = `${folder}/hetzner.sock`;
     await once(this.#server.listen(socket), 'listening');
-    const relay = new BackgroundProcess('ip', ['netns', 'exec', namespace, process.execPath, '-e', RELAY, socket, `${PORT}`]);
+    const relay = new BackgroundProcess('ip', [
+      'netns',
+      'exec',
+      namespace,
+      process.execPath,
+      '-e',
+      RELAY,
+      socket,
+      `${PORT}`,
+    ]);
     this.#relay = relay;
-    const lines = [`HCLOUD_TOKEN=${HETZNER_TOKEN}`, `HCLOUD_ENDPOINT=http://${host}:${PORT}/v1`, `HCLOUD_CONFIG=${folder}/none`];
+    const lines = [
+      `HCLOUD_TOKEN=${HETZNER_TOKEN}`,
+      `HCLOUD_ENDPOINT=http://${host}:${PORT}/v1`,
+      `HCLOUD_CONFIG=${folder}/none`,
+    ];
     writeFileSync(`${folder}/hetzner.env`, `${lines.join('\n')}\n`, { mode: 0o600 });
     await vi.waitUntil(() => relay.stderrTail === 'ready', 30_000);
   }

@@ -66,7 +66,14 @@ function activeNode(count = 1, confirmed: Record<string, string> = {}) {
 test('an accepted claim is not done: the node polls, raises an alarm, and claims again after the timeout', () => {
   const node = activeNode();
   node.answerTimes(11, 'holder=b');
-  expect(node.started.slice(0, 6)).toEqual(['claim@0', 'holder@0', 'holder@500', 'holder@1500', 'holder@3500', 'holder@7500']);
+  expect(node.started.slice(0, 6)).toEqual([
+    'claim@0',
+    'holder@0',
+    'holder@500',
+    'holder@1500',
+    'holder@3500',
+    'holder@7500',
+  ]);
   expect([node.job.provider, node.alarms()]).toEqual(['waiting', ['provider-unconfirmed']]);
   node.answerTimes(2, 'holder=a');
   expect(node.started.slice(-3)).toEqual(['holder@32500', 'claim@33500', 'holder@33500']);
@@ -90,7 +97,9 @@ test('after failures, the two commands take turns with a back-off of up to 30 s'
   node.answer('', 1);
   expect(node.alarms()).toEqual([]);
   node.answerTimes(7, '', 1);
-  expect(node.started.join(' ')).toBe('claim@0 holder@1000 claim@3000 holder@7000 claim@15000 holder@31000 claim@61000 holder@91000');
+  expect(node.started.join(' ')).toBe(
+    'claim@0 holder@1000 claim@3000 holder@7000 claim@15000 holder@31000 claim@61000 holder@91000',
+  );
   expect(node.alarms()).toEqual(['provider-failing', 'provider-unconfirmed']);
   expect(node.causes).toEqual(['claiming', 'failed', 'failed']);
 });
