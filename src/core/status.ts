@@ -210,6 +210,8 @@ export interface NicStatus {
 
 export interface NetStatus {
   name: string;
+  /** Set on a routed network, which has no poll frames and therefore an empty connectivity matrix. */
+  routed?: true;
   polling: 'light' | 'full';
   /** The active NIC, which holds the network's addresses on this node. */
   carrier?: string;

@@ -151,21 +151,20 @@ export class RoutedLab {
     return Math.max(...overlaps);
   }
 
-  /** Makes the router drop everything from and to the node. Its link keeps its carrier, as it does behind a switch. */
-  async cutUplink(node: RoutedNode): Promise<void> {
-    const nic = `eth${subnetOf(node)}`;
-    const chains = `chain in { type filter hook prerouting priority 0; iifname ${nic} drop; }; chain out { type filter hook postrouting priority 0; oifname ${nic} drop; };`;
-    await loadNftRules(this.namespaceOf('router'), `table inet cut { ${chains} }`);
+  /** Makes the router drop the node's packets that match this nftables expression. The link keeps its carrier. */
+  async dropFrom(node: RoutedNode, match = ''): Promise<void> {
+    const chain = `type filter hook prerouting priority 0; iifname eth${subnetOf(node)} ${match} drop;`;
+    await loadNftRules(this.namespaceOf('router'), `table inet faults { chain in { ${chain} }; }`);
   }
 
-  async restoreUplink(): Promise<void> {
-    await loadNftRules(this.namespaceOf('router'), 'delete table inet cut');
+  async stopDropping(): Promise<void> {
+    await loadNftRules(this.namespaceOf('router'), 'delete table inet faults');
   }
 
-  /** The uplink is cut first, so that the router learns nothing from the sockets that the kernel closes. */
+  /** The router sees neither a loss of carrier, as behind a switch, nor that the kernel closes the BGP connections. */
   async powerOff(node: RoutedNode): Promise<void> {
     const pids = await namespacePids(this.namespaceOf(node));
-    await this.cutUplink(node);
+    await this.dropFrom(node);
     signalAll(pids, 'SIGKILL');
   }
 

@@ -79,7 +79,7 @@ export default class Why extends BatonCommand {
     if (decisions.length === 0 && earlier.length === 0 && !known.includes(subject)) {
       throw new CommandFailure(unknownNameMessage('package, node, interface or network', subject, known), EXIT.usage);
     }
-    if (nic !== undefined) for (const line of nicDetailText(nic, status.now, paint)) this.log(line);
+    if (nic !== undefined) for (const line of nicDetailText(nic, status, paint)) this.log(line);
     if (one !== undefined) for (const line of packageDetailText(one, status, paint)) this.log(line);
     if (peer !== undefined) for (const line of peerDetailText(peer, status, paint)) this.log(line);
     if (subject === 'arbiter') for (const line of arbiterText(status, paint)) this.log(line);

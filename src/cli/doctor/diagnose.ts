@@ -157,8 +157,12 @@ function notMoved({ naming, processes, cluster, daemon }: HostFacts): Diagnosis[
   // Ignore batond's own sockets, because it binds them again after an interface failover.
   const isOwn = ({ nic, kind, text }: HostFacts['naming'][number]): boolean =>
     daemon !== null && kind === 'socket' && text.includes(`%${nic}:${cluster.port} `);
+  // A routed network has no interface failover.
+  if (cluster.nets.every(({ routed }) => routed)) return [];
+  const own = cluster.nodes.find(({ name }) => name === daemon?.status.node)?.nets ?? [];
+  const routedNics = own.flatMap(({ net, primary }) => (isRoutedNet(cluster, net) ? primary : []));
   const found = naming
-    .filter((it) => !isOwn(it))
+    .filter((it) => !isOwn(it) && !routedNics.includes(it.nic))
     .map(({ nic, kind, text }): Diagnosis => {
       return {
         what: 'not-moved',

@@ -23,7 +23,7 @@ import { isTargetAnswering, areArpOrNdpProbesFiltered } from './target.js';
 import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './window.js';
 
 export type HealthNicStatus = Omit<NicStatus, 'carrying' | 'locked'>;
-export type HealthNetStatus = Pick<NetStatus, 'name' | 'polling' | 'hearing'>;
+export type HealthNetStatus = Pick<NetStatus, 'name' | 'routed' | 'polling' | 'hearing'>;
 
 export interface HealthStatus {
   alarms: Alarm[];
@@ -58,7 +58,8 @@ export function status(world: NodeContext, state: HealthState, now: Ms): HealthS
 function netStatus(context: HealthContextWithoutActions, name: string): HealthNetStatus {
   const { world, state } = context;
   const net = state.nets[bridgedNetName(world, name)]!;
-  return { name, polling: net.polling, hearing: matrix(context, net) };
+  const { routed } = bridgedNetConfig(world, net.name);
+  return { name, ...(routed && { routed }), polling: net.polling, hearing: matrix(context, net) };
 }
 
 function peerStatus(world: NodeContext, { node, health, since, nics, clock }: PeerState): PeerStatus {

@@ -2,6 +2,7 @@
  * The entry point of the takeover stage, which `node.ts` calls. The stage moves addresses between this node's NICs
  * (interface failover) and between nodes (package failover).
  */
+import { publishHeartbeatHeader } from '../membership/heartbeat-header.js';
 import * as member from '../membership/member.js';
 import type { Action } from '../action.js';
 import { MAC_LENGTH, readMac } from '../wire/mac.js';
@@ -78,6 +79,7 @@ export function handleInput(
     { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out },
     input,
   );
+  if (state.floating.hasUnreportedStart) reportStartToPeers(world, state, now, health, membership, out);
   const dueAt = nextTakeoverStepAt(world, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
   // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
@@ -105,6 +107,24 @@ export function handleInputForProviders(
   if (isIdle && now < (provider.dueAt ?? Infinity)) return;
   const leaseEnd = isInMaintenance(world, membership) ? null : member.leaseEnd(world, membership, now);
   advanceProviderAddresses({ world, state, provider, now, out }, health, leaseEnd, input);
+}
+
+/**
+ * Sends a heartbeat with the packages' new states now. On a routed network, the peers receive no announcement, and would
+ * count the time until the next heartbeat as part of the outage.
+ */
+function reportStartToPeers(
+  world: NodeContext,
+  { floating }: TakeoverState,
+  now: Ms,
+  health: HealthState,
+  membership: member.MembershipState,
+  out: Action[],
+): void {
+  delete floating.hasUnreportedStart;
+  publishHeartbeatHeader({ world, state: membership, now }, health);
+  for (const { name } of world.cluster.nodes)
+    if (name !== world.self.name && peerInfo(health, name).health === 'alive') sendToPeer(world, health, now, name, [], out);
 }
 
 /**

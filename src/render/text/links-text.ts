@@ -50,14 +50,14 @@ function macText({ mac, use }: NonNullable<NicStatus['macs']>[number], paint: Co
 }
 
 /** Formats one NIC with the evidence for its health. */
-export function nicDetailText(nic: NicStatus, now: number, paint: Colorizer): string[] {
+export function nicDetailText(nic: NicStatus, { now, nets }: DaemonStatus['status'], paint: Colorizer): string[] {
   const lines = [
     `${paint.bold(nic.name)}  ${nic.role} interface of network ${(nic.nets ?? [nic.net]).join(', ')}, ${nicHealthText(nic, paint)} for ${formatTimeSpan(now - nic.since)}${nic.poller ? ', sends poll frames' : ''}`,
     `  addresses      ${nic.carrying.length > 0 ? nic.carrying.join(' ') : paint.dim('none')}`,
     `  packets        ${formatCount(nic.rxPackets)} received, ${formatCount(nic.txPackets)} sent`,
-    `  receives from  ${nicAgeList(nic.hears, paint)}`,
-    `  received by    ${nicAgeList(nic.heardBy, paint)}`,
   ];
+  if (!nets.some(({ name, routed }) => routed && name === nic.net))
+    lines.push(`  receives from  ${nicAgeList(nic.hears, paint)}`, `  received by    ${nicAgeList(nic.heardBy, paint)}`);
   if (nic.macs) lines.push(`  virtual MACs   ${nic.macs.map((mac) => macText(mac, paint)).join(', ')}`);
   if (nic.ports)
     lines.push(
@@ -75,7 +75,7 @@ export function nicDetailText(nic: NicStatus, now: number, paint: Colorizer): st
 }
 
 export function linksText({ status }: DaemonStatus, paint: Colorizer): string[] {
-  return status.nics.flatMap((nic, i) => [...(i > 0 ? [''] : []), ...nicDetailText(nic, status.now, paint)]);
+  return status.nics.flatMap((nic, i) => [...(i > 0 ? [''] : []), ...nicDetailText(nic, status, paint)]);
 }
 
 export interface NetworkConnectivity {
@@ -88,16 +88,17 @@ export interface NetworkConnectivity {
 }
 
 /**
- * Returns the connectivity matrix of each network. `known` lists each network's NICs from the configuration, so that a
- * NIC from which nothing was received also has a row. No faults are suspected in light polling (the normal mode),
- * because most pairs of NICs exchange no frames then.
+ * Returns the connectivity matrix of each network that is not routed. `known` lists each network's NICs from the
+ * configuration, so that a NIC from which nothing was received also has a row. No faults are suspected in light polling
+ * (the normal mode), because most pairs of NICs exchange no frames then.
  */
 export function connectivityByNetwork(
   { status, shadow }: DaemonStatus,
   known: Readonly<Record<string, readonly string[]>> = {},
   hints: NicsBySwitch = {},
 ): NetworkConnectivity[] {
-  return status.nets.map((net) => {
+  const polled = status.nets.filter(({ routed }) => !routed);
+  return polled.map((net) => {
     const own = status.nics.filter((nic) => nic.net === net.name).map((nic) => `${status.node}/${nic.name}`);
     const nics = [
       ...new Set([...own, ...(known[net.name] ?? []), ...net.hearing.flatMap(({ from, to }) => [from, to])]),

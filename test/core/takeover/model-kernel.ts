@@ -187,7 +187,7 @@ export class ModelKernel {
     if (same) {
       if (renew) {
         same.flags = (same.flags & TENTATIVE) | address.flags | lasting;
-        for (const key of ['protocol', 'validS', 'preferredS'] as const)
+        for (const key of ['protocol', 'metric', 'validS', 'preferredS'] as const)
           if (address[key] === undefined) delete same[key];
           else same[key] = address[key];
       }

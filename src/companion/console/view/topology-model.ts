@@ -1,4 +1,5 @@
 /** Converts the running cluster into the topology model that the HTML reports use. */
+import { pingTargetsOf } from '../../../core/routed.js';
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import type { ClusterNode } from '../../../config/cluster.js';
 import type { ScenarioLayout, ScenarioLayoutNic } from '../../../../drivers/scenario/scenario-layout.js';
@@ -11,8 +12,8 @@ export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
     name,
     private: nets.every((net) => isPrivate(snapshot, net)),
   }));
-  const targets = cluster.nets.flatMap(({ name, targets: all }) =>
-    all.map(({ address }) => pingTargetHost(snapshot, name, address)),
+  const targets = cluster.nets.flatMap(({ name }) =>
+    pingTargetsOf(cluster, daemon.status.node, name).map(({ address }) => pingTargetHost(snapshot, name, address)),
   );
   const front = switches.find((one) => !one.private)?.name ?? '';
   const etcd = arbiter?.kind === 'etcd' ? arbiter.endpoints.map((url) => new URL(url).hostname) : null;

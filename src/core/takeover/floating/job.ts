@@ -11,6 +11,7 @@
  *
  * The package's programs run their steps while it is starting or halting (see ../program/).
  */
+import { isRoutedNet } from '../../routed.js';
 import type { Cause } from '../../cause.js';
 import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/cluster-state.js';
 import type { LocalPackageState } from '../../world.js';
@@ -253,6 +254,7 @@ export function areAddressesReady(
 function announcePackage(context: TakeoverContext, name: string, cause: Cause): void {
   const { world, state, now } = context;
   for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, name)) {
+    if (isRoutedNet(world.cluster, net)) state.floating.hasUnreportedStart = true;
     const nic = activeNicForNet(context, net);
     if (nic !== null) startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause });
     if (nic !== null && context.verdict(nic).health === 'down') world.jobs[name]!.isUntold = true;

@@ -107,6 +107,8 @@ export interface FloatingAddressesState {
   unanswerable?: Record<string, Ms>;
   /** The earliest time of the next repair of host routes, and the number of repairs in a row. It is absent if none was needed. */
   hostRouteRepair?: { at: Ms; times: number };
+  /** Set within a step in which a package on a routed network has begun to run, which the peers must be told. */
+  hasUnreportedStart?: true;
   startedAt: Ms;
   /**
    * The packages whose addresses an earlier daemon left. They stay until there is a lease, or until that daemon's lease

@@ -51,6 +51,7 @@ export interface FloatingBenchOptions {
   /** The node's own addresses. */
   addresses?: string[];
   fence?: Cluster['fence'];
+  routed?: true;
   announceRate?: number;
   announceEveryMs?: Ms;
 }
@@ -105,6 +106,7 @@ export class FloatingBench {
   ) {
     const file = makeBenchCluster(options.addresses ? { addresses: options.addresses } : {});
     file.packages = options.packages ?? [packageWithAddresses('web', FLOATING_V4, FLOATING_V6)];
+    if (options.routed) file.nets[0]!.routed = true;
     if (options.fence) file.fence = options.fence;
     if (options.announceRate !== undefined) file.nets[0]!.announceRate = options.announceRate;
     if (options.announceEveryMs !== undefined) file.nets[0]!.announceEveryMs = options.announceEveryMs;
