@@ -54,7 +54,10 @@ async function startBaton(lab: RoutedLab, setup: Setup): Promise<Contender> {
 function withBfdAndStaticRoute(config: string): string {
   const bfd = 'protocol bfd { interface "*" { interval 100 ms; multiplier 3; }; }';
   const route = `protocol static vip { disabled; ipv4; route ${VIRTUAL_IPS[0]}/32 via "eth0"; }`;
-  const text = config.replace(/local as \d+;/, '$& bfd on;').replace('RTS_INHERIT', 'RTS_STATIC').replace('bgp_med = krt_metric;', '');
+  const text = config
+    .replace(/local as \d+;/, '$& bfd on;')
+    .replace('RTS_INHERIT', 'RTS_STATIC')
+    .replace('bgp_med = krt_metric;', '');
   return [text, bfd, config.includes('uplink') ? route : ''].join('\n');
 }
 
@@ -87,7 +90,15 @@ async function startKeepalived(lab: RoutedLab): Promise<Contender> {
       }\n`,
     );
     const files = ['--use-file', at('keepalived.conf'), '--pid', at('pid'), '--vrrp_pid', at('vrrp_pid')];
-    new BackgroundProcess('ip', ['netns', 'exec', lab.namespaceOf(node), 'keepalived', '--dont-fork', '--vrrp', ...files]);
+    new BackgroundProcess('ip', [
+      'netns',
+      'exec',
+      lab.namespaceOf(node),
+      'keepalived',
+      '--dont-fork',
+      '--vrrp',
+      ...files,
+    ]);
   }
   return {
     addresses: [VIRTUAL_IPS[0]],
@@ -95,7 +106,10 @@ async function startKeepalived(lab: RoutedLab): Promise<Contender> {
     async signal(node, signal) {
       const pids = (await namespacePids(lab.namespaceOf(node))).join();
       const { stdout } = await runUnchecked('ps', ['-o', 'pid=,comm=', '-p', pids]);
-      signalAll([...stdout.matchAll(/(\d+) keepalived/g)].map(([, pid]) => Number(pid)), signal);
+      signalAll(
+        [...stdout.matchAll(/(\d+) keepalived/g)].map(([, pid]) => Number(pid)),
+        signal,
+      );
     },
     isReady: () => Promise.resolve(true),
   };
@@ -109,7 +123,11 @@ interface Measurement {
 }
 
 /** Injects the failures one after another in a new lab. A power loss must be the last one. */
-async function measure(setup: Setup, failures: readonly Failure[], log: (line: string) => void): Promise<Measurement[]> {
+async function measure(
+  setup: Setup,
+  failures: readonly Failure[],
+  log: (line: string) => void,
+): Promise<Measurement[]> {
   const lab = new RoutedLab();
   activeLabs.add(lab);
   try {
@@ -127,11 +145,14 @@ async function measure(setup: Setup, failures: readonly Failure[], log: (line: s
       else if (failure === 'hang') await contender.signal(from, 'SIGSTOP');
       else await lab.powerOff(from);
       await sleep(failure === 'hang' ? HANG_MS : 2000);
-      if (failure !== 'hang') await waitUntil('the route has moved', async () => (await routedTo()) === otherNode(from));
+      if (failure !== 'hang')
+        await waitUntil('the route has moved', async () => (await routedTo()) === otherNode(from));
       await waitUntil('the client is answered', () => lab.isAnswered('client'));
       const [outageMs, bothAnsweredMs] = [lab.longestOutageMs(since), lab.bothAnsweredMs(since)];
       measurements.push({ setup, failure, outageMs, bothAnsweredMs });
-      log(`${setup}, ${failure}: outage ${outageMs.toFixed(0)} ms, both nodes answered for ${bothAnsweredMs.toFixed(0)} ms`);
+      log(
+        `${setup}, ${failure}: outage ${outageMs.toFixed(0)} ms, both nodes answered for ${bothAnsweredMs.toFixed(0)} ms`,
+      );
       if (failure === 'hang') await contender.signal(from, 'SIGCONT');
     }
     return measurements;
@@ -161,8 +182,10 @@ export const routedBench: Bench = {
         // The budgets assume a router that adds no delay of its own, and FRR waits 60 ms before it installs a route.
         const budgetMs = setup === 'bird-bird' || setup === 'frr-bird' ? BUDGETS_MS[failure] : Infinity;
         const { median } = computeSpread(outages)!;
-        if (median >= budgetMs) missed.push(`${setup}, ${failure}: median ${median.toFixed(0)} ms, budget ${budgetMs} ms`);
-        if (setup !== 'keepalived-bird' && Math.max(...overlaps) > 0) missed.push(`${setup}, ${failure}: both nodes answered`);
+        if (median >= budgetMs)
+          missed.push(`${setup}, ${failure}: median ${median.toFixed(0)} ms, budget ${budgetMs} ms`);
+        if (setup !== 'keepalived-bird' && Math.max(...overlaps) > 0)
+          missed.push(`${setup}, ${failure}: both nodes answered`);
         const budget = budgetMs === Infinity ? '-' : `${budgetMs}`;
         return [`${setup}, ${failure}`, budget, formatSpread(outages, 0), formatSpread(overlaps, 0)];
       }),

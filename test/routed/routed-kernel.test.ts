@@ -14,9 +14,14 @@ test.skipIf(reason !== null).concurrent.for(['bird', 'frr'] as const)(
   async (daemon, { expect, onTestFinished }) => {
     const lab = new RoutedLab();
     onTestFinished(() => lab.destroy());
-    const ip = (node: RoutedNode, ...words: string[]): Promise<string> => runOrThrow('ip', ['-n', lab.namespaceOf(node), ...words]);
+    const ip = (node: RoutedNode, ...words: string[]): Promise<string> =>
+      runOrThrow('ip', ['-n', lab.namespaceOf(node), ...words]);
     const servedBy = (node: RoutedNode, withinMs?: number): Promise<void> =>
-      waitUntil(`${node} serves`, async () => (await lab.routedTo()) === node && lab.isAnswered('client') && lab.isAnswered(`to${node}`), withinMs);
+      waitUntil(
+        `${node} serves`,
+        async () => (await lab.routedTo()) === node && lab.isAnswered('client') && lab.isAnswered(`to${node}`),
+        withinMs,
+      );
     const succeeds = (node: RoutedNode, ...words: string[]): Promise<void> =>
       expect.poll(() => lab.daemons[node].runCommand(words), { timeout: 30_000 }).toMatchObject({ code: 0 });
     await lab.buildNetwork();
@@ -29,7 +34,8 @@ test.skipIf(reason !== null).concurrent.for(['bird', 'frr'] as const)(
 
     await succeeds(first, 'package', 'move', 'web', '--to', second);
     await servedBy(second);
-    for (const family of ['-4', '-6']) expect(await ip(first, family, 'route')).not.toMatch(/192\.0\.2\.100|2001:db8::100/);
+    for (const family of ['-4', '-6'])
+      expect(await ip(first, family, 'route')).not.toMatch(/192\.0\.2\.100|2001:db8::100/);
 
     // The route moves although the hung node still has the addresses, which last for at least 20 s.
     lab.daemons[second].signal('SIGSTOP');
@@ -48,7 +54,10 @@ test.skipIf(reason !== null).concurrent.for(['bird', 'frr'] as const)(
     await lab.dropFrom(first, 'icmp type echo-request');
     await servedBy(second);
     await lab.stopDropping();
-    await waitUntil('the interface is no longer down', async () => (await lab.daemons[first].status())?.nics[0]?.health !== 'down');
+    await waitUntil(
+      'the interface is no longer down',
+      async () => (await lab.daemons[first].status())?.nics[0]?.health !== 'down',
+    );
 
     await lab.powerOff(second);
     await servedBy(first);

@@ -11,10 +11,23 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DaemonProcess } from '../../drivers/namespaces/daemon-process.js';
-import { labDirectory, labNamespaces, nextLabNamePrefix, removeLeftoverLabs, removeNamespace } from '../../drivers/namespaces/names.js';
+import {
+  labDirectory,
+  labNamespaces,
+  nextLabNamePrefix,
+  removeLeftoverLabs,
+  removeNamespace,
+} from '../../drivers/namespaces/names.js';
 import { namespacePids, signalAll } from '../../drivers/namespaces/power.js';
 import { compileProber, monotonicMs, NetworkProbeProcess } from '../../drivers/namespaces/prober.js';
-import { BackgroundProcess, loadNftRules, runIpBatch, runOrThrow, runUnchecked, setSysctls } from '../../drivers/namespaces/shell.js';
+import {
+  BackgroundProcess,
+  loadNftRules,
+  runIpBatch,
+  runOrThrow,
+  runUnchecked,
+  setSysctls,
+} from '../../drivers/namespaces/shell.js';
 import { packageRoot } from '../../src/config/version.js';
 import { establishedSessions, startRoutingDaemon, waitUntil, type RoutingDaemon } from './routing-daemons.js';
 
@@ -57,9 +70,17 @@ export class RoutedLab {
     mkdirSync(this.pathOf(), { mode: 0o755 });
     const router = this.namespaceOf('router');
     const all = [router, ...HOSTS.map((host) => this.namespaceOf(host))];
-    await runIpBatch(undefined, all.map((name) => `netns add ${name}`));
+    await runIpBatch(
+      undefined,
+      all.map((name) => `netns add ${name}`),
+    );
     await Promise.all(all.map((name) => setSysctls(name, { 'net/ipv6/conf/default/accept_dad': 0 })));
-    await setSysctls(router, { 'net/ipv4/ip_forward': 1, 'net/ipv6/conf/all/forwarding': 1, 'net/ipv4/conf/all/rp_filter': 0, 'net/ipv4/conf/default/rp_filter': 0 });
+    await setSysctls(router, {
+      'net/ipv4/ip_forward': 1,
+      'net/ipv6/conf/all/forwarding': 1,
+      'net/ipv4/conf/all/rp_filter': 0,
+      'net/ipv4/conf/default/rp_filter': 0,
+    });
     const configure = (nic: string, i: number, last: number): string[] => [
       'link set lo up',
       `link set ${nic} up`,
@@ -69,42 +90,73 @@ export class RoutedLab {
     await Promise.all(
       HOSTS.map(async (host) => {
         const [i, namespace] = [subnetOf(host), this.namespaceOf(host)];
-        await runIpBatch(router, [`link add eth${i} type veth peer eth0 netns ${namespace}`, ...configure(`eth${i}`, i, 1)]);
-        await runIpBatch(namespace, [...configure('eth0', i, 2), `route add default via 10.0.${i}.1`, `route add default via fd00:${i}::1`]);
+        await runIpBatch(router, [
+          `link add eth${i} type veth peer eth0 netns ${namespace}`,
+          ...configure(`eth${i}`, i, 1),
+        ]);
+        await runIpBatch(namespace, [
+          ...configure('eth0', i, 2),
+          `route add default via 10.0.${i}.1`,
+          `route add default via fd00:${i}::1`,
+        ]);
       }),
     );
     for (const node of NODES) {
       const [i, from] = [subnetOf(node), `eth${subnetOf(`to${node}`)}`];
-      await runIpBatch(router, [`route add default via 10.0.${i}.2 table ${i}`, `route add default via fd00:${i}::2 table ${i}`]);
-      for (const family of ['-4', '-6']) await runOrThrow('ip', ['-n', router, family, 'rule', 'add', 'iif', from, 'table', `${i}`]);
+      await runIpBatch(router, [
+        `route add default via 10.0.${i}.2 table ${i}`,
+        `route add default via fd00:${i}::2 table ${i}`,
+      ]);
+      for (const family of ['-4', '-6'])
+        await runOrThrow('ip', ['-n', router, family, 'rule', 'add', 'iif', from, 'table', `${i}`]);
     }
   }
 
   /** Starts the routing daemons with the sample files, which `edit` may change, and waits for all BGP sessions. */
-  async startRouting(onNodes: RoutingDaemon, onRouter: RoutingDaemon, edit = (text: string): string => text): Promise<void> {
+  async startRouting(
+    onNodes: RoutingDaemon,
+    onRouter: RoutingDaemon,
+    edit = (text: string): string => text,
+  ): Promise<void> {
     const folder = this.pathOf('router-routing');
     await startRoutingDaemon(onRouter, this.namespaceOf('router'), folder, edit(readSample(`router-${onRouter}.conf`)));
     await Promise.all(
       NODES.map((node) => {
         const i = subnetOf(node);
-        const text = edit(readSample(`node-${onNodes}.conf`)).replaceAll('10.0.1.', `10.0.${i}.`).replaceAll('fd00:1:', `fd00:${i}:`);
+        const text = edit(readSample(`node-${onNodes}.conf`))
+          .replaceAll('10.0.1.', `10.0.${i}.`)
+          .replaceAll('fd00:1:', `fd00:${i}:`);
         return startRoutingDaemon(onNodes, this.namespaceOf(node), this.pathOf(`${node}-routing`), text);
       }),
     );
-    await waitUntil('all BGP sessions are established', async () => (await establishedSessions(onRouter, folder)) === 4);
+    await waitUntil(
+      'all BGP sessions are established',
+      async () => (await establishedSessions(onRouter, folder)) === 4,
+    );
   }
 
   /** Starts etcd and both daemons with the sample configuration, which `edit` may change. */
   async startCluster(edit = (text: string): string => text): Promise<void> {
     const url = 'http://10.0.3.2:2379';
-    const etcd = ['etcd', '--data-dir', this.pathOf('etcd'), '--listen-client-urls', url, '--advertise-client-urls', url];
+    const etcd = [
+      'etcd',
+      '--data-dir',
+      this.pathOf('etcd'),
+      '--listen-client-urls',
+      url,
+      '--advertise-client-urls',
+      url,
+    ];
     const quickElection = ['--heartbeat-interval', '20', '--election-timeout', '100'];
     new BackgroundProcess('ip', ['netns', 'exec', this.namespaceOf('client'), ...etcd, ...quickElection]);
     const key = this.pathOf('cluster.key');
     writeFileSync(key, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
     for (const node of NODES) {
       mkdirSync(this.pathOf(node), { mode: 0o700 });
-      writeFileSync(this.pathOf(node, 'cluster.yaml'), edit(readSample('cluster.yaml')).replace('/etc/baton/cluster.key', key));
+      writeFileSync(
+        this.pathOf(node, 'cluster.yaml'),
+        edit(readSample('cluster.yaml')).replace('/etc/baton/cluster.key', key),
+      );
     }
     await Promise.all(NODES.map((node) => this.daemons[node].start()));
   }
@@ -118,7 +170,9 @@ export class RoutedLab {
 
   /** Returns the node to which the router sends all of these addresses, or null if there is no such node. */
   async routedTo(addresses: readonly string[] = VIRTUAL_IPS): Promise<RoutedNode | null> {
-    const routes = await Promise.all(addresses.map((address) => runUnchecked('ip', ['-n', this.namespaceOf('router'), 'route', 'get', address])));
+    const routes = await Promise.all(
+      addresses.map((address) => runUnchecked('ip', ['-n', this.namespaceOf('router'), 'route', 'get', address])),
+    );
     return NODES.find((node) => routes.every(({ stdout }) => stdout.includes(` dev eth${subnetOf(node)} `))) ?? null;
   }
 
@@ -130,7 +184,10 @@ export class RoutedLab {
 
   /** Returns the longest time since `since` for which the client got no answer from one of the virtual IPs. */
   longestOutageMs(since: number): number {
-    const gaps = this.#probers.get('client')!.probes(since).flatMap((probe) => probe.gaps);
+    const gaps = this.#probers
+      .get('client')!
+      .probes(since)
+      .flatMap((probe) => probe.gaps);
     return Math.max(0, ...gaps.map(({ fromMs, toMs }) => toMs - fromMs));
   }
 
@@ -139,15 +196,17 @@ export class RoutedLab {
     // The probers report an outage only after a few milliseconds, so the most recent moments are left out.
     const end = monotonicMs() - since - 100;
     const probes = NODES.flatMap((node) => this.#probers.get(`to${node}`)!.probes(since));
-    const overlaps = VIRTUAL_IPS.filter((address) => probes.some((probe) => probe.address === address)).map((address) => {
-      const gaps = probes.filter((probe) => probe.address === address).flatMap((probe) => probe.gaps);
-      let [coveredUntil, uncoveredMs] = [0, 0];
-      for (const { fromMs, toMs } of [...gaps, { fromMs: end, toMs: end }].sort((a, b) => a.fromMs - b.fromMs)) {
-        uncoveredMs += Math.max(0, Math.min(end, fromMs) - coveredUntil);
-        coveredUntil = Math.max(coveredUntil, toMs);
-      }
-      return uncoveredMs;
-    });
+    const overlaps = VIRTUAL_IPS.filter((address) => probes.some((probe) => probe.address === address)).map(
+      (address) => {
+        const gaps = probes.filter((probe) => probe.address === address).flatMap((probe) => probe.gaps);
+        let [coveredUntil, uncoveredMs] = [0, 0];
+        for (const { fromMs, toMs } of [...gaps, { fromMs: end, toMs: end }].sort((a, b) => a.fromMs - b.fromMs)) {
+          uncoveredMs += Math.max(0, Math.min(end, fromMs) - coveredUntil);
+          coveredUntil = Math.max(coveredUntil, toMs);
+        }
+        return uncoveredMs;
+      },
+    );
     return Math.max(...overlaps);
   }
 

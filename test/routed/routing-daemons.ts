@@ -13,7 +13,11 @@ export function whyRoutingDaemonsUnavailable(): string | null {
     : 'it needs BIRD, FRR and etcd: apt-get install bird2 frr etcd-server';
 }
 
-export async function waitUntil(what: string, isTrue: () => boolean | Promise<boolean>, withinMs = 30_000): Promise<void> {
+export async function waitUntil(
+  what: string,
+  isTrue: () => boolean | Promise<boolean>,
+  withinMs = 30_000,
+): Promise<void> {
   const deadline = performance.now() + withinMs;
   while (!(await isTrue())) {
     if (performance.now() > deadline) throw new Error(`timed out after ${withinMs / 1000} s waiting until ${what}`);
@@ -22,7 +26,12 @@ export async function waitUntil(what: string, isTrue: () => boolean | Promise<bo
 }
 
 /** Starts the daemon with this configuration text. It ends with its namespace. */
-export async function startRoutingDaemon(daemon: RoutingDaemon, namespace: string, folder: string, config: string): Promise<void> {
+export async function startRoutingDaemon(
+  daemon: RoutingDaemon,
+  namespace: string,
+  folder: string,
+  config: string,
+): Promise<void> {
   mkdirSync(folder, { recursive: true });
   const at = (name: string): string => join(folder, name);
   writeFileSync(at('config'), config);

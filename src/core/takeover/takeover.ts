@@ -124,7 +124,8 @@ function reportStartToPeers(
   delete floating.hasUnreportedStart;
   publishHeartbeatHeader({ world, state: membership, now }, health);
   for (const { name } of world.cluster.nodes)
-    if (name !== world.self.name && peerInfo(health, name).health === 'alive') sendToPeer(world, health, now, name, [], out);
+    if (name !== world.self.name && peerInfo(health, name).health === 'alive')
+      sendToPeer(world, health, now, name, [], out);
 }
 
 /**

@@ -57,7 +57,10 @@ export function nicDetailText(nic: NicStatus, { now, nets }: DaemonStatus['statu
     `  packets        ${formatCount(nic.rxPackets)} received, ${formatCount(nic.txPackets)} sent`,
   ];
   if (!nets.some(({ name, routed }) => routed && name === nic.net))
-    lines.push(`  receives from  ${nicAgeList(nic.hears, paint)}`, `  received by    ${nicAgeList(nic.heardBy, paint)}`);
+    lines.push(
+      `  receives from  ${nicAgeList(nic.hears, paint)}`,
+      `  received by    ${nicAgeList(nic.heardBy, paint)}`,
+    );
   if (nic.macs) lines.push(`  virtual MACs   ${nic.macs.map((mac) => macText(mac, paint)).join(', ')}`);
   if (nic.ports)
     lines.push(

@@ -10,11 +10,14 @@ function routedPair(targets: string[]): Fabric {
 
 const verdicts = ({ hosts }: Fabric): string[] => Object.values(hosts).map((host) => host.verdict('eth0'));
 
-test.each([[[]], [['10.77.0.254']]])('with the targets %j, NICs on a routed network are up and send no frames', (targets) => {
-  const fabric = routedPair(targets);
-  expect(verdicts(fabric)).toEqual(['up', 'up']);
-  expect(fabric.frames).toEqual([]);
-});
+test.each([[[]], [['10.77.0.254']]])(
+  'with the targets %j, NICs on a routed network are up and send no frames',
+  (targets) => {
+    const fabric = routedPair(targets);
+    expect(verdicts(fabric)).toEqual(['up', 'up']);
+    expect(fabric.frames).toEqual([]);
+  },
+);
 
 test('no NIC is marked down if the targets of all nodes fail', () => {
   const fabric = routedPair(['10.77.0.254']);

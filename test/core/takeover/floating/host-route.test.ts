@@ -22,8 +22,8 @@ test.each([
   ['a later revision', [1, 5], [1, 6]],
   ['a later term', [1, 5], [2, 6]],
   ['a forced start, which resets the revision', [7, 4_000_000], [1007, 1]],
-] as const)('%s has a lower metric', (_, ...epochs) => {
-  const [earlier, later] = epochs.map(([term, revision]) => metricOfEpoch({ term, revision }));
+] as const)('%s has a lower metric', (_, first, second) => {
+  const [earlier, later] = [first, second].map(([term, revision]) => metricOfEpoch({ term, revision }));
   expect(later).toBeLessThan(earlier!);
 });
 
