@@ -33,6 +33,7 @@ export const healthyEvidence: HostFacts = {
   naming: [],
   networkFiles: [],
   savedGates: [],
+  masquerades: [],
   closedGate: [],
   vrrpPid: null,
   packetSockets: true,

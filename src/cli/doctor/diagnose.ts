@@ -7,6 +7,7 @@ import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import type { Diagnosis } from './diagnosis.js';
 import { REQUIRED_TOOLS, type HostFacts } from './host-facts.js';
 import { diagnoseSavedGateTables } from './firewall.js';
+import { diagnoseMasquerade } from './masquerade.js';
 import { diagnosePeers } from './peers.js';
 import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } from './competing-software.js';
 import { diagnoseKeepalived, diagnoseLeftoverGate } from './keepalived.js';
@@ -304,6 +305,7 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     privileges,
     directories,
     diagnoseSavedGateTables,
+    diagnoseMasquerade,
     nics,
     networkFiles,
     diagnoseNetworkManagers,

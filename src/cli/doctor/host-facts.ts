@@ -25,6 +25,7 @@ import { isProgramInPath } from '../../../drivers/program.js';
 import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
 import { definesGateTables, stripGateTables } from './gate-tables.js';
 import { commandOutput } from './command-output.js';
+import { readMasqueradeRules } from './masquerade.js';
 import { probeSilentPeers } from './peer-probe.js';
 
 export interface HostProcess {
@@ -54,6 +55,8 @@ export interface HostFacts {
   networkFiles: NetworkFileFinding[];
   /** The host's firewall files that contain a saved copy of baton's nftables tables. */
   savedGates: string[];
+  /** The firewall rules that masquerade. */
+  masquerades: string[];
   /** The virtual IPs that the gate blocks, if batond is not running. */
   closedGate: readonly string[];
   /** The main process of a keepalived that moves addresses, or null if there is none. */
@@ -278,6 +281,7 @@ export async function collectHostFacts(
     naming: await findNicReferences(configuredNics(self).map(({ nic }) => nic)),
     networkFiles: checkNetworkConfigFiles(cluster, host),
     savedGates: savedGates(),
+    masquerades: await readMasqueradeRules(),
     closedGate: daemon === null ? await readGatedAddresses('blocked') : [],
     vrrpPid: listKeepalivedProcesses().find(runsVrrp)?.pid ?? null,
     packetSockets: existsSync('/proc/net/packet'),
