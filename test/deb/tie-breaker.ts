@@ -64,7 +64,8 @@ export const TIE_BREAKER_STEPS: Record<string, DebTestStep> = {
     assert.equal(gamma.run('ls -A /etc/baton'), 'tie-breaker.key');
     assert.match(gamma.try('baton status').text, /This host is a tie-breaker/);
     beta.run('baton join alpha');
-    for (const on of [alpha, beta]) on.run('baton check --host; systemctl restart batond');
+    // The standby restarts first. It would otherwise take over, and become the node that was active last.
+    for (const on of [beta, alpha]) on.run('baton check --host; systemctl restart batond');
     await waitUpToAMinute('the cluster is forced to run', () => alpha.try('baton cluster run --force').ok);
     await waitUntilVoting(site);
     assert.doesNotMatch(alpha.run('baton doctor'), /tie-breaker/);

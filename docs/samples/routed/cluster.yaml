@@ -16,6 +16,7 @@ nodes:
 packages:
   web:
     nodes: [alpha, beta]
+    # Add a health check for your routing daemon, such as checks: [{ process: bird }] or checks: [{ process: bgpd }].
     resources:
       - { address: 192.0.2.100, net: public }
       - { address: '2001:db8::100', net: public }

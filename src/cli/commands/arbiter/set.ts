@@ -84,7 +84,7 @@ function nextSteps({ hadNoQuorum }: TieBreakerConfig, isRunning: boolean): strin
   return [
     'A cluster with "quorum: none" needs a restart to activate it. The packages are down from step 2 to step 3.',
     '1. On the other node, run: baton join THIS-NODE',
-    '2. On both nodes, run: systemctl restart batond',
+    '2. On both nodes, beginning with the standby, run: systemctl restart batond',
     '3. On the node that was active last, run: baton cluster run --force',
   ].join('\n');
 }
