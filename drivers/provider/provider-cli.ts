@@ -17,7 +17,7 @@ export interface ProviderCli {
   retryAfterS: number;
 }
 
-/** What baton asks about. `id` identifies this node at the provider. */
+/** The address or route to claim or query. `id` identifies this node at the provider. */
 export interface ProviderRequest {
   address: string;
   id: string;

@@ -1,4 +1,4 @@
-/** Sets up a tie-breaker with the real commands, on loopback. A script stands in for ssh and runs the node's commands here. */
+/** Sets up a tie-breaker with the real commands, on loopback. A script replaces ssh and runs the node's commands here. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';

@@ -12,7 +12,7 @@ test.each([
   ['nat-gateway', 'oifname { "eth1", "ppp0" } masquerade random', '203.0.113.100'],
   ['nat-gateway', '-A POSTROUTING -o eth1 -j MASQUERADE', '203.0.113.100'],
   ['nat-gateway', 'ip saddr 10.77.0.0/24 masquerade', 'VIRTUAL-IP'],
-  ['kubernetes', 'oifname "eth*" masquerade', '10.77.0.100'],
+  ['kubernetes', 'oifname "eth*" masquerade', '10.77.0.110'],
 ])('doctor warns in the %s sample about the rule %s', (sample, rule, address) => {
   expect(fixes(sample, rule)).toEqual([expect.stringContaining(`snat to ${address}`)]);
 });

@@ -152,7 +152,7 @@ function recordFailure(
   if (!(key in context.state.alarms))
     logProviderEvent(context, target, cause, { text, retryInMs: Math.round(claim.dueAt - context.now) });
   if (cause === 'failed' && claim.failures < FAILURES_UNTIL_ALARM) return;
-  const problem = `package ${target.package} has trouble with the provider of ${target.label}: ${text}`;
+  const problem = `provider requests for ${target.label} of package ${target.package} are failing: ${text}`;
   raiseAlarm(context, key, 'provider-failing', problem, { package: target.package });
 }
 

@@ -21,7 +21,7 @@ export function providerStatus(
     .filter((target) => target.package === name)
     .map((target) => addressStatus(provider, now, target));
   if (state !== 'running') return { state: 'inactive', addresses };
-  // During a relayed move, the package counts as running before its new node says so.
+  // During a relayed move, the package counts as running before its new node reports that.
   return { state: job?.state === 'running' ? (job.provider ?? 'confirmed') : 'waiting', addresses };
 }
 
