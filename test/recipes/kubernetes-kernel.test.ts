@@ -30,9 +30,10 @@ const reason = reasonToSkip('openssl', 'python3');
 describe.skipIf(reason !== null)(`the Kubernetes recipe ${reason ?? ''}`, () => {
   const lab = new SampleLab();
   let certificates: LabCertificates;
-  const expectAnswerFrom = (node: string): Promise<void> =>
+  const expectAnswerFrom = (...nodes: string[]): Promise<void> =>
     vi.waitFor(async () => {
-      expect(await lab.run('client', 'python3', '-c', KUBECTL, certificates.path('authority.pem'))).toBe(`${node}\n`);
+      const answer = await lab.run('client', 'python3', '-c', KUBECTL, certificates.path('authority.pem'));
+      expect(nodes).toContain(answer.trim());
     }, PATIENCE);
   const startApiServer = (node: string): void => {
     const files = ['server.pem', 'server.key', 'authority.pem'].map((name) => certificates.path(name));
@@ -57,14 +58,16 @@ describe.skipIf(reason !== null)(`the Kubernetes recipe ${reason ?? ''}`, () => 
 
   it('the address leaves an API server that still listens but is not ready', async () => {
     writeFileSync(lab.pathOf('alpha', 'unready'), '');
-    await expectAnswerFrom('beta');
+    // Either node may be the first whose check passes.
+    await expectAnswerFrom('beta', 'gamma');
     rmSync(lab.pathOf('alpha', 'unready'));
     await lab.waitUntilHealthy(['alpha']);
   });
 
   it('the address leaves a node that loses power', async () => {
-    await lab.injectFault({ fault: 'power-off', node: 'beta' });
-    await expectAnswerFrom('alpha');
+    const active = await vi.waitUntil(() => lab.currentOwner(ADDRESS), PATIENCE);
+    await lab.injectFault({ fault: 'power-off', node: active });
+    await expectAnswerFrom(...NODES.filter((node) => node !== active));
     expect(lab.overlaps()).toEqual([]);
   });
 });
