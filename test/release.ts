@@ -1,12 +1,12 @@
 /** The released versions of baton. Each is built once from this repository's history into `node_modules/.cache`, with today's dependencies. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { packageRoot } from '../src/config/version.js';
 
-const COMMITS = { '0.1.0': '585105b', '0.2.0': '9cb1a20' };
+const COMMITS = { '0.1.0': '585105b', '0.2.0': '9cb1a20', '0.3.0': 'c4aa677' };
 export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
 
@@ -34,9 +34,17 @@ export function shippedClusterFiles(release: Release): Record<string, string> {
   return Object.fromEntries(files.filter(([, text]) => /^cluster: /m.test(text)));
 }
 
-function compileC(folder: string, output: string, flags: string[] = []): void {
-  const sources = readdirSync(folder).filter((name) => name.endsWith('.c'));
-  execFileSync('gcc', [...flags, '-o', output, ...sources], { cwd: folder });
+/** Compiles the targets in the release's binding.gyp directly, which is several times faster than node-gyp. */
+function compileC(home: string): void {
+  const headers = join(dirname(dirname(realpathSync(process.execPath))), 'include/node');
+  const { targets } = JSON.parse(readFileSync(join(home, 'binding.gyp'), 'utf8')) as {
+    targets: { target_name: string; type?: string; sources: string[] }[];
+  };
+  for (const { target_name: name, type, sources } of targets) {
+    const output = `build/Release/${name}`;
+    const addon = ['-shared', '-fPIC', `-I${headers}`, `-I${dirname(headers)}`, '-o', `${output}.node`];
+    execFileSync('gcc', [...(type === 'executable' ? ['-o', output] : addon), ...sources], { cwd: home });
+  }
 }
 
 /** Since 0.2.0, the daemon runs from bundles that the release's own script makes. */
@@ -61,17 +69,8 @@ export function buildRelease(release: Release = '0.1.0'): string {
   const layout = { absWorkingDir: home, outdir: 'dist', outbase: '.' };
   buildSync({ ...layout, entryPoints: sources.map((it) => `./${it}`), format: 'esm', tsconfig: 'tsconfig.json' });
   cpSync(join(home, 'src/config/reference.yaml'), join(home, 'dist/src/config/reference.yaml'));
-  const headers = join(dirname(dirname(realpathSync(process.execPath))), 'include/node');
-  compileC(join(home, 'drivers/linux'), join(home, 'build/Release/socket.node'), [
-    '-shared',
-    '-fPIC',
-    `-I${headers}`,
-    `-I${dirname(headers)}`,
-  ]);
-  if (release !== '0.1.0') {
-    compileC(join(home, 'drivers/keeper'), join(home, 'build/Release/baton-keeper'));
-    bundle(home, sources);
-  }
+  compileC(home);
+  if (release !== '0.1.0') bundle(home, sources);
   writeFileSync(join(home, 'built'), '');
   return program;
 }

@@ -13,6 +13,7 @@ import { waitUpToAMinute } from './systemd.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESS = '10.77.0.100';
+const WITH_PROGRAMS = RELEASES.filter((release) => release !== '0.1.0');
 const reason = kernelLabUnavailableReason() ?? whyReleasesUnavailable();
 
 function controlsOf(lab: NamespacesLab) {
@@ -30,12 +31,12 @@ function controlsOf(lab: NamespacesLab) {
     await lab.injectFault({ fault: 'restart', node });
     await waitForQuorum();
   };
-  return { holds, operate, arePeaceful: waitForQuorum, restartWith };
+  return { holds, operate, waitForQuorum, restartWith };
 }
 
 describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, () => {
   const lab = new NamespacesLab();
-  const { holds, operate, arePeaceful, restartWith } = controlsOf(lab);
+  const { holds, operate, waitForQuorum, restartWith } = controlsOf(lab);
 
   beforeAll(async () => {
     const packages = { web: { nodes: NODES, movesMax: 100, resources: [{ address: ADDRESS, net: 'public' }] } };
@@ -43,7 +44,7 @@ describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, () => {
     for (const node of NODES) lab.install(node, buildRelease());
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
-    await arePeaceful();
+    await waitForQuorum();
     await operate('alpha', 'package move web --to alpha');
   });
   afterAll(() => lab.destroy());
@@ -74,7 +75,7 @@ describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, () => {
       await lab.injectFault({ fault: 'kill', node: from });
       await holds(to);
       await lab.clearFault({ fault: 'kill', node: from });
-      await arePeaceful();
+      await waitForQuorum();
     }
     await operate('beta', 'package move web --to alpha');
     await holds('alpha');
@@ -94,9 +95,9 @@ describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, () => {
   });
 });
 
-describe.skipIf(reason)(`a cluster of baton 0.2.0 with a check and programs ${reason ?? ''}`, () => {
+describe.skipIf(reason).each(WITH_PROGRAMS)(`a cluster of baton %s with programs ${reason ?? ''}`, (release) => {
   const lab = new NamespacesLab();
-  const { holds, operate, arePeaceful, restartWith } = controlsOf(lab);
+  const { holds, operate, waitForQuorum, restartWith } = controlsOf(lab);
   /** The nodes share a file system, so the check reads something in the node's network namespace: the alias of `lo`. */
   const setService = (node: string, state: 'failing' | 'healthy') =>
     execFileSync('ip', ['-n', lab.namespaceOf(node), 'link', 'set', 'lo', 'alias', state]);
@@ -140,25 +141,25 @@ describe.skipIf(reason)(`a cluster of baton 0.2.0 with a check and programs ${re
         { service: ['/lab/program', 'serve'] },
       ],
     };
-    const program = buildRelease('0.2.0');
+    const program = buildRelease(release);
     await lab.build(plainNetwork(NODES, [ADDRESS], { packages: { web } }));
     for (const node of NODES) lab.install(node, program);
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
-    await arePeaceful();
+    await waitForQuorum();
     await checksPass();
     await operate('alpha', 'package move web --to alpha');
     await runsOnlyOn('alpha');
   }, 240_000);
   afterAll(() => lab.destroy());
 
-  test('upgrading the active node from 0.2.0 interrupts neither clients nor programs', async () => {
+  test('upgrading the active node interrupts neither clients nor programs', async () => {
     await upgradeWhileServing('alpha');
     const { peers } = (await lab.status('beta'))!;
-    expect(peers.filter(({ version }) => version === '0.2.0')).toHaveLength(1);
+    expect(peers.filter(({ version }) => version === release)).toHaveLength(1);
   });
 
-  test('a failing health check causes failover in both directions between 0.2.0 and the current version', async () => {
+  test('a failing health check causes failover in both directions between the release and the current version', async () => {
     for (const [from, to] of [
       ['alpha', 'beta'],
       ['beta', 'alpha'],
@@ -170,7 +171,7 @@ describe.skipIf(reason)(`a cluster of baton 0.2.0 with a check and programs ${re
     }
   });
 
-  test('a power loss causes failover in both directions between 0.2.0 and the current version', async () => {
+  test('a power loss causes failover in both directions between the release and the current version', async () => {
     for (const [from, to] of [
       ['alpha', 'beta'],
       ['beta', 'alpha'],
@@ -178,12 +179,12 @@ describe.skipIf(reason)(`a cluster of baton 0.2.0 with a check and programs ${re
       await lab.injectFault({ fault: 'power-off', node: from });
       await runsOnlyOn(to);
       await lab.clearFault({ fault: 'power-off', node: from });
-      await arePeaceful();
+      await waitForQuorum();
       await checksPass();
     }
   });
 
-  test('after a full upgrade, baton detects the failure of a program that the process supervisor of 0.2.0 still runs', async () => {
+  test('after a full upgrade, baton detects the failure of a program that the process supervisor of the release still runs', async () => {
     await operate('alpha', 'package move web --to beta');
     await runsOnlyOn('beta');
     await restartWith('gamma');
