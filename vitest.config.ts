@@ -82,6 +82,7 @@ export default defineConfig({
     testTimeout: 90_000,
     hookTimeout: 90_000,
     pool: 'forks',
+    setupFiles: ['test/seed.ts'],
     projects: [
       ...parallel(
         'fast',

@@ -29,6 +29,7 @@ import { packagesBench } from './packages.js';
 import { movesBench } from './moves.js';
 import { memoryBench } from './memory.js';
 import { routedBench } from './routed.js';
+import { latencyBench } from './latency.js';
 
 const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
@@ -45,6 +46,7 @@ const BENCHES: Record<string, Bench> = {
   storage: storageBench,
   mac: macBench,
   gate: gateBench,
+  latency: latencyBench,
   packages: packagesBench,
   memory: memoryBench,
   scale: scaleBench,

@@ -9,6 +9,7 @@ import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespa
 import { parseScenario } from '../../src/simulation/load.js';
 import { nextRandom } from '../../src/core/random.js';
 import { repetitions } from '../repetitions.js';
+import { SEED } from '../seed.js';
 
 const FREEZES = repetitions(4);
 const SHORTEST_MS = 50;
@@ -43,7 +44,7 @@ const reason = kernelLabUnavailableReason();
 
 describe.skipIf(reason !== null)(`freezing the active node ${reason ?? ''}`, () => {
   const lab = new NamespacesLab();
-  const seed = { seed: Number(process.env['BATON_SEED'] ?? 7) };
+  const seed = { seed: SEED };
   const patience = { timeout: 20_000, interval: 20 };
 
   beforeAll(async () => {
@@ -72,7 +73,8 @@ describe.skipIf(reason !== null)(`freezing the active node ${reason ?? ''}`, () 
         await vi.waitFor(() => expect(lab.currentOwner(ADDRESS)).not.toBeNull(), patience);
         const holder = lab.currentOwner(ADDRESS)!;
         // The durations are log-uniform, because the interesting ones are close to the lease duration.
-        const forMs = SHORTEST_MS * (LONGEST_MS / SHORTEST_MS) ** nextRandom(seed);
+        // Each round draws from its own part of the range, so that every seed tries short and long freezes.
+        const forMs = SHORTEST_MS * (LONGEST_MS / SHORTEST_MS) ** ((round + nextRandom(seed)) / FREEZES);
         const fault = { fault: 'freeze', node: holder } as const;
         await lab.injectFault(fault);
         await sleep(forMs);
@@ -82,7 +84,7 @@ describe.skipIf(reason !== null)(`freezing the active node ${reason ?? ''}`, () 
         if (lab.currentOwner(ADDRESS) !== holder) moves++;
         expect(lab.overlaps(), `round ${round}, ${holder} for ${forMs.toFixed(0)} ms`).toEqual([]);
       }
-      console.log(`${FREEZES} freezes, ${moves} takeovers, ${lab.overlaps().length} overlaps`);
+      expect(moves, 'no freeze outlasted the lease').toBeGreaterThan(0);
     },
     60_000 + FREEZES * 30_000,
   );

@@ -111,7 +111,6 @@ describe.skipIf(reason !== null)(`killing the daemon during an interface failove
           if (lived || dead === 'alive') break;
         }
       }
-      console.log(`killed ${kills.length} times, at steps 1 to ${Math.max(...kills)}`);
       expect(kills.length).toBeGreaterThanOrEqual(5 * ROUNDS);
     },
     ROUNDS * 300_000,

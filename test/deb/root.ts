@@ -1,5 +1,8 @@
 /** Builds the two slow inputs of a test on Debian servers: the root file system and baton's Debian package. */
-import { existsSync, renameSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DEBIAN_DEPENDS } from '../../packaging/control.js';
 import { runTool } from '../../packaging/tools.js';
@@ -7,13 +10,18 @@ import { runTool } from '../../packaging/tools.js';
 const BUILDER = fileURLToPath(new URL('../../packaging/run.js', import.meta.url));
 /** `DebianTestSite` needs these on every server, in addition to apt and baton's dependencies. */
 const ON_A_SERVER = ['systemd-sysv', 'dbus', 'openssh-server', 'sudo', 'bsdutils'];
+const CACHE = join(homedir(), '.cache/baton/debian');
+const BOOTSTRAP = '[ -d "$0" ] || { rm -rf --one-file-system "$0.new"; mmdebstrap "$@" "$0.new"; mv "$0.new" "$0"; }';
 
-/** Installs Debian 12 with these additional packages in the directory `base`. An existing directory is reused unchanged. */
-export function makeDebianRoot(base: string, packages: readonly string[], options: readonly string[] = []): void {
-  if (existsSync(base)) return;
+/** Returns a directory that holds this Debian release with these additional packages. It is cached for later runs. */
+export function debianRoot(suite: string, packages: readonly string[], options: readonly string[] = []): string {
   const include = `--include=${[...ON_A_SERVER, ...DEBIAN_DEPENDS, ...packages].join()}`;
-  runTool('mmdebstrap', ['--variant=apt', '--format=directory', include, ...options, 'bookworm', `${base}.new`]);
-  renameSync(`${base}.new`, base);
+  const args = ['--variant=apt', '--format=directory', include, ...options, suite];
+  const root = join(CACHE, `${suite}-${createHash('sha256').update(args.join()).digest('hex').slice(0, 12)}`);
+  mkdirSync(CACHE, { recursive: true });
+  // The lock makes a concurrent test wait, and the mount namespace takes the mounts of an interrupted run with it.
+  runTool('flock', [`${root}.lock`, 'unshare', '--mount', 'sh', '-ec', BOOTSTRAP, root, ...args]);
+  return root;
 }
 
 /** Returns the path of the package. `node` is the Node to embed instead of the default. */

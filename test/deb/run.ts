@@ -1,7 +1,7 @@
 /** `npm run test:deb -- [PART...]`: builds the Debian package, checks it with lintian, and tests it on two servers. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { PackagingError } from '../../packaging/packaging-error.js';
 import { requireTools, runTool } from '../../packaging/tools.js';
 import { hasSystemd } from '../daemon/systemd.js';
@@ -9,7 +9,7 @@ import { asRoot } from '../drivers/linux/inside.js';
 import { ANSIBLE_STEPS } from './ansible.js';
 import { LIFE_CYCLE_STEPS, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
 import { QUICK_START_STEPS } from './quick-start.js';
-import { buildDeb, buildRpm, makeDebianRoot } from './root.js';
+import { buildDeb, buildRpm, debianRoot } from './root.js';
 import { RPM_STEPS } from './rpm-life-cycle.js';
 import { DebianTestSite } from './site.js';
 import { TIE_BREAKER_STEPS } from './tie-breaker.js';
@@ -60,7 +60,7 @@ async function main(): Promise<void> {
     ...(needsLintian && { lintian: 'lintian' }),
   });
   const folder = mkdtempSync(join(tmpdir(), 'baton-deb-test-'));
-  const base = resolve(process.env['BATON_DEB_ROOT'] ?? join(folder, 'base'));
+  const suite = process.env['BATON_DEB_SUITE'] ?? 'bookworm';
   const shared = join(folder, 'shared');
   let site: DebianTestSite | undefined;
   const cleanUp = async (): Promise<void> => {
@@ -81,9 +81,10 @@ async function main(): Promise<void> {
     });
     if (needsLintian)
       await timed('lintian passes', () => void runTool('lintian', ['--fail-on', 'error,warning', file]));
-    await timed('a root of Debian 12 is there', () =>
-      makeDebianRoot(base, ['man-db', 'zsh', 'python3-apt'], CACHE_HAPROXY),
-    );
+    let base = '';
+    await timed(`Debian ${suite} is installed`, () => {
+      base = debianRoot(suite, ['man-db', 'zsh', 'python3-apt'], CACHE_HAPROXY);
+    });
     for (const part of parts) {
       const built = (site = new DebianTestSite(base, join(folder, part), shared));
       await timed(`${part}: two servers boot`, () => built.boot());

@@ -1,14 +1,14 @@
 /** `npm run test:soak`: injects random faults into two Debian servers that run baton with its defaults. See docs/reference/internals/soak-test.md. */
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Random } from '../../drivers/simulator/random.js';
 import { PackagingError } from '../../packaging/packaging-error.js';
 import { requireTools } from '../../packaging/tools.js';
 import { pick, shuffled } from '../../src/simulation/explorer/sampling.js';
 import { hasSystemd } from '../daemon/systemd.js';
-import { buildDeb, makeDebianRoot } from '../deb/root.js';
+import { buildDeb, debianRoot } from '../deb/root.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { SOAK_FAULTS } from './faults.js';
 import { judgeSoakRun, seconds } from './judge.js';
@@ -92,7 +92,6 @@ async function main(): Promise<void> {
     throw new PackagingError('this test needs root with the right to create namespaces, systemd, and cgroup2');
   requireTools({ mmdebstrap: 'mmdebstrap', losetup: 'mount', perl: 'perl-base', ip: 'iproute2' });
   const folder = mkdtempSync(join(tmpdir(), 'baton-soak-'));
-  const base = resolve(process.env['BATON_DEB_ROOT'] ?? join(folder, 'base'));
   let lab: SoakLab | undefined;
   let cleaning: Promise<void> | undefined;
   const cleanUp = (): Promise<void> =>
@@ -106,9 +105,7 @@ async function main(): Promise<void> {
   });
   try {
     log('Preparing the Debian root and the package.');
-    makeDebianRoot(base, DEBIAN_PACKAGES);
-    if (!existsSync(join(base, 'usr/sbin/needrestart')))
-      throw new PackagingError(`${base} was built for another test; set BATON_DEB_ROOT to a new directory`);
+    const base = debianRoot('bookworm', DEBIAN_PACKAGES);
     mkdirSync(join(folder, 'shared'));
     copyFileSync(options.deb ?? buildDeb('0.0.1-1', folder), join(folder, 'shared/baton.deb'));
     lab = new SoakLab(base, folder);

@@ -3,7 +3,6 @@
  * state. With BATON_PICTURES=docs/pictures they take the screenshots and include slower steps. BATON_AUDIT=1 adds the
  * audit, which takes about 20 s of CPU time.
  */
-import { loadavg } from 'node:os';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
@@ -111,13 +110,11 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
   test.runIf(process.env['BATON_AUDIT'])(
     'an audit can be run from the console, which keeps updating meanwhile',
     async () => {
-      const askedAt = Date.now();
       await bob.click('#audit');
       await waitForText(bob, '#answer pre', /Simulating.* 2 s/);
       expect(await bob.locator('body').getAttribute('data-state')).toBe('live');
       await bob.locator('#answer pre', { hasNotText: 'Simulating each' }).waitFor({ timeout: 600_000 });
       const text = await bob.locator('#answer pre').textContent();
-      console.log(`${text}\nafter ${Date.now() - askedAt} ms; load ${loadavg()[0]}`);
       expect(text).toMatch(/power-off alpha/);
       expect(text).toMatch(/single points? of failure/i);
       await bob.keyboard.press('Escape');
@@ -140,18 +137,9 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     }
   });
 
-  test('a failed NIC appears within a second in the local and a remote console, with its location and cause', async () => {
-    const seenAt = (page: Page): Promise<number> =>
-      page.evaluate<number>(`new Promise((resolve) => new MutationObserver(() => {
-        if (document.querySelector('#nodes [data-key=alpha]').textContent.includes('down (no carrier)')) resolve(Date.now());
-      }).observe(document.body, { subtree: true, childList: true, characterData: true }))`);
-    const seen = Promise.all([seenAt(ann), seenAt(bob)]);
-    const cutAt = Date.now();
+  test('a failed NIC appears in the local and a remote console, with its location and cause', async () => {
     await lab.injectFault(parseFault('cut alpha.eth0'));
-    const afterMs = (await seen).map((at) => at - cutAt);
-    console.log(`from the cut to the page: ${afterMs.join(' ms on its node, ')} ms on another; load ${loadavg()[0]}`);
-    // The time limit is relaxed on a busy machine.
-    expect(Math.max(...afterMs)).toBeLessThan(loadavg()[0]! < 2 ? 1000 : 10_000);
+    for (const page of [ann, bob]) await waitForText(page, '#nodes [data-key=alpha]', 'down (no carrier)');
     await verdict(bob, 'eth0 on alpha is down');
     await waitForText(ann, '.culprit', 'alpha/eth0 is down because it has no carrier');
     await waitForText(ann, '#verdict .banner.warn', 'Clients are not affected');

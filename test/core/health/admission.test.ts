@@ -21,6 +21,7 @@ import {
 } from './heartbeat-network.js';
 import { KEY_ID } from '../../no-cipher.js';
 import { repetitions } from '../../repetitions.js';
+import { SEED as seed } from '../../seed.js';
 
 const cipher = createCipher(TEST_CLUSTER_KEY);
 
@@ -342,12 +343,11 @@ describe('peers with a different key, cluster or configuration file', () => {
   });
 });
 
-/** BATON_REPEAT=100 plays more; FUZZ_SEED repeats a run. */
+/** BATON_REPEAT=100 tries more datagrams. */
 describe('mutated and forged datagrams', () => {
   const count = repetitions(100_000);
-  const seed = Number(process.env['FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 32));
 
-  it(`none of ${count} mutated or forged heartbeats is accepted or changes any state (FUZZ_SEED=${seed})`, () => {
+  it(`none of ${count} mutated or forged heartbeats is accepted or changes any state (BATON_SEED=${seed})`, () => {
     const arrivals = [
       { nic: 'eth0', to: '10.0.0.1', from: '10.0.0.2' },
       { nic: 'eth1', to: '10.1.0.1', from: '10.1.0.2' },

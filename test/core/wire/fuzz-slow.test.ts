@@ -1,6 +1,6 @@
 /**
  * Runs a million mutated frames through all decoders. No decoder may throw, and every accepted message must be
- * unchanged by encoding and decoding it again. `FUZZ_SEED=n npx vitest run test/core/wire/fuzz-slow` repeats a run.
+ * unchanged by encoding and decoding it again.
  */
 import { createHmac } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
@@ -21,9 +21,7 @@ import { FrameMutator } from './mutator.js';
 import * as vector from './vectors.js';
 import { MAC_ONE } from './vectors.js';
 import { KEY_ID } from '../../no-cipher.js';
-
-const seed = Number(process.env['FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 32));
-console.log(`FUZZ_SEED=${seed} npx vitest run test/core/wire/fuzz-slow`);
+import { SEED as seed } from '../../seed.js';
 
 const payload = (bytes: Uint8Array): Uint8Array => (decodeEthernet(bytes) as EthernetFrame).payload;
 

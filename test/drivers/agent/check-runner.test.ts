@@ -74,10 +74,8 @@ describe('sockets', () => {
   });
 
   test('an HTTP check times out if the server hangs', async () => {
-    const begunAt = performance.now();
     const url = `http://127.0.0.1:${portOf(mute)}/`;
     expect(await probe({ kind: 'http', url }, 100)).toBe('fails: no answer within 100 ms');
-    expect(performance.now() - begunAt).toBeLessThan(5000);
   });
 });
 

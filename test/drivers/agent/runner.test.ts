@@ -73,11 +73,10 @@ describe.skipIf(process.getuid?.() !== 0)('programs (needs root: only what root 
   });
 
   test("a background child that keeps the output open does not delay an agent's result", async () => {
-    const path = made.write('daemon', 'sleep 5 & echo begun');
-    const { outcome, output, tookMs } = await run([path]);
+    const path = made.write('daemon', '(sleep 5; echo late) & echo begun');
+    const { outcome, output } = await run([path]);
     expect(outcome).toEqual({ how: 'exited', code: 0 });
     expect(output).toBe('begun');
-    expect(tookMs).toBeLessThan(4500);
   });
 
   test('an agent runs with the default niceness and OOM score adjustment', async () => {

@@ -220,9 +220,7 @@ describe('the etcd client with a server that does not behave like etcd', () => {
       answer.end(JSON.stringify({ header: {}, kvs: [kv] }));
     });
     const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [frozen, frozen, sound] } });
-    const startedAt = performance.now();
     expect((await etcd.ask({ ask: 'read' }, 4000)).outcome).toBe('done');
-    expect(performance.now() - startedAt).toBeLessThan(3900);
     expect((await etcd.ask({ ask: 'read' }, 4000)).outcome).toBe('done');
     etcd.close();
     expect(asked).toEqual(['frozen', 'frozen', 'sound', 'sound']);

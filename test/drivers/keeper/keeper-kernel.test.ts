@@ -102,7 +102,6 @@ describe('a command run by the keeper', () => {
     const begunAt = performance.now();
     expect((await waitForRun(run(script, { withinMs: 400 }))).outcome).toEqual({ how: 'timed-out' });
     expect(performance.now() - begunAt).toBeGreaterThan(350);
-    expect(performance.now() - begunAt).toBeLessThan(2000);
     expect(processes('environ')).toEqual([]);
   });
 

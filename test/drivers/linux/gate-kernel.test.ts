@@ -8,10 +8,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { ARP_GATE_TABLE, INET_GATE_TABLE } from '../../../drivers/linux/gate/rules.js';
 import { macvlanName } from '../../../src/core/wire/macvlan.js';
-import { asRoot, Namespace } from './inside.js';
+import { asRoot, isKernelBefore, Namespace } from './inside.js';
 import { formatAsNftDebug } from './nft-debug-format.js';
 import { NamespaceProcess } from './process.js';
 import { repetitions } from '../../repetitions.js';
+import { nextRandom } from '../../../src/core/random.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);
 const DATAGRAMS = new URL('./inside/datagrams.js', import.meta.url);
@@ -389,11 +390,11 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     expect(a.run('nft', '-s', 'list', 'set', 'inet', 'filter', 'seen').match(/192\.0\.2\.\d/g)).toEqual(elements);
   });
 
-  it('on a kernel that supports table ownership, no other process can flush or change the gate', async () => {
+  it.skipIf(isKernelBefore(6, 9))('no other process can change an owned gate (needs Linux 6.9)', async () => {
     const writer = await startWriter();
     writer.send({ ask: 'inspect' });
     const { flags } = await writer.next(is('inspected'));
-    if (flags.some((each) => (each & 6) !== 6)) return console.log('this kernel has no owner with persist');
+    expect(new Set(flags.map((each) => each & 6))).toEqual(new Set([6]));
     addAddresses();
     await write(writer, BOTH, 60_000);
     nft(a, 'flush ruleset');
@@ -462,16 +463,16 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     const first = await startWriter();
     await write(first, BOTH, 60_000);
     const askers = await Promise.all(BOTH.map(startAsker));
-    await sleep(300);
+    const expectAnswersFromNowOn = async (): Promise<void> => {
+      const now = Number(process.hrtime.bigint()) / 1e6;
+      for (const asker of askers)
+        await expect.poll(async () => Math.max(...(await asker())), { timeout: 10_000 }).toBeGreaterThan(now + 300);
+    };
     await first.end();
+    await expectAnswersFromNowOn();
+    // The second writer renews nothing, so a gate that it had closed would stay closed.
     const second = await startWriter();
-    await sleep(300);
-    for (const asker of askers) {
-      const sentAt = await asker();
-      const pauses = sentAt.slice(1).map((at, i) => at - sentAt[i]!);
-      expect(sentAt.length).toBeGreaterThan(100);
-      expect(Math.max(...pauses)).toBeLessThan(500);
-    }
+    await expectAnswersFromNowOn();
     await second.end();
     nft(a, 'add set inet baton strange { type ipv4_addr; }');
     const third = await startWriter();
@@ -563,17 +564,17 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
       const writer = await startWriter();
       await startServer('echo');
       const asker = await startAsker(V4);
-      let [late, open, worst, answered] = [0, 0, -Infinity, 0];
+      const random = { seed: 1 };
+      let [late, worst, answered] = [0, -Infinity, 0];
       for (let i = 0; i < TIMES; i++) {
-        const stopMs = 5 + Math.random() * 300;
+        const stopMs = 5 + nextRandom(random) * 300;
         await write(writer, [], null);
-        writer.send({ ask: 'write', id: ++ids, held: BOTH, forMs: 100 + Math.random() * 300, stopAt: place });
+        writer.send({ ask: 'write', id: ++ids, held: BOTH, forMs: 100 + nextRandom(random) * 300, stopAt: place });
         const { leaseEnd } = await writer.next(is('stopping'));
         await sleep(stopMs);
         writer.signal('SIGCONT');
         const { outcome } = await writer.next(is('gate-written'));
-        if (outcome.ok) open++;
-        else late++;
+        if (!outcome.ok) late++;
         const { opensUntil } = await writer.next(is('wrote'));
         expect(opensUntil).toBeLessThanOrEqual(leaseEnd + MARGIN_MIN_MS);
         await sleep(Math.max(0, leaseEnd - Number(process.hrtime.bigint()) / 1e6) + 30);
@@ -581,11 +582,9 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
         answered += sentAt.length;
         if (sentAt.length > 0) worst = Math.max(worst, Math.max(...sentAt) - leaseEnd);
       }
-      console.log(
-        `stopped ${place}, ${TIMES} times: ${open} written, ${late} late, ${answered} questions answered, the last one sent ${(-worst).toFixed(1)} ms before the end of its lease`,
-      );
+      if (place === 'armed') expect(late, 'no pause made a write late').toBeGreaterThan(0);
+      else expect(answered, 'the gate never opened').toBeGreaterThan(0);
       expect(worst).toBeLessThan(MARGIN_MIN_MS);
-      if (place !== 'armed') expect(answered).toBeGreaterThan(0);
     },
     TIMEOUT_MS + TIMES * 3000,
   );

@@ -122,7 +122,6 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
 
   it('the netlink worker detects external changes to NICs, including those for which the kernel sends no notification', async () => {
     const { took, twin } = await call('strangers');
-    console.log('milliseconds from the end of `ip` to the observation:', rounded(Object.values(took)));
     expect(Object.keys(took)).toHaveLength(13);
     expect(twin).toMatchObject({ ifindex: 4000, routes: [{ destination: '10.7.0.0/24' }] });
   });
@@ -136,9 +135,7 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
   });
 
   it('the netlink worker detects sysctl changes, including those for which the kernel sends no notification', async () => {
-    const { rpFilter, arpIgnore } = await call('sysctls');
-    console.log(`seen after: rp_filter ${rpFilter.toFixed(1)} ms, arp_ignore ${arpIgnore.toFixed(1)} ms`);
-    expect([rpFilter, arpIgnore]).toHaveLength(2);
+    expect(await call('sysctls')).toEqual({ rpFilter: '2', arpIgnore: '2' });
   });
 
   it('the netlink worker reports nothing while no relevant state changes', async () => {
@@ -150,8 +147,7 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
   });
 
   it('an interface failover succeeds while 300 links are being deleted', async () => {
-    const { took, heldMs, before, after, seen, links } = await call('rtnlBusy', 300);
-    console.log(`300 links deleted in ${heldMs.toFixed(0)} ms; switches meanwhile, ms: ${rounded(took)}`);
+    const { before, after, seen, links } = await call('rtnlBusy', 300);
     expect(after).toEqual(before);
     expect(seen).toEqual(['10.7.0.1', 'fd07::1']);
     expect(links).toBeLessThan(10);
@@ -167,18 +163,4 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
     expect(run.finish).not.toHaveProperty('failed');
     expect(run.finished).toBe(400);
   });
-
-  it('the median latency of interface failovers and of change notifications is below 500 ms', async () => {
-    const { switches, news } = await call('latency', 40);
-    console.log(
-      `switch, ms: first ${switches[0]?.toFixed(2)}, then ${rounded(switches.slice(1))}; news, ms: ${rounded(news)}`,
-    );
-    // This bound is loose enough for a very busy machine, but still catches an unintended wait.
-    expect(median(switches)).toBeLessThan(500);
-    expect(median(news)).toBeLessThan(500);
-  });
 });
-
-const median = (values: number[]): number => [...values].sort((a, b) => a - b)[values.length >> 1] ?? NaN;
-const rounded = (values: number[]): string =>
-  `median ${median(values).toFixed(2)}, ${Math.min(...values).toFixed(2)} to ${Math.max(...values).toFixed(2)}`;

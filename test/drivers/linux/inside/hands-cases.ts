@@ -318,8 +318,9 @@ export async function sysctls() {
   const value = async (name: string, setting: string) => {
     const from = bench.said.length;
     execFileSync('sysctl', ['-qw', `net.ipv4.conf.eth0.${name}=2`]);
-    const begin = performance.now();
-    return (await bench.observed('eth0', ({ settings }) => settings[setting] === '2', from)).at - begin;
+    let seen: string | undefined;
+    await bench.observed('eth0', ({ settings }) => (seen = settings[setting]) === '2', from);
+    return seen;
   };
   const rpFilter = await value('rp_filter', 'ipv4/conf/{nic}/rp_filter');
   const arpIgnore = await value('arp_ignore', 'ipv4/conf/{nic}/arp_ignore');
