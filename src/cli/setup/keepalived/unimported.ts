@@ -15,7 +15,7 @@ const IRRELEVANT = new RegExp(
 );
 
 const IPVS =
-  'baton is not a load balancer, so keepalived remains the IPVS manager; after the cutover, remove the vrrp_instance and vrrp_sync_group blocks from its file and keep it running on every node';
+  'baton is not a load balancer, so keepalived remains the IPVS manager; baton cutover keeps it running without VRRP; leave its file unchanged, because baton cutover --back needs the vrrp_instance blocks';
 
 const REASONS: readonly [keywords: RegExp, reason: string][] = [
   [/^virtual_server(?:_group)?$/, IPVS],
