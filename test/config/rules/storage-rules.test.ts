@@ -82,3 +82,11 @@ test.each([
     expect(one === other).toBe(isSame);
   },
 );
+
+test('R1: a package with programs must declare whether it is exclusive, unless its storage implies that', () => {
+  const isExclusive = (resources: string, keys: string) =>
+    parseCluster(storageConfigText(resources, keys)).packages[0]!.exclusive;
+  expect(() => isExclusive('{ script: /s }', '')).toThrow('needs the exclusive key');
+  expect(isExclusive('{ script: /s }', 'exclusive: false')).toBe(false);
+  expect(isExclusive(DISK, '')).toBe(true);
+});

@@ -3,7 +3,8 @@
  * other addresses (rules E8, C4, C8; S12).
  */
 import { describe, expect, test, vi } from 'vitest';
-import type { ClusterState } from '../../../src/core/membership/cluster-state.js';
+import { applyConfig } from '../../../src/core/membership/apply-config.js';
+import type { AppliedRevision, ClusterState } from '../../../src/core/membership/cluster-state.js';
 import * as member from '../../../src/core/membership/member.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../src/core/membership/lease-duration.js';
 import { NEVER } from '../../../src/core/membership/state.js';
@@ -153,3 +154,28 @@ test('S12: in a two-node cluster, a peer that sends heartbeats with a different 
   stand.wakeUntil(8000 + 2100);
   expect(stand.role).toBe('coordinator');
 });
+
+test.each([
+  ['this change', 'former', 2, true],
+  ['a change from another file', 'other', 2, false],
+  ['a change to another revision', 'former', 3, false],
+])(
+  'F3: a lease survives a configuration change only if the cluster state records it (it records %s)',
+  (_, digest, number, survives) => {
+    const { world, state, now, health } = new MembershipBench();
+    const revision = { number: 2, since: makeVersion(0, 0), id: 'new' };
+    const file: AppliedRevision = {
+      ...revision,
+      number,
+
+      before: { digest, id: 'old' },
+      by: 'alpha',
+      cause: 'applied',
+    };
+    state.record = { ...state.record, document: { ...state.record.document!, file } };
+    state.lease = { ...state.lease, end: now + 500 };
+    world.file = { ...world.file, revision };
+    applyConfig({ world, state, now, out: [] }, health as never, { ...world.cluster, digest: 'former' });
+    expect(state.lease.end).toBe(survives ? now + 500 : NEVER);
+  },
+);

@@ -153,6 +153,14 @@ describe('the arm, check and act steps of a gate write', () => {
     },
   );
 
+  test('G6: a thread that is suspended both before and after its write does not open the gate beyond the lease', () => {
+    pauses = [0, 600, 600];
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3500 });
+    world.clock.runUntil(3600 + SLACK_MS);
+    expect({ pauses, written }, 'the thread is not in its second pause').toEqual({ pauses: [], written: [] });
+    expect(host.gate.isOpen()).toBe(false);
+  });
+
   test('if the thread that updates the firewall is suspended after its final transaction, the virtual IP is allowed and only the report is delayed', () => {
     pauses = [0, 0, 500];
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
