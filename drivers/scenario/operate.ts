@@ -164,6 +164,8 @@ function readField(
       return values.force;
     case 'dryRun':
       return values['dry-run'];
+    case 'adopts':
+      return undefined;
   }
 }
 

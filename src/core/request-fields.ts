@@ -4,7 +4,7 @@
  */
 import { REPORTED_STATES, type ClusterRequest, type ConfigFileRequest, type OperatorRequest } from './request.js';
 
-export type FieldType = 'text' | 'switch' | 'duration' | 'state';
+export type FieldType = 'text' | 'names' | 'switch' | 'duration' | 'state';
 
 /** The table omits requests about the configuration file, because the daemon creates those itself. */
 export type NonConfigOperatorRequest = Exclude<OperatorRequest, ConfigFileRequest>;
@@ -35,7 +35,7 @@ export const OPERATOR_REQUEST_FIELDS: RequestTable = {
   'cluster-run': { handler: 'coordinator', fields: { 'force?': 'switch', ...DRY_RUN } },
   'cluster-halt': { handler: 'coordinator', fields: DRY_RUN },
   'cluster-keep': { handler: 'coordinator', fields: DRY_RUN },
-  'node-lock': { handler: 'coordinator', fields: { node: 'text', ...LOCK } },
+  'node-lock': { handler: 'coordinator', fields: { node: 'text', ...LOCK, 'adopts?': 'names' } },
   'node-unlock': { handler: 'coordinator', fields: NODE },
   'node-run': { handler: 'coordinator', fields: NODE },
   'node-halt': { handler: 'coordinator', fields: NODE },
@@ -62,6 +62,7 @@ export const OPERATOR_REQUEST_FIELDS: RequestTable = {
 /** Each field type has a test for its values, and a description for error messages. */
 export const FIELD_TYPES: Readonly<Record<FieldType, { what: string; fits: (value: unknown) => boolean }>> = {
   text: { what: 'a string', fits: (value) => typeof value === 'string' },
+  names: { what: 'a list of strings', fits: (value) => Array.isArray(value) && value.every(FIELD_TYPES.text.fits) },
   switch: { what: 'true or false', fits: (value) => typeof value === 'boolean' },
   duration: { what: 'a number above 0', fits: (value) => typeof value === 'number' && value > 0 && value < Infinity },
   state: { what: REPORTED_STATES.join(' or '), fits: (value) => REPORTED_STATES.some((one) => one === value) },

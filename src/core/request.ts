@@ -74,7 +74,7 @@ export type ClusterRequest =
    */
   | { ask: 'cluster-halt' | 'cluster-keep'; dryRun?: boolean }
   | ({ ask: 'package-lock'; package: string } & LockParameters)
-  | ({ ask: 'node-lock'; node: string } & LockParameters)
+  | ({ ask: 'node-lock'; node: string; adopts?: string[] } & LockParameters)
   | { ask: 'package-unlock'; package: string; dryRun?: boolean }
   | { ask: 'node-unlock'; node: string; dryRun?: boolean }
   | { ask: 'node-run' | 'node-halt' | 'node-remove'; node: string; dryRun?: boolean }

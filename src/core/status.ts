@@ -463,6 +463,8 @@ export interface LockStatus {
   name: string;
   owner: string;
   reason: string;
+  /** The packages that `baton cutover` is ready to adopt on the locked node. */
+  adopts?: string[];
   /** The time at which the lock expires. If absent, the lock lasts until it is released. */
   until?: Ms;
 }

@@ -18,13 +18,12 @@ import {
   type CutoverContext,
   type CutoverPlan,
   type CutoverStep,
-  HANDED_BACK,
-  LOCK_OWNER,
   otherNodes,
   readStatus,
   releaseHandBackLocks,
 } from './context.js';
 import { inspectKeepalived, killKeepalived, retireKeepalived, startKeepalived } from './keepalived.js';
+import { handBackLock } from './locks.js';
 import { run, succeeds, waitUntilClear, writeDropIn } from './system.js';
 
 /** keepalived becomes master after a little more than three advertisement intervals. */
@@ -173,8 +172,7 @@ export async function planHandBack(context: CutoverContext): Promise<CutoverPlan
       done.entered = true;
       const isLocked = (node: string): boolean =>
         status.locks?.some(({ what, name }) => what === 'node' && name === node) === true;
-      for (const node of otherNodes(context).filter((name) => !isLocked(name)))
-        await ask(context, { ask: 'node-lock', node, owner: LOCK_OWNER, reason: HANDED_BACK });
+      for (const node of otherNodes(context).filter((name) => !isLocked(name))) await ask(context, handBackLock(node));
     });
   if (mine.length > 0)
     addStep(`Stop batond, delete the gate, start keepalived, and answer for ${shown} until keepalived is master.`, () =>

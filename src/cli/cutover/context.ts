@@ -4,6 +4,7 @@ import { Control, NoDaemon, Unresponsive } from '../../client/control.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import type { OperatorRequest } from '../../core/request.js';
 import type { NodeStatus } from '../../core/status.js';
+import { isHandBackLock } from './locks.js';
 import { waitUntilClear } from './system.js';
 
 const RETRY_FOR_MS = 10_000;
@@ -70,11 +71,7 @@ export function otherNodes({ cluster, self }: CutoverContext): string[] {
   return cluster.nodes.map(({ name }) => name).filter((name) => name !== self.name);
 }
 
-export const LOCK_OWNER = 'baton cutover';
-/** The reason of the node locks that keep the other nodes from taking the addresses after a hand-back. */
-export const HANDED_BACK = 'the virtual IPs were handed back to keepalived';
-
 export async function releaseHandBackLocks(context: CutoverContext): Promise<void> {
-  for (const { name, reason } of (await readStatus(context))?.locks ?? [])
-    if (reason === HANDED_BACK) await ask(context, { ask: 'node-unlock', node: name });
+  for (const lock of (await readStatus(context))?.locks ?? [])
+    if (isHandBackLock(lock)) await ask(context, { ask: 'node-unlock', node: lock.name });
 }

@@ -17,16 +17,14 @@ import {
   type CutoverContext,
   type CutoverPlan,
   type CutoverStep,
-  LOCK_OWNER,
   otherNodes,
   readStatus,
   releaseHandBackLocks,
 } from './context.js';
 import { inspectKeepalived, killKeepalived, retireKeepalived, startKeepalived } from './keepalived.js';
+import { readyLock, readyPackages } from './locks.js';
 import { hasSystemd, run, succeeds, waitUntilClear } from './system.js';
 
-/** The reason of the node lock with which a master tells the other masters that it is ready. The packages follow it. */
-const READY = 'baton cutover is ready to adopt';
 /** How long a node that serves every virtual IP waits for the others, which should have been cut over before it. */
 const STANDBY_WAIT_MS = 10_000;
 /** The time in which the other masters see the lock, and in which clients act on an announcement. */
@@ -82,9 +80,7 @@ function whyClusterIsNotReady(status: NodeStatus | null, mine: readonly string[]
 
 /** Returns the packages that keepalived may still be serving on another node which is not ready to cut over. */
 function packagesOfOtherMasters({ packages, locks = [] }: NodeStatus, mine: readonly string[]): string[] {
-  const ready = locks.flatMap(({ reason }) =>
-    reason.startsWith(READY) ? reason.slice(READY.length).split(/,? /) : [],
-  );
+  const ready = locks.flatMap(readyPackages);
   return packages
     .filter(
       ({ state, enabled, isStopped, addresses }) =>
@@ -198,8 +194,9 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
     );
   if (live.length > 0 && hasOtherMasters && keepalived.isRunning)
     addStep('Wait until the nodes on which keepalived serves the other virtual IPs are ready too.', async () => {
-      const reason = `${READY} ${mine.join(', ')}`;
-      await ask(context, { ask: 'node-lock', node: self.name, owner: LOCK_OWNER, reason, forMs: timeoutMs + 10_000 });
+      const current = await readStatus(context);
+      if (current === null) throw new CommandFailure('batond is not answering');
+      await ask(context, readyLock(current, mine, timeoutMs + 10_000));
       done.locked = true;
       const obstacle = async (): Promise<string | null> => {
         const status = await readStatus(context);

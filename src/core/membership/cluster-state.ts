@@ -103,6 +103,8 @@ export interface OperatorLock {
   left?: { ms: number; from: string };
   /** Whether the package was down when it was locked, in which case it stays down. */
   isDown?: true;
+  /** The packages that `baton cutover` is ready to adopt on the locked node. */
+  adopts?: string[];
 }
 
 export interface PackageOverride {

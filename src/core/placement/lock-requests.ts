@@ -19,13 +19,14 @@ const planned = (orders: OperatorOverrides, text: string): PlanningResult => ({ 
 export function planLock(
   snapshot: ClusterSnapshot,
   key: LockKey,
-  { owner, reason, forMs }: LockParameters,
+  { owner, reason, forMs, adopts }: LockParameters & { adopts?: string[] },
 ): PlanningResult {
   const { orders, placements } = snapshot.document;
   if ((orders.locks?.[key]?.owner ?? owner) !== owner) return { refused: unlockText(orders, key)! };
   const [what, name] = key.split(' ') as [string, string];
   const isDown = what === 'package' && placements[name]?.state !== 'run';
-  const next = withLock(orders, key, withLockDuration(snapshot, { owner, reason, ...(isDown && { isDown }) }, forMs));
+  const lock = { owner, reason, ...(isDown && { isDown }), ...(adopts && { adopts }) };
+  const next = withLock(orders, key, withLockDuration(snapshot, lock, forMs));
   if (!areLocksWithinSizeLimit(next))
     return { refused: 'the cluster state has no room for more locks. Remove some locks, or use shorter reasons' };
   return planned(

@@ -62,9 +62,9 @@ export function withLockTimeRemainingUpdated(snapshot: ClusterSnapshot, orders: 
 }
 
 export function lockStatuses({ state, now }: PlacementStageContext, { locks = {} }: OperatorOverrides): LockStatus[] {
-  return Object.entries(locks).map(([key, { left, owner, reason }]) => {
+  return Object.entries(locks).map(([key, { left, owner, reason, adopts }]) => {
     const [what, name] = key.split(' ') as [LockStatus['what'], string];
     const until = left && (state.since[conditionOf(key, left.from)] ?? now) + left.ms;
-    return { what, name, owner, reason, ...(until !== undefined && { until }) };
+    return { what, name, owner, reason, ...(adopts && { adopts }), ...(until !== undefined && { until }) };
   });
 }
