@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import type { Control } from '../client/control.js';
-import type { JournalEvent } from '../core/status.js';
+import { isEventUsedFor } from '../core/event-catalog.js';
 import type { OperatorRequest } from '../core/request.js';
 import { BatonCommand } from './command.js';
 import { sendOperatorRequest, type OperatorResult } from './operator-request.js';
@@ -14,17 +14,6 @@ import { colorizerFor } from '../render/text/colors.js';
 export const dryRunFlag = {
   'dry-run': Flags.boolean({ description: 'Show what would be done, without doing it', default: false }),
 };
-
-/** The events that show the progress of an operator's request. */
-const PROGRESS_EVENTS: readonly JournalEvent[] = [
-  'placed',
-  'package',
-  'announced',
-  'relay',
-  'committed',
-  'peer-health',
-  'lease',
-];
 
 const DRAIN_POLL_MS = 500;
 
@@ -71,7 +60,7 @@ export abstract class ClusterOperationCommand extends BatonCommand {
     const paint = colorizerFor(process.stderr);
     try {
       for await (const line of control.events({ follow: true, last: 0 })) {
-        if (!PROGRESS_EVENTS.includes(line.event)) continue;
+        if (!isEventUsedFor(line.event, 'progress')) continue;
         drains.end();
         this.logToStderr(paint.dim(eventText(line, paint)));
       }

@@ -3,7 +3,8 @@
  * (docs/reference/client-api.md).
  */
 export type { ClusterRequest, MoveOrder, OperatorAnswer, OperatorRequest, ReportedState } from '../core/request.js';
-export type { Alarm, JournalEvent, NicStatus, NodeStatus, PackageStatus, PeerStatus } from '../core/status.js';
+export type { JournalEvent } from '../core/event-catalog.js';
+export type { Alarm, NicStatus, NodeStatus, PackageStatus, PeerStatus } from '../core/status.js';
 export { Baton, type BatonOptions } from './baton.js';
 export { CallTimedOut, type Call, type Calls, type CallsOptions } from './calls.js';
 export { Control, NoDaemon, Refused, Unresponsive } from './control.js';

@@ -3,6 +3,7 @@
  * warnings of planned moves. Everything else is read from the status, because a move appears only in the event logs of
  * its source, its target and the coordinator.
  */
+import { isEventUsedFor } from '../core/event-catalog.js';
 import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.js';
 import { NoDaemon, Refused, type Control } from './control.js';
 import { MoveTracker, type Leaving, type Moved } from './whereabouts.js';
@@ -28,7 +29,6 @@ export interface MoveListener {
 
 /** The delay before the status is polled after any sign of a move. It doubles with each further poll. */
 const FIRST_POLL_MS = 2;
-const MOVE_RELATED_EVENTS = ['package', 'placed', 'peer-health'];
 
 export class MoveWatch {
   readonly #name: string;
@@ -133,7 +133,7 @@ export class MoveWatch {
 
   async #watchEvents(control: Control): Promise<void> {
     for await (const { event } of control.events({ follow: true, last: 0 }))
-      if (MOVE_RELATED_EVENTS.includes(event)) this.#pollSoon();
+      if (isEventUsedFor(event, 'move-watch')) this.#pollSoon();
   }
 
   async #pollStatus(control: Control): Promise<never> {

@@ -1,5 +1,6 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
-import type { CompanionServiceName, HealthReason } from './cause.js';
+import type { HealthReason } from './cause.js';
+import type { JournalEvent } from './event-catalog.js';
 
 export type { DownReason, HealthReason, SuspectReason, NicUpCaveat } from './cause.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
@@ -13,7 +14,7 @@ export type NicHealth = 'up' | 'suspect' | 'down';
  */
 export interface JournalEntry {
   at: Ms;
-  /** The type of the event, from a closed list. Tests and `baton events` filter by it. */
+  /** The type of the event, from the event catalog. Tests and `baton events` filter by it. */
   event: JournalEvent;
   net?: string;
   nic?: string;
@@ -29,128 +30,6 @@ export interface JournalEntry {
   /** The observations behind the event, as plain data for `baton why`. */
   evidence?: Record<string, unknown>;
 }
-
-export type JournalEvent =
-  | 'node-started'
-  | 'node-stopping'
-  /** A NIC's health changed. `from` and `to` are values such as `up`, `up split`, `suspect missed` and `down carrier`. */
-  | 'nic-health'
-  /** A network switched between the light and the full mode of polling, in which its NICs exchange test frames. */
-  | 'polling'
-  /** A NIC received frames from a different network. The evidence names both ends. */
-  | 'cabling'
-  /** Addresses began to move from the NIC `from` to the NIC `to`. */
-  | 'switch-started'
-  | 'switch-done'
-  | 'switch-failed'
-  | 'mac-taken'
-  | 'mac-tested'
-  /**
-   * An interface failover is called for but was refused because of a lock, flapping, or the lack of an eligible
-   * standby.
-   */
-  | 'switch-refused'
-  /** baton repaired a setting or address that something else had changed. */
-  | 'mended'
-  /** A starting daemon adopted a network's existing addresses from the kernel. */
-  | 'adopted'
-  | 'settings'
-  | 'announced'
-  /** This event lists the kernel objects on a NIC that baton does not move in an interface failover. */
-  | 'not-moved'
-  | 'readiness'
-  /** A port of a bond or team changed state. `from` and `to` are `active`, `backup`, `up`, `down` or `gone`. */
-  | 'port'
-  | 'alarm-raised'
-  | 'alarm-cleared'
-  | 'link-locked'
-  | 'link-unlocked'
-  | 'operator'
-  /** This node received an order on its control socket. The evidence `by` names the author. */
-  | 'request'
-  | 'stalled'
-  /**
-   * This event is logged only with `--shadow`, in which baton only observes. It lists the steps that baton would have
-   * taken, or the simulator's assessment of another program's failover.
-   */
-  | 'shadow'
-  | 'clash'
-  /** A peer's health changed. `from` and `to` are `alive`, `suspect`, `lost` or `left`. */
-  | 'peer-health'
-  /**
-   * The key file changed, every node now has the newest cluster key, or the older key was retired. Keys are identified
-   * by their IDs.
-   */
-  | 'keys'
-  /** A heartbeat path to a peer changed state. `from` and `to` are `up` or `down`. */
-  | 'path'
-  /**
-   * Heartbeats to a peer moved to the public network because the private paths are silent, or moved back. `from` and
-   * `to` are `private` or `public`.
-   */
-  | 'rerouted'
-  /** This node's role changed. `from` and `to` are `follower`, `pre-candidate`, `candidate` or `coordinator`. */
-  | 'role'
-  /** This node now sees a different coordinator, or none. `from` and `to` are node names. */
-  | 'coordinator'
-  /** A cluster state was committed. The evidence holds its version and its changes. */
-  | 'committed'
-  /**
-   * This node learned that the voters changed. The cause is `joint` while both the old and the new voters count, and
-   * then `final`.
-   */
-  | 'voters'
-  /** This node's lease changed state. `from` and `to` are `valid` or `over`. */
-  | 'lease'
-  | 'gate'
-  /** The source node of a relayed move switched to forwarding, ended a drain or abandoned the relay. */
-  | 'relay'
-  /** The durable record is missing or damaged, so this node counts as a new voter. */
-  | 'state-lost'
-  /**
-   * The coordinator uses fence agents to fence a lost node, and later to unfence it. `to` is `begun`, `done`, `failed`
-   * or `given-up`, or `went-on` if an agent succeeded that does not isolate the node.
-   */
-  | 'fencing'
-  | 'unfencing'
-  | 'formed'
-  /** A package changed state on this node. `from` and `to` are its old and new local state. */
-  | 'package'
-  /**
-   * Records whether a package is being served anywhere, as far as this node knows. batond logs this event outside the
-   * state machine; see uptime/service.ts.
-   */
-  | 'service'
-  /** The coordinator placed a package. `from` and `to` are node names. */
-  | 'placed'
-  /** The result of a package's health check changed on this node. `from` and `to` are `passes` or `fails`. */
-  | 'check'
-  /**
-   * A package's program changed state on this node. `from` and `to` are `halted`, `starting`, `running`, `failed` or
-   * `halting`.
-   */
-  | 'program'
-  /** A hook of a package ended or was skipped. `to` is the state that it was told, and `from` the previous one. */
-  | 'hook'
-  /** A program printed a line. The cause names the command: `start`, `halt` or `kill`. */
-  | 'output'
-  /**
-   * A configuration change progressed. `to` is `taken`, `on-trial`, `kept` or `going-back`, and the evidence holds the
-   * revision number.
-   */
-  | 'file'
-  /**
-   * The events that the companion process logs through the control socket: an admin command from the web console, a
-   * drill, a file copy or a notification.
-   */
-  | CompanionServiceName
-  | 'announce-confirmed'
-  /** This node claimed an address at its provider, or the provider confirmed it, refused it or gave it away. */
-  | 'provider'
-  /** This node tickled the clients of a package that it took over, or destroyed the sockets of one that it gave up. */
-  | 'connections-reset'
-  | 'address-conflict'
-  | 'rival';
 
 export interface Alarm {
   since: Ms;

@@ -5,13 +5,10 @@
  * A local change is logged as an event that names the package. A change on a peer arrives in that peer's heartbeat. Any
  * other change, such as a new cluster state or a failed interface, may affect all packages.
  */
+import { isEventUsedFor } from '../core/event-catalog.js';
 import type { Action } from '../core/action.js';
 import type { Input, Ms } from '../core/input.js';
 import type { Node } from '../core/node.js';
-import type { JournalEvent } from '../core/status.js';
-
-/** The events that may change the availability of any package, unless they name one. */
-const GENERAL_EVENTS: readonly JournalEvent[] = ['nic-health', 'alarm-raised', 'alarm-cleared'];
 
 export class ChangedPackageTracker {
   readonly #node: Node;
@@ -31,7 +28,7 @@ export class ChangedPackageTracker {
     for (const action of actions) {
       if (action.kind !== 'journal') continue;
       if (action.entry.package !== undefined) this.add(action.entry.package);
-      else if (GENERAL_EVENTS.includes(action.entry.event)) this.#shared = [];
+      else if (isEventUsedFor(action.entry.event, 'availability')) this.#shared = [];
     }
   }
 

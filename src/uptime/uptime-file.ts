@@ -4,7 +4,8 @@
  */
 import { join } from 'node:path';
 import type { DaemonStatus, JournalLine } from '../client/document.js';
-import type { JournalEntry, JournalEvent } from '../core/status.js';
+import { isEventUsedFor } from '../core/event-catalog.js';
+import type { JournalEntry } from '../core/status.js';
 import { readRegularFile } from '../config/reading/bounded-file.js';
 
 export const UPTIME_FILE_NAME = 'uptime.jsonl';
@@ -12,14 +13,12 @@ export const UPTIME_FILE_NAME = 'uptime.jsonl';
 export const UPTIME_FILES_KEPT = 3;
 export const UPTIME_LOG_FORMAT = 1;
 
-const KEPT_EVENTS: readonly JournalEvent[] = ['node-started', 'service', 'drill', 'switch-done'];
-
 /** A log entry that records only that the daemon was running at that time. */
 export type DaemonAliveLogEntry = Pick<JournalLine, 'time' | 'node' | 'at'> & { event: 'alive' };
 export type UptimeLogEntry = JournalLine | DaemonAliveLogEntry;
 
 export function belongsInUptimeLog({ event }: JournalEntry): boolean {
-  return KEPT_EVENTS.includes(event);
+  return isEventUsedFor(event, 'uptime');
 }
 
 /** This tolerance is needed because the daemon's uptime and the time of its first entry are read in different threads. */

@@ -5,7 +5,8 @@
 import type { Cluster } from '../../config/cluster.js';
 import { readClusterKeys } from '../../config/key.js';
 import type { NodeLogEntry } from '../../simulation/pages/absence.js';
-import type { JournalEvent, NodeStatus } from '../../core/status.js';
+import { eventTraits } from '../../core/event-catalog.js';
+import type { NodeStatus } from '../../core/status.js';
 import type { PeerRoute } from './peer-rpc.js';
 import { isClusterWideAlarm } from './snapshot.js';
 
@@ -32,21 +33,10 @@ export interface PeerStatusAndEvents {
 /** The maximum number of events that a node sends in one response, and that another node keeps in memory for it. */
 export const MAX_EVENTS_PER_PEER = 1000;
 
-/**
- * The events that only the affected node logs. All others are logged by every node, or are visible in each node's own
- * status.
- */
-const NODE_LOCAL_EVENTS: ReadonlySet<JournalEvent> = new Set<JournalEvent>([
-  ...(['node-started', 'node-stopping', 'stalled', 'lease', 'gate', 'fencing', 'unfencing'] as const),
-  ...(['nic-health', 'port', 'cabling', 'clash', 'rival', 'address-conflict', 'mended'] as const),
-  ...(['switch-started', 'switch-done', 'switch-failed', 'switch-refused', 'link-locked', 'link-unlocked'] as const),
-  ...(['program', 'check', 'operator', 'request', 'console', 'drill', 'copy', 'notify'] as const),
-]);
-
+/** Returns whether the other nodes can learn of the event only from the node that logged it. */
 export function isNodeLocalEvent({ event, cause }: NodeLogEntry): boolean {
-  return event === 'alarm-raised' || event === 'alarm-cleared'
-    ? !isClusterWideAlarm(cause)
-    : NODE_LOCAL_EVENTS.has(event);
+  const { scope } = eventTraits(event);
+  return scope === 'alarm' ? !isClusterWideAlarm(cause) : scope === 'node';
 }
 
 /**

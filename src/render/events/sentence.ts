@@ -1,6 +1,7 @@
 /** Renders an entry of the event log as one sentence, for `baton events` and for the daemon's text log. */
 import { IN_PLACE_REPAIR_CAUSES } from '../../core/cause.js';
-import type { JournalEntry, JournalEvent } from '../../core/status.js';
+import type { JournalEvent } from '../../core/event-catalog.js';
+import type { JournalEntry } from '../../core/status.js';
 import { explainCause } from './causes.js';
 import { lookUpCode, nicStateClause, nodeStateLabel } from './states.js';
 
@@ -27,7 +28,7 @@ function detail(text: string): string {
   return optional(': ', text);
 }
 
-const INTERFACES: Sentences = {
+const INTERFACES = {
   'nic-health': ({ nic, net, to }) => `Interface ${nic} (network ${net}) is ${nicStateClause(to)}`,
   polling: ({ net, to, because }) =>
     to === 'full'
@@ -84,9 +85,9 @@ const INTERFACES: Sentences = {
   'link-locked': ({ nic, fact }) => `Interface ${nic} was locked by ${fact('owner')}${detail(fact('reason'))}`,
   'link-unlocked': ({ nic, cause }) =>
     cause === 'expired' ? `The lock on interface ${nic} expired` : `Interface ${nic} was unlocked`,
-};
+} satisfies Sentences;
 
-const ADDRESSES: Sentences = {
+const ADDRESSES = {
   announced: ({ address, nic, because }) =>
     `Announced ${address} on ${nic} by ${address.includes(':') ? 'neighbor advertisement' : 'gratuitous ARP'}${because}`,
   'announce-confirmed': ({ name, node }) =>
@@ -128,9 +129,9 @@ const ADDRESSES: Sentences = {
     if (to === 'closed') return `The nftables gate is closed, so ${node} answers for no virtual IP`;
     return `Could not update the nftables gate on ${node}${detail(fact('text'))}`;
   },
-};
+} satisfies Sentences;
 
-const NODES: Sentences = {
+const NODES = {
   'node-started': ({ node }) => `batond started on ${node}`,
   'node-stopping': ({ node, cause, fact }) => {
     if (cause === 'restart') return `batond is restarting on ${node}`;
@@ -171,9 +172,9 @@ const NODES: Sentences = {
     cause === 'no-record'
       ? `No saved cluster state was found on ${node}, which is normal on the first start`
       : `The saved cluster state on ${node} is damaged, so the node starts without it`,
-};
+} satisfies Sentences;
 
-const CLUSTER: Sentences = {
+const CLUSTER = {
   role: ({ node, to }) =>
     lookUpCode(
       {
@@ -229,7 +230,7 @@ const CLUSTER: Sentences = {
       to,
     );
   },
-};
+} satisfies Sentences;
 
 /** The phrase for each state of a package or program, to follow the subject of a sentence. */
 const RUN_STATES: Readonly<Record<string, string>> = {
@@ -246,7 +247,7 @@ export function runStatePhrase(state: string): string {
   return lookUpCode(RUN_STATES, state) ?? `is ${state}`;
 }
 
-const PACKAGES: Sentences = {
+const PACKAGES = {
   package: ({ name, node, to, because }) =>
     `Package ${name} ${runStatePhrase(to)} on ${node}${to === 'running' ? '' : because}`,
   service: ({ name, peer, to, cause, because, fact }) => {
@@ -279,9 +280,9 @@ const PACKAGES: Sentences = {
       : `The ${to} hook ${fact('program')} of package ${name} on ${node} ${fact('text') || 'succeeded'}`,
   output: ({ name, cause, fact }) =>
     `The ${cause} command of program ${fact('program')} (package ${name}) printed: ${fact('text')}`,
-};
+} satisfies Sentences;
 
-const REPORTS: Sentences = {
+const REPORTS = {
   'alarm-raised': ({ cause, fact }) => `Alarm: ${fact('text') || cause}`,
   'alarm-cleared': ({ cause, fact }) => `Alarm resolved${optional('. It was: ', fact('text') || cause)}`,
   operator: ({ cause, net, from, to, fact }) => {
@@ -312,9 +313,17 @@ const REPORTS: Sentences = {
     cause === 'rehearsed'
       ? `Shadow mode simulated what baton would have done with package ${name} after "${fact('after')}"${detail(fact('baton'))}`
       : `Shadow mode skipped an action that baton would have taken${detail(fact('steps') || fact('program'))}`,
-};
+} satisfies Sentences;
 
-const SENTENCES: Sentences = { ...INTERFACES, ...ADDRESSES, ...NODES, ...CLUSTER, ...PACKAGES, ...REPORTS };
+/** Every event needs a sentence, except for the reserved code `clash`. */
+const SENTENCES: Required<Omit<Sentences, 'clash'>> = {
+  ...INTERFACES,
+  ...ADDRESSES,
+  ...NODES,
+  ...CLUSTER,
+  ...PACKAGES,
+  ...REPORTS,
+};
 
 function factText(value: unknown): string {
   if (value === undefined || value === null) return '';

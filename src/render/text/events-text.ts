@@ -2,51 +2,15 @@
 import type { JournalLine } from '../../client/document.js';
 import { decisionCauseText, decisionHeadline, formatEvidenceItem } from '../events/decision.js';
 import { eventSentence } from '../events/sentence.js';
-import type { DecisionExplanation, JournalEntry, JournalEvent } from '../../core/status.js';
+import { hasTrait } from '../../core/event-catalog.js';
+import type { DecisionExplanation } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
 import { formatTimeSpan } from './words.js';
 
-const SEVERE_EVENTS: readonly JournalEvent[] = [
-  'alarm-raised',
-  'switch-failed',
-  'switch-refused',
-  'clash',
-  'cabling',
-  'stalled',
-  'address-conflict',
-  'rival',
-  'state-lost',
-];
-const RECOVERY_EVENTS: readonly JournalEvent[] = [
-  'alarm-cleared',
-  'switch-done',
-  'adopted',
-  'mended',
-  'announce-confirmed',
-];
-/**
- * Maps the events of background services, such as drills, to the causes that make them severe. These events carry their
- * result in `cause`.
- */
-const SEVERE_CAUSES: Readonly<Partial<Record<JournalEvent, readonly string[]>>> = {
-  drill: ['failed'],
-  provider: ['failed', 'rate-limited', 'taken-away'],
-  copy: ['failed', 'refused', 'drift'],
-  notify: ['rejected', 'begun-anew'],
-};
-
-/** Returns whether the event is shown in red by `baton events` and the web console. */
-export function isSevereEvent({ event, cause, to }: Pick<JournalEntry, 'event' | 'cause' | 'to'>): boolean {
-  // Check the cause before `to`, because in the event of a drill (a test failover) `to` is a node name and not a state.
-  const causes = SEVERE_CAUSES[event];
-  if (causes !== undefined) return causes.includes(cause);
-  return SEVERE_EVENTS.includes(event) || to === 'failed' || (event === 'service' && to === 'down');
-}
-
 function paintEvent(line: JournalLine, paint: Colorizer): string {
   const text = line.event.padEnd(15);
-  if (isSevereEvent(line)) return paint.bad(text);
-  return RECOVERY_EVENTS.includes(line.event) ? paint.good(text) : text;
+  if (hasTrait(line, 'severe')) return paint.bad(text);
+  return hasTrait(line, 'recovery') ? paint.good(text) : text;
 }
 
 /**

@@ -1,20 +1,7 @@
 /** Selects the events and alarms that concern a given package, node, NIC or network. */
 import type { JournalLine } from '../../client/document.js';
-import type { Alarm, JournalEvent, NodeStatus } from '../../core/status.js';
-
-/** The events that name NICs in `from` and `to`. */
-const NIC_FAILOVER_EVENTS: readonly JournalEvent[] = [
-  'switch-started',
-  'switch-done',
-  'switch-failed',
-  'switch-refused',
-];
-const NODE_EVENTS: readonly JournalEvent[] = ['node-started', 'node-stopping', 'lease', 'role', 'stalled'];
-/**
- * The events that are about a package, and whose `peer` field only says on which node it runs. They are too frequent to
- * be listed among that node's events.
- */
-const PACKAGE_EVENTS: readonly JournalEvent[] = ['service', 'copy'];
+import { eventTraits } from '../../core/event-catalog.js';
+import type { Alarm, NodeStatus } from '../../core/status.js';
 
 /** Returns the events that concern `subject`. `status` must come from the node that wrote the event log. */
 export function eventsAboutSubject(
@@ -24,12 +11,12 @@ export function eventsAboutSubject(
 ): JournalLine[] {
   // Interface failovers are logged for the network, so a NIC is matched by `from` and `to`.
   const isSwitch = ({ event, from, to }: JournalLine): boolean =>
-    NIC_FAILOVER_EVENTS.includes(event) && (from === subject || to === subject);
-  const isOwn = ({ event }: JournalLine): boolean => subject === status.node && NODE_EVENTS.includes(event);
+    eventTraits(event).about === 'nics' && (from === subject || to === subject);
+  const isOwn = ({ event }: JournalLine): boolean => subject === status.node && eventTraits(event).about === 'own-node';
   return journal.filter(
     (line) =>
       [line.package, line.nic, line.net].includes(subject) ||
-      (line.peer === subject && !PACKAGE_EVENTS.includes(line.event)) ||
+      (line.peer === subject && eventTraits(line.event).about !== 'package') ||
       isSwitch(line) ||
       isOwn(line) ||
       (subject === 'arbiter' && line.cause.startsWith('arbiter')) ||

@@ -2,6 +2,7 @@
  * Renders a zoomed view of the lanes around one moment, at millisecond scale. It is collapsed until the reader opens
  * it.
  */
+import { isEventUsedFor } from '../../core/event-catalog.js';
 import type { Ms } from '../../core/input.js';
 import { renderChart } from './chart.js';
 import type { ChartLanes } from './scenario-lanes.js';
@@ -13,15 +14,10 @@ import { formatDurationLabel } from './format-time.js';
 /** The maximum number of zoomed views. More would make the page slow to open. */
 export const ZOOM_VIEWS_MAX = 24;
 const ZOOM_MIN_MS = 20;
-/** The events that determine how far a zoomed view extends: it ends after the last of them. */
-const SIGNIFICANT_EVENTS: readonly string[] = [
-  ...['nic-health', 'switch-started', 'switch-done', 'announced', 'role', 'coordinator', 'lease', 'gate', 'package'],
-  ...['peer-health', 'rerouted', 'placed', 'voters'],
-];
 
 /** Returns the times, in chronological order, at which something changed that a lane shows. */
 export function significantEventTimes({ journal }: ChartLanes): Ms[] {
-  return journal.filter(({ event }) => SIGNIFICANT_EVENTS.includes(event)).map(({ at }) => at);
+  return journal.filter(({ event }) => isEventUsedFor(event, 'zoom')).map(({ at }) => at);
 }
 
 /** Renders the period from shortly before `fromMs` to shortly after `toMs`, leaving out lanes that have no bar in it. */

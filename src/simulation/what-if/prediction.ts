@@ -2,6 +2,7 @@
  * Implements `baton what-if`, which predicts the effect of faults on this cluster from several simulation runs. It does
  * not touch the real cluster.
  */
+import { hasTrait } from '../../core/event-catalog.js';
 import type { Ms } from '../../core/input.js';
 import type { ScenarioReport, TimelineLine } from '../report.js';
 import { validateUserFault, type TimedFault } from './user-faults.js';
@@ -10,10 +11,6 @@ import { buildSimulationModel } from './model.js';
 import { computeOutcome, type SimulationOutcome } from './outcome.js';
 import { simulateFaults, type SimulationResult } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
-
-/** Matches the events that a prediction leaves out: how the daemons reach agreement, and what they poll meanwhile. */
-const ROUTINE_EVENT =
-  / (polling|readiness|settings|path|role|committed|adopted|formed|node-started|state-lost|alarm-raised|alarm-cleared|lease over|nic-health \S+ (up|suspect)) /;
 
 /** The range of an outage's length across all simulation runs. */
 export interface OutageRange {
@@ -147,11 +144,11 @@ function buildTimeline(
   sortedFaults: readonly TimedFault[],
 ): FaultImpactPrediction['timeline'] {
   const relevant = report.timeline.filter(
-    ({ at, what, text }) =>
+    ({ at, what, entry }) =>
       at >= fromMs &&
       ((what === 'outage' && at < report.endedAt - 1) ||
         what === 'unmet' ||
-        (what === 'journal' && !ROUTINE_EVENT.test(text))),
+        (entry !== undefined && !hasTrait(entry, 'routine'))),
   );
   return [
     ...sortedFaults.map(({ at, fault }) => ({ at, what: 'fault' as const, text: fault })),

@@ -5,8 +5,8 @@
 import { parseFault, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
+import { eventTraits } from '../../core/event-catalog.js';
 import type { Ms } from '../../core/input.js';
-import type { JournalEvent } from '../../core/status.js';
 
 /** The faults that take full effect at once and then stay unchanged, unlike a restart or random packet loss. */
 const STEADY_FAULTS: readonly Fault['fault'][] = [
@@ -25,8 +25,6 @@ const STEADY_FAULTS: readonly Fault['fault'][] = [
   'provider-fail',
   'provider-throttle',
 ];
-/** The events that only report a condition, and lead to no further action. */
-const PASSIVE_EVENTS: readonly JournalEvent[] = ['alarm-raised', 'alarm-cleared', 'polling'];
 
 /**
  * Returns the time from which a quiet cluster can be assumed to stay as it is. Returns Infinity if a fault may have
@@ -41,7 +39,7 @@ export function steadyFrom({ watchdog, fenceAgents, quorum, packages }: Cluster,
 /** Returns whether no node has acted after `from` for as long as it takes to detect a failed interface and then a failed node. */
 export function isQuiet(lab: SimulatorLab, { timing }: Cluster, from: Ms): boolean {
   const since = lab.now() - timing.pollMs * timing.pollMisses - timing.nodeTimeoutMs;
-  return from <= since && lab.eventsAfter(since).every((event) => PASSIVE_EVENTS.includes(event));
+  return from <= since && lab.eventsAfter(since).every((event) => eventTraits(event).passive);
 }
 
 /** Returns whether clients can reach every address that they could reach before and that baton might restore. */

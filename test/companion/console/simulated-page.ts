@@ -171,6 +171,7 @@ export async function startSimulatedConsole(
     seen,
     requesters,
     others,
+    cluster,
     key,
     url: `${page.cert === undefined ? 'http' : 'https'}://${console.listen}/`,
     token: (right: AccessLevel): string => deriveConsoleToken(readClusterKeys(key).at(-1)!, cluster.name, right),

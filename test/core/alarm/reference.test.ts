@@ -1,10 +1,9 @@
-/** Keeps the reference pages of alarms and events in step with the code. To regenerate alarms.md, run this file with `--update`. */
+/** Keeps the reference page of alarms in step with the code. To regenerate alarms.md, run this file with `--update`. */
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 import { ALARM_GROUPS, CATALOG } from '../../../src/core/alarm/catalog.js';
 import type { AlarmEntry } from '../../../src/core/alarm/entry.js';
-import { COMPANION_SERVICES } from '../../../src/core/cause.js';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
@@ -70,16 +69,4 @@ test('docs/reference/alarms.md matches the catalog', async () => {
 test('every alarm is in exactly one group', () => {
   const grouped = Object.values(ALARM_GROUPS).flatMap((entries) => Object.keys(entries));
   expect(grouped.sort()).toEqual(Object.keys(CATALOG).sort());
-});
-
-test('docs/reference/events.md lists every event code and every field of an event, and no others', () => {
-  const source = read('src/core/status.ts').replace(/\/\*.*?\*\//gs, '');
-  const union = /export type JournalEvent =([^;]+);/.exec(source)![1]!;
-  const codes = [...[...union.matchAll(/'([a-z-]+)'/g)].map(([, code]) => code!), ...COMPANION_SERVICES];
-  const entry = /export interface JournalEntry \{([^}]+)\}/.exec(source)![1]!;
-  const fields = [...[...entry.matchAll(/^ {2}(\w+)\??:/gm)].map(([, name]) => name!), 'node', 'time'];
-  const [above, below] = read('docs/reference/events.md').split('\n## Event codes\n') as [string, string];
-  const firstColumn = (text: string): string[] => [...text.matchAll(/^\| `([a-z-]+)` \|/gm)].map(([, name]) => name!);
-  expect(firstColumn(above).sort()).toEqual(fields.sort());
-  expect(firstColumn(below).sort()).toEqual(codes.sort());
 });

@@ -1,6 +1,6 @@
 /** Tests how events and injected faults are converted to the rows of a timeline. */
 import { describe, expect, it } from 'vitest';
-import type { JournalEvent } from '../../../src/core/status.js';
+import type { JournalEvent } from '../../../src/core/event-catalog.js';
 import { findDaemonDowntimePeriods, type NodeLogEntry } from '../../../src/simulation/pages/absence.js';
 import { coordinatorLane, ownerLanes, outageLanes, votersLane } from '../../../src/simulation/pages/cluster-lanes.js';
 import { LaneSegmentBuilder, type LaneGroup, type LaneSegment } from '../../../src/simulation/pages/lane.js';

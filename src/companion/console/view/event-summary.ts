@@ -1,6 +1,6 @@
 /** Turns an event into a sentence and a color for the web console. */
+import { hasTrait, isEventUsedFor } from '../../../core/event-catalog.js';
 import { catalogEntry } from '../../../core/alarm/catalog.js';
-import { isSevereEvent } from '../../../render/text/events-text.js';
 import type { NodeLogEntry } from '../../../simulation/pages/absence.js';
 import { eventSentence } from '../../../render/events/sentence.js';
 import { nicStateLabel } from '../../../render/events/states.js';
@@ -10,8 +10,6 @@ export interface EventSummary extends DisplayState {
   /** Whether the event is an intermediate step, which is shown only on request. */
   isMinor: boolean;
 }
-
-const NOTABLE = /^(?:fencing|unfencing|file|keys|mended|port|link-locked|link-unlocked|drill|copy|node-stopping)$/;
 
 /**
  * Returns the sentence and color for an event. A fault of an interface or a node is only a warning, because the package
@@ -27,6 +25,7 @@ export function summarizeEvent(line: NodeLogEntry): EventSummary {
   });
   const where = isClusterWideAlarm(line.cause) ? '' : ` on ${node}`;
   const plain = eventSentence(line);
+  const isSevere = hasTrait(line, 'severe');
   switch (event) {
     case 'node-started':
     case 'state-lost':
@@ -68,11 +67,11 @@ export function summarizeEvent(line: NodeLogEntry): EventSummary {
     case 'check':
       return summary(to === 'fails' ? 'warn' : 'good', plain);
     case 'program':
-      return summary(isSevereEvent(line) ? 'bad' : 'quiet', plain, !isSevereEvent(line));
+      return summary(isSevere ? 'bad' : 'quiet', plain, !isSevere);
     case 'service':
       // Always show the recovery, or the last visible event for the package would say that it is down.
       if (from === 'down' && to === 'served') return summary('good', plain);
-      return summary(isSevereEvent(line) ? 'bad' : 'quiet', plain, !isSevereEvent(line));
+      return summary(isSevere ? 'bad' : 'quiet', plain, !isSevere);
     case 'alarm-raised':
       return summary(isCriticalAlarmCode(line.cause) ? 'bad' : 'warn', `Alarm${where}: ${text ?? line.cause}`);
     case 'alarm-cleared':
@@ -87,11 +86,7 @@ export function summarizeEvent(line: NodeLogEntry): EventSummary {
     case 'console':
       return summarizeAdminAction(line, text);
     default:
-      return summary(
-        isSevereEvent(line) ? 'bad' : 'quiet',
-        withNode(plain, node),
-        !isSevereEvent(line) && !NOTABLE.test(event),
-      );
+      return summary(isSevere ? 'bad' : 'quiet', withNode(plain, node), !isSevere && !isEventUsedFor(event, 'console'));
   }
 }
 
