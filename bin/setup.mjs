@@ -87,6 +87,8 @@ const TO_TEST = {
   'aarch64-linux-gnu-gcc': 'gcc-aarch64-linux-gnu',
   '/usr/aarch64-linux-gnu/include': 'libc6-dev-arm64-cross',
   'qemu-aarch64': 'qemu-user',
+  'qemu-system-x86_64': 'qemu-system-x86',
+  socat: 'socat',
   'musl-gcc': 'musl-tools',
   rpmbuild: 'rpm',
   hcloud: 'hcloud-cli',

@@ -16,10 +16,8 @@ export interface VmFixture {
 export interface VmCase {
   name: string;
   title: string;
-  /** Returns the reason why the case cannot run on this host, or null if it can. */
-  lacks?: () => string | null;
   /** Runs the case, and throws an error if it fails. */
-  run(fixture: VmFixture): Promise<void>;
+  run: (fixture: VmFixture) => Promise<void>;
 }
 
 export function assertThat(condition: boolean, message: string): asserts condition {

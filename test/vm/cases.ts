@@ -34,3 +34,6 @@ export const VM_CASES: readonly VmCase[] = [
   FREEZE_CASE,
   ...GATE_CASES,
 ];
+
+/** The names that `npm run test:vm` accepts. */
+export const VM_CASE_NAMES: readonly string[] = VM_CASES.map(({ name }) => name);

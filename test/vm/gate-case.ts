@@ -4,21 +4,32 @@
  */
 import { assertThat, type VmCase, type VmFixture } from './case.js';
 
-const TESTS_WITHIN_MS = 560_000;
+interface Selection {
+  /** The path of the test file, without its extension. */
+  file: string;
+  /** Parts of the titles of the tests to run. Each part must match a test. */
+  titles: string[];
+}
 
-/**
- * Selects the gate tests by title. It omits the tests that repeat a stop a hundred times, and the one with 500
- * addresses, which an emulated processor cannot write within `renewLateMax`.
- */
-const GATE =
-  'starts closed|only for owned addresses|stale neighbor entry|behind DNAT becomes|connect to it as a client|nft\\(8\\)|other nftables tables|closed state after .nft flush ruleset|too little time left';
+export const GATE_SELECTIONS = {
+  // Each test starts Node.js at least once, which is slow to emulate, so only a part of the file runs.
+  gate: {
+    file: 'test/drivers/linux/gate-kernel.test',
+    titles: [
+      ...['starts closed', 'only for owned addresses', 'stale neighbor entry', 'behind DNAT becomes'],
+      ...['connect to it as a client', 'nft(8)', 'other nftables tables', 'closed state after', 'too little time left'],
+    ],
+  },
+  // The first part matches every test. The others require the tests that a kernel without the feature would skip.
+  transit: { file: 'test/drivers/linux/gate-transit-kernel.test', titles: ['', 'in a VRF', 'behind IPVS'] },
+} satisfies Record<string, Selection>;
 
-async function runTests(fixture: VmFixture, file: string, names: string): Promise<void> {
+async function runTests(fixture: VmFixture, { file, titles }: Selection): Promise<void> {
   const machine = await fixture.boot('guest');
-  const { code, text } = await machine.run(
-    `node tests.js ./dist/test/drivers/linux/${file}-kernel.test.js '${names}'`,
-    TESTS_WITHIN_MS,
-  );
+  // The tests look for these features in /proc, which loads no module.
+  await machine.runOrThrow('modprobe -a vrf ip_vs br_netfilter');
+  const args = titles.map((title) => `'${title}'`).join(' ');
+  const { code, text } = await machine.run(`node tests.js ./dist/${file}.js ${args}`);
   for (const line of text.split('\n').filter((one) => one.startsWith('ok '))) fixture.report(line);
   assertThat(code === 0, text);
 }
@@ -27,11 +38,11 @@ export const GATE_CASES: readonly VmCase[] = [
   {
     name: 'gate',
     title: "the gate's own kernel tests on this older kernel",
-    run: (fixture) => runTests(fixture, 'gate', GATE),
+    run: (fixture) => runTests(fixture, GATE_SELECTIONS.gate),
   },
   {
     name: 'gate-passing',
     title: 'forwarded traffic passes a closed gate, including in a VRF and through IPVS',
-    run: (fixture) => runTests(fixture, 'gate-passing', ''),
+    run: (fixture) => runTests(fixture, GATE_SELECTIONS.transit),
   },
 ];

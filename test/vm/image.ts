@@ -2,8 +2,8 @@
  * Builds the guest's root file system from this compiled tree, Node.js, the programs that baton and its lab run, and
  * the kernel modules.
  *
- *     /init            guest/init: mounts, loads modules, runs commands from the host
- *     /modules/NN-*    in load order
+ *     /init            guest/init: mounts file systems, runs commands from the host
+ *     /lib/modules     loaded on demand, as on a server
  *     /baton           bin, dist, build, node_modules, scenarios
  */
 import { execFileSync } from 'node:child_process';
@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 import { compileProber } from '../../drivers/namespaces/prober.js';
 import { packageRoot } from '../../src/config/version.js';
 import { writeCpioArchive, type CpioEntry } from './archive.js';
-import { modulePaths, type GuestPackages } from './kernel.js';
+import { fetchGuestTools, hostProgram, moduleFiles, type GuestKernel } from './kernel.js';
 
 const MODULES = [
   ...['virtio_pci', 'virtio_console', 'virtio_net', 'virtio_rng', 'softdog'],
@@ -21,12 +21,27 @@ const MODULES = [
   ...['dummy', 'ifb', 'tun', 'vrf', 'sch_netem', 'sch_tbf', 'sch_ingress', 'cls_u32', 'act_mirred', 'act_gact'],
   ...['nf_tables', 'nfnetlink', 'nft_fib', 'nft_fib_ipv4', 'nft_fib_ipv6', 'nft_fib_inet', 'nft_ct', 'nft_nat'],
   ...['nft_masq', 'br_netfilter', 'ip_vs', 'ip_vs_rr'],
-  ...['nft_chain_nat', 'nft_limit', 'nft_reject_inet', 'nft_dup_netdev', 'nft_fwd_netdev'],
+  ...['nft_chain_nat', 'nft_limit', 'nft_reject_inet', 'nft_dup_netdev', 'nft_fwd_netdev', 'inet_diag', 'tcp_diag'],
 ];
-const PROGRAMS = ['ip', 'nft', 'ping', 'bash', 'unshare', 'nsenter', 'tc', 'ss', 'mount', 'umount'];
+/** These modules create a device on their own unless a parameter prevents it. */
+const MODULE_OPTIONS = 'options bonding max_bonds=0\noptions dummy numdummies=0\noptions ifb numifbs=0\n';
+const PROGRAMS = [
+  'ip',
+  'nft',
+  'ping',
+  'bash',
+  'unshare',
+  'nsenter',
+  'tc',
+  'ss',
+  'mount',
+  'umount',
+  'modprobe',
+  'socat',
+];
 /** The commands for which the busybox version is sufficient. */
 const APPLETS =
-  'awk cat chmod cp cut date dmesg env false find grep head id insmod kill ls ln mkdir mv nice poweroff ps rm sed seq setsid sh sleep sort stat sysctl tail test timeout touch tr true uname uniq wc';
+  'awk cat chmod cp cut date dmesg env false find grep head id kill ls ln mkdir mv nice poweroff ps rm sed seq setsid sh sleep sort stat sysctl tail test timeout touch tr true uname uniq wc';
 /** The development packages that the compiled tests need in the guest: the real `expect`, without the rest of vitest. */
 const EXPECT = ['@vitest/expect', '@vitest/utils', '@vitest/spy', '@vitest/pretty-format', 'chai', 'tinyrainbow'];
 const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
@@ -63,52 +78,47 @@ class Image {
   }
 
   /** Adds a program from this host or from the unpacked packages, along with its shared libraries. */
-  program(name: string, from: string, packages: GuestPackages): void {
+  program(name: string, from: string, tools: string): void {
     this.file(`bin/${name}`, realpathSync(from));
-    for (const library of librariesOf(from, packages)) {
+    for (const library of librariesOf(from, tools)) {
       const place = library.includes('ld-linux') ? 'lib64' : 'lib/x86_64-linux-gnu';
       this.file(`${place}/${basename(library)}`, realpathSync(library));
     }
   }
 }
 
-function librariesOf(program: string, { root }: GuestPackages): string[] {
-  const env = { ...process.env, LD_LIBRARY_PATH: join(root, LIBRARIES) };
+function librariesOf(program: string, tools: string): string[] {
+  const env = { ...process.env, LD_LIBRARY_PATH: join(tools, LIBRARIES) };
   const shown = execFileSync('ldd', [program], { encoding: 'utf8', env });
   const lacking = /^\s*(\S+) => not found/m.exec(shown)?.[1];
   if (lacking !== undefined) throw new Error(`${program} needs ${lacking}, which is neither here nor in the cache`);
   return [...shown.matchAll(/(\/\S+) \(0x/g)].map((match) => match[1]!);
 }
 
-function which(name: string): string {
-  const folders = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
-  const found = folders.map((folder) => join(folder, name)).find(existsSync);
-  if (found === undefined) throw new Error(`this host has no ${name}`);
-  return found;
-}
-
-/** Returns the paths of baton's runtime dependencies, as npm lists them. */
+/** Returns the paths of baton's installed runtime dependencies. */
 function productionPackages(root: string): string[] {
-  const listed = execFileSync('npm', ['ls', '--omit=dev', '--all', '--parseable'], {
-    cwd: root,
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'ignore'],
-  });
-  const below = join(root, 'node_modules');
-  return listed.split('\n').filter((path) => path.startsWith(`${below}/`));
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as {
+    packages: Record<string, { dev?: boolean }>;
+  };
+  const paths = Object.keys(packages).filter((path) => path !== '' && !packages[path]!.dev);
+  return paths.map((path) => join(root, path)).filter(existsSync);
 }
 
 function addBaton(image: Image): void {
   const root = fileURLToPath(packageRoot()).replace(/\/$/, '');
   for (const folder of ['bin', 'scenarios', 'drivers/namespaces/prober'])
     image.tree(`baton/${folder}`, join(root, folder));
-  image.file('baton/package.json', join(root, 'package.json'));
+  for (const name of ['package.json', 'oclif.manifest.json']) image.file(`baton/${name}`, join(root, name));
   image.tree('baton/dist', join(root, 'dist'), (name) => name.endsWith('.map') || name.endsWith('.tsbuildinfo'));
   image.tree('baton/build', join(root, 'build'), (name) => name.startsWith('obj.') || name === '.deps');
   image.file('baton/src/config/reference.yaml', join(root, 'src/config/reference.yaml'));
   const expected = EXPECT.map((name) => join(root, 'node_modules', name)).filter(existsSync);
   for (const path of [...productionPackages(root), ...expected])
-    image.tree(`baton/${relative(root, path)}`, path, (name) => name === 'node_modules' || /\.(d\.ts|map)$/.test(name));
+    image.tree(
+      `baton/${relative(root, path)}`,
+      path,
+      (name) => name === 'node_modules' || /\.([cm]?ts|map|md)$/.test(name),
+    );
   addTests(image, root);
 }
 
@@ -128,12 +138,12 @@ function addTests(image: Image, root: string): void {
       image.link(`baton/dist/${folder}/${name.replace(/\.js$/, '.ts')}`, name);
 }
 
-function addPrograms(image: Image, packages: GuestPackages): void {
-  image.program('node', process.execPath, packages);
-  for (const name of PROGRAMS) image.program(name, which(name), packages);
-  for (const name of ['teamd', 'teamdctl']) image.program(name, join(packages.root, 'usr/bin', name), packages);
-  image.program('ipvsadm', join(packages.root, 'sbin/ipvsadm'), packages);
-  image.file('bin/busybox', join(packages.root, 'bin/busybox'));
+function addPrograms(image: Image, tools: string): void {
+  image.program('node', process.execPath, tools);
+  for (const name of PROGRAMS) image.program(name, hostProgram(name), tools);
+  for (const name of ['teamd', 'teamdctl']) image.program(name, join(tools, 'usr/bin', name), tools);
+  image.program('ipvsadm', join(tools, 'sbin/ipvsadm'), tools);
+  image.file('bin/busybox', join(tools, 'bin/busybox'));
   for (const name of APPLETS.split(' ')) if (!image.entries.has(`bin/${name}`)) image.link(`bin/${name}`, 'busybox');
   image.link('usr/bin', '../bin');
   image.link('usr/sbin', '../bin');
@@ -141,7 +151,7 @@ function addPrograms(image: Image, packages: GuestPackages): void {
 }
 
 /** Writes the initramfs archive that the virtual machine boots from. */
-export async function buildGuestImage(target: string, packages: GuestPackages): Promise<void> {
+export async function buildGuestImage(target: string, kernel: GuestKernel): Promise<void> {
   // The prober is compiled on the host, because the guest has no compiler.
   await compileProber();
   const image = new Image();
@@ -152,10 +162,11 @@ export async function buildGuestImage(target: string, packages: GuestPackages): 
   image.text('etc/hosts', '127.0.0.1 localhost\n');
   const init = join(fileURLToPath(packageRoot()), 'test/vm/guest/init');
   image.text('init', readFileSync(init, 'utf8'), 0o755);
-  modulePaths(packages, MODULES).forEach((path, i) =>
-    image.file(`modules/${String(i).padStart(3, '0')}-${basename(path)}`, path),
-  );
-  addPrograms(image, packages);
+  image.text('etc/modprobe.d/guest.conf', MODULE_OPTIONS);
+  // In later kernels, counters are part of nf_tables.
+  const modules = kernel.version === '5.10' ? [...MODULES, 'nft_counter'] : MODULES;
+  for (const path of moduleFiles(kernel, modules)) image.file(relative(kernel.root, path), path);
+  addPrograms(image, fetchGuestTools());
   addBaton(image);
   writeCpioArchive(target, image.entries);
 }

@@ -5,25 +5,34 @@
  *     run(command) ──▶ virtio-serial ──▶ guest/init ──▶ bash -c        do(command) ──▶ QMP ──▶ QEMU
  */
 import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { createWriteStream, existsSync } from 'node:fs';
 import { createConnection, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { GuestPackages } from './kernel.js';
+import { hostProgram, type GuestKernel } from './kernel.js';
 import { QemuMonitor } from './qmp.js';
 
-/** QEMU runs at a lower priority, because the host is shared with other users. */
-const NICE = process.env['BATON_VM_NICE'] ?? '5';
-const BOOT_WITHIN_MS = 300_000;
+/** These limits are on the host's clock and only end a stuck run, so they allow for a very busy host. */
+const BOOT_WITHIN_MS = 900_000;
+const COMMAND_WITHIN_MS = 1_800_000;
+/** The options after the first three turn off work that is slow to emulate and has no effect on networking. */
+const KERNEL_OPTIONS =
+  'console=ttyS0 quiet panic=-1 mitigations=off nokaslr norandmaps cryptomgr.notests init_on_alloc=0';
 /**
- * Selects clocks that the emulation keeps in time. It cannot tell the guest the rate of the other clocks, and a guest
- * that calibrates them on a busy host is far off.
+ * A machine without NICs counts one nanosecond for each instruction and skips idle time. Load on the host then makes a
+ * run longer, but does not change what the guest measures. Any amount of guest time may pass between two commands.
  */
-const CLOCKS = 'clocksource=hpet tsc=unstable noapictimer no_timer_check';
+const INSTRUCTION_CLOCK = ['-icount', 'shift=0,sleep=off', '-append', KERNEL_OPTIONS];
+/**
+ * A machine with NICs must keep pace with its peers on the host. It uses only clocks whose rate the emulation can tell
+ * it, because a guest that calibrates the others on a busy host is far off.
+ */
+const HOST_CLOCK = ['-append', `${KERNEL_OPTIONS} clocksource=hpet tsc=unstable noapictimer no_timer_check`];
 const END = /\x01(\d+)\n$/; // eslint-disable-line no-control-regex -- the guest marks the end of an answer so
 
 export interface VirtualMachineOptions {
-  packages: GuestPackages;
+  kernel: GuestKernel;
   image: string;
   /** The folder for the machine's sockets and console log. */
   folder: string;
@@ -66,7 +75,8 @@ export class VirtualMachine {
   static async boot(options: VirtualMachineOptions): Promise<VirtualMachine> {
     const { folder, name } = options;
     const [port, monitor] = [join(folder, `${name}.port`), join(folder, `${name}.qmp`)];
-    const child = spawn('nice', ['-n', NICE, ...qemuArguments(options, port, monitor)], {
+    // Without the signal, QEMU would run forever after the test was killed.
+    const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...qemuArguments(options, port, monitor)], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const console = createWriteStream(join(folder, `${name}.console`));
@@ -91,7 +101,7 @@ export class VirtualMachine {
    * Runs one line in the guest's shell. If the command times out, the promise rejects and the machine can no longer be
    * used.
    */
-  run(command: string, withinMs = 60_000): Promise<GuestCommandResult> {
+  run(command: string, withinMs = COMMAND_WITHIN_MS): Promise<GuestCommandResult> {
     const answer = this.#busy.then(() => this.#ask(command, withinMs));
     this.#busy = answer.catch(() => {});
     return answer;
@@ -115,7 +125,7 @@ export class VirtualMachine {
       if (this.#child.exitCode !== null || this.#child.signalCode !== null) throw new Error(`${this.name} is gone`);
       if (performance.now() > until)
         throw new Error(`${this.name}: no end of "${command}" within ${withinMs / 1000} s; so far:\n${this.#output}`);
-      await sleep(5);
+      await once(this.#port, 'data', { signal: AbortSignal.timeout(1000) }).catch(() => {});
     }
   }
 
@@ -135,22 +145,16 @@ export class VirtualMachine {
 }
 
 function qemuArguments(
-  { packages, image, cards = [], memoryMb = 1280, namespace }: VirtualMachineOptions,
+  { kernel, image, cards = [], memoryMb = 1280, namespace }: VirtualMachineOptions,
   port: string,
   monitor: string,
 ): string[] {
   return [
     ...(namespace === undefined ? [] : ['ip', 'netns', 'exec', namespace]),
-    ...['qemu-system-x86_64', '-accel', 'tcg', '-smp', '1', '-m', String(memoryMb)],
+    ...[hostProgram('qemu-system-x86_64'), '-accel', 'tcg', '-smp', '1', '-m', String(memoryMb)],
     ...['-nodefaults', '-no-user-config', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
-    ...[
-      '-kernel',
-      packages.vmlinuz,
-      '-initrd',
-      image,
-      '-append',
-      `console=ttyS0 quiet panic=-1 random.trust_cpu=on ${CLOCKS}`,
-    ],
+    ...['-kernel', kernel.vmlinuz, '-initrd', image],
+    ...(cards.length === 0 ? INSTRUCTION_CLOCK : HOST_CLOCK),
     ...['-device', 'virtio-serial-pci', '-chardev', `socket,id=port,path=${port},server=on,wait=on`],
     ...['-device', 'virtserialport,chardev=port,name=baton'],
     ...['-object', 'rng-random,id=rng,filename=/dev/urandom', '-device', 'virtio-rng-pci,rng=rng'],

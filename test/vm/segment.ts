@@ -30,6 +30,7 @@ export class VmNetwork {
 
   /** Builds the network. `cards` names the bridge for each of the guest's NICs, in order. */
   static async build(name: string, cards: readonly string[]): Promise<VmNetwork> {
+    if (process.getuid?.() !== 0) throw new Error('This case needs root, to create a namespace with tap devices.');
     const segment = new VmNetwork(`btvm${process.pid}-${name}`);
     await runOrThrow('ip', ['netns', 'add', segment.namespace]);
     await runIpBatch(segment.namespace, [

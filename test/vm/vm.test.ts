@@ -1,7 +1,4 @@
-/**
- * Tests the parts of the VM harness that need no virtual machine: the archive, the module order, and the reason for
- * skipping.
- */
+/** Tests the parts of the VM harness that need no virtual machine. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,8 +6,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { encodeCpioEntry, writeCpioArchive } from './archive.js';
-import { VM_CASES } from './cases.js';
-import { readModuleDependencies, inModuleLoadOrder, vmSkipReason } from './kernel.js';
+import { VM_CASE_NAMES } from './cases.js';
+import { GATE_SELECTIONS } from './gate-case.js';
+import { hostProgram } from './kernel.js';
 
 describe('cpio archive', () => {
   it('a cpio entry follows buffer-format.rst: 13 fields of 8 hex digits, with name and content padded to 4 bytes', () => {
@@ -41,35 +39,19 @@ describe('cpio archive', () => {
   });
 });
 
-describe('kernel modules', () => {
-  it('each kernel module is loaded once, after its dependencies', () => {
-    const needs: Record<string, string[]> = {
-      bonding: ['tls'],
-      team: [],
-      virtio_net: ['virtio', 'ring'],
-      virtio: ['ring'],
-    };
-    expect(inModuleLoadOrder(['bonding', 'virtio_net', 'virtio'], (name) => needs[name] ?? [])).toEqual([
-      ...['tls', 'bonding', 'ring', 'virtio', 'virtio_net'],
-    ]);
-  });
-
-  it('the dependencies of a kernel module are read from its .modinfo section', () => {
-    expect(readModuleDependencies(Buffer.from('x\0license=GPL\0depends=nf-tables,tls\0y'))).toEqual([
-      'nf_tables',
-      'tls',
-    ]);
-    expect(readModuleDependencies(Buffer.from('x\0depends=\0'))).toEqual([]);
-    expect(readModuleDependencies(Buffer.from('nothing'))).toEqual([]);
-  });
-});
-
 it("the guest's init script is valid bash", () => {
   expect(() => execFileSync('bash', ['-n', fileURLToPath(new URL('guest/init', import.meta.url))])).not.toThrow();
 });
 
-it('every VM case has a unique name, and the reason for skipping the VM tests is readable text', () => {
-  const names = VM_CASES.map(({ name }) => name);
-  expect(new Set(names).size).toBe(names.length);
-  expect(vmSkipReason() ?? 'it can run').toMatch(/\w+ \w+/);
+it('every VM case has a unique name', () => {
+  expect(new Set(VM_CASE_NAMES).size).toBe(VM_CASE_NAMES.length);
+});
+
+it.each(Object.values(GATE_SELECTIONS))('the tests that the guest selects from $file exist', ({ file, titles }) => {
+  const source = readFileSync(new URL(`../../${file}.ts`, import.meta.url), 'utf8');
+  expect(titles.filter((title) => !source.includes(title))).toEqual([]);
+});
+
+it('a missing program is an error that says how to install it', () => {
+  expect(() => hostProgram('no-such-program')).toThrow(/need no-such-program.*--kernel-tests/);
 });

@@ -2,12 +2,11 @@
  * Tests batond with the kernel's software watchdog, which is configured to log a message instead of resetting the
  * machine.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { assertThat, type VmCase } from './case.js';
 import { GuestDaemon } from './guest-daemon.js';
 
 const TIMEOUT_S = 8;
-const WITHIN_MS = 200_000;
+const WITHIN_MS = 900_000;
 
 const CLUSTER = {
   timing: { heartbeat: '2s', nodeTimeout: '20s', poll: '2s' },
@@ -25,11 +24,10 @@ export const WATCHDOG_CASE: VmCase = {
   title: 'the watchdog is fed, is disarmed on a clean stop, and fires when batond on the active node is killed',
   run: async (fixture) => {
     const machine = await fixture.boot('guest');
-    await machine.runOrThrow('busybox rmmod softdog && insmod /modules/*softdog* soft_noboot=1 && chmod 755 /');
+    await machine.runOrThrow('modprobe softdog soft_noboot=1');
     await machine.runOrThrow('ip link add d0 type dummy && ip link set d0 up');
     const fires = async (): Promise<boolean> => {
-      await sleep((TIMEOUT_S + 2) * 1000);
-      return (await machine.runOrThrow('dmesg')).includes('softdog: Triggered');
+      return (await machine.runOrThrow(`sleep ${TIMEOUT_S + 2}; dmesg`)).includes('softdog: Triggered');
     };
     for (const signal of ['TERM', 'KILL']) {
       const daemon = await GuestDaemon.start(machine, 'guest', CLUSTER);

@@ -1,6 +1,6 @@
-/** `node tests.js FILE [PATTERN]` runs the tests of one compiled file in the guest. */
+/** `node tests.js FILE TITLE...` runs those tests of a compiled file whose names contain one of the titles. */
 import { runTests } from 'vitest';
 
-const [file, pattern = ''] = process.argv.slice(2);
+const [file, ...titles] = process.argv.slice(2);
 await import(file);
-process.exit((await runTests(new RegExp(pattern))) === 0 ? 0 : 1);
+process.exit((await runTests(titles)) === 0 ? 0 : 1);

@@ -51,8 +51,8 @@ export const afterAll = (run) => void hooks.last.unshift(run);
  * Runs the tests whose names match, and prints `ok NAME` or `failed NAME: WHY` for each. Resolves to the number of
  * failures.
  */
-export async function runTests(pattern) {
-  const chosen = tests.filter(({ name }) => pattern.test(name));
+export async function runTests(titles) {
+  const chosen = tests.filter(({ name }) => titles.some((title) => name.includes(title)));
   const once = new Set();
   let failures = 0;
   for (const { name, run, hooks: around } of chosen) {
@@ -74,6 +74,7 @@ export async function runTests(pattern) {
     if (wrong !== null) failures++;
   }
   for (const hook of new Set(chosen.flatMap(({ hooks: around }) => around.last))) await hook();
-  if (chosen.length === 0) console.log('failed: no test has such a name');
-  return chosen.length === 0 ? 1 : failures;
+  const unmatched = titles.filter((title) => !chosen.some(({ name }) => name.includes(title)));
+  for (const title of unmatched) console.log(`failed: no test has "${title}" in its name`);
+  return failures + unmatched.length;
 }

@@ -1,0 +1,31 @@
+/** Gives a test its virtual machines, and removes them and their files afterward. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { VmFixture } from './case.js';
+import { buildGuestImage } from './image.js';
+import { fetchGuestKernel, type KernelVersion } from './kernel.js';
+import { VirtualMachine } from './machine.js';
+
+export async function withVmFixture<T>(version: KernelVersion, run: (fixture: VmFixture) => Promise<T>): Promise<T> {
+  const kernel = fetchGuestKernel(version);
+  const folder = mkdtempSync(join(tmpdir(), 'baton-vm-'));
+  const image = join(folder, 'image.cpio');
+  const machines: VirtualMachine[] = [];
+  try {
+    await buildGuestImage(image, kernel);
+    return await run({
+      folder,
+      boot: async (name, options = {}) => {
+        const machine = await VirtualMachine.boot({ kernel, image, folder, name, ...options });
+        machines.push(machine);
+        return machine;
+      },
+      report: (what) => console.log(`    ${what}`),
+    });
+  } finally {
+    for (const machine of machines) await machine.end();
+    if (process.env['BATON_VM_KEEP'] === undefined) rmSync(folder, { recursive: true, force: true });
+    else console.log(`kept: ${folder}`);
+  }
+}
