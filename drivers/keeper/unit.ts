@@ -1,11 +1,10 @@
 /** Starts the native program `baton-keeper` as a transient systemd unit, outside the sandbox of batond's own unit. */
-import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { Ms } from '../../src/core/input.js';
 import { packageRoot } from '../../src/config/version.js';
+import { toolOutput } from '../host-tool.js';
 
 const SYSTEMD_ANSWERS_WITHIN_MS: Ms = 8000;
 const RETRY_MS: Ms = 5000;
@@ -71,6 +70,5 @@ export async function forbidManualStopOfOldKeepers(): Promise<void> {
 }
 
 export async function runSystemdTool(tool: string, ...args: string[]): Promise<string> {
-  const options = { timeout: SYSTEMD_ANSWERS_WITHIN_MS, env: { PATH: process.env['PATH'] } };
-  return (await promisify(execFile)(tool, args, options)).stdout;
+  return toolOutput(tool, args, { timeoutMs: SYSTEMD_ANSWERS_WITHIN_MS, env: { PATH: process.env['PATH'] } });
 }

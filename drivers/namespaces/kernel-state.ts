@@ -88,14 +88,14 @@ async function readRoutes(namespace: string, family: 4 | 6): Promise<string[]> {
 
 /**
  * Returns the MAC in this namespace's neighbor table for the address on any NIC, or null if there is none. Throws
- * `CommandFailedError` if the namespace is gone.
+ * an Error if the namespace is gone.
  */
 export async function lookUpNeighborMac(namespace: string, address: string): Promise<string | null> {
   const found = await queryIpJson<{ dst: string; lladdr?: string }>(namespace, ['neighbour', 'show', 'to', address]);
   return found.find(({ dst }) => dst === address)?.lladdr ?? null;
 }
 
-/** Reads a namespace's addresses and routes. Throws `CommandFailedError` if the namespace is gone. */
+/** Reads a namespace's addresses and routes. Throws an Error if the namespace is gone. */
 export async function readKernelState(namespace: string): Promise<NodeKernelState> {
   const [links, four, six] = await Promise.all([
     queryIpJson<IpAddress>(namespace, ['address', 'show']),

@@ -1,8 +1,8 @@
 /** Creates bonds and teams in a node's namespace, and checks whether this kernel supports them. */
-import { spawnSync } from 'node:child_process';
 import type { Scenario } from '../scenario/scenario.js';
 import type { LabUnavailableReason } from '../lab.js';
 import { runIpBatch, runOrThrow } from './shell.js';
+import { runToolSync } from '../host-tool.js';
 
 type Lags = Scenario['topology']['lags'][string];
 
@@ -11,7 +11,7 @@ type Lags = Scenario['topology']['lags'][string];
  * side effect is a loaded module.
  */
 function supportsLinkKind(kind: string): boolean {
-  return spawnSync('unshare', ['-n', 'ip', 'link', 'add', 'asked', 'type', kind]).status === 0;
+  return runToolSync('unshare', ['-n', 'ip', 'link', 'add', 'asked', 'type', kind]).code === 0;
 }
 
 /** Returns the reason why this topology's bonds and teams cannot be built on this host, or null if they can. */
@@ -20,8 +20,8 @@ export function lagUnavailableReason({ lags }: Scenario['topology']): LabUnavail
   if (kinds.has('bond') && !supportsLinkKind('bond')) return 'this kernel has no bonding driver';
   if (!kinds.has('team')) return null;
   if (!supportsLinkKind('team')) return 'this kernel has no team driver';
-  const { error } = spawnSync('teamd', ['--version']);
-  return error === undefined ? null : 'team interfaces need teamd. Run: apt-get install libteam-utils';
+  const { code } = runToolSync('teamd', ['--version']);
+  return typeof code === 'number' ? null : 'team interfaces need teamd. Run: apt-get install libteam-utils';
 }
 
 /** Creates the bonds and teams. Ports must be down to be enslaved, and the kernel sets them up again. */

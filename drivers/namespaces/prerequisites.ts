@@ -3,12 +3,12 @@
  * its own network namespaces.
  */
 import { existsSync } from 'node:fs';
-import { spawnSync } from 'node:child_process';
 import { isProgramInPath } from '../program.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { LabUnavailableReason } from '../lab.js';
 import { lagUnavailableReason } from './lag.js';
 import { proberExecutablePath } from './prober.js';
+import { runToolSync } from '../host-tool.js';
 
 /** Maps each program that the lab runs to the Debian package that provides it. */
 const PROGRAMS: Record<string, string> = { ip: 'iproute2', nft: 'nftables' };
@@ -67,6 +67,6 @@ let found: boolean | undefined;
  */
 export function canCreateNamespaces(): boolean {
   if (process.getuid?.() !== 0) return false;
-  found ??= spawnSync('unshare', ['--mount', '--net', 'sh', '-c', PROBE_SCRIPT]).status === 0;
+  found ??= runToolSync('unshare', ['--mount', '--net', 'sh', '-c', PROBE_SCRIPT]).code === 0;
   return found;
 }

@@ -1,19 +1,9 @@
 /** Runs the external programs that build a namespace lab and inject its faults: `ip`, `nft` and `cc`. */
 import { spawn, type ChildProcess } from 'node:child_process';
+import { runTool, toolOutput } from '../host-tool.js';
 
-/** A program exited with a nonzero code or was not found. The message contains its command line and output. */
-export class CommandFailedError extends Error {
-  override readonly name = 'CommandFailedError';
-  constructor(
-    command: string,
-    readonly code: number,
-    readonly stdout: string,
-    readonly stderr: string,
-  ) {
-    super(`${command}: ${stderr.trim() || stdout.trim() || `exit code ${code}`}`);
-  }
-}
-
+/** A scenario can run a baton command that waits for minutes. */
+const TIMEOUT_MS = 15 * 60_000;
 const STDERR_TAIL_LENGTH = 4000;
 
 export interface ProcessResult {
@@ -23,39 +13,23 @@ export interface ProcessResult {
 }
 
 /** Runs a program to completion and returns its result, whatever the exit code. A missing program yields code 127. */
-export function runUnchecked(
+export async function runUnchecked(
   command: string,
   args: readonly string[],
   input = '',
   env?: NodeJS.ProcessEnv,
 ): Promise<ProcessResult> {
-  return new Promise((resolve) => {
-    const child = spawn(command, args, { stdio: 'pipe', ...(env ? { env } : {}) });
-    let stdout = '';
-    let stderr = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-    child.stdin.on('error', () => {});
-    child.on('error', (error) => resolve({ code: 127, stdout, stderr: `${command}: ${error.message}` }));
-    child.on('close', (code, signal) =>
-      resolve({ code: code ?? 128, stdout, stderr: signal ? `${stderr}ended by ${signal}` : stderr }),
-    );
-    child.stdin.end(input);
-  });
+  const { code, failure, stdout, stderr } = await runTool(command, args, { input, env, timeoutMs: TIMEOUT_MS });
+  if (typeof code === 'number') return { code, stdout, stderr };
+  return { code: code === 'ENOENT' ? 127 : 128, stdout, stderr: `${stderr}${command} ${failure}` };
 }
 
-/** Runs a program and returns its stdout. Throws `CommandFailedError` if it fails. */
-export async function runOrThrow(command: string, args: readonly string[], input = ''): Promise<string> {
-  const ended = await runUnchecked(command, args, input);
-  if (ended.code !== 0)
-    throw new CommandFailedError([command, ...args].join(' '), ended.code, ended.stdout, ended.stderr);
-  return ended.stdout;
+/** Runs a program and returns its stdout. Throws if it fails. */
+export function runOrThrow(command: string, args: readonly string[], input = ''): Promise<string> {
+  return toolOutput(command, args, { input, timeoutMs: TIMEOUT_MS });
 }
 
-/**
- * Runs `ip` commands in one batch, in the host's own namespace if `namespace` is undefined. Throws `CommandFailedError`
- * at the first failure.
- */
+/** Runs `ip` commands in one batch, on the host itself if `namespace` is undefined. Throws at the first failure. */
 export async function runIpBatch(namespace: string | undefined, lines: readonly string[]): Promise<void> {
   if (lines.length === 0) return;
   await runOrThrow('ip', [...(namespace ? ['-n', namespace] : []), '-batch', '-'], lines.join('\n') + '\n');

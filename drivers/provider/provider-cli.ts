@@ -1,11 +1,10 @@
 /** Finds and runs a provider's own command-line program, which does the authentication and speaks the API. */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { isSecret, redactSecrets } from '../../src/core/secret.js';
 import { whyProgramIsUnsafeToRun } from '../agent/trust.js';
+import { runToolSync } from '../host-tool.js';
 
-const OUTPUT_MAX_BYTES = 64 << 20;
 /** Masking a shorter value would garble the message. */
 const SECRET_LENGTH_MIN = 8;
 
@@ -46,15 +45,11 @@ export function findCli({ name, debianPackage }: ProviderCli, searchPath: string
 /** Returns the program's standard output. Throws an error with a one-line message if the program fails. */
 export function runCli(cli: ProviderCli, args: readonly string[], defaults: Record<string, string> = {}): string {
   const env = { ...defaults, ...process.env };
-  const options = { env, encoding: 'utf8', maxBuffer: OUTPUT_MAX_BYTES } as const;
-  const { status, signal, stdout, stderr, error } = spawnSync(findCli(cli, env['PATH'] ?? ''), args, options);
-  if (error !== undefined) throw error;
-  if (status === 0) return stdout;
+  const { failure, stdout, stderr } = runToolSync(findCli(cli, env['PATH'] ?? ''), args, { env });
+  if (failure === null) return stdout;
   const secrets = Object.entries(env).flatMap(([name, value = '']) =>
     isSecret(name) && value.length >= SECRET_LENGTH_MIN ? value : [],
   );
   const text = redactSecrets(stderr, secrets).replace(/\s+/g, ' ').trim();
-  throw cli.rateLimit.test(text)
-    ? new RateLimitedError(text)
-    : new Error(text || `${cli.name} ended with ${signal ?? `exit code ${status}`}`);
+  throw cli.rateLimit.test(text) ? new RateLimitedError(text) : new Error(text || `${cli.name} ${failure}`);
 }

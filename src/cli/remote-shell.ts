@@ -2,17 +2,17 @@
  * Runs shell scripts on another host over SSH, either as root or through sudo. ssh prompts for its own passwords on the
  * terminal.
  */
-import { spawnSync } from 'node:child_process';
 import { shellQuote } from '../host/shell-quote.js';
 import { CommandFailure } from './command.js';
+import { runToolSync } from '../../drivers/host-tool.js';
 
 /** The exit code of ssh when ssh itself fails. Any other exit code comes from the script. */
 const SSH_FAILED = 255;
 const OUTPUT_MAX_BYTES = 2 << 20;
-const UNATTENDED_LIMITS = { timeout: 30_000, killSignal: 'SIGKILL' } as const;
+const UNATTENDED_LIMITS = { timeoutMs: 30_000, killSignal: 'SIGKILL' } as const;
 /** On a terminal, ssh may be waiting for a password, and must be able to turn the echo back on. */
-const INTERACTIVE_LIMITS = { timeout: 120_000, killSignal: 'SIGTERM' } as const;
-const READ_PASSWORD_SCRIPT = `trap 'stty echo; echo >&2' EXIT INT; stty -echo; printf %s "$0" >&2; IFS= read -r word; printf '%s\\n' "$word"`;
+const INTERACTIVE_LIMITS = { timeoutMs: 120_000, killSignal: 'SIGTERM' } as const;
+const READ_PASSWORD_SCRIPT = `trap 'stty echo; echo >&2' EXIT INT; trap 'exit 1' TERM; stty -echo; printf %s "$0" >&2; IFS= read -r word; printf '%s\\n' "$word"`;
 
 /** Runs a script on the remote host and returns its standard output. Throws `CommandFailure` if the script or ssh fails. */
 export type RemoteShell = (script: string, input?: string) => Buffer;
@@ -32,9 +32,12 @@ export function createRemoteShell(host: string, { ssh, sudo }: { ssh: string; su
     } catch (error) {
       if (!(error as Error).message.includes('a password is required') || !process.stdin.isTTY) throw error;
       const prompt = `password for sudo on ${host}: `;
-      passwordLine = spawnSync('sh', ['-c', READ_PASSWORD_SCRIPT, prompt], {
+      const { failure, stdout } = runToolSync('sh', ['-c', READ_PASSWORD_SCRIPT, prompt], {
+        ...INTERACTIVE_LIMITS,
         stdio: ['inherit', 'pipe', 'inherit'],
-      }).stdout.toString();
+      });
+      if (failure !== null) throw new CommandFailure(`the password prompt ${failure}`);
+      passwordLine = stdout;
       return withPassword(script, input);
     }
   };
@@ -43,21 +46,19 @@ export function createRemoteShell(host: string, { ssh, sudo }: { ssh: string; su
 function runOverSsh(ssh: string, host: string, script: string, input: string): Buffer {
   const [program = '', ...options] = ssh.trim().split(/\s+/);
   const limits = process.stdin.isTTY ? INTERACTIVE_LIMITS : UNATTENDED_LIMITS;
-  const { error, status, stdout, stderr } = spawnSync(program, [...options, host, script], {
+  const { code, failure, bytes, stderr } = runToolSync(program, [...options, host, script], {
     input,
-    maxBuffer: OUTPUT_MAX_BYTES,
+    outputMaxBytes: OUTPUT_MAX_BYTES,
     ...limits,
   });
-  const code = error && 'code' in error ? error.code : undefined;
   if (code === 'ENOBUFS') throw new CommandFailure(`${host}: the answer is larger than the limit of 2 MiB`);
-  if (status === 0) return stdout;
+  if (code === 0) return bytes;
   if (code === 'ETIMEDOUT')
     throw new CommandFailure(
-      `${host}: ${program} did not finish within ${limits.timeout / 1000} s\nCheck that you can log in to that host, then retry.`,
+      `${host}: ${program} did not finish within ${limits.timeoutMs / 1000} s\nCheck that you can log in to that host, then retry.`,
     );
-  const why =
-    status === null ? `cannot run ${program}: ${error?.message ?? 'killed'}` : errorTextFromStderr(stderr.toString());
-  if (status !== null && status !== SSH_FAILED) throw new CommandFailure(`${host}: ${why}`);
+  const why = typeof code === 'number' ? errorTextFromStderr(stderr) : `${program} ${failure}`;
+  if (typeof code === 'number' && code !== SSH_FAILED) throw new CommandFailure(`${host}: ${why}`);
   const asUser =
     why.includes('Permission denied') && !host.includes('@')
       ? `If root cannot log in there, run: baton join USER@${host} --sudo\n`

@@ -2,11 +2,10 @@
  * Looks up the groups that may use the control socket in the host's name service: local files, or LDAP and similar
  * sources.
  */
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import type { Cluster } from '../config/cluster.js';
 import type { Ms } from '../core/input.js';
+import { runTool } from '../../drivers/host-tool.js';
 
 /** The configuration keys that name a group. */
 const GROUP_KEYS = ['group', 'readGroup', 'agentGroup'] as const;
@@ -29,27 +28,16 @@ export async function lookUpGroupId(group: string, timeoutMs = LOOKUP_TIMEOUT_MS
   const local = parseGid(readFileSync('/etc/group', 'utf8'), group);
   if (local !== null) return local;
   const problem = (text: string, fix: string): UnixGroupProblem => ({ severity: 'error', text: `group: ${text}`, fix });
-  const ask = `getent group ${group}`;
-  try {
-    const { stdout } = await promisify(execFile)('getent', ['group', group], { timeout: timeoutMs });
-    const gid = parseGid(stdout, group);
-    if (gid !== null) return gid;
-  } catch (error) {
-    const { code, killed } = error as { code?: unknown; killed?: boolean };
-    if (killed === true)
-      return problem(
-        `the lookup of group ${group} timed out after ${timeoutMs / 1000} s`,
-        `to test the name service, run: ${ask}`,
-      );
-    if (code === 'ENOENT')
-      return problem(
-        `${group} is not in /etc/group, and getent, which baton needs for other name services, is not installed`,
-        'run: apt-get install libc-bin',
-      );
-    if (code !== NOT_FOUND)
-      return problem(`the lookup of group ${group} failed`, `to test the name service, run: ${ask}`);
-  }
-  return problem(`there is no group ${group} on this host`, `run: groupadd ${group}`);
+  const { code, failure, stdout } = await runTool('getent', ['group', group], { timeoutMs });
+  if (code === 0 || code === NOT_FOUND)
+    return parseGid(stdout, group) ?? problem(`there is no group ${group} on this host`, `run: groupadd ${group}`);
+  if (code === 'ENOENT')
+    return problem(
+      `${group} is not in /etc/group, and getent, which baton needs for other name services, is not installed`,
+      'run: apt-get install libc-bin',
+    );
+  const how = code === 'ETIMEDOUT' ? failure : 'failed';
+  return problem(`the lookup of group ${group} ${how}`, `to test the name service, run: getent group ${group}`);
 }
 
 function parseGid(lines: string, group: string): number | null {

@@ -1,7 +1,6 @@
 /** Reads this host's NICs by running `ip`. That is slow, so it is used only for CLI commands and at daemon startup. */
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { readFileOrNull } from './host-files.js';
+import { toolOutput } from '../../drivers/host-tool.js';
 
 export interface HostAddress {
   family: 4 | 6;
@@ -150,8 +149,7 @@ export async function listDefaultGateways(): Promise<DefaultGateway[]> {
 
 async function runIpJson(...args: string[]): Promise<unknown> {
   try {
-    const { stdout } = await promisify(execFile)('ip', ['-j', ...args], { maxBuffer: 1 << 26, timeout: 30_000 });
-    return JSON.parse(stdout);
+    return JSON.parse(await toolOutput('ip', ['-j', ...args]));
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') throw new Error('the ip command is not installed; run: apt-get install iproute2');

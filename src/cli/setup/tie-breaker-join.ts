@@ -1,5 +1,4 @@
 /** `baton join --tie-breaker`: fetches this host's credentials from a node, starts the service and has the node test it. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { KeyError } from '../../config/key.js';
@@ -19,6 +18,7 @@ import { hasSystemd } from '../cutover/system.js';
 import { replaceFileWithBackup } from '../generate-config-command.js';
 import { createRemoteShell } from '../remote-shell.js';
 import { requireTieBreakerAddress } from './tie-breaker-config.js';
+import { runToolSync } from '../../../drivers/host-tool.js';
 
 const UNIT = 'baton-tie-breaker.service';
 
@@ -155,10 +155,10 @@ function installCredentials(path: string, text: string): void {
 /** A running service is restarted only if it has to load new credentials. */
 function startService(isChanged: boolean): void {
   for (const verb of ['enable', isChanged ? 'restart' : 'start']) {
-    const { status, stderr, error } = spawnSync('systemctl', [verb, UNIT], { encoding: 'utf8', timeout: 60_000 });
-    if (status !== 0)
+    const { failure, stderr } = runToolSync('systemctl', [verb, UNIT], { timeoutMs: 60_000 });
+    if (failure !== null)
       throw new CommandFailure(
-        `systemctl ${verb} ${UNIT} failed: ${error?.message ?? stderr.trim()}\nIf baton was not installed from a package, copy docs/${UNIT} to /etc/systemd/system. Then run this command again.`,
+        `systemctl ${verb} ${UNIT} failed: ${stderr.trim() || `systemctl ${failure}`}\nIf baton was not installed from a package, copy docs/${UNIT} to /etc/systemd/system. Then run this command again.`,
       );
   }
 }

@@ -1,9 +1,9 @@
 /** Defines one entry of the support archive, and reads the two most common sources: command output and log files. */
-import { execFile } from 'node:child_process';
 import { open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { listDirectoryOrEmpty } from '../../host/host-files.js';
 import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
+import { runTool } from '../../../drivers/host-tool.js';
 
 export interface SupportArchiveEntry {
   name: string;
@@ -19,7 +19,7 @@ const RUN_WITHIN_MS = 10_000;
 const TAIL_BYTES = 8 * 1024 * 1024;
 
 /** Runs a command and returns all of its output, even if it fails. Throws if the program is not installed. */
-export function captureCommandOutput(
+export async function captureCommandOutput(
   [program, ...args]: readonly string[],
   signal: AbortSignal,
   withinMs = RUN_WITHIN_MS,
@@ -27,16 +27,10 @@ export function captureCommandOutput(
   // The network tools are in sbin, which is missing from ordinary users' PATH, and from root's after a plain `su`.
   const PATH = `${process.env['PATH'] ?? '/usr/bin'}:/usr/sbin:/sbin`;
   const env = { ...process.env, LC_ALL: 'C', NO_COLOR: '1', PATH };
-  const options = { env, signal, timeout: withinMs, killSignal: 'SIGKILL', maxBuffer: 4 * TAIL_BYTES } as const;
-  return new Promise((resolve, reject) => {
-    execFile(program!, args, options, (error, stdout, stderr) => {
-      if (error?.code === 'ENOENT') return reject(new Error(`${program} is not installed`));
-      const end = error?.killed
-        ? `timed out after ${withinMs / 1000} s`
-        : `exited with ${error?.code ?? error?.signal}`;
-      resolve(`${stdout}${stderr}${error ? `(${end})\n` : ''}`);
-    });
-  });
+  const options = { env, signal, timeoutMs: withinMs, outputMaxBytes: 4 * TAIL_BYTES };
+  const { code, failure, stdout, stderr } = await runTool(program!, args, options);
+  if (code === 'ENOENT') throw new Error(`${program} ${failure}`);
+  return `${stdout}${stderr}${failure === null ? '' : `(${failure})\n`}`;
 }
 
 /**

@@ -82,15 +82,10 @@ export class AdminActions {
     if (!cluster.packages.some((one) => one.name === name))
       return { ok: false, text: `Package "${name}" does not exist.` };
     const pathArgs = ['--run-dir', runDir, '--state-dir', stateDir, '--config', config];
-    const { stdout, stderr } = await runBatonCommand([
-      'drill',
-      name,
-      ...(dryRun ? ['--dry-run'] : []),
-      '--json',
-      `--by=${by}`,
-      `--on-behalf-of=${describeRequester(requester)}`,
-      ...pathArgs,
-    ]);
+    const requesterArgs = [`--by=${by}`, `--on-behalf-of=${describeRequester(requester)}`];
+    const args = ['drill', name, ...(dryRun ? ['--dry-run'] : []), '--json', ...requesterArgs, ...pathArgs];
+    // The limit is a whole day, because a drill that is killed leaves the package on the other node.
+    const { stdout, stderr } = await runBatonCommand(args, { timeoutMs: 24 * 3_600_000 });
     try {
       const { ok, text, error } = JSON.parse(stdout) as Partial<ActionResult> & { error?: { message?: string } };
       return { ok: ok === true, text: text ?? error?.message ?? stderr };

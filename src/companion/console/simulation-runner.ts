@@ -37,18 +37,17 @@ export class SimulationRunner {
     this.#isBusy = true;
     const ending = new AbortController();
     const end = (): void => ending.abort();
-    const timer = setTimeout(end, TIMEOUT_MS);
+    const limits = { signal: ending.signal, timeoutMs: TIMEOUT_MS };
     // Also cancel the simulation when the console service stops, because its process exits before the browser
     // connections report that they are closed.
     const reasons = [signal, this.#context.signal];
     for (const reason of reasons) reason.addEventListener('abort', end);
     if (reasons.some(({ aborted }) => aborted)) end();
     try {
-      const { ok, stdout, stderr } = await runBatonCommand([...args, '--run-dir', this.#context.runDir], ending.signal);
+      const { ok, stdout, stderr } = await runBatonCommand([...args, '--run-dir', this.#context.runDir], limits);
       // If the command printed a result, its standard error contains only progress messages.
       return { ok, text: (stdout || stderr).trimEnd() };
     } finally {
-      clearTimeout(timer);
       for (const reason of reasons) reason.removeEventListener('abort', end);
       this.#isBusy = false;
     }

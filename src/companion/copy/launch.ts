@@ -3,7 +3,7 @@
  * files, so systemd is then asked to start the worker outside it. The two processes communicate over a socket, because
  * `systemd-run --pipe` needs D-Bus.
  */
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
@@ -11,10 +11,10 @@ import { createServer, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { packageRoot } from '../../config/version.js';
 import type { CopyRunOptions } from './run.js';
 import type { CopyOutcome } from './task.js';
+import { toolOutput } from '../../../drivers/host-tool.js';
 
 const WORKER = fileURLToPath(new URL('dist/src/companion/copy/worker.js', packageRoot()));
 const START_TIMEOUT_MS = 30_000;
@@ -48,7 +48,7 @@ async function startWorker(id: string, socket: string): Promise<void> {
   if (isSandboxed()) {
     const properties = UNIT_PROPERTIES.map((property) => `--property=${property}`);
     const args = [`--unit=baton-copy-${id}`, '--quiet', '--collect', ...properties, process.execPath, WORKER, socket];
-    await promisify(execFile)('systemd-run', args, { timeout: START_TIMEOUT_MS, env });
+    await toolOutput('systemd-run', args, { timeoutMs: START_TIMEOUT_MS, env });
   } else await once(spawn(process.execPath, [WORKER, socket], { env, stdio: 'inherit', detached: true }), 'spawn');
 }
 

@@ -3,8 +3,6 @@
  * heartbeats, so it sees a floating address arrive without knowing why. It therefore simulates both usual causes with
  * `baton what-if` in a separate process.
  */
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
 import { preferredNode } from '../../core/placement/priorities.js';
 import type { Cluster } from '../../config/cluster.js';
@@ -12,6 +10,7 @@ import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.
 import type { Ms } from '../../core/input.js';
 import type { JournalEntry } from '../../core/status.js';
 import { batonExecutablePath } from '../../config/version.js';
+import { toolOutput } from '../../../drivers/host-tool.js';
 
 /**
  * Events for one package within this time count as one failover, because its addresses arrive together and are reported
@@ -61,8 +60,7 @@ async function forecast(options: ForecastOptions, name: string, net: string | un
 
 async function simulateOutcome({ config, signal }: ForecastOptions, name: string, fault: string): Promise<string> {
   const args = [batonExecutablePath(), 'what-if', fault, '--config', config, '--rehearsals', '1', '--json'];
-  const limits = { signal, timeout: WITHIN_MS, maxBuffer: OUTPUT_MAX };
-  const { stdout } = await promisify(execFile)(process.execPath, args, limits);
+  const stdout = await toolOutput(process.execPath, args, { signal, timeoutMs: WITHIN_MS, outputMaxBytes: OUTPUT_MAX });
   const { before, after, outage } = (JSON.parse(stdout) as FaultImpactPrediction).packages.find(
     (it) => it.package === name,
   )!;

@@ -4,11 +4,10 @@
  * neighbor entries. A standby is assigned its current MAC, which reveals a driver without support. A NIC that is down
  * gets its spare MAC and then its own again, which also reveals restrictions by a hypervisor or firmware.
  */
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { derivePlaceholderMac } from '../../core/wire/mac.js';
 import type { HostNic } from '../host.js';
+import { toolOutput } from '../../../drivers/host-tool.js';
 
 export interface MacChangeSupportFinding {
   nic: string;
@@ -22,8 +21,6 @@ export interface MacChangeSupportFinding {
 /** Runs `ip` with these arguments. On failure it throws an Error whose message ends with the kernel's error. */
 export type IpCommandRunner = (args: readonly string[]) => Promise<unknown>;
 
-const runIp: IpCommandRunner = (args) => promisify(execFile)('ip', [...args], { timeout: 30_000 });
-
 /**
  * Tests whether NICs can change their MAC, on all networks with `mac: follow` (the MAC moves with the addresses in an
  * interface failover). A missing NIC is reported elsewhere.
@@ -32,7 +29,7 @@ export async function checkMacChangeSupport(
   cluster: Cluster,
   self: ClusterNode,
   host: readonly HostNic[],
-  ip: IpCommandRunner = runIp,
+  ip: IpCommandRunner = (args) => toolOutput('ip', args),
 ): Promise<MacChangeSupportFinding[]> {
   const found: MacChangeSupportFinding[] = [];
   for (const { net, primary, standby } of self.nets) {
@@ -65,7 +62,7 @@ async function tryMacChange({ nic, mac, admin }: HostNic, ip: IpCommandRunner): 
     const kernelError = (error as Error).message.trim().split('\n').at(-1) ?? '';
     // A "busy" error is not a problem. It means that the NIC accepts a new MAC only while it is down, and an interface
     // failover sets the NIC down for the change.
-    return /busy/i.test(kernelError) ? null : kernelError.replace(/^RTNETLINK answers: /, '');
+    return /busy/i.test(kernelError) ? null : kernelError.replace(/^.*RTNETLINK answers: /, '');
   }
 }
 

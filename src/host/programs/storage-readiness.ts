@@ -2,7 +2,6 @@
  * Finds host settings that undermine exclusive packages: file systems that are mounted at boot, and a watchdog that is
  * missing, unsuitable or in use.
  */
-import { spawnSync } from 'node:child_process';
 import { realpathSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { findWatchdogDefect, readWatchdogTraits } from '../../../drivers/linux/watchdog-traits.js';
@@ -10,6 +9,7 @@ import type { Package } from '../../config/cluster.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';
+import { runToolSync } from '../../../drivers/host-tool.js';
 
 interface BootMount {
   device: string;
@@ -79,8 +79,7 @@ export function checkWatchdogDevice(device: string, etc = '/etc'): ProgramFindin
         fix: 'load the driver of the hardware watchdog or, for a software watchdog, run: modprobe softdog',
       },
     ];
-  const kernelLog = (): string =>
-    spawnSync('dmesg', { encoding: 'utf8', maxBuffer: 1 << 26, timeout: 30_000 }).stdout ?? '';
+  const kernelLog = (): string => runToolSync('dmesg', []).stdout;
   const defect = findWatchdogDefect(readWatchdogTraits(device, { kernelLog }));
   if (defect) return [{ severity: 'error', text: `the watchdog ${device} ${defect.text}`, fix: defect.fix }];
   const file = join(etc, 'systemd/system.conf');

@@ -1,5 +1,4 @@
 /** Checks what the arbiter disks contain and whether this node can use them. These functions may block on a hung disk. */
-import { spawn } from 'node:child_process';
 import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
 import { DiskError } from '../../../drivers/arbiter/disk/device.js';
 import {
@@ -11,6 +10,7 @@ import {
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { Cluster } from '../../config/cluster.js';
 import { clusterStateBytesMax } from '../../core/membership/cluster-state-size.js';
+import { runTool } from '../../../drivers/host-tool.js';
 
 export interface ArbiterDiskFinding {
   path: string;
@@ -98,18 +98,9 @@ export async function checkArbiterDisksWithTimeout(
 }
 
 /** Returns whether a read from the disk completes in time, even if it fails. */
-function isAnswering(path: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const args = [`if=${path}`, 'of=/dev/null', 'iflag=direct', 'bs=4096', 'count=1'];
-    const reader = spawn('dd', args, { stdio: 'ignore', detached: true });
-    reader.unref();
-    const timer = setTimeout(() => resolve(false), ANSWERS_WITHIN_MS);
-    const done = (): void => {
-      clearTimeout(timer);
-      resolve(true);
-    };
-    reader.on('exit', done).on('error', done);
-  });
+async function isAnswering(path: string): Promise<boolean> {
+  const args = [`if=${path}`, 'of=/dev/null', 'iflag=direct', 'bs=4096', 'count=1'];
+  return (await runTool('dd', args, { timeoutMs: ANSWERS_WITHIN_MS })).code !== 'ETIMEDOUT';
 }
 
 function checkDisk(path: string, wanted: ArbiterDiskSpec, leastBytes: number, ids: Set<string>): ArbiterDiskFinding[] {

@@ -3,12 +3,11 @@
  * (drivers/agent/trust.ts), such a file may be below a sticky directory, where only its owner can replace it. All calls
  * are asynchronous, because the file system may hang.
  */
-import { execFile } from 'node:child_process';
 import { constants, type Stats } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
-import { promisify } from 'node:util';
 import { shellQuote } from '../shell-quote.js';
+import { toolOutput } from '../../../drivers/host-tool.js';
 
 const STICKY = 0o1000;
 /** The maximum number of symbolic links that the kernel follows (path_resolution(7)). */
@@ -81,8 +80,5 @@ async function describeOtherWriters(path: string, found: Stats, owner: TrustedOw
 }
 
 function outputOf(program: string, ...args: string[]): Promise<string> {
-  return promisify(execFile)(program, args, { timeout: LOOKUP_TIMEOUT_MS, env: { PATH: '/usr/bin:/bin' } }).then(
-    ({ stdout }) => stdout,
-    () => '',
-  );
+  return toolOutput(program, args, { timeoutMs: LOOKUP_TIMEOUT_MS, env: { PATH: '/usr/bin:/bin' } }).catch(() => '');
 }

@@ -216,7 +216,7 @@ test('a running audit is killed when the process that serves the web console sto
   const ending = new AbortController();
   const outcome = new SimulationRunner({ runDir: tmpdir(), signal: ending.signal }).audit(new AbortController().signal);
   ending.abort();
-  expect(await outcome).toEqual({ ok: false, text: 'baton audit did not finish: SIGKILL' });
+  expect(await outcome).toEqual({ ok: false, text: 'baton audit was canceled' });
 });
 
 test('the console runs an audit as a separate process, one at a time', async () => {

@@ -1,9 +1,9 @@
 /** What the import needs to know about the host on which it runs. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { MIB, readRegularFileSync } from '../../../config/reading/bounded-file.js';
 import { whyProgramIsUnsafeToRun } from '../../../host/programs/program-readiness.js';
+import { runToolSync } from '../../../../drivers/host-tool.js';
 
 export interface InspectedProgram {
   isExecutable: boolean;
@@ -35,7 +35,7 @@ export const thisHost: ImportHost = {
     const isExecutable = (stat.mode & 0o111) !== 0;
     return { isExecutable, whyUnsafe: isExecutable ? whyProgramIsUnsafeToRun(path) : null, text: scriptText(path) };
   },
-  hasUser: (name) => spawnSync('id', ['-u', name], { timeout: 10_000 }).status === 0,
+  hasUser: (name) => runToolSync('id', ['-u', name], { timeoutMs: 10_000 }).code === 0,
 };
 
 function scriptText(path: string): string | null {
