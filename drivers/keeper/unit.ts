@@ -1,10 +1,11 @@
 /** Starts the native program `baton-keeper` as a transient systemd unit, outside the sandbox of batond's own unit. */
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Ms } from '../../src/core/input.js';
 import { packageRoot } from '../../src/config/version.js';
 import { toolOutput } from '../host-tool.js';
+import { replaceFile } from '../../src/config/replace-file.js';
 
 const SYSTEMD_ANSWERS_WITHIN_MS: Ms = 8000;
 const RETRY_MS: Ms = 5000;
@@ -60,7 +61,7 @@ export async function forbidManualStopOfOldKeepers(): Promise<void> {
       );
       if (!settings.includes('RefuseManualStop=no')) return;
       await mkdir(KEEPER_DROP_INS, { recursive: true });
-      await writeFile(`${KEEPER_DROP_INS}/no-restart.conf`, '[Unit]\nRefuseManualStop=yes\n');
+      await replaceFile(`${KEEPER_DROP_INS}/no-restart.conf`, '[Unit]\nRefuseManualStop=yes\n', { mode: 0o644 });
       await runSystemdTool('systemctl', 'daemon-reload');
       return;
     } catch {

@@ -2,10 +2,10 @@
  * Reads and writes the records in the run directory. They tell the next daemon start which changes this run had begun
  * and which resources it had added.
  */
-import { closeSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunDirectoryRecord } from '../../src/core/action.js';
 import { readRegularFileSync } from '../../src/config/reading/bounded-file.js';
+import { replaceFileSync } from '../../src/config/replace-file.js';
 
 const FILES = { switch: 'switch.json', ledger: 'ledger.json' } as const;
 type RecordName = keyof typeof FILES;
@@ -18,34 +18,8 @@ export function writeRunDirectoryFiles(directory: string, record: RunDirectoryRe
   for (const name of Object.keys(FILES) as RecordName[]) {
     if (record[name] === undefined) continue;
     const path = join(directory, FILES[name]);
-    const fresh = `${path}.new`;
-    try {
-      const file = createOrReplace(fresh);
-      try {
-        writeWhole(file, Buffer.from(`${JSON.stringify(record[name])}\n`));
-      } finally {
-        closeSync(file);
-      }
-      renameSync(fresh, path);
-    } catch (error) {
-      rmSync(fresh, { force: true });
-      throw error;
-    }
+    replaceFileSync(path, `${JSON.stringify(record[name])}\n`, { ignoreExisting: true, volatile: true });
   }
-}
-
-/** Creates a file, replacing a leftover. It does not look for one first, because an interface failover waits for this. */
-function createOrReplace(path: string): number {
-  try {
-    return openSync(path, 'wx', 0o600);
-  } catch {
-    rmSync(path, { force: true });
-    return openSync(path, 'wx', 0o600);
-  }
-}
-
-function writeWhole(file: number, bytes: Buffer): void {
-  for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at);
 }
 
 /**

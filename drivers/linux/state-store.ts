@@ -5,8 +5,8 @@
  * one that outgrows its slot, or after a failed overwrite. That file is synced and renamed, and its directory is
  * synced. All I/O runs on libuv's thread pool, so the engine thread never waits for a disk.
  */
-import { closeSync, constants, fdatasyncSync, fstatSync, fsyncSync, openSync, readFileSync } from 'node:fs';
-import { open, rename, rm, type FileHandle } from 'node:fs/promises';
+import { closeSync, constants, fdatasyncSync, fstatSync, openSync, readFileSync } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Input } from '../../src/core/input.js';
 import {
@@ -17,13 +17,13 @@ import {
   type StateFileSlotWrite,
 } from './state-slots.js';
 import { assertRegularFile, READ_WITHOUT_WAITING } from '../../src/config/reading/bounded-file.js';
+import { replaceFile, syncDirectory } from '../../src/config/replace-file.js';
 
 export type StateWriteCompletedInput = Extract<Input, { kind: 'persisted' }>;
 
 const FILE = 'state.record';
 /** The flags for opening the record file. O_NOFOLLOW ensures that the target of a symbolic link is never written. */
 const OVERWRITE_FLAGS = constants.O_RDWR | constants.O_DSYNC | constants.O_NOFOLLOW;
-const CREATE_FLAGS = OVERWRITE_FLAGS | constants.O_CREAT | constants.O_TRUNC;
 
 interface PendingRecord {
   id: number;
@@ -139,17 +139,8 @@ export class StateStore {
   async #makeFile(text: Buffer): Promise<void> {
     const path = join(this.#directory, FILE);
     const { bytes, slots } = encodeNewSlotFile(text, (this.#opened?.slots.write ?? 0) + 1);
-    const file = await open(`${path}.new`, CREATE_FLAGS, 0o600);
-    try {
-      await writeAt(file, bytes, 0);
-      await file.sync();
-      await rename(`${path}.new`, path);
-      await withHandle(open(this.#directory, constants.O_RDONLY | constants.O_DIRECTORY), (folder) => folder.sync());
-    } catch (error) {
-      await file.close();
-      await rm(`${path}.new`, { force: true });
-      throw error;
-    }
+    await replaceFile(path, bytes, { ignoreExisting: true });
+    const file = await open(path, OVERWRITE_FLAGS);
     const old = this.#opened?.file;
     this.#opened = { file, slots };
     await old?.close();
@@ -173,15 +164,6 @@ async function writeAt(file: FileHandle, bytes: Buffer, at: number): Promise<voi
   }
 }
 
-async function withHandle(opening: Promise<FileHandle>, use: (handle: FileHandle) => Promise<void>): Promise<void> {
-  const handle = await opening;
-  try {
-    await use(handle);
-  } finally {
-    await handle.close();
-  }
-}
-
 export interface StateReadResult {
   /** The node's persisted term, vote and cluster state, or null if there is none or it cannot be trusted. */
   durable: unknown;
@@ -198,14 +180,12 @@ export interface StateReadResult {
 export function readDurableState(directory: string): StateReadResult {
   const path = join(directory, FILE);
   let file: number | undefined;
-  let folder: number | undefined;
   try {
     file = openSync(path, READ_WITHOUT_WAITING);
     assertRegularFile(path, fstatSync(file));
     const found = decodeSlotFile(readFileSync(file));
     fdatasyncSync(file);
-    folder = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
-    fsyncSync(folder);
+    syncDirectory(directory);
     if ('text' in found) return { durable: JSON.parse(found.text.toString()), damaged: false };
     return { durable: null, damaged: true, trouble: `${path} is damaged: ${found.wrong}` };
   } catch (error) {
@@ -213,6 +193,6 @@ export function readDurableState(directory: string): StateReadResult {
     if (code === 'ENOENT') return { durable: null, damaged: false };
     return { durable: null, damaged: true, trouble: `${path} cannot be read: ${message}` };
   } finally {
-    for (const opened of [file, folder]) if (opened !== undefined) closeSync(opened);
+    if (file !== undefined) closeSync(file);
   }
 }

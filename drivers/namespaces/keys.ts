@@ -1,7 +1,8 @@
 /** Manages the cluster key files in a scenario run. Each node has its own file, as it would on a separate machine. */
 import { randomBytes } from 'node:crypto';
-import { copyFile, rename, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../src/config/replace-file.js';
 
 export class LabKeyFiles {
   readonly #folder: string;
@@ -21,9 +22,7 @@ export class LabKeyFiles {
 
   /** Copies one node's key file to another node. As with rsync, a new file replaces the old one. */
   async copy(from: string, to: string): Promise<void> {
-    const draft = `${this.#pathOf(to)}.copied`;
-    await copyFile(this.#pathOf(from), draft);
-    await rename(draft, this.#pathOf(to));
+    await replaceFile(this.#pathOf(to), await readFile(this.#pathOf(from)), { ignoreExisting: true, volatile: true });
   }
 
   #pathOf(node: string): string {

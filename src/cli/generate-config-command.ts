@@ -3,7 +3,7 @@
  * that `baton check` rejects.
  */
 import { Flags } from '@oclif/core';
-import { chmodSync, copyFileSync, existsSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { parseCluster } from '../config/parse.js';
@@ -14,6 +14,7 @@ import { probeLayer2Connectivity } from '../host/network/segment-probe.js';
 import { draftNewConfig, type ConfigDraft } from './setup/draft.js';
 import { isEthernet, surveyHostNetworks, whyNicIsUnusable, type HostNetworkSurvey } from './setup/survey.js';
 import { BatonCommand, CommandFailure } from './command.js';
+import { replaceFileSync } from '../config/replace-file.js';
 
 export interface GeneratedConfigResult extends ConfigDraft {
   /** The path of the file that was written. It is null if the file was only printed. */
@@ -96,17 +97,13 @@ export abstract class GenerateConfigCommand extends BatonCommand {
  * Throws `CommandFailure` if the write fails.
  */
 export function replaceFileWithBackup(path: string, text: string, newMode = 0o640): boolean {
-  const [tempPath, exists] = [`${path}.new`, existsSync(path)];
   try {
     makeFolder(dirname(path), 0o755);
-    rmSync(tempPath, { force: true });
-    writeFileSync(tempPath, text, { mode: 0o600, flag: 'wx', flush: true });
-    chmodSync(tempPath, exists ? statSync(path).mode : newMode);
-    if (exists) copyFileSync(path, `${path}.before`);
-    renameSync(tempPath, path);
-    return exists;
+    const like = statSync(path, { throwIfNoEntry: false });
+    if (like?.isFile()) replaceFileSync(`${path}.before`, readFileSync(path), { ignoreExisting: true, like });
+    replaceFileSync(path, text, { mode: newMode });
+    return like !== undefined;
   } catch (error) {
-    if (existsSync(tempPath)) rmSync(tempPath);
     throw new CommandFailure(`cannot write ${path}: ${(error as Error).message}`);
   }
 }

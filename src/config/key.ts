@@ -3,23 +3,12 @@
  * rotation the file has two lines, with the newer key last.
  */
 import { createHash, randomBytes } from 'node:crypto';
-import {
-  closeSync,
-  constants,
-  fchmodSync,
-  fchownSync,
-  fstatSync,
-  fsyncSync,
-  openSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, constants, fstatSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { findInvisibleCharacter } from './reading/characters.js';
 import { TEXT_FILE_MAX_BYTES, decodeTextFile } from './reading/text-file.js';
 import { readFailureReason, readOpenFile } from './reading/bounded-file.js';
+import { replaceFileSync } from './replace-file.js';
 
 export const KEY_BYTES = 32;
 
@@ -104,11 +93,7 @@ function keysIn(path: string, text: string): Uint8Array[] {
 
 /** Creates a key file with a new key and mode 0600. It never overwrites an existing file. Throws `KeyError`. */
 export function writeNewKeyFile(path: string): void {
-  const file = create(
-    path,
-    0o600,
-    () => `${path} already exists and was not changed; use that key, or choose another file with --out`,
-  );
+  const file = create(path);
   try {
     writeSync(file, lineOf(randomBytes(KEY_BYTES)));
     fsyncSync(file);
@@ -162,12 +147,13 @@ export function dropOldKey(path: string): string {
 const lineOf = (key: Uint8Array): string => `${Buffer.from(key).toString('hex')}\n`;
 
 /** Creates a new file and returns its descriptor. Throws `KeyError` if the file exists or cannot be created. */
-function create(path: string, mode: number, exists: () => string): number {
+function create(path: string): number {
   try {
-    return openSync(path, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL, mode);
+    return openSync(path, 'wx', 0o600);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    if (code === 'EEXIST') throw new KeyError(exists());
+    if (code === 'EEXIST')
+      throw new KeyError(`${path} already exists and was not changed; use that key, or choose another file with --out`);
     if (code === 'ENOENT')
       throw new KeyError(`cannot create ${path}: its directory does not exist; run: mkdir -p ${dirname(path)}`);
     throw new KeyError(`cannot create ${path}: ${UNWRITABLE[code] ?? code}; choose another file with --out`);
@@ -184,39 +170,13 @@ const STALE_AFTER_MS = 60_000;
 
 /** Atomically replaces the key file, even if the process is killed, and keeps its mode and owner. Throws `KeyError`. */
 function replace(path: string, keys: readonly Uint8Array[]): void {
-  const temporaryPath = `${path}.new`;
-  removeStale(temporaryPath);
-  const { mode, uid, gid } = statSync(path);
-  const file = create(
-    temporaryPath,
-    0o600,
-    () => `${temporaryPath} exists, so another baton keygen may be running; if none is, remove that file and retry`,
-  );
   try {
-    fchownSync(file, uid, gid);
-    fchmodSync(file, mode & 0o7777);
-    writeSync(file, keys.map(lineOf).join(''));
-    fsyncSync(file);
-    renameSync(temporaryPath, path);
-    syncDirectory(dirname(path));
+    replaceFileSync(path, keys.map(lineOf).join(''), { staleAfterMs: STALE_AFTER_MS });
   } catch (error) {
-    rmSync(temporaryPath, { force: true });
-    throw writeError(path, error);
-  } finally {
-    closeSync(file);
-  }
-}
-
-function removeStale(temporaryPath: string): void {
-  const found = statSync(temporaryPath, { throwIfNoEntry: false });
-  if (found !== undefined && Date.now() - found.mtimeMs > STALE_AFTER_MS) rmSync(temporaryPath, { force: true });
-}
-
-function syncDirectory(path: string): void {
-  const directory = openSync(path, constants.O_RDONLY | constants.O_DIRECTORY);
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
+    const { code, path: temporary } = error as NodeJS.ErrnoException;
+    if (code !== 'EEXIST') throw writeError(path, error);
+    throw new KeyError(
+      `${temporary} exists, so another baton keygen may be running; if none is, remove that file and retry`,
+    );
   }
 }

@@ -126,8 +126,8 @@ function readFileScript(path: string, createCommand: string): string {
 }
 
 /**
- * Returns a shell script that replaces the file with its standard input, provided that the file is unchanged. The owner
- * and mode are preserved.
+ * Returns a shell script that replaces the file with its standard input, provided that the file is unchanged. Like
+ * `replaceFile`, it follows a symbolic link and keeps the mode, owner and group.
  */
 function replaceFileScript(path: string, before: Buffer): string {
   const digest = createHash('sha256').update(before).digest('hex');
@@ -135,8 +135,8 @@ function replaceFileScript(path: string, before: Buffer): string {
     `f=${shellQuote(path)}`,
     `{ sha256sum < "$f" | grep -q ${digest} || { echo "$f was changed while baton join was running. Run the command again." >&2; exit 1; }; }`,
     'cp -p "$f" "$f.before"',
-    'cp -p "$f" "$f.new"',
-    'cat > "$f.new"',
-    'mv "$f.new" "$f"',
+    'f=$(readlink -f "$f")',
+    'rm -f "$f.new"',
+    '{ cp -p "$f" "$f.new" && cat > "$f.new" && sync "$f.new" && mv "$f.new" "$f" || { rm -f "$f.new"; exit 1; }; }',
   ].join(' && ');
 }

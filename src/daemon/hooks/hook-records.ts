@@ -1,7 +1,8 @@
 /** Stores what each package's hooks were last told, so that the next daemon neither repeats nor omits a hook. */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { HOOK_STATES, type HookState } from '../../config/model/hook.js';
+import { replaceFileSync } from '../../config/replace-file.js';
 
 export interface HookRecord {
   state: HookState;
@@ -42,8 +43,8 @@ export class HookRecords {
     const path = join(this.#folder, name);
     try {
       mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
-      writeFileSync(`${path}.new`, JSON.stringify({ owner: this.#owner, ...record }));
-      renameSync(`${path}.new`, path);
+      const text = JSON.stringify({ owner: this.#owner, ...record });
+      replaceFileSync(path, text, { ignoreExisting: true, volatile: true });
     } catch (error) {
       // An outdated record could make the next daemon demote the active node.
       orUndefined(() => rmSync(path));

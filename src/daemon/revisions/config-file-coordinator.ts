@@ -278,12 +278,8 @@ export class ConfigFileCoordinator {
     if (state === 'old') {
       // Those who may read the old file must not learn a credential that the revision adds.
       const addsCredential = listCredentials(reading.cluster).some(({ secret }) => !found.includes(secret));
-      await replaceFile(
-        this.#options.config,
-        withLocalClusterKeySetting(found, reading.text),
-        0o600,
-        addsCredential ? 0o700 : undefined,
-      );
+      const text = withLocalClusterKeySetting(found, reading.text);
+      await replaceFile(this.#options.config, text, addsCredential ? { keptBits: 0o700 } : {});
     }
     this.#record = { ...this.#record, onDisk: running.id };
     await this.#revisionStore.writeRecord(this.#record);

@@ -3,7 +3,7 @@
  * and parsing takes a quarter of that time. The cache is used only for the same text and the same build of baton, which
  * guarantees the same result.
  */
-import { lstatSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { lstatSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { readTextFile } from '../../config/reading/text-file.js';
 import { bundlePath } from '../bundled.js';
@@ -11,6 +11,7 @@ import { fileChangeStamp } from '../revisions/file-stamp.js';
 import type { ParsedConfigFile } from './reader.js';
 import type { AcceptedConfig } from '../revisions/accepted-config.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
+import { replaceFileSync } from '../../config/replace-file.js';
 
 const FILE = 'reading.json';
 
@@ -56,13 +57,11 @@ function readCache(runDir: string): CachedReading | null {
 }
 
 export function cacheParsedConfig(runDir: string, reading: ParsedConfigFile): void {
-  const path = join(runDir, FILE);
   try {
-    rmSync(path, { force: true });
-    writeFileSync(path, JSON.stringify({ reader: readerStamp(), ...reading } satisfies CachedReading), {
-      mode: 0o600,
-      flag: 'wx',
-    });
+    // An outdated cache must not outlast a failed write.
+    rmSync(join(runDir, FILE), { force: true });
+    const text = JSON.stringify({ reader: readerStamp(), ...reading } satisfies CachedReading);
+    replaceFileSync(join(runDir, FILE), text, { ignoreExisting: true, volatile: true });
   } catch {
     // The run directory may be full. The next start then parses the file again.
   }

@@ -3,8 +3,7 @@
  * missing or damaged file is an empty register, which the nodes treat as a new voter (rule A6).
  */
 import { createHash } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import {
   FRAME_MAX_BYTES,
   parseFields,
@@ -16,6 +15,7 @@ import {
 } from '../../../drivers/arbiter/tie-breaker/protocol.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { makeFolder } from '../../host/folder.js';
+import { replaceFileSync, syncDirectory } from '../../config/replace-file.js';
 
 export const RECORD_FILE_NAME = 'tie-breaker.record';
 
@@ -81,25 +81,6 @@ export class RegisterStore {
 
   #save(register: Register): void {
     const json = JSON.stringify({ cluster: this.#cluster, ...register });
-    const temporary = `${this.#path}.new`;
-    rmSync(temporary, { force: true });
-    const file = openSync(temporary, 'wx', 0o600);
-    try {
-      writeFileSync(file, `${checksum(json)}\n${json}\n`);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
-    renameSync(temporary, this.#path);
-    syncDirectory(dirname(this.#path));
-  }
-}
-
-function syncDirectory(path: string): void {
-  const directory = openSync(path, 'r');
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
+    replaceFileSync(this.#path, `${checksum(json)}\n${json}\n`, { ignoreExisting: true });
   }
 }

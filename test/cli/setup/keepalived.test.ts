@@ -1,5 +1,16 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -192,6 +203,21 @@ test('the command assigns NODE=FILE arguments and --config-id, and baton check a
     packages: { web: { nodes: ['beta', 'alpha'], hooks: [{ command: ['/tell'], nodes: ['alpha'] }] } },
   });
   expect(baton('check').status).toBe(0);
+}, 60_000);
+
+test('--write keeps a symbolic link, and the mode, owner and group of its target', () => {
+  const [link, target, conf] = [join(folder, 'link.yaml'), join(folder, 'target.yaml'), join(folder, 'link.conf')];
+  writeFileSync(target, BASE, { mode: 0o640 });
+  if (process.getuid!() === 0) chownSync(target, 0, 4242);
+  const { mode, uid, gid } = statSync(target);
+  symlinkSync('target.yaml', link);
+  writeFileSync(conf, instance('priority 50'));
+  const args = ['bin/baton.js', 'import', `alpha=${conf}`, `beta=${conf}`, '--write', '--config', link];
+  expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({ status: 0 });
+  expect.soft(lstatSync(link).isSymbolicLink()).toBe(true);
+  for (const path of [link, `${link}.before`]) expect(statSync(path)).toMatchObject({ mode, uid, gid });
+  expect(readFileSync(target, 'utf8')).toContain('packages:');
+  expect(readFileSync(`${link}.before`, 'utf8')).toBe(BASE);
 }, 60_000);
 
 test.each([

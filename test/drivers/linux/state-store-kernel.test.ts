@@ -153,9 +153,9 @@ describe('the durable state record', () => {
     const store = open();
     store.store(1, record);
     await waitForPersisted(1);
-    expect(results[0]?.failed?.code).toBe('ELOOP');
+    expect(readDurableState(folder).durable).toEqual(record);
     expect(readFileSync(join(root, 'precious'), 'utf8')).toBe('untouched');
-    rmSync(`${file}.new`);
+    rmSync(file);
     writeFileSync(join(root, 'precious'), encodeStateFile(record));
     symlinkSync(join(root, 'precious'), file);
     store.store(2, { ...record, term: 8 });
@@ -295,7 +295,7 @@ describe.skipIf(!asRoot)('the durable state record on a dedicated file system (n
   it.skipIf(!isProgramInPath('strace'))(
     'the state store creates its file by write, fsync, rename and directory fsync, and afterward overwrites it in place',
     () => {
-      const first = ['openat', 'openat', 'pwrite64', 'fsync', 'rename', 'openat', 'fsync'];
+      const first = ['openat', 'openat', 'pwrite64', 'fsync', 'rename', 'openat', 'fsync', 'openat'];
       expect(traced()).toEqual([...first, 'pwrite64']);
       expect(readDurableState(folder).durable).toEqual({ term: 2 });
       // A restarted daemon first rewrites the existing record, and then writes the new ones.
