@@ -1,22 +1,17 @@
 /** Runs the system programs that a cutover needs, and waits for conditions. */
-import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { toolOutput } from '../../../drivers/host-tool.js';
+import { replaceFile } from '../../config/replace-file.js';
 import { sharesNetworkNamespace } from '../../host/keepalived-processes.js';
 import { CommandFailure } from '../command.js';
 
 const POLL_MS = 50;
 
-/** Runs a program and returns its output. Throws `CommandFailure` with the program's error message. */
+/** Runs a program and returns its output. The timeout is long because `systemctl` waits for a service to stop. */
 export async function run(program: string, ...args: string[]): Promise<string> {
-  try {
-    return (await promisify(execFile)(program, args, { timeout: 150_000 })).stdout.trim();
-  } catch (error) {
-    const { stderr, message } = error as Error & { stderr?: string };
-    throw new CommandFailure(`"${[program, ...args].join(' ')}" failed: ${stderr?.trim() || message}`);
-  }
+  return (await toolOutput(program, args, { timeoutMs: 150_000 })).trim();
 }
 
 export const succeeds = (program: string, ...args: string[]): Promise<boolean> =>
@@ -59,7 +54,7 @@ export async function writeDropIn(path: string, text: string | null): Promise<vo
   if (text === null) rmSync(path);
   else {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, `# Written by "baton cutover".\n[Service]\n${text}\n`);
+    await replaceFile(path, `# Written by "baton cutover".\n[Service]\n${text}\n`, { mode: 0o644 });
   }
   await run('systemctl', 'daemon-reload');
 }
