@@ -1,9 +1,29 @@
 {
+  "target_defaults": {
+    "cflags": [
+      "-O2",
+      "-Wall",
+      "-Wextra",
+      "-Wformat",
+      "-Werror=format-security",
+      "-U_FORTIFY_SOURCE",
+      "-D_FORTIFY_SOURCE=2",
+      "-fstack-protector-strong",
+      "-fstack-clash-protection",
+      "-fPIC"
+    ],
+    "ldflags": [
+      "-Wl,-z,relro",
+      "-Wl,-z,now"
+    ]
+  },
   "targets": [
     {
       "target_name": "socket",
       "sources": [
         "drivers/linux/socket.c",
+        "drivers/linux/socket-io.c",
+        "drivers/linux/timer.c",
         "drivers/linux/courier.c",
         "drivers/linux/crypto.c",
         "drivers/linux/later.c",
@@ -13,13 +33,14 @@
         "drivers/linux/line.c",
         "drivers/linux/spawn.c"
       ],
-      "cflags": ["-Wall", "-Wextra", "-O2"]
+      "cflags": ["-fvisibility=hidden"]
     },
     {
       "target_name": "baton-keeper",
       "type": "executable",
       "sources": [
         "drivers/keeper/keeper.c",
+        "drivers/keeper/request.c",
         "drivers/keeper/run.c",
         "drivers/keeper/tree.c",
         "drivers/keeper/news.c",
@@ -29,13 +50,13 @@
         "drivers/keeper/init.c",
         "drivers/keeper/exists.c"
       ],
-      "cflags": ["-Wall", "-Wextra", "-O2"]
+      "ldflags": ["-pie"]
     },
     {
       "target_name": "baton-device",
       "type": "executable",
       "sources": ["drivers/keeper/device.c"],
-      "cflags": ["-Wall", "-Wextra", "-O2"]
+      "ldflags": ["-pie"]
     }
   ]
 }

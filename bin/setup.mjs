@@ -320,16 +320,10 @@ function stampMatches(stamp, digest) {
 // ── native addons ───────────────────────────────────────────────────────────────────────────────────────────────────
 
 const SOCKET = 'build/Release/socket.node';
-const SOCKET_SOURCES = ['socket', 'courier', 'crypto', 'later', 'syscalls', 'disk', 'line', 'spawn', 'spin']
-  .map((name) => `drivers/linux/${name}.c`)
-  .concat('drivers/linux/native.h')
-  .concat(
-    ['keeper', 'run', 'tree', 'news', 'launcher', 'user', 'confine', 'init', 'exists', 'device'].map(
-      (name) => `drivers/keeper/${name}.c`,
-    ),
-  )
-  .concat('drivers/keeper/keeper.h')
-  .concat('binding.gyp');
+const SOCKET_SOURCES = ['drivers/linux', 'drivers/keeper']
+  .flatMap((folder) => [...filesBelow(from(folder))])
+  .filter((path) => /\.[ch]$/.test(path))
+  .concat(from('binding.gyp'));
 const KEEPER = 'build/Release/baton-keeper';
 const SOCKET_STAMP = 'build/Release/.made-of';
 
@@ -344,18 +338,18 @@ function loads(module) {
 function addonsAreBuilt() {
   // Without arguments, the keeper (the process supervisor) prints its usage and exits with code 2.
   const keeperRuns = spawnSync(from(KEEPER), { stdio: 'ignore' }).status === 2;
-  return stampMatches(SOCKET_STAMP, digestOf(SOCKET_SOURCES.map(from))) && keeperRuns && loads(`./${SOCKET}`);
+  return stampMatches(SOCKET_STAMP, digestOf(SOCKET_SOURCES)) && keeperRuns && loads(`./${SOCKET}`);
 }
 
 function buildAddons() {
-  if (!existsSync(from(SOCKET_SOURCES[0])) || addonsAreBuilt()) return false;
+  if (!existsSync(from('drivers/linux/socket.c')) || addonsAreBuilt()) return false;
   say('Building the native addons (node-gyp) ...');
   // Debian installs node-gyp next to npm instead of inside it.
   const places = ['node_modules', '..'].map((it) => join(dirname(dirname(npmCli())), it, 'node-gyp/bin/node-gyp.js'));
   const gyp = places.find(existsSync) ?? places[0];
   if (!run(process.execPath, [gyp, 'rebuild', '--silent'], nodedir()))
     exitWithError('The native addons failed to build. The compiler output is shown above.');
-  writeFileSync(from(SOCKET_STAMP), `${digestOf(SOCKET_SOURCES.map(from))}\n`);
+  writeFileSync(from(SOCKET_STAMP), `${digestOf(SOCKET_SOURCES)}\n`);
   return true;
 }
 

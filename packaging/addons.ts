@@ -1,11 +1,11 @@
 /** Makes the staged native addons and V8 code cache match the Node that will run them, without changing the checkout. */
-import { spawnSync } from 'node:child_process';
 import { copyFileSync, cpSync, existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { RAW_SOCKET_PATH } from './libraries.js';
 import { PackagingError } from './packaging-error.js';
 import type { TargetNode } from './target-node.js';
 import { runTool } from './tools.js';
+import { compilerFlags } from '../drivers/namespaces/lab-program.js';
 
 const RAW_ADDON = 'build/Release/raw.node';
 /** scripts/copies.sh runs the same code on a server whose Node is not part of the package. */
@@ -37,7 +37,10 @@ function nodeGyp({ prefix }: TargetNode): string {
   return found;
 }
 
-/** raw-socket uses V8's own API, which changes with each major version of Node. baton's addon uses the stable Node-API. */
+/**
+ * npm builds raw-socket without hardening flags. It also uses V8's own API, which changes with each major version of
+ * Node, whereas baton's addon uses the stable Node-API.
+ */
 function rebuildRawSocket(root: string, home: string, node: TargetNode, scratch: string): void {
   if (!existsSync(join(node.prefix, 'include/node/node.h')))
     throw new PackagingError(
@@ -49,7 +52,9 @@ function rebuildRawSocket(root: string, home: string, node: TargetNode, scratch:
   const PATH = [dirname(node.executable), process.env['PATH']].join(delimiter);
   // A Node that uses shared libraries has their headers next to its own directory.
   const includes = node.prefix === '/usr' ? {} : { CPLUS_INCLUDE_PATH: join(node.prefix, 'include') };
-  const env = { ...process.env, ...includes, PATH, npm_config_nodedir: node.prefix };
+  const { cflags, ldflags } = compilerFlags();
+  const flags = { CXXFLAGS: cflags.join(' '), LDFLAGS: ldflags.join(' ') };
+  const env = { ...process.env, ...includes, ...flags, PATH, npm_config_nodedir: node.prefix };
   runTool(node.executable, [nodeGyp(node), 'rebuild', '--silent'], { cwd: join(scratch, RAW_SOCKET_PATH), env });
   copyFileSync(join(scratch, RAW_SOCKET_PATH, RAW_ADDON), join(home, RAW_SOCKET_PATH, RAW_ADDON));
 }
@@ -57,8 +62,7 @@ function rebuildRawSocket(root: string, home: string, node: TargetNode, scratch:
 /** `home` is the staged directory that contains `bin/node`. Throws `PackagingError`. */
 export function adaptToNode(root: string, home: string, node: TargetNode, scratch: string): void {
   const [program, options] = [join(home, 'bin/node'), { cwd: home, env: {} }];
-  if (spawnSync(program, ['-e', `require('./${RAW_SOCKET_PATH}')`], options).status !== 0)
-    rebuildRawSocket(root, home, node, scratch);
+  rebuildRawSocket(root, home, node, scratch);
   runTool(program, ['-e', WRITE_CODE_CACHE], options);
 }
 

@@ -4,8 +4,7 @@
  */
 import { chmodSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { compileProber } from '../drivers/namespaces/prober.js';
-import { compileSerialEmulator } from '../drivers/namespaces/serial-line.js';
+import { compileLabProgram } from '../drivers/namespaces/lab-program.js';
 import { adaptToNode, assertBuiltForNode } from './addons.js';
 import { embedNode } from './embedded-node.js';
 import { isRuntimeFile, type BundledLibrary } from './libraries.js';
@@ -38,7 +37,7 @@ export async function addRuntime(
   node: TargetNode,
   scratch: string,
 ): Promise<StagedBinaries> {
-  const lab = [await compileProber(), await compileSerialEmulator()].map((path) => relative(root, path));
+  const lab = [await compileLabProgram('prober'), await compileLabProgram('line')].map((path) => relative(root, path));
   const ofLibraries = libraries.flatMap(({ folder }) =>
     listFilesRecursively(join(root, folder))
       .filter(isRuntimeFile)

@@ -6,7 +6,6 @@
  */
 #include "keeper.h"
 #include <linux/capability.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -21,12 +20,13 @@ int run_confined(const char *port, char **command) {
   unsigned needed = atoi(port) < FIRST_UNPRIVILEGED_PORT ? CAP_TO_MASK(CAP_NET_BIND_SERVICE) : 0;
   /* Root may have to read the program from the private directory of another user. */
   if (is_root) needed |= CAP_TO_MASK(CAP_SETUID) | CAP_TO_MASK(CAP_SETGID) | CAP_TO_MASK(CAP_DAC_OVERRIDE);
-  if (syscall(SYS_capget, &header, before) == 0) {
-    after[0].permitted = after[0].effective = before[0].permitted & needed;
-    /* The kernel also removes from the ambient set whatever is not inheritable. */
-    after[0].inheritable = is_root ? 0 : before[0].inheritable & needed;
-    if (syscall(SYS_capset, &header, after) == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0) execv(command[0], command);
-  }
-  perror("baton-keeper: cannot start the server without capabilities");
-  return 1;
+  const char *failure = "cannot start the server without capabilities";
+  if (syscall(SYS_capget, &header, before) < 0) exit_with_error(failure);
+  after[0].permitted = after[0].effective = before[0].permitted & needed;
+  /* The kernel also removes from the ambient set whatever is not inheritable. */
+  after[0].inheritable = is_root ? 0 : before[0].inheritable & needed;
+  if (syscall(SYS_capset, &header, after) < 0) exit_with_error(failure);
+  if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0) exit_with_error(failure);
+  execv(command[0], command);
+  exit_with_error(failure);
 }

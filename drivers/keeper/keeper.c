@@ -21,7 +21,6 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -39,7 +38,7 @@ typedef struct Child {
 static Child *children;
 static int listener, signals, batond = -1;
 
-static void exit_with_error(const char *what) {
+void exit_with_error(const char *what) {
   fprintf(stderr, "baton-keeper: %s: %s\n", what, strerror(errno));
   exit(1);
 }
@@ -55,7 +54,8 @@ static bool is_run(pid_t pid) { return *find_child_slot(pid) != NULL; }
 static void start_run(const Order *order) {
   report(order->id, "taken");
   Child *child = malloc(sizeof *child);
-  pid_t keeper = getpid(), pid = child ? fork() : -1;
+  pid_t keeper = getpid();
+  pid_t pid = child ? fork() : -1;
   if (pid < 0) {
     report(order->id, "refused %s", strerror(errno));
     report(order->id, "gone");
@@ -120,22 +120,13 @@ static bool handle_request(char **words, size_t count) {
   return true;
 }
 
-/*
- * Reads and executes one request, which consists of an eight-digit length followed by NUL-terminated strings. Returns
- * false if the connection should be closed.
- */
+/* Reads and executes one request. Returns false if the connection should be closed. */
 static bool read_request(void) {
-  char digits[9] = "";
-  if (recv(batond, digits, 8, MSG_WAITALL) != 8) return false;
-  ssize_t length = atol(digits);
-  if (length <= 0 || length > REQUEST_MAX) return false;
-  char *bytes = calloc(length + 1, 1), **words = calloc(length + 1, sizeof *words);
-  size_t count = 0;
-  if (bytes && words && recv(batond, bytes, length, MSG_WAITALL) == length)
-    for (char *word = bytes; word < bytes + length; word += strlen(word) + 1) words[count++] = word;
-  bool is_understood = handle_request(words, count);
-  free(words);
-  free(bytes);
+  Block request;
+  bool is_understood = read_block(batond, REQUEST_MAX, &request);
+  if (is_understood) is_understood = handle_request(request.words, request.count);
+  free(request.words);
+  free(request.bytes);
   return is_understood;
 }
 
@@ -153,17 +144,19 @@ static void set_up_folder(const char *folder) {
   for (int fd = STDERR_FILENO + 1; fd < 1024; fd++) close(fd);
   umask(077);
   alarm(PATIENCE_S);
+  if (chdir(folder) < 0) exit_with_error(folder);
+  int lock = open(".", O_RDONLY | O_CLOEXEC);
+  if (lock < 0) exit_with_error(folder);
   /* Runs inherit this lock, so a new keeper starts only after the runs of a killed keeper have ended their programs. */
-  if (chdir(folder) || flock(open(".", O_RDONLY | O_CLOEXEC), LOCK_EX)) exit_with_error(folder);
+  if (flock(lock, LOCK_EX) < 0) exit_with_error(folder);
   if (!open_news()) exit_with_error("news");
-  struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = "socket"};
-  unlink(address.sun_path);
-  listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 8)) exit_with_error("socket");
+  unlink("socket");
+  listener = listen_for_requests();
   sigset_t blocked;
   sigemptyset(&blocked);
   sigaddset(&blocked, SIGCHLD);
-  if ((signals = signalfd(-1, &blocked, SFD_CLOEXEC)) < 0) exit_with_error("signalfd");
+  signals = signalfd(-1, &blocked, SFD_CLOEXEC);
+  if (signals < 0) exit_with_error("signalfd");
   /* SIGNAL_END is blocked now, because a run may receive it before setting up its own signal handling. */
   sigaddset(&blocked, SIGNAL_END);
   sigprocmask(SIG_BLOCK, &blocked, NULL);
@@ -192,7 +185,7 @@ int main(int argc, char **argv) {
      * list of runs.
      */
     struct pollfd fds[] = {{.fd = signals, .events = POLLIN}, {.fd = batond >= 0 ? batond : listener, .events = POLLIN}};
-    poll(fds, 2, -1);
+    if (poll(fds, 2, -1) < 0) continue;
     if (fds[0].revents) reap();
     if (!fds[1].revents) continue;
     if (batond < 0) send_greeting();

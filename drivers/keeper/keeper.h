@@ -39,6 +39,18 @@ typedef struct {
   unsigned long long dropped;
 } Output;
 
+/* The bytes of a request. `words` points to the `count` NUL-terminated strings in them, and ends with NULL. */
+typedef struct {
+  char *bytes, **words;
+  ssize_t length, count;
+} Block;
+
+_Noreturn void exit_with_error(const char *what);
+/* request.c: listens on `socket` in the current directory, or exits. */
+int listen_for_requests(void);
+/* request.c: reads a length of eight digits and that many bytes. The caller owns the block's memory, even after a failure. */
+bool read_block(int client, ssize_t length_max, Block *block);
+
 /* run.c: runs the command, and returns when the command and all of its descendants have exited. */
 void watch_over(const Order *order, pid_t keeper);
 /* run.c: executes the command in a new session, with `output` as stdout and stderr. Returns only if that fails. */

@@ -10,14 +10,12 @@
 #include <poll.h>
 #include <sched.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -27,23 +25,6 @@
 
 /* Sends a reply, which consists of one character for its kind and an eight-digit number. */
 static void reply(int client, char kind, int number) { dprintf(client, "%c%08d", kind, number); }
-
-/* Reads a length of eight digits and that many bytes. Returns NULL if the client has closed the connection. */
-static char *read_block(int client, ssize_t *length) {
-  char digits[9] = "";
-  if (recv(client, digits, 8, MSG_WAITALL) != 8 || (*length = atol(digits)) < 0 || *length > BLOCK_MAX) return NULL;
-  char *bytes = calloc(*length + 1, 1);
-  return bytes && (*length == 0 || recv(client, bytes, *length, MSG_WAITALL) == *length) ? bytes : NULL;
-}
-
-/* Reads a block of strings that each end with a zero byte, and returns them as a list for exec. */
-static char **read_strings(int client) {
-  ssize_t length;
-  char *bytes = read_block(client, &length), **strings = bytes ? calloc(length + 1, sizeof *strings) : NULL;
-  size_t count = 0;
-  for (char *at = bytes; strings && at < bytes + length; at += strlen(at) + 1) strings[count++] = at;
-  return strings;
-}
 
 /*
  * Forwards the result of a single read to the client. The buffer is as large as a pipe's capacity, so a single read
@@ -56,19 +37,26 @@ static ssize_t forward_output(int output, int client) {
   if (count <= 0) return count;
   snprintf(header, sizeof header, "o%08d", (int)count);
   memcpy(frame, header, HEADER_LENGTH);
-  for (ssize_t at = 0, sent; at < HEADER_LENGTH + count; at += sent)
-    if ((sent = write(client, frame + at, HEADER_LENGTH + count - at)) < 0) break;
+  for (ssize_t at = 0, sent; at < HEADER_LENGTH + count; at += sent) {
+    sent = write(client, frame + at, HEADER_LENGTH + count - at);
+    if (sent < 0) break;
+  }
   return count;
 }
 
-/* Returns the pid of the command, or -1 with errno set. If exec fails, the child writes its errno to `failure`. */
-static pid_t start_command(const Order *order, const char *text, ssize_t length, int output, int failure) {
+/* Opens both pipes and returns the pid of the command, or -1 with errno set. If exec fails, the child writes its errno to `failure`. */
+static pid_t start_command(const Order *order, const Block *text, int output[2], int failure[2]) {
+  if (pipe2(output, O_CLOEXEC) < 0) return -1;
+  if (fcntl(output[0], F_SETFL, O_NONBLOCK) < 0) return -1;
+  if (pipe2(failure, O_CLOEXEC | O_NONBLOCK) < 0) return -1;
   int input = memfd_create("stdin", MFD_CLOEXEC);
-  if (input < 0 || pwrite(input, text, length, 0) < 0 || dup2(input, STDIN_FILENO) < 0) return -1;
+  if (input < 0) return -1;
+  if (pwrite(input, text->bytes, text->length, 0) < 0) return -1;
+  if (dup2(input, STDIN_FILENO) < 0) return -1;
   pid_t pid = fork();
   if (pid != 0) return pid;
-  become_command(order, output);
-  _exit(write(failure, &errno, sizeof errno) < 0 ? 126 : 127);
+  become_command(order, output[1]);
+  _exit(write(failure[1], &errno, sizeof errno) < 0 ? 126 : 127);
 }
 
 static void serve(int client) {
@@ -79,25 +67,24 @@ static void serve(int client) {
   sigprocmask(SIG_BLOCK, &child_exits, NULL);
   /* The client sends its request only after this greeting, so a request that it has given up on never runs late. */
   reply(client, 'h', 0);
-  Order order = {0};
-  ssize_t length;
-  char *text;
-  if (!(order.command = read_strings(client)) || !order.command[0] || !(order.environment = read_strings(client)) ||
-      !(text = read_block(client, &length)))
-    return;
-  int signals = signalfd(-1, &child_exits, SFD_CLOEXEC), output[2], failure[2], status, error;
-  pid_t pid;
-  if (signals < 0 || pipe2(output, O_CLOEXEC) || pipe2(failure, O_CLOEXEC | O_NONBLOCK) ||
-      (pid = start_command(&order, text, length, output[1], failure[1])) < 0) {
+  Block command, environment, text;
+  if (!read_block(client, BLOCK_MAX, &command) || command.count == 0) return;
+  if (!read_block(client, BLOCK_MAX, &environment)) return;
+  if (!read_block(client, BLOCK_MAX, &text)) return;
+  Order order = {.command = command.words, .environment = environment.words};
+  int output[2], failure[2], status, error;
+  int signals = signalfd(-1, &child_exits, SFD_CLOEXEC);
+  pid_t pid = signals < 0 ? -1 : start_command(&order, &text, output, failure);
+  if (pid < 0) {
     reply(client, 'r', errno);
     return;
   }
   close(output[1]);
-  fcntl(output[0], F_SETFL, O_NONBLOCK);
   struct pollfd fds[] = {{signals, POLLIN, 0}, {output[0], POLLIN, 0}, {client, POLLIN, 0}};
   while (waitpid(pid, &status, WNOHANG) != pid) {
     struct signalfd_siginfo got;
-    if (poll(fds, 3, -1) < 0 || (fds[0].revents && read(signals, &got, sizeof got) < 0)) continue;
+    if (poll(fds, 3, -1) < 0) continue;
+    if (fds[0].revents && read(signals, &got, sizeof got) < 0) continue;
     if (fds[1].revents && forward_output(output[0], client) == 0) fds[1].fd = -1;
     if (!fds[2].revents) continue;
     /* The client has closed its side or has died. The command itself is killed first, because it may not have a group yet. */
@@ -121,22 +108,21 @@ static bool join_network_of(int owner) {
   snprintf(path, sizeof path, "/proc/%d/ns/net", peer.pid);
   /* A container without CAP_SYS_PTRACE may hide the namespace of the owner. */
   if (stat(path, &theirs) || stat("/proc/self/ns/net", &ours) || ours.st_ino == theirs.st_ino) return true;
-  return setns(open(path, O_RDONLY | O_CLOEXEC), CLONE_NEWNET) == 0;
+  int network = open(path, O_RDONLY | O_CLOEXEC);
+  return network >= 0 && setns(network, CLONE_NEWNET) == 0;
 }
 
 int run_launcher(const char *folder) {
-  struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = "socket"};
   prctl(PR_SET_NAME, "baton-launcher");
   umask(077);
   signal(SIGPIPE, SIG_IGN);
   signal(SIGCHLD, SIG_IGN);
   alarm(OWNER_CONNECTS_WITHIN_S);
-  int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), owner;
-  if (chdir(folder) || bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, SOMAXCONN) ||
-      (owner = accept4(listener, NULL, NULL, SOCK_CLOEXEC)) < 0 || !join_network_of(owner)) {
-    fprintf(stderr, "baton-launcher: %s: %s\n", folder, strerror(errno));
-    return 1;
-  }
+  if (chdir(folder) < 0) exit_with_error(folder);
+  int listener = listen_for_requests();
+  int owner = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+  if (owner < 0) exit_with_error("accept");
+  if (!join_network_of(owner)) exit_with_error("cannot join the network namespace of batond");
   alarm(0);
   reply(owner, 'h', 0);
   for (;;) {

@@ -54,15 +54,22 @@ void become_command(const Order *order, int output) {
   setsid();
   umask(022);
   setpriority(PRIO_PROCESS, 0, 0);
-  dprintf(open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC), "0");
-  if (dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 || chdir("/")) return;
+  int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+  if (score >= 0) dprintf(score, "0");
+  if (dup2(output, STDOUT_FILENO) < 0) return;
+  if (dup2(output, STDERR_FILENO) < 0) return;
+  if (chdir("/")) return;
   execvpe(order->command[0], order->command, order->environment);
 }
 
-/* Starts the command. Returns 0, or the errno that prevented it from running. */
+/* Starts the command. Returns 0, or the errno that prevented it from running. The run then exits, which closes the pipes. */
 static int start_command(Run *run) {
   int output[2], failure[2], error = 0;
-  if (pipe2(output, O_CLOEXEC) || pipe2(failure, O_CLOEXEC) || (run->pid = fork()) < 0) return errno;
+  if (pipe2(output, O_CLOEXEC) < 0) return errno;
+  if (fcntl(output[0], F_SETFL, O_NONBLOCK) < 0) return errno;
+  if (pipe2(failure, O_CLOEXEC) < 0) return errno;
+  run->pid = fork();
+  if (run->pid < 0) return errno;
   if (run->pid == 0) {
     become_command(run->order, output[1]);
     _exit(write(failure[1], &errno, sizeof errno) < 0 ? 126 : 127);
@@ -70,7 +77,6 @@ static int start_command(Run *run) {
   close(output[1]);
   close(failure[1]);
   run->output_fd = output[0];
-  fcntl(run->output_fd, F_SETFL, O_NONBLOCK);
   /*
    * A successful exec closes the pipe without writing to it. An exec that hangs, for example on a dead mount, is
    * handled by the timeout.
@@ -123,7 +129,7 @@ static bool reap(Run *run) {
 static void await_event(Run *run, int signals) {
   struct pollfd fds[] = {{.fd = signals, .events = POLLIN}, {.fd = run->output_fd, .events = POLLIN}};
   long long left = earlier(earlier(run->term_at, run->kill_at) - now_ms(), INT_MAX);
-  poll(fds, 2, left < 0 ? 0 : left);
+  if (poll(fds, 2, left < 0 ? 0 : left) < 0) return;
   if (fds[1].revents && relay_output(&run->output, run->output_fd) == 0) run->output_fd = -1;
   struct signalfd_siginfo got;
   if (!fds[0].revents || read(signals, &got, sizeof got) != sizeof got) return;

@@ -57,8 +57,8 @@ static void verify_path(const char *path, const struct passwd *user, int links) 
       refuse("%s is owned by user %u, but must be owned by root or %s", part, found.st_uid, user->pw_name);
     if (S_ISLNK(found.st_mode)) {
       int parent = strrchr(part, '/') + 1 - part;
-      if (readlink(part, target, sizeof target - 1) < 0 ||
-          asprintf(&next, "%.*s%s%s", target[0] == '/' ? 0 : parent, part, target, path + end) < 0)
+      if (readlink(part, target, sizeof target - 1) < 0) refuse("%s cannot be accessed: %s", part, strerror(errno));
+      if (asprintf(&next, "%.*s%s%s", target[0] == '/' ? 0 : parent, part, target, path + end) < 0)
         refuse("%s cannot be accessed: %s", part, strerror(errno));
       verify_path(next, user, links + 1);
       return;
@@ -72,19 +72,21 @@ static void verify_path(const char *path, const struct passwd *user, int links) 
   }
 }
 
-static void switch_to(const struct passwd *user) {
+static bool switch_to(const struct passwd *user) {
   pid_t parent = getppid();
   int death_signal = 0;
   struct stat output;
   prctl(PR_GET_PDEATHSIG, &death_signal);
   /* A script can open /dev/stdout and /dev/stderr only if the pipe belongs to its user. */
   bool is_pipe = fstat(STDOUT_FILENO, &output) == 0 && S_ISFIFO(output.st_mode);
-  if (initgroups(user->pw_name, user->pw_gid) || (is_pipe && fchown(STDOUT_FILENO, user->pw_uid, -1)) ||
-      setresgid(user->pw_gid, user->pw_gid, user->pw_gid) || setresuid(user->pw_uid, user->pw_uid, user->pw_uid))
-    refuse("cannot switch to the user %s: %s", user->pw_name, strerror(errno));
+  if (initgroups(user->pw_name, user->pw_gid) < 0) return false;
+  if (is_pipe && fchown(STDOUT_FILENO, user->pw_uid, -1) < 0) return false;
+  if (setresgid(user->pw_gid, user->pw_gid, user->pw_gid) < 0) return false;
+  if (setresuid(user->pw_uid, user->pw_uid, user->pw_uid) < 0) return false;
   /* The kernel clears the parent-death signal when the credentials change. */
-  prctl(PR_SET_PDEATHSIG, death_signal);
+  if (prctl(PR_SET_PDEATHSIG, death_signal) < 0) return false;
   if (death_signal != 0 && getppid() != parent) exit(REFUSED);
+  return true;
 }
 
 int run_as_user(const char *name, char **command, bool is_dry_run) {
@@ -92,10 +94,12 @@ int run_as_user(const char *name, char **command, bool is_dry_run) {
   if (!found) refuse("the user %s does not exist on this host", name);
   /* The group lookups below may reuse the buffer of getpwnam. */
   struct passwd user = {.pw_name = strdup(found->pw_name), .pw_uid = found->pw_uid, .pw_gid = found->pw_gid};
-  if (!user.pw_name || setenv("HOME", found->pw_dir, 1) || setenv("USER", name, 1) || setenv("LOGNAME", name, 1))
-    refuse("%s", strerror(errno));
+  if (!user.pw_name) refuse("%s", strerror(errno));
+  if (setenv("HOME", found->pw_dir, 1)) refuse("%s", strerror(errno));
+  if (setenv("USER", name, 1)) refuse("%s", strerror(errno));
+  if (setenv("LOGNAME", name, 1)) refuse("%s", strerror(errno));
   verify_path(command[0], &user, 0);
-  switch_to(&user);
+  if (!switch_to(&user)) refuse("cannot switch to the user %s: %s", user.pw_name, strerror(errno));
   if (is_dry_run && access(command[0], X_OK) == 0) return 0;
   if (!is_dry_run) execvp(command[0], command);
   refuse("the user %s cannot execute %s: %s", name, command[0], strerror(errno));

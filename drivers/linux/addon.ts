@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The native addon's exports. `socket.ts` and `crypto.ts` declare their types. */
+/** The native addon's exports. The TypeScript file next to each C file declares their types. */
 export const nativeAddon = load();
 
 /**

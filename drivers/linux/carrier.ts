@@ -21,8 +21,8 @@ import { readFile } from 'node:fs/promises';
 import type { Input, Ms } from '../../src/core/input.js';
 import type { NicRegistry } from './nics.js';
 import { parseSysfsNumber } from './counters.js';
-import { openTimer, readBatch } from './socket.js';
-import type { NativeSocket } from './socket.js';
+import { readBatch } from './syscalls.js';
+import { openTimer, type NativeTimer } from './timer.js';
 
 export type CarrierState = Extract<Input, { kind: 'carrier-changed' }>['state'];
 
@@ -68,7 +68,7 @@ export class CarrierPoller {
   readonly #baseQueue: NicEntry[] = [];
   #isReadingBases = false;
   readonly #roundRobin: RoundRobin;
-  readonly #timer: NativeSocket = openTimer();
+  readonly #timer: NativeTimer = openTimer();
   #closed = false;
 
   /**

@@ -5,7 +5,7 @@
 import { closeSync, openSync } from 'node:fs';
 import type { NicCounters } from '../../src/core/input.js';
 import type { NicRegistry } from './nics.js';
-import { readBatch } from './socket.js';
+import { readBatch } from './syscalls.js';
 
 /** The buffer size for one counter. A 64-bit value needs at most 20 digits and a newline. */
 const SLOT_BYTES = 24;

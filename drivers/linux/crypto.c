@@ -40,9 +40,11 @@ static Contexts *arguments_of(napi_env env, napi_callback_info info, Bytes *byte
 static napi_value sha256(napi_env env, napi_callback_info info) {
   Bytes b[2];
   Contexts *c = arguments_of(env, info, b, 2);
-  bool is_done = c && b[1].length == SUM_LENGTH && EVP_DigestInit_ex2(c->digest, NULL, NULL) &&
-                 EVP_DigestUpdate(c->digest, b[0].at, b[0].length) && EVP_DigestFinal_ex(c->digest, b[1].at, NULL);
-  return is_done ? NULL : throw_errno(env, "sha256", EINVAL);
+  if (!c || b[1].length != SUM_LENGTH) return throw_errno(env, "sha256", EINVAL);
+  if (!EVP_DigestInit_ex2(c->digest, NULL, NULL)) return throw_errno(env, "sha256", EINVAL);
+  if (!EVP_DigestUpdate(c->digest, b[0].at, b[0].length)) return throw_errno(env, "sha256", EINVAL);
+  if (!EVP_DigestFinal_ex(c->digest, b[1].at, NULL)) return throw_errno(env, "sha256", EINVAL);
+  return NULL;
 }
 
 /* Implements `hmac(key, bytes, sum)`, which writes the HMAC-SHA-256 to `sum`. */
@@ -51,9 +53,11 @@ static napi_value hmac(napi_env env, napi_callback_info info) {
   size_t written;
   Contexts *c = arguments_of(env, info, b, 3);
   /* An empty key is rejected, because OpenSSL would reuse the key of the previous call. */
-  bool is_done = c && b[0].length > 0 && b[2].length == SUM_LENGTH && EVP_MAC_init(c->mac, b[0].at, b[0].length, NULL) &&
-                 EVP_MAC_update(c->mac, b[1].at, b[1].length) && EVP_MAC_final(c->mac, b[2].at, &written, SUM_LENGTH);
-  return is_done ? NULL : throw_errno(env, "hmac", EINVAL);
+  if (!c || b[0].length == 0 || b[2].length != SUM_LENGTH) return throw_errno(env, "hmac", EINVAL);
+  if (!EVP_MAC_init(c->mac, b[0].at, b[0].length, NULL)) return throw_errno(env, "hmac", EINVAL);
+  if (!EVP_MAC_update(c->mac, b[1].at, b[1].length)) return throw_errno(env, "hmac", EINVAL);
+  if (!EVP_MAC_final(c->mac, b[2].at, &written, SUM_LENGTH)) return throw_errno(env, "hmac", EINVAL);
+  return NULL;
 }
 
 /*
@@ -68,13 +72,13 @@ static napi_value gcm(napi_env env, napi_callback_info info, bool encrypts) {
   Bytes associated = b[2], plain = b[3], sealed = b[4];
   uint8_t *from = encrypts ? plain.at : sealed.at, *to = encrypts ? sealed.at : plain.at, *tag = sealed.at + plain.length;
   int written;
-  bool is_right = EVP_CipherInit_ex2(c->cipher, NULL, b[0].at, b[1].at, encrypts, NULL) &&
-                  (associated.length == 0 || EVP_CipherUpdate(c->cipher, NULL, &written, associated.at, associated.length)) &&
-                  (plain.length == 0 || EVP_CipherUpdate(c->cipher, to, &written, from, plain.length)) &&
-                  (encrypts || EVP_CIPHER_CTX_ctrl(c->cipher, EVP_CTRL_AEAD_SET_TAG, TAG_LENGTH, tag) > 0) &&
-                  /* GCM buffers no data, so this call writes no bytes. */
-                  EVP_CipherFinal_ex(c->cipher, tag, &written) > 0 &&
-                  (!encrypts || EVP_CIPHER_CTX_ctrl(c->cipher, EVP_CTRL_AEAD_GET_TAG, TAG_LENGTH, tag) > 0);
+  bool is_right = EVP_CipherInit_ex2(c->cipher, NULL, b[0].at, b[1].at, encrypts, NULL);
+  if (is_right && associated.length > 0) is_right = EVP_CipherUpdate(c->cipher, NULL, &written, associated.at, associated.length);
+  if (is_right && plain.length > 0) is_right = EVP_CipherUpdate(c->cipher, to, &written, from, plain.length);
+  if (is_right && !encrypts) is_right = EVP_CIPHER_CTX_ctrl(c->cipher, EVP_CTRL_AEAD_SET_TAG, TAG_LENGTH, tag) > 0;
+  /* GCM buffers no data, so this call writes no bytes. */
+  if (is_right) is_right = EVP_CipherFinal_ex(c->cipher, tag, &written) > 0;
+  if (is_right && encrypts) is_right = EVP_CIPHER_CTX_ctrl(c->cipher, EVP_CTRL_AEAD_GET_TAG, TAG_LENGTH, tag) > 0;
   if (encrypts && !is_right) return throw_errno(env, "gcm", EINVAL);
   napi_value result;
   napi_get_boolean(env, is_right, &result);
@@ -99,8 +103,10 @@ static bool prepare(Contexts *c) {
   c->mac = mac ? EVP_MAC_CTX_new(mac) : NULL;
   c->cipher = EVP_CIPHER_CTX_new();
   EVP_MAC_free(mac);
-  return c->digest && c->mac && c->cipher && EVP_DigestInit_ex2(c->digest, EVP_sha256(), NULL) &&
-         EVP_MAC_CTX_set_params(c->mac, by_sha256) && EVP_CipherInit_ex2(c->cipher, EVP_aes_256_gcm(), NULL, NULL, 1, NULL);
+  if (!c->digest || !c->mac || !c->cipher) return false;
+  if (!EVP_DigestInit_ex2(c->digest, EVP_sha256(), NULL)) return false;
+  if (!EVP_MAC_CTX_set_params(c->mac, by_sha256)) return false;
+  return EVP_CipherInit_ex2(c->cipher, EVP_aes_256_gcm(), NULL, NULL, 1, NULL);
 }
 
 /* Implements `openCrypto()`, which returns the functions above with contexts that last as long as the calling thread. */

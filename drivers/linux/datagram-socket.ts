@@ -1,8 +1,8 @@
 /** One IPv4 or IPv6 UDP socket for heartbeats. It sends and receives in batches, and never does a DNS lookup. */
+import { ReceiveBatch } from './receive-batch.js';
 import {
   AF,
   ERRNO,
-  ReceiveBatch,
   internetAddress,
   IP_OPTION,
   IPV6_OPTION,
@@ -10,8 +10,8 @@ import {
   SO,
   SOCK,
   SOL,
+  type NativeSocket,
 } from './socket.js';
-import type { NativeSocket } from './socket.js';
 import { setSocketBufferSize } from './socket-buffer.js';
 
 export interface DatagramSocketOptions {

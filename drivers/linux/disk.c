@@ -45,8 +45,9 @@ static napi_value block_device(napi_env env, napi_callback_info info) {
   uint64_t size = 0;
   napi_value value;
   if (!to_ints(env, argv[1], &out, &count) || count < 2) return throw_errno(env, "ioctl", EINVAL);
-  if (ioctl(fd, BLKSSZGET, &logical) || ioctl(fd, BLKPBSZGET, &physical) || ioctl(fd, BLKGETSIZE64, &size))
-    return throw_errno(env, "ioctl", errno);
+  if (ioctl(fd, BLKSSZGET, &logical)) return throw_errno(env, "ioctl", errno);
+  if (ioctl(fd, BLKPBSZGET, &physical)) return throw_errno(env, "ioctl", errno);
+  if (ioctl(fd, BLKGETSIZE64, &size)) return throw_errno(env, "ioctl", errno);
   out[0] = logical;
   out[1] = (int32_t)physical;
   napi_create_double(env, (double)size, &value);
@@ -54,7 +55,7 @@ static napi_value block_device(napi_env env, napi_callback_info info) {
 }
 
 /*
- * Implements `lockRange(fd, start, length)`, which takes a write lock for this open file description (F_OFD_SETLK).
+ * Implements `lockFileByteRange(fd, start, length)`, which takes a write lock for this open file description (F_OFD_SETLK).
  * Throws EAGAIN if the range is already locked.
  */
 static napi_value lock_range(napi_env env, napi_callback_info info) {
@@ -68,7 +69,7 @@ void define_disk(napi_env env, napi_value exports) {
   napi_property_descriptor functions[] = {
       ENTRY("alignedBytes", aligned_bytes),
       ENTRY("blockDevice", block_device),
-      ENTRY("lockRange", lock_range),
+      ENTRY("lockFileByteRange", lock_range),
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
 }

@@ -24,7 +24,7 @@ import type { HeartbeatAddress } from './heartbeat-sockets.js';
 import { drainWithoutGate, type GateAction, type FirewallGateChannel, type GateInput } from './gate-port.js';
 import { isFileWriteSupersededByNext, type NetlinkWorkerPort, type NetlinkWorkerInput } from './netlink-worker-port.js';
 import { enableRealTimeScheduling } from './priority.js';
-import { isAnyDescriptorReady, pauseWhenSpinning } from './socket.js';
+import { isAnyDescriptorReady, pauseWhenSpinning } from './syscalls.js';
 import { SerialFrameChannel, type SerialThreadPort, type SerialInput } from './serial-port.js';
 import { type StateWriteCompletedInput, StateStore } from './state-store.js';
 import { monotonicMs, WakeTimer } from './wake-timer.js';

@@ -8,8 +8,8 @@
 import { checksum } from '../../src/core/wire/checksum.js';
 import { parseIp } from '../../src/core/wire/ip.js';
 import type { NicRegistry } from './nics.js';
-import { AF, ReceiveBatch, IS_LITTLE_ENDIAN, openSocket, SO, SOCK, SOL } from './socket.js';
-import type { NativeSocket } from './socket.js';
+import { ReceiveBatch } from './receive-batch.js';
+import { AF, IS_LITTLE_ENDIAN, openSocket, SO, SOCK, SOL, type NativeSocket } from './socket.js';
 
 interface Protocol {
   domain: number;

@@ -33,7 +33,7 @@ typedef struct {
 } Watch;
 
 /*
- * Implements `configureLine(fd, baud)`, which selects raw mode with eight data bits, no parity, one stop bit, no flow
+ * Implements `configureSerialLine(fd, baud)`, which selects raw mode with eight data bits, no parity, one stop bit, no flow
  * control and no modem lines.
  */
 static napi_value configure_line(napi_env env, napi_callback_info info) {
@@ -48,7 +48,8 @@ static napi_value configure_line(napi_env env, napi_callback_info info) {
   line.c_ispeed = line.c_ospeed = baud;
   line.c_cc[VMIN] = 1;
   line.c_cc[VTIME] = 0;
-  if (ioctl(fd, TCSETS2, &line) || ioctl(fd, TCGETS2, &found)) return throw_errno(env, "ioctl", errno);
+  if (ioctl(fd, TCSETS2, &line)) return throw_errno(env, "ioctl", errno);
+  if (ioctl(fd, TCGETS2, &found)) return throw_errno(env, "ioctl", errno);
   /* The driver picks the nearest rate that it supports, and a receiver tolerates a deviation of three percent. */
   int off = (int)found.c_ospeed - baud;
   if (off > baud / 33 || off < -(baud / 33)) return throw_errno(env, "ioctl", EINVAL);
@@ -57,7 +58,7 @@ static napi_value configure_line(napi_env env, napi_callback_info info) {
 }
 
 /*
- * Implements `claimLine(fd)`, which prevents other programs from opening or locking the device. Throws EAGAIN if
+ * Implements `lockSerialLine(fd)`, which prevents other programs from opening or locking the device. Throws EAGAIN if
  * another program has locked it.
  */
 static napi_value claim_line(napi_env env, napi_callback_info info) {
@@ -68,7 +69,7 @@ static napi_value claim_line(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* Implements `flushLine(fd)`, which discards unsent output so that a close does not wait for it. */
+/* Implements `discardSerialOutput(fd)`, which discards unsent output so that a close does not wait for it. */
 static napi_value flush_line(napi_env env, napi_callback_info info) {
   ARGUMENTS(1);
   (void)ioctl(to_int(env, argv[0]), TCFLSH, TCOFLUSH);
@@ -112,20 +113,16 @@ static void on_ready(uv_poll_t *handle, int status, int events) {
   Watch *watch = (Watch *)handle;
   napi_env env = watch->env;
   napi_handle_scope scope;
-  napi_value callback, self, thrown;
+  napi_value self;
   (void)status, (void)events;
   napi_open_handle_scope(env, &scope);
-  napi_get_reference_value(env, watch->callback, &callback);
   napi_get_global(env, &self);
-  if (napi_make_callback(env, watch->context, self, callback, 0, NULL, NULL) == napi_pending_exception) {
-    napi_get_and_clear_last_exception(env, &thrown);
-    napi_fatal_exception(env, thrown);
-  }
+  call_back(env, watch->context, self, watch->callback, NULL);
   napi_close_handle_scope(env, scope);
 }
 
 /*
- * Implements `watchLine(fd, callback)` and returns a watch. The event loop calls `callback` while the descriptor is
+ * Implements `watchSerialLine(fd, callback)` and returns a watch. The event loop calls `callback` while the descriptor is
  * readable or hung up.
  */
 static napi_value watch_line(napi_env env, napi_callback_info info) {
@@ -150,7 +147,7 @@ static napi_value watch_line(napi_env env, napi_callback_info info) {
   return external;
 }
 
-/* Implements `unwatchLine(watch)`, which must be called before the descriptor is closed. */
+/* Implements `unwatchSerialLine(watch)`, which must be called before the descriptor is closed. */
 static napi_value unwatch_line(napi_env env, napi_callback_info info) {
   ARGUMENTS(1);
   void *watch = NULL;
@@ -160,8 +157,11 @@ static napi_value unwatch_line(napi_env env, napi_callback_info info) {
 
 void define_line(napi_env env, napi_value exports) {
   napi_property_descriptor functions[] = {
-      ENTRY("configureLine", configure_line), ENTRY("claimLine", claim_line),     ENTRY("flushLine", flush_line),
-      ENTRY("watchLine", watch_line),         ENTRY("unwatchLine", unwatch_line),
+      ENTRY("configureSerialLine", configure_line),
+      ENTRY("lockSerialLine", claim_line),
+      ENTRY("discardSerialOutput", flush_line),
+      ENTRY("watchSerialLine", watch_line),
+      ENTRY("unwatchSerialLine", unwatch_line),
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
 }

@@ -45,6 +45,14 @@ static inline bool to_array(napi_env env, napi_value value, napi_typedarray_type
 #define to_bytes(env, value, data, length) to_array(env, value, napi_uint8_array, (void **)(data), length)
 #define to_ints(env, value, data, length) to_array(env, value, napi_int32_array, (void **)(data), length)
 
+/* Calls JavaScript from the event loop, with an argument unless it is NULL. An exception counts as uncaught. */
+static inline void call_back(napi_env env, napi_async_context context, napi_value self, napi_ref function, napi_value argument) {
+  napi_value callback, thrown;
+  if (napi_get_reference_value(env, function, &callback) != napi_ok) return;
+  if (napi_make_callback(env, context, self, callback, argument ? 1 : 0, &argument, NULL) != napi_pending_exception) return;
+  if (napi_get_and_clear_last_exception(env, &thrown) == napi_ok) napi_fatal_exception(env, thrown);
+}
+
 #define ARGUMENTS(n)  \
   size_t argc = n;    \
   napi_value argv[n]; \
@@ -54,7 +62,6 @@ static inline bool to_array(napi_env env, napi_value value, napi_typedarray_type
 
 /* Each of these functions adds one C file's functions to the module's exports. */
 void define_socket(napi_env env, napi_value exports);
-void define_syscalls(napi_env env, napi_value exports);
 void define_courier(napi_env env, napi_value exports);
 void define_crypto(napi_env env, napi_value exports);
 void define_disk(napi_env env, napi_value exports);

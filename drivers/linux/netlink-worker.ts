@@ -24,7 +24,7 @@ import { NetlinkMonitor } from './netlink/monitor.js';
 import { RtnetlinkSession } from './netlink/session.js';
 import { LvsRealServerDetector } from './real-server.js';
 import { readRunDirectoryFiles, writeRunDirectoryFiles } from './run-directory.js';
-import { setThreadName } from './socket.js';
+import { setThreadName } from './syscalls.js';
 import { readDurableState } from './state-store.js';
 import {
   type AddressChangeStep,

@@ -4,7 +4,7 @@
  * rtnl is busy.
  */
 import { readFileSync } from 'node:fs';
-import { INTERFACE_NAME_BYTES, readNames } from './socket.js';
+import { INTERFACE_NAME_BYTES, readNames } from './syscalls.js';
 
 export interface NicChangeListener {
   appeared(nic: string, ifindex: number): void;

@@ -4,19 +4,20 @@
  * EtherType never sees outgoing frames and does not slow other traffic. It receives nothing on a bridge port, so
  * `check` rejects such NICs.
  */
+import { ReceiveBatch } from './receive-batch.js';
 import {
   AF,
   assembleBpf,
   ERRNO,
-  ReceiveBatch,
   openSocket,
   packetAddress,
   PACKET_OPTION,
   PACKET_TYPE,
   SOCK,
   SOL,
+  type BpfInstruction,
+  type NativeSocket,
 } from './socket.js';
-import type { BpfInstruction, NativeSocket } from './socket.js';
 import { setSocketBufferSize } from './socket-buffer.js';
 
 export interface PacketSocketOptions {

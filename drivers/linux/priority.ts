@@ -1,8 +1,9 @@
 /** Gives the daemon's threads priority over other programs, so that load on the host does not cause a lease to expire. */
 import { readdirSync } from 'node:fs';
 import { setPriority } from 'node:os';
-import { SCHED, setScheduler } from './socket.js';
+import { setScheduler } from './syscalls.js';
 
+const SCHED = { other: 0, fifo: 1 } as const;
 /** This SCHED_FIFO priority is above all normal threads and below the kernel's own threads (50). */
 const REAL_TIME_PRIORITY = 10;
 /** With this flag, new threads do not inherit their creator's real-time priority (sched(7)). */

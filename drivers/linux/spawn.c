@@ -40,7 +40,10 @@ static void exec_command(char **command, char **environment, int input, int outp
   setpriority(PRIO_PROCESS, 0, 0);
   int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
   if (score >= 0 && write(score, "0", 1) < 0) close(score);
-  if (dup2(input, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 || chdir("/")) return;
+  if (dup2(input, STDIN_FILENO) < 0) return;
+  if (dup2(output, STDOUT_FILENO) < 0) return;
+  if (dup2(output, STDERR_FILENO) < 0) return;
+  if (chdir("/")) return;
   sigprocmask(SIG_SETMASK, &none, NULL);
   execvpe(command[0], command, environment);
 }
@@ -78,7 +81,8 @@ static napi_value spawn(napi_env env, napi_callback_info info) {
   char **command = to_words(env, argv[0]), **environment = to_words(env, argv[1]);
   int input = memfd_create("stdin", MFD_CLOEXEC), output[2] = {-1, -1}, pid;
   if (!command || !environment) pid = -EINVAL;
-  else if (input < 0 || pwrite(input, text, length, 0) < 0 || pipe2(output, O_CLOEXEC)) pid = -errno;
+  else if (input < 0 || pwrite(input, text, length, 0) < 0) pid = -errno;
+  else if (pipe2(output, O_CLOEXEC) < 0) pid = -errno;
   else pid = start(command, environment, input, output[1]);
   free(command);
   free(environment);
@@ -94,7 +98,7 @@ static napi_value spawn(napi_env env, napi_callback_info info) {
 }
 
 /*
- * Implements `reap(pid)`, which returns the exit code, the negated number of the fatal signal, or undefined while the
+ * Implements `reapChildProcess(pid)`, which returns the exit code, the negated number of the fatal signal, or undefined while the
  * process runs.
  */
 static napi_value reap(napi_env env, napi_callback_info info) {
@@ -104,7 +108,20 @@ static napi_value reap(napi_env env, napi_callback_info info) {
   return from_int(env, WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status));
 }
 
+/* Implements `replaceProcess(words)`, whose first word is the program's path. It returns only by throwing. */
+static napi_value replace_process(napi_env env, napi_callback_info info) {
+  ARGUMENTS(1);
+  char **words = to_words(env, argv[0]);
+  if (!words) return throw_errno(env, "execv", EINVAL);
+  /* Node marks the three standard streams close-on-exec, so that flag is cleared. */
+  for (int fd = 0; fd <= 2; fd++) fcntl(fd, F_SETFD, 0);
+  execv(words[0], words);
+  throw_errno(env, "execv", errno);
+  free(words);
+  return NULL;
+}
+
 void define_spawn(napi_env env, napi_value exports) {
-  napi_property_descriptor functions[] = {ENTRY("spawn", spawn), ENTRY("reap", reap)};
+  napi_property_descriptor functions[] = {ENTRY("spawn", spawn), ENTRY("reapChildProcess", reap), ENTRY("replaceProcess", replace_process)};
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
 }

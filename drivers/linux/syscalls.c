@@ -1,7 +1,6 @@
-/* System calls that need no socket object: batched file reads, NIC names and indexes, and thread and process settings. */
+/* System calls that need no socket object: batched file reads, NIC names, and thread and process settings. */
 #define _GNU_SOURCE
 #include "native.h"
-#include <fcntl.h>
 #include <linux/watchdog.h>
 #include <malloc.h>
 #include <net/if.h>
@@ -64,15 +63,6 @@ static napi_value read_names(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-static napi_value ifindex(napi_env env, napi_callback_info info) {
-  ARGUMENTS(1);
-  char name[IFNAMSIZ * 2] = "";
-  napi_get_value_string_utf8(env, argv[0], name, sizeof name, NULL);
-  unsigned index = if_nametoindex(name);
-  if (!index && errno != ENODEV && errno != ENXIO) return throw_errno(env, "ioctl", errno);
-  return from_int(env, (int)index);
-}
-
 /*
  * Implements `fillRandomly(bytes)`. The limit is 256 bytes, because up to that size getrandom never returns a partial
  * result.
@@ -101,15 +91,13 @@ static napi_value set_scheduler(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* Implements `setWatchdog(fd, seconds)`, which returns the timeout that the device actually uses. */
+/* Implements `setWatchdogTimeout(fd, seconds)`, which returns the timeout that the device actually uses. */
 static napi_value set_watchdog(napi_env env, napi_callback_info info) {
   ARGUMENTS(2);
-  napi_value result;
   int fd = to_int(env, argv[0]), seconds = to_int(env, argv[1]);
   /* Some devices have a fixed timeout, which can only be read. */
   if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) && ioctl(fd, WDIOC_GETTIMEOUT, &seconds)) return throw_errno(env, "ioctl", errno);
-  napi_create_int32(env, seconds, &result);
-  return result;
+  return from_int(env, seconds);
 }
 
 /*
@@ -128,29 +116,6 @@ static napi_value watchdog_support(napi_env env, napi_callback_info info) {
 }
 
 /*
- * Implements `replaceProcess(words)`, whose argument holds NUL-terminated strings with the program's path first. It
- * returns only by throwing.
- */
-static napi_value replace_process(napi_env env, napi_callback_info info) {
-  size_t argc = 1, length, count = 0;
-  napi_value argv[1];
-  void *bytes;
-  char *words[256];
-  napi_get_cb_info(env, info, &argc, argv, NULL, NULL);
-  if (argc < 1 || !to_bytes(env, argv[0], &bytes, &length) || length == 0 || ((char *)bytes)[length - 1] != 0)
-    return throw_errno(env, "execv", EINVAL);
-  for (char *word = bytes; word < (char *)bytes + length; word += strlen(word) + 1) {
-    if (count == sizeof words / sizeof *words - 1) return throw_errno(env, "execv", E2BIG);
-    words[count++] = word;
-  }
-  words[count] = NULL;
-  /* Node marks the three standard streams close-on-exec, so that flag is cleared. */
-  for (int fd = 0; fd <= 2; fd++) fcntl(fd, F_SETFD, 0);
-  execv(words[0], words);
-  return throw_errno(env, "execv", errno);
-}
-
-/*
  * Makes malloc return freed memory. Unless these thresholds are set explicitly, glibc raises them whenever a large
  * block is freed. Other C libraries do not have them.
  */
@@ -165,7 +130,7 @@ static napi_value return_freed_memory(napi_env env, napi_callback_info info) {
 }
 
 /*
- * Implements `isAnyReady()`, which returns whether any descriptor in this thread's event loop is ready. It also returns
+ * Implements `isAnyDescriptorReady()`, which returns whether any descriptor in this thread's event loop is ready. It also returns
  * true if the poll fails.
  */
 static napi_value is_any_ready(napi_env env, napi_callback_info info) {
@@ -194,32 +159,28 @@ static napi_value peer_credentials(napi_env env, napi_callback_info info) {
   if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &groups_size) && errno != ERANGE) groups_size = 0;
   if (napi_create_arraybuffer(env, 3 * sizeof *numbers + groups_size, (void **)&numbers, &result) != napi_ok)
     return throw_errno(env, "getsockopt", ENOMEM);
-  numbers[0] = peer.pid, numbers[1] = peer.uid, numbers[2] = peer.gid;
+  numbers[0] = peer.pid;
+  numbers[1] = peer.uid;
+  numbers[2] = peer.gid;
   if (groups_size && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, numbers + 3, &groups_size)) return throw_errno(env, "getsockopt", errno);
   return result;
 }
 
-void define_syscalls(napi_env env, napi_value exports) {
+NAPI_MODULE_INIT() {
   napi_property_descriptor functions[] = {
       ENTRY("readBatch", read_batch),
       ENTRY("readNames", read_names),
-      ENTRY("isAnyReady", is_any_ready),
-      ENTRY("ifindex", ifindex),
+      ENTRY("isAnyDescriptorReady", is_any_ready),
       ENTRY("peerCredentials", peer_credentials),
       ENTRY("fillRandomly", fill_randomly),
       ENTRY("setThreadName", set_thread_name),
       ENTRY("setScheduler", set_scheduler),
-      ENTRY("setWatchdog", set_watchdog),
+      ENTRY("setWatchdogTimeout", set_watchdog),
       ENTRY("watchdogSupport", watchdog_support),
-      ENTRY("replaceProcess", replace_process),
-      ENTRY("returnFreedMemory", return_freed_memory),
+      ENTRY("makeMallocReleaseFreedMemory", return_freed_memory),
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
-}
-
-NAPI_MODULE_INIT() {
   define_socket(env, exports);
-  define_syscalls(env, exports);
   define_courier(env, exports);
   define_crypto(env, exports);
   define_disk(env, exports);

@@ -4,7 +4,7 @@
  * whether a timer or a socket wakes it first.
  */
 import type { Ms } from '../../src/core/input.js';
-import { openTimer, type NativeSocket } from './socket.js';
+import { openTimer, type NativeTimer } from './timer.js';
 
 /** The number of samples to keep, which is one minute of wake-ups at the usual `carrierPoll` interval. */
 const SAMPLES_KEPT = 3000;
@@ -34,7 +34,7 @@ export function monotonicMs(): Ms {
 
 export class WakeTimer {
   readonly lateness = new WakeLatenessStats();
-  readonly #timer: NativeSocket = openTimer();
+  readonly #timer: NativeTimer = openTimer();
   stallMs: Ms;
   readonly #stalled: (forMs: Ms) => void;
   /** The time for which the timer is armed, or Infinity if it is not armed. */

@@ -6,7 +6,7 @@ import { closeSync, constants, openSync, writeSync } from 'node:fs';
 import type { WatchdogAction } from '../../src/core/action.js';
 import type { Cluster } from '../../src/config/cluster.js';
 import type { Ms } from '../../src/core/input.js';
-import { setWatchdogTimeout, watchdogSupport } from './socket.js';
+import { setWatchdogTimeout, watchdogSupport } from './syscalls.js';
 import { monotonicMs } from './wake-timer.js';
 import { findWatchdogDefect, readWatchdogTraits } from './watchdog-traits.js';
 

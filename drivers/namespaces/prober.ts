@@ -1,14 +1,8 @@
 /** Runs the native prober (the C files in `prober`) in a network namespace and collects its reports. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { mkdir, rename } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/config/version.js';
 import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } from '../lab.js';
-import { runUnchecked } from './shell.js';
+import { compileLabProgram, labProgramPath } from './lab-program.js';
 
 /** The prober's report that a MAC was seen on a switch port (prober/ports.c). */
 export interface MacOnPortReport {
@@ -22,39 +16,8 @@ export function monotonicMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-function proberSources(): string[] {
-  const folder = fileURLToPath(new URL('drivers/namespaces/prober/', packageRoot()));
-  return readdirSync(folder)
-    .sort()
-    .map((name) => folder + name);
-}
-
-/** Returns the path of the compiled prober for the current sources. */
-export function proberExecutablePath(): string {
-  const hash = createHash('sha256');
-  for (const path of proberSources()) hash.update(readFileSync(path));
-  return fileURLToPath(new URL(`build/prober-${hash.digest('hex').slice(0, 12)}`, packageRoot()));
-}
-
-/**
- * Compiles the prober unless it is up to date, and returns its path. If it cannot be compiled, this throws an Error
- * that says what is missing.
- */
-export async function compileProber(): Promise<string> {
-  const program = proberExecutablePath();
-  if (existsSync(program)) return program;
-  await mkdir(dirname(program), { recursive: true });
-  const unfinished = `${program}.${process.pid}`;
-  const sources = proberSources().filter((name) => name.endsWith('.c'));
-  const { code, stderr } = await runUnchecked('cc', ['-O2', '-o', unfinished, ...sources]);
-  if (code === 127)
-    throw new Error(
-      'running on the kernel needs a C compiler to build the test client. Run: apt-get install gcc libc6-dev',
-    );
-  if (code !== 0) throw new Error(`the test client could not be compiled:\n${stderr}`);
-  await rename(unfinished, program);
-  return program;
-}
+export const proberExecutablePath = (): string => labProgramPath('prober');
+export const compileProber = (): Promise<string> => compileLabProgram('prober');
 
 /** One JSON line from the prober. The keys that are present identify its kind (see `say` in the prober's C files). */
 interface ProberLine {

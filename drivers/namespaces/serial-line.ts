@@ -3,16 +3,12 @@
  * rate.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { mkdir, rename } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import type { Scenario, SerialFault } from '../scenario/scenario.js';
-import { packageRoot } from '../../src/config/version.js';
 import { labCommandDirectory } from './names.js';
-import { runUnchecked } from './shell.js';
+import { compileLabProgram } from './lab-program.js';
 import type { UndoFault } from './wire-faults.js';
 
 interface Plan {
@@ -34,27 +30,6 @@ function serialPlan(scenario: Scenario): Plan | null {
     devices: lines.map(({ device }) => device),
     baud: lines[0]!.baud ?? 115_200,
   };
-}
-
-/**
- * Compiles the emulator unless it is up to date, and returns its path. On failure it throws an Error that says what is
- * missing.
- */
-export async function compileSerialEmulator(): Promise<string> {
-  const source = fileURLToPath(new URL('drivers/namespaces/line/line.c', packageRoot()));
-  const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12);
-  const program = fileURLToPath(new URL(`build/line-${hash}`, packageRoot()));
-  if (existsSync(program)) return program;
-  await mkdir(dirname(program), { recursive: true });
-  const unfinished = `${program}.${process.pid}`;
-  const { code, stderr } = await runUnchecked('cc', ['-O2', '-o', unfinished, source]);
-  if (code === 127)
-    throw new Error(
-      'running on the kernel needs a C compiler to build the serial line emulator. Run: apt-get install gcc libc6-dev',
-    );
-  if (code !== 0) throw new Error(`the serial line emulator could not be compiled:\n${stderr}`);
-  await rename(unfinished, program);
-  return program;
 }
 
 export class EmulatedSerialLine {
@@ -91,7 +66,7 @@ export class EmulatedSerialLine {
   /** Starts the emulator. `devices` lists the paths at which the terminals appear, in the order of `nodes`. */
   static async open(nodes: string[], devices: string[], baud: number): Promise<EmulatedSerialLine> {
     for (const device of devices) await mkdir(dirname(device), { recursive: true, mode: 0o755 });
-    const child = spawn(await compileSerialEmulator(), [String(baud), ...devices], {
+    const child = spawn(await compileLabProgram('line'), [String(baud), ...devices], {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     const line = new EmulatedSerialLine({ nodes, devices, baud }, child);

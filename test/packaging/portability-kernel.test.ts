@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { compilerFlags } from '../../drivers/namespaces/lab-program.js';
 
 const run = promisify(execFile);
 const has = (program: string): boolean => spawnSync('sh', ['-c', `command -v ${program}`]).status === 0;
@@ -46,8 +47,10 @@ for (const { platform, compiler, emulator } of PLATFORMS)
     afterAll(() => rmSync(folder, { recursive: true }));
 
     test.each(PROGRAMS)('$name compiles and links without a warning', async ({ name, sources, isAddon }) => {
-      const flags = ['-O2', '-Wall', '-Wextra', '-Werror', '-idirafter', join(folder, 'include')];
-      if (isAddon) flags.push('-shared', '-fPIC', '-isystem', join(folder, 'include/node'));
+      const { cflags, ldflags } = compilerFlags();
+      const flags = [...cflags, ...ldflags, '-Werror', '-idirafter', join(folder, 'include')];
+      if (isAddon) flags.push('-shared', '-isystem', join(folder, 'include/node'));
+      else flags.push('-pie');
       const { stderr } = await run(compiler, [...flags, '-o', join(folder, name), ...sources]);
       expect(stderr).toBe('');
     });

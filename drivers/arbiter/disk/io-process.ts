@@ -5,7 +5,7 @@
  */
 import { readSync, writeSync } from 'node:fs';
 import type { DiskRequest } from '../../../src/core/membership/arbiter-record.js';
-import { setThreadName } from '../../linux/socket.js';
+import { setThreadName } from '../../linux/syscalls.js';
 import { ArbiterDiskSet } from './disks.js';
 
 /** The first line that batond sends to the I/O process. */

@@ -3,7 +3,8 @@
  * another program is changing the tables, for 220 ms or more with a large firewall. A native thread therefore sends
  * each request, and the caller's event loop keeps running.
  */
-import { ERRNO, startNetlinkRequestThread, type NetlinkRequestThread, type NativeSocket } from '../socket.js';
+import { startNetlinkRequestThread, type NetlinkRequestThread } from '../courier.js';
+import { ERRNO, type NativeSocket } from '../socket.js';
 import { setSocketBufferSize } from '../socket-buffer.js';
 import { monotonicMs } from '../wake-timer.js';
 import { NftTransactionError, type NftBatch, type NftMessageError } from './batch.js';

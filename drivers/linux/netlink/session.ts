@@ -4,7 +4,8 @@
  * another task holds the rtnl lock.
  */
 import type { Ms } from '../../../src/core/input.js';
-import { AF, ERRNO, ReceiveBatch, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
+import { ReceiveBatch } from '../receive-batch.js';
+import { AF, ERRNO, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
 import { monotonicMs } from '../wake-timer.js';
 import { DumpCollector, NetlinkInterruptedError, throwUnlessRetryable } from './dump.js';
 import {

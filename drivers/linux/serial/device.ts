@@ -3,7 +3,7 @@
  * used.
  */
 import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync } from 'node:fs';
-import { lockSerialLine, configureSerialLine } from '../socket.js';
+import { lockSerialLine, configureSerialLine } from '../line.js';
 
 /** The error for a serial device that cannot be used. */
 export class SerialDeviceError extends Error {}

@@ -6,7 +6,7 @@
 import { closeSync, readSync, writeSync } from 'node:fs';
 import type { Ms } from '../../../src/core/input.js';
 import type { SerialLineConfig, SerialThreadEvent } from '../serial-port.js';
-import { discardSerialOutput, unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../socket.js';
+import { discardSerialOutput, unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../line.js';
 import { SerialDeviceError, openSerialDevice } from './device.js';
 
 const RETRY_MS: Ms = 100;

@@ -52,7 +52,10 @@ static void plug(struct end *end) {
   char name[64];
   if (end->master >= 0) return;
   end->master = posix_openpt(O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
-  if (end->master < 0 || grantpt(end->master) || unlockpt(end->master) || ptsname_r(end->master, name, sizeof name)) die("pty");
+  if (end->master < 0) die("pty");
+  if (grantpt(end->master)) die("pty");
+  if (unlockpt(end->master)) die("pty");
+  if (ptsname_r(end->master, name, sizeof name)) die("pty");
   end->slave = open(name, O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
   if (end->slave < 0 || tcgetattr(end->slave, &raw)) die(name);
   cfmakeraw(&raw);

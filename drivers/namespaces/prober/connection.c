@@ -163,7 +163,7 @@ void connection_serve(void) {
     fd = socket(AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-    if (bind(fd, (struct sockaddr *)&any, sizeof any) || listen(fd, 16))
-        die("echo server");
+    if (bind(fd, (struct sockaddr *)&any, sizeof any)) die("echo server");
+    if (listen(fd, 16)) die("echo server");
     watch(fd, &listener, EPOLLIN);
 }

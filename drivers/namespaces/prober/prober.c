@@ -98,8 +98,7 @@ int open_socket(int family, int type, int protocol) {
 
 void open_tap(int *fd, struct watch *watcher, const char *nic, int protocol) {
     struct sockaddr_ll at = {.sll_family = AF_PACKET, .sll_protocol = htons(protocol), .sll_ifindex = if_nametoindex(nic)};
-    if (!at.sll_ifindex)
-        die(nic);
+    if (!at.sll_ifindex) die(nic);
     *fd = open_socket(AF_PACKET, SOCK_RAW, 0);
     if (protocol == ETH_P_IPV6) {
         struct sock_filter code[] = {

@@ -8,7 +8,7 @@ import type { AgentChannelInput } from '../../../drivers/agent/agent-port.js';
 import type { ArbiterInput } from '../../../drivers/arbiter/arbiter-port.js';
 import { heartbeatAddresses } from '../../../drivers/linux/heartbeat-sockets.js';
 import { LinuxDriver, type DaemonHandledAction, type LinuxDriverConfig } from '../../../drivers/linux/driver.js';
-import { setThreadName } from '../../../drivers/linux/socket.js';
+import { setThreadName } from '../../../drivers/linux/syscalls.js';
 import { createCipher } from '../../../drivers/cipher.js';
 import { Keyring } from '../../../drivers/keyring.js';
 import { createFrameHmac } from '../../../drivers/frame-hmac.js';

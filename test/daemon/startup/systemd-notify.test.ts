@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { AF, ReceiveBatch, openSocket, SOCK, type NativeSocket } from '../../../drivers/linux/socket.js';
+import { ReceiveBatch } from '../../../drivers/linux/receive-batch.js';
+import { AF, openSocket, SOCK, type NativeSocket } from '../../../drivers/linux/socket.js';
 import { startSystemdWatchdog, notifySystemd } from '../../../src/daemon/startup/systemd-notify.js';
 
 let folder: string;

@@ -15,7 +15,7 @@ describe.skipIf(!asRoot)('scheduling priority (needs root)', () => {
   test('a spinning event loop is made to sleep regularly', () => {
     const said = inProcess(`
       import { setImmediate } from 'node:timers/promises';
-      import { pauseWhenSpinning } from './drivers/linux/socket.js';
+      import { pauseWhenSpinning } from './drivers/linux/syscalls.js';
       pauseWhenSpinning();
       const before = process.resourceUsage().voluntaryContextSwitches;
       for (let turn = 0; turn < 64 * 300; turn++) await setImmediate();

@@ -1,17 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type * as cases from './inside/socket.js';
-import {
-  AF,
-  assembleBpf,
-  ERRNO,
-  openSocket,
-  openTimer,
-  packetAddress,
-  readBatch,
-  readNames,
-  SOCK,
-  startNetlinkRequestThread,
-} from '../../../drivers/linux/socket.js';
+import { startNetlinkRequestThread } from '../../../drivers/linux/courier.js';
+import { AF, assembleBpf, ERRNO, openSocket, packetAddress, SOCK } from '../../../drivers/linux/socket.js';
+import { readBatch, readNames } from '../../../drivers/linux/syscalls.js';
+import { openTimer } from '../../../drivers/linux/timer.js';
 import { decodeMessages, encodeMessage, NLM_F_REQUEST } from '../../../drivers/linux/netlink/message.js';
 import { encodeLinkByName, RTM_GETLINK } from '../../../drivers/linux/netlink/link.js';
 import { stat } from 'node:fs/promises';

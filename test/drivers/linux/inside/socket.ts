@@ -2,12 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { readIfindex, ip, sleep } from './kernel.js';
+import { ReceiveBatch } from '../../../../drivers/linux/receive-batch.js';
 import {
   AF,
-  ReceiveBatch,
   netlinkAddress,
   openSocket,
-  openTimer,
   packetAddress,
   PACKET_ADDRESS_LENGTH,
   SO,
@@ -15,6 +14,7 @@ import {
   SOL,
   type NativeSocket,
 } from '../../../../drivers/linux/socket.js';
+import { openTimer } from '../../../../drivers/linux/timer.js';
 
 const ETHERTYPE = 0x88b5;
 
