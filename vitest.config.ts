@@ -1,20 +1,16 @@
+import { readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
-import { FAILOVER, KERNEL_PARALLEL, suiteOf, testFiles, type Suite } from './test/suites.js';
+import { FAILOVER, KERNEL_PARALLEL, RELEASE_TAG, suiteOf, testFiles, type Suite } from './test/suites.js';
 
 const ROOT = fileURLToPath(new URL('.', import.meta.url));
 
-/**
- * The tests of pure code and the simulator. They do no I/O, replace no module, and leave no state behind in their
- * process.
- */
-const PURE_TEST_PATTERNS = [
-  /^test\/(?:config|simulation|mutants|uptime|cli\/setup|companion\/drill|render\/html|drivers\/(?:simulator|scenario))\//,
-  /^test\/core\/(?:wire|health|placement|reconfig)\//,
-  /^test\/core\/takeover\/(?!.*many-addresses)/,
-  /^test\/companion\/notify\/scenarios\./,
-];
+/** Only vitest's own loader can replace a module, so such a test runs the sources, in a process of its own. */
+const REPLACES_MODULES = /\bvi\.(?:mock|doMock)\(/;
+/** A test that changes the state of its process must not share the process. */
+const CHANGES_PROCESS =
+  /\bvi\.(?:stub|spyOn|useFakeTimers|setSystemTime)|\bprocess\.(?:env\[.*\] = |exitCode|chdir|umask)/;
 
 /**
  * Resolves imports to the output that `npm test` has just compiled. Node runs it much faster than vitest runs the
@@ -30,47 +26,39 @@ const compiled: Plugin = {
   },
 };
 
-const filesInSuite = (suite: Suite): string[] => testFiles().filter((path) => suiteOf(path) === suite);
-const isPureTest = (path: string): boolean => PURE_TEST_PATTERNS.some((pattern) => pattern.test(path));
+const FILES = testFiles();
+const filesIn = (suite: Suite, except: string[] = []): string[] =>
+  FILES.filter((path) => suiteOf(path) === suite && !except.includes(path));
+const RELEASE_SLOW = filesIn('release').filter((path) => path.endsWith('-slow.test.ts'));
+const matches = (path: string, pattern: RegExp): boolean => pattern.test(readFileSync(join(ROOT, path), 'utf8'));
 
-/** Returns the vitest projects for test files that can run in parallel. */
-function parallel(suite: Suite, files: string[], globalSetup: string[] = []): TestProjectInlineConfiguration[] {
-  const shared = { maxWorkers: '100%', sequence: { groupOrder: 0 } };
+type Options = NonNullable<TestProjectInlineConfiguration['test']>;
+
+/** With extra certificates, each Node process first reads all certificates, and starts much later than on a server. */
+const env = { NODE_EXTRA_CA_CERTS: '' };
+const PARALLEL: Options = { env, maxWorkers: '100%', sequence: { groupOrder: 0 } };
+/** Real daemons have deadlines of milliseconds, so their tests run one at a time, after all the others. */
+const SERIAL: Options = { env, maxWorkers: 1, sequence: { groupOrder: 1 } };
+/**
+ * Test files share processes, because V8 needs several seconds in each process to optimize the simulator. The simulator
+ * makes many short-lived objects, so a large young generation saves garbage collections.
+ */
+const SHARED: Options = { ...PARALLEL, isolate: false, execArgv: ['--min-semi-space-size=32'] };
+/** Slow tests may need the certificates to download. In CI they get only the time that the kernel suite leaves. */
+const SLOW: Options = { ...SHARED, env: {}, testTimeout: 600_000, hookTimeout: 600_000 };
+
+function projects(name: string, files: string[], options: Options): TestProjectInlineConfiguration[] {
+  const mocking = files.filter((path) => matches(path, REPLACES_MODULES));
+  const isolated = files.filter((path) => !mocking.includes(path) && matches(path, CHANGES_PROCESS));
+  const others = files.filter((path) => !mocking.includes(path) && !isolated.includes(path));
+  const onCompiled = { ...options, server: { deps: { external: [/\/dist\/(?:src|drivers)\//] } } };
   return [
-    {
-      extends: true,
-      plugins: [compiled],
-      test: {
-        ...shared,
-        name: `${suite}:computing`,
-        include: files.filter(isPureTest),
-        globalSetup,
-        // Test files share processes, because V8 needs several seconds in each process to optimize the simulator.
-        isolate: false,
-        server: { deps: { external: [/\/dist\/(?:src|drivers)\//] } },
-      },
-    },
-    {
-      extends: true,
-      test: { ...shared, name: `${suite}:isolated`, include: files.filter((path) => !isPureTest(path)) },
-    },
-  ];
-}
-
-/** Real daemons have deadlines of milliseconds, so these files run one at a time, after all the others. */
-function serial(suite: Suite, files: string[]): TestProjectInlineConfiguration {
-  return {
-    extends: true,
-    test: {
-      name: `${suite}:serial`,
-      include: files,
-      maxWorkers: 1,
-      sequence: { groupOrder: 1 },
-      // If this variable is set, each daemon and command first reads all certificates, and starts much later than it
-      // would on a server.
-      env: { NODE_EXTRA_CA_CERTS: '' },
-    },
-  };
+    { plugins: [compiled], test: { ...onCompiled, name, include: others } },
+    { plugins: [compiled], test: { ...onCompiled, name: `${name}:isolated`, include: isolated, isolate: true } },
+    { test: { ...options, name: `${name}:mocking`, include: mocking, isolate: true } },
+  ]
+    .filter(({ test }) => test.include.length > 0)
+    .map((project) => ({ ...project, extends: true }));
 }
 
 // After a plain `su`, root's PATH contains neither /usr/sbin nor /sbin.
@@ -82,19 +70,17 @@ export default defineConfig({
     testTimeout: 90_000,
     hookTimeout: 90_000,
     pool: 'forks',
+    tags: [{ name: RELEASE_TAG }],
     setupFiles: ['test/seed.ts'],
     projects: [
-      ...parallel(
-        'fast',
-        filesInSuite('fast').filter((path) => path !== FAILOVER),
-      ),
-      serial('fast', [FAILOVER]),
-      ...parallel('kernel', KERNEL_PARALLEL),
-      serial(
-        'kernel',
-        filesInSuite('kernel').filter((path) => !KERNEL_PARALLEL.includes(path)),
-      ),
-      ...parallel('slow', filesInSuite('slow'), ['test/slow-setup.ts']),
+      ...projects('fast:parallel', filesIn('fast', [FAILOVER]), SHARED),
+      ...projects('fast:serial', [FAILOVER], SERIAL),
+      ...projects('kernel:parallel', KERNEL_PARALLEL, PARALLEL),
+      ...projects('kernel:serial', filesIn('kernel', KERNEL_PARALLEL), SERIAL),
+      ...projects('slow:parallel', filesIn('slow'), SLOW),
+      ...projects('guest', filesIn('guest'), SERIAL),
+      ...projects('release:slow', RELEASE_SLOW, SLOW),
+      ...projects('release:kernel', filesIn('release', RELEASE_SLOW), SERIAL),
     ],
   },
 });

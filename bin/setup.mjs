@@ -6,6 +6,7 @@
  *   node bin/setup.mjs                 everything that baton and its demo need
  *   node bin/setup.mjs --tests         the same for `npm test` and `npm run test:slow`, but without apt-get
  *   node bin/setup.mjs --kernel-tests  also the Debian packages that `npm run test:kernel` needs
+ *   node bin/setup.mjs --release-tests also those that `npm run test:release` needs
  *   node bin/setup.mjs --build         only compile, even if the output is up to date
  *   node bin/setup.mjs --types         also the client's type declarations, which only packaging needs
  *   node bin/setup.mjs --install       only the native addons and V8's code cache; npm runs this on installation
@@ -36,7 +37,8 @@ import { bundle, precompile } from './bundle.mjs';
 import { writeDeclarations } from './declarations.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const forKernelTests = process.argv.includes('--kernel-tests');
+const forReleaseTests = process.argv.includes('--release-tests');
+const forKernelTests = forReleaseTests || process.argv.includes('--kernel-tests');
 const forTests = forKernelTests || process.argv.includes('--tests');
 const buildOnly = process.argv.includes('--build');
 const addonsOnly = process.argv.includes('--install');
@@ -91,9 +93,14 @@ const TO_TEST = {
   socat: 'socat',
   'musl-gcc': 'musl-tools',
   rpmbuild: 'rpm',
+  mmdebstrap: 'mmdebstrap',
+  'dpkg-shlibdeps': 'dpkg-dev',
+  curl: 'curl',
+  groff: 'groff-base',
   hcloud: 'hcloud-cli',
   '/usr/bin/aws': 'awscli',
 };
+const TO_RELEASE = { lintian: 'lintian', 'ansible-playbook': 'ansible-core' };
 
 /** The tools that this run needs, why it needs them, and what happens without them. */
 const NEEDS = [
@@ -108,6 +115,7 @@ const NEEDS = [
     purpose: 'for the kernel test suite',
     without: 'The tests that need them will be skipped.',
   },
+  forReleaseTests && { tools: TO_RELEASE, purpose: 'for the release tests' },
 ].filter(Boolean);
 
 const from = (path) => join(root, path);

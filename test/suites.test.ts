@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { FAILOVER, KERNEL_PARALLEL, suiteOf, testFiles } from './suites.js';
+import { FAILOVER, KERNEL_PARALLEL, RELEASE_ONLY, suiteOf, testFiles } from './suites.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const textOf = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -15,23 +15,26 @@ test('the name of a new test file determines its suite', () => {
 });
 
 test('every test file listed in suites.ts exists and is listed once', () => {
-  expect([...KERNEL_PARALLEL].sort()).toEqual(files.filter((path) => KERNEL_PARALLEL.includes(path)));
+  const listed = [...KERNEL_PARALLEL, ...RELEASE_ONLY];
+  expect(listed.sort()).toEqual(files.filter((path) => listed.includes(path)));
+});
+
+test('vitest runs each file once, in a project of its suite', () => {
+  const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'list', '--filesOnly', '--json'];
+  const output = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
+  const listed = JSON.parse(output) as { file: string; projectName: string }[];
+  expect(listed.map(({ file, projectName }) => `${relative(root, file)} ${projectName.split(':')[0]}`).sort()).toEqual(
+    files.map((path) => `${path} ${suiteOf(path)}`),
+  );
 });
 
 test.each([
   ['test', 'fast'],
   ['test:kernel', 'kernel'],
   ['test:slow', 'slow'],
-])('npm run %s runs each file of the %s suite once, and no other file', (script, suite) => {
+])('npm run %s selects the %s suite', (script, suite) => {
   const { scripts } = JSON.parse(textOf('package.json')) as { scripts: Record<string, string> };
-  const project = /--project '(.*?)'/.exec(scripts[script]!)![1]!;
-  const words = [join(root, 'node_modules/vitest/vitest.mjs'), 'list', '--filesOnly', '--project', project, '--json'];
-  const listed = JSON.parse(execFileSync(process.execPath, words, { cwd: root, encoding: 'utf8' })) as {
-    file: string;
-  }[];
-  expect(listed.map(({ file }) => relative(root, file)).sort()).toEqual(
-    files.filter((path) => suiteOf(path) === suite),
-  );
+  expect(scripts[script]).toContain(`--project '${suite}:*'`);
 });
 
 test('the fast suite uses no namespace, browser or second Node binary, except for one failover', () => {

@@ -115,7 +115,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     expect((await report('gamma')).outages.at(-1)!.ms).toBeGreaterThan(5900);
   });
 
-  it.runIf(process.env['BATON_REPEAT'])('a drill waits for the provider, and counts that time', async () => {
+  it('a drill waits for the provider, and counts that time', { tags: 'release' }, async () => {
     api.delayMs = 600;
     wanted.push('alpha', 'beta');
     const drill = await baton('beta', 'drill web --json');

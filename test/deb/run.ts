@@ -6,22 +6,11 @@ import { PackagingError } from '../../packaging/packaging-error.js';
 import { requireTools, runTool } from '../../packaging/tools.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
-import { ANSIBLE_STEPS } from './ansible.js';
-import { LIFE_CYCLE_STEPS, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
-import { QUICK_START_STEPS } from './quick-start.js';
+import { DEB_VERSIONS } from './life-cycle.js';
+import { DEB_PARTS } from './parts.js';
 import { buildDeb, buildRpm, debianRoot } from './root.js';
-import { RPM_STEPS } from './rpm-life-cycle.js';
 import { DebianTestSite } from './site.js';
-import { TIE_BREAKER_STEPS } from './tie-breaker.js';
 
-/** Each part gets two fresh servers. */
-const PARTS: Record<string, Record<string, DebTestStep>> = {
-  rpm: RPM_STEPS,
-  'quick-start': QUICK_START_STEPS,
-  'life-cycle': LIFE_CYCLE_STEPS,
-  ansible: ANSIBLE_STEPS,
-  'tie-breaker': TIE_BREAKER_STEPS,
-};
 /** The servers cannot reach a mirror, so apt's lists and cache must hold what the quick start installs. */
 const CACHE_HAPROXY = [
   // The part `rpm` installs its package with Debian's build of rpm.
@@ -35,7 +24,7 @@ const nodeOf = (version: string): string | undefined =>
   version === DEB_VERSIONS.next ? process.env['BATON_DEB_NODE'] : undefined;
 
 function selectParts(names: string[]): string[] {
-  const known = Object.keys(PARTS);
+  const known = Object.keys(DEB_PARTS);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new PackagingError(`unknown part "${unknown}"; choose from ${known.join(', ')}`);
   return known.filter((name) => names.length === 0 || names.includes(name));
@@ -88,7 +77,7 @@ async function main(): Promise<void> {
     for (const part of parts) {
       const built = (site = new DebianTestSite(base, join(folder, part), shared));
       await timed(`${part}: two servers boot`, () => built.boot());
-      for (const [name, step] of Object.entries(PARTS[part]!)) await timed(name, () => step(built));
+      for (const [name, step] of Object.entries(DEB_PARTS[part]!)) await timed(name, () => step(built));
       site = undefined;
       await built.remove();
     }

@@ -98,6 +98,7 @@ function run(explorer: string, aim: string | null, seed: number): Promise<Explor
 
 test.each(MUTANTS)(
   'random fault simulation catches the planted bug $name: $plants',
+  { tags: 'release', timeout: WITHIN_MS },
   async (mutant) => {
     const { lines, broke } = await run(await builder.build(mutant), mutant.aim, mutant.seed);
     expect(broke).toBeNull();
@@ -108,15 +109,14 @@ test.each(MUTANTS)(
       hint,
     ).toBe(true);
   },
-  WITHIN_MS,
 );
 
 const seeds = [...new Map(MUTANTS.map(({ aim, seed }) => [`${aim} ${seed}`, { aim, seed }])).values()];
 
 test.each(seeds)(
   'random fault simulation finds no invariant violation without a planted bug: strategy $aim, seed $seed',
+  { tags: 'release', timeout: WITHIN_MS },
   async ({ aim, seed }) => {
     expect((await exploreSeed(seed, aim)).violations).toEqual([]);
   },
-  WITHIN_MS,
 );

@@ -1,8 +1,6 @@
 /**
- * batond beside Debian's network managers, under a real systemd, with the shipped units and the default timing. By default only
- * ifupdown runs, without the slower cases. This command runs all managers and cases, and downloads NetworkManager:
- *
- *   BATON_NETWORK_MANAGERS=all npx vitest run test/network
+ * batond beside Debian's network managers, under a real systemd, with the shipped units and the default timing. CI runs only
+ * ifupdown, without the slower cases.
  */
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -10,7 +8,6 @@ import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { PRIMARY_NICS, type PrimaryNic, DebianServer } from './server.js';
 
-const ALL = process.env['BATON_NETWORK_MANAGERS'] === 'all';
 const PATIENCE = { timeout: 40_000, interval: 200 };
 
 interface Manager {
@@ -130,7 +127,8 @@ function expectOn(server: DebianServer, primary: PrimaryNic, nic: string): void 
 }
 
 describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit, files, down, up, keepsLinkUp }) => {
-  const runs = asRoot && hasSystemd && existsSync(program) && (ALL || name === 'ifupdown');
+  const runs = asRoot && hasSystemd && existsSync(program);
+  const tags = name === 'ifupdown' ? [] : ['release'];
   let server: DebianServer;
   const run = (line: string): string => server.machine.run(line);
   const allHome = (): Promise<void> =>
@@ -154,7 +152,7 @@ describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit,
     await allHome();
   };
 
-  describe.runIf(runs)('running alongside batond', { timeout: 180_000 }, () => {
+  describe.runIf(runs)('running alongside batond', { tags, timeout: 180_000 }, () => {
     beforeAll(() => void (server = new DebianServer(files, unit, unpack)), 180_000);
     afterAll(() => server.remove());
 
@@ -172,28 +170,28 @@ describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit,
       await allHome();
     });
 
-    test.skipIf(keepsLinkUp)(
-      'the standby interfaces serve while the primaries are down, and the addresses return when the primaries come up',
-      async () => {
+    if (!keepsLinkUp)
+      test('the standby interfaces serve while the primaries are down, and the addresses return when the primaries come up', async () => {
         run(down);
         await onStandbys();
         run(up);
         await allHome();
-      },
-    );
+      });
 
-    test.runIf(ALL)('a reboot restores all addresses and routes', reboot);
+    test('a reboot restores all addresses and routes', { tags: 'release' }, reboot);
 
-    test.runIf(ALL)(
+    test(
       'all addresses and routes return when the primary interfaces are taken down and immediately brought up',
+      { tags: 'release' },
       async () => {
         run(`${down}; ${up}`);
         await allHome();
       },
     );
 
-    test.runIf(ALL)(
+    test(
       'the addresses stay on the standby interfaces if the network service restarts while the primaries are unplugged',
+      { tags: 'release' },
       async () => {
         await reboot();
         cables('down');

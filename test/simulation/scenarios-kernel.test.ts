@@ -1,4 +1,4 @@
-/** Short scenarios from different areas, run to their end with real daemons. The simulator runs all of them in golden.test.ts. */
+/** Short scenarios from different areas, run to their end with real daemons. The release tier runs all scenarios. */
 import { test } from 'vitest';
 import { loadScenario } from '../../src/simulation/load.js';
 import { expectToPassOnKernel } from '../kernel-scenario.js';

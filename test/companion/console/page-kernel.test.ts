@@ -1,7 +1,6 @@
 /**
  * Tests the web console in a real browser against three daemons in the kernel lab. The tests run in sequence and share
- * state. With BATON_PICTURES=docs/pictures they take the screenshots and include slower steps. BATON_AUDIT=1 adds the
- * audit, which takes about 20 s of CPU time.
+ * state. With BATON_PICTURES=docs/pictures they take the screenshots and include slower steps.
  */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -107,8 +106,9 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await saveScreenshot(ann, 'all-well');
   });
 
-  test.runIf(process.env['BATON_AUDIT'])(
+  test(
     'an audit can be run from the console, which keeps updating meanwhile',
+    { tags: 'release', timeout: 660_000 },
     async () => {
       await bob.click('#audit');
       await waitForText(bob, '#answer pre', /Simulating.* 2 s/);
@@ -119,7 +119,6 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
       expect(text).toMatch(/single points? of failure/i);
       await bob.keyboard.press('Escape');
     },
-    660_000,
   );
 
   test('the console hides the cluster for an invalid token, and with a valid one can poll all NICs and switch themes', async () => {

@@ -93,8 +93,9 @@ describe.skipIf(reason)(`live drills on the real kernel ${reason ?? ''}`, () => 
     expect(lab.overlaps()).toEqual([]);
   });
 
-  test.runIf(process.env['BATON_CUT_OFF'])(
+  test(
     'an interrupted failover drill leaves the package running and reports which node runs it',
+    { tags: 'release', timeout: 180_000 },
     async () => {
       await lab.clearFault({ fault: 'kill', node: 'gamma' });
       await waitUpToAMinute('gamma is back', () => isWell('gamma'));
@@ -125,6 +126,5 @@ describe.skipIf(reason)(`live drills on the real kernel ${reason ?? ''}`, () => 
       );
       expect(lab.overlaps()).toEqual([]);
     },
-    180_000,
   );
 });

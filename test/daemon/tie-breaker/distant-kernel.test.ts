@@ -1,7 +1,6 @@
 /**
  * Two real daemons with the default timing, and a tie-breaker that runs as nobody in another subnet, 50 ms away.
- * `BATON_REPEAT=10 npx vitest run test/daemon/tie-breaker/distant-kernel` repeats each loss ten times, and also tests a
- * link that loses packets.
+ * `BATON_REPEAT=10 npx vitest run test/daemon/tie-breaker/distant-kernel` repeats each loss ten times.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -164,8 +163,9 @@ describe.skipIf(reason !== null)(`two nodes and a distant tie-breaker ${reason ?
     60_000 * ROUNDS,
   );
 
-  it.runIf(ROUNDS > 1)(
+  it(
     'the last node keeps its lease although 5 percent of the packets to and from the tie-breaker are lost',
+    { tags: 'release', timeout: 60_000 * ROUNDS },
     async () => {
       printJournalOnFailure();
       const active = await healthy();
@@ -177,6 +177,5 @@ describe.skipIf(reason !== null)(`two nodes and a distant tie-breaker ${reason ?
       expect(await activeNodes()).toEqual([active]);
       expect(longestGapMs(from)).toBe(0);
     },
-    60_000 * ROUNDS,
   );
 });

@@ -3,14 +3,14 @@
  * that version before the suite starts. If the download fails, the test is skipped.
  */
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MutantBuilder } from '../../mutants/build.js';
 import type { SeedResultLine, ExplorerRequest } from '../../mutants/subject.js';
-import { OTHER_NODE_VERSION, OTHER_NODE_BINARY } from '../../other-node.js';
+import { downloadOtherNode, OTHER_NODE_VERSION, OTHER_NODE_BINARY } from '../../other-node.js';
 import { repetitions } from '../../repetitions.js';
 
 /** Each is a minute or so of virtual time, twice. All 200: `BATON_REPEAT=40`. */
@@ -42,7 +42,8 @@ test(
   `each seed produces the same trace on Node ${process.versions.node} and ${OTHER_NODE_VERSION}`,
   { timeout: HOUR_MS },
   async (context) => {
-    if (!existsSync(OTHER_NODE_BINARY)) return context.skip(`Node ${OTHER_NODE_VERSION} could not be downloaded`);
+    const failure = downloadOtherNode();
+    if (failure !== null) return context.skip(failure);
     const here = await hashesBy(process.execPath);
     expect(here).toHaveLength(SEEDS);
     expect(new Set(here).size).toBe(SEEDS);

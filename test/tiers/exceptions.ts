@@ -1,0 +1,16 @@
+/** The only tests that may be skipped or may fail. Each entry needs its reason. */
+
+export interface Exception {
+  /** The pattern must match the test's file and title, as in `test/a.test.ts: group title`, or a failed step's output. */
+  matches: RegExp;
+  reason: string;
+}
+
+export const ALLOWED_SKIPS: readonly Exception[] = [
+  { matches: /gate-transit-kernel.*IPVS/, reason: 'The kernel of the host can lack IPVS.' },
+  { matches: /gate-kernel.*needs Linux 6\.9/, reason: 'Older kernels have no persistent owned tables.' },
+  { matches: /optimizer-kernel.*needs Node 20/, reason: 'batond sets these V8 flags only on Node 20.' },
+];
+
+/** The steps of the release tier that fail because of a known fault in baton. A listed step that passes is a failure. */
+export const KNOWN_FAILURES: Readonly<Record<string, Exception>> = {};

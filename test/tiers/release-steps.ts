@@ -1,0 +1,64 @@
+/** Lists the steps of the release tier. A step is the unit of resumption, so each is as small as its test allows. */
+import { listScenarios, loadScenario } from '../../src/simulation/load.js';
+import { DEB_PARTS } from '../deb/parts.js';
+import { suiteOf, testFiles } from '../suites.js';
+import { VM_CASE_NAMES } from '../vm/cases.js';
+import { KNOWN_FAILURES } from './exceptions.js';
+import type { Step } from './step.js';
+
+const ON_NODE_24 = ['test/tiers/with-node.sh', '24'];
+const VITEST = ['node_modules/.bin/vitest', 'run'];
+const SCENARIO = ['node', 'bin/baton.js', 'scenario'];
+const SEED_STEPS = 3;
+const SEEDS_PER_STEP = 100;
+
+/** Runs every test file in full. The first two tiers cover Node 20 and the fixed seed. */
+function vitestSteps(seed: number, pictures: string): Step[] {
+  const env = { BATON_COMPILED: '1', BATON_SEED: String(seed), BATON_PICTURES: pictures };
+  const step = (name: string, command: string[]): Step => ({ name, command, env, isVitest: true });
+  const fileStep = (path: string): Step => {
+    const name = path.slice('test/'.length, -'.test.ts'.length);
+    // A guest gets a copy of the host's Node, which conda-forge's build does not support.
+    if (name.startsWith('vm/')) return step(name, [...VITEST, path]);
+    return step(`node-24/${name}`, [...ON_NODE_24, ...VITEST, path]);
+  };
+  const others = testFiles().filter((path) => !['fast', 'guest'].includes(suiteOf(path)));
+  return [step('node-24/fast', [...ON_NODE_24, ...VITEST, '--project', 'fast:*']), ...others.map(fileStep)];
+}
+
+function explorerSteps(seed: number): Step[] {
+  return Array.from({ length: SEED_STEPS }, (_, i) => {
+    const seeds = `${seed + i * SEEDS_PER_STEP}..${seed + (i + 1) * SEEDS_PER_STEP - 1}`;
+    return { name: `seeds/${i + 1}`, command: [...ON_NODE_24, ...SCENARIO, 'explore', '--seeds', seeds] };
+  });
+}
+
+function scenarioSteps(): Step[] {
+  return listScenarios()
+    .map(loadScenario)
+    .filter(({ labs }) => labs.includes('kernel'))
+    .map(({ name }) => ({ name: `scenario/${name}`, command: [...SCENARIO, 'run', name, '--on', 'kernel'] }));
+}
+
+function debianSteps(release: string, suite: string, parts: string[]): Step[] {
+  return parts.map((part) => ({
+    name: `${release}/${part}`,
+    command: ['node', 'dist/test/deb/run.js', part],
+    env: { BATON_DEB_SUITE: suite },
+  }));
+}
+
+/** The commands run in the root of the repository. `pictures` is the directory for the browser tests' screenshots. */
+export function releaseSteps(seed: number, pictures: string): Step[] {
+  const steps: Step[] = [
+    ...vitestSteps(seed, pictures),
+    ...explorerSteps(seed),
+    ...scenarioSteps(),
+    ...VM_CASE_NAMES.map((name) => ({ name: `vm/${name}`, command: ['node', 'dist/test/vm/run.js', name] })),
+    ...debianSteps('debian-12', 'bookworm', Object.keys(DEB_PARTS)),
+    ...debianSteps('debian-13', 'trixie', ['quick-start', 'life-cycle']),
+    { name: 'keepalived', command: ['node', 'dist/test/bench/run.js', 'keepalived-import'] },
+    { name: 'soak', command: ['node', 'dist/test/soak/run.js', '--seed', String(seed)] },
+  ];
+  return steps.map((step) => ({ ...step, knownFailure: KNOWN_FAILURES[step.name] }));
+}

@@ -1,0 +1,65 @@
+/** `npm run test:release`: runs the release tier on the last commit, or resumes it. See CONTRIBUTING.md. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { releaseSteps } from './release-steps.js';
+import { StepRunner, type Step } from './step.js';
+
+const USAGE = 'usage: npm run test:release -- [--list] [--jobs N] [PART-OF-A-STEP-NAME...]';
+const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim();
+
+function refuse(reason: string): never {
+  console.error(`test:release: ${reason}`);
+  process.exit(2);
+}
+
+function parseOptions(): { list: boolean; jobs: number; filters: string[] } {
+  try {
+    const options = { list: { type: 'boolean', default: false }, jobs: { type: 'string', default: '1' } } as const;
+    const { values, positionals } = parseArgs({ options, allowPositionals: true });
+    if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error('--jobs must be a positive integer.');
+    return { list: values.list, jobs: Number(values.jobs), filters: positionals };
+  } catch (error) {
+    return refuse(`${(error as Error).message}\n${USAGE}`);
+  }
+}
+
+/** Returns whether every step has passed or is a known failure. */
+function printSummary(steps: readonly Step[], runner: StepRunner, listsAll: boolean): boolean {
+  const counts = { passed: 0, failed: 0, 'known failure': 0, 'not run': 0 };
+  let totalSeconds = 0;
+  for (const step of steps) {
+    const { verdict = 'not run', seconds = 0, attempts = 0, detail = '' } = runner.resultOf(step) ?? {};
+    counts[verdict]++;
+    totalSeconds += seconds;
+    const effort = attempts === 0 ? '' : ` (${seconds} s, attempt ${attempts})`;
+    if (listsAll || detail !== '' || attempts > 1) console.log(`${verdict}: ${step.name}${effort}`);
+    if (!listsAll && detail !== '') console.log(detail.replace(/^/gm, '    '));
+  }
+  console.log(`The times of the steps add up to ${Math.round(totalSeconds / 60)} minutes.`);
+  const { passed, failed, 'known failure': known, 'not run': notRun } = counts;
+  console.log(`${passed} passed, ${failed} failed, ${known} known to fail, ${notRun} not run`);
+  return failed + notRun === 0;
+}
+
+const { list, jobs, filters } = parseOptions();
+const commit = git('rev-parse', '--short=12', 'HEAD');
+const directory = `/var/cache/baton-tests/results/${commit}`;
+// Each commit gets fresh seeds, and a resumed run gets the same ones.
+const seed = Number.parseInt(commit.slice(0, 7), 16);
+const all = releaseSteps(seed, join(directory, 'pictures'));
+const unknown = filters.find((filter) => !all.some(({ name }) => name.includes(filter)));
+if (unknown !== undefined) refuse(`No step has "${unknown}" in its name. --list shows the steps.`);
+const steps = all.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
+
+const interruption = new AbortController();
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort());
+const runner = new StepRunner(directory, interruption.signal);
+console.log(`The results of commit ${commit}, with seed ${seed}, are in ${directory}.`);
+if (!list) {
+  if (process.getuid?.() !== 0) refuse('The release tier needs root.');
+  if (git('status', '--porcelain') !== '') refuse('Results belong to a commit, so commit your changes first.');
+  await runner.resume(steps, jobs, console.log);
+  if (interruption.signal.aborted) console.log('The run was interrupted. The same command resumes it.');
+}
+process.exitCode = printSummary(steps, runner, list) || list ? 0 : 1;

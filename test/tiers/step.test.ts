@@ -1,0 +1,47 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { StepRunner, type Step } from './step.js';
+
+let directory: string;
+beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'baton-steps-'))));
+afterEach(() => rmSync(directory, { recursive: true }));
+
+const step = (name: string, script: string): Step => ({
+  name,
+  command: ['sh', '-c', `cd ${directory}; echo ${name} >> ran; ${script}`],
+});
+
+async function run(steps: Step[], signal = new AbortController().signal) {
+  const runner = new StepRunner(directory, signal);
+  await runner.resume(steps, 1, () => {});
+  return steps.map((one) => runner.resultOf(one));
+}
+
+test('a resumed run repeats only the steps that failed or were interrupted, and counts the retry', async () => {
+  const steps = [
+    step('good', 'true'),
+    step('bad', 'test -e fixed'),
+    step('long', 'test -e fixed || { : > waiting; exec sleep 60; }'),
+    step('last', 'true'),
+  ];
+  const interruption = new AbortController();
+  const first = run(steps, interruption.signal);
+  await vi.waitUntil(() => existsSync(join(directory, 'waiting')), 30_000);
+  interruption.abort();
+  expect((await first).map((result) => result?.verdict)).toEqual(['passed', 'failed', undefined, undefined]);
+
+  writeFileSync(join(directory, 'fixed'), '');
+  expect(await run(steps)).toMatchObject([1, 2, 1, 1].map((attempts) => ({ verdict: 'passed', attempts })));
+  expect(readFileSync(join(directory, 'ran'), 'utf8')).toBe('good\nbad\nlong\nbad\nlong\nlast\n');
+});
+
+test.each([
+  ['fails in the listed way', 'echo no route; false', 'known failure'],
+  ['fails in another way', 'echo split brain; false', 'failed'],
+  ['passes', 'true', 'failed'],
+])('a step with a known failure that %s', async (_, script, verdict) => {
+  const knownFailure = { matches: /no route/, reason: 'The route is lost.' };
+  expect(await run([{ ...step('one', script), knownFailure }])).toMatchObject([{ verdict }]);
+});

@@ -1,0 +1,105 @@
+/** Runs the steps of the release tier, and stores each result so that an interrupted run can resume. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Exception } from './exceptions.js';
+import { readTestResults } from './test-results.js';
+
+export interface Step {
+  name: string;
+  command: string[];
+  env?: Record<string, string>;
+  /** Whether the command takes vitest's options. Its report is then checked for skipped tests. */
+  isVitest?: boolean;
+  knownFailure?: Exception | undefined;
+}
+
+export interface StepResult {
+  format: 1;
+  verdict: 'passed' | 'failed' | 'known failure';
+  seconds: number;
+  /** How often the step has run to its end on this commit. A step that needed a retry is unreliable. */
+  attempts: number;
+  detail: string;
+}
+
+/** The limit only ends a step that hangs. */
+const TIME_LIMIT = ['--signal=INT', '--kill-after=60', '90m'];
+
+function judge({ knownFailure }: Step, failures: string[], log: string): Pick<StepResult, 'verdict' | 'detail'> {
+  if (failures.length === 0)
+    return knownFailure
+      ? { verdict: 'failed', detail: 'The step passes. Remove it from the known failures.' }
+      : { verdict: 'passed', detail: '' };
+  if (knownFailure && failures.every((text) => knownFailure.matches.test(text)))
+    return { verdict: 'known failure', detail: knownFailure.reason };
+  return { verdict: 'failed', detail: `The output is in ${log}.\n${failures.join('\n')}` };
+}
+
+export class StepRunner {
+  readonly #directory: string;
+  readonly #interrupted: AbortSignal;
+
+  /** `directory` receives the result and the output of each step. */
+  constructor(directory: string, interrupted: AbortSignal) {
+    this.#directory = directory;
+    this.#interrupted = interrupted;
+  }
+
+  resultOf({ name }: Step): StepResult | undefined {
+    const path = join(this.#directory, `${name}.result`);
+    return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as StepResult) : undefined;
+  }
+
+  /** Runs the steps that have no result yet or have failed, `jobs` at a time. */
+  async resume(steps: readonly Step[], jobs: number, print: (line: string) => void): Promise<void> {
+    const waiting = steps.filter((step) => (this.resultOf(step)?.verdict ?? 'failed') === 'failed');
+    const work = async (): Promise<void> => {
+      while (waiting.length > 0 && !this.#interrupted.aborted) {
+        const step = waiting.shift()!;
+        print(`[${steps.length - waiting.length}/${steps.length}] ${step.name} ...`);
+        const result = await this.#run(step);
+        if (result) print(`${result.verdict}: ${step.name} (${result.seconds} s)`);
+      }
+    };
+    await Promise.all(Array.from({ length: jobs }, work));
+  }
+
+  /** Returns null, and stores nothing, if the step was interrupted. */
+  async #run(step: Step): Promise<StepResult | null> {
+    const base = join(this.#directory, step.name);
+    const attempts = (this.resultOf(step)?.attempts ?? 0) + 1;
+    const [log, report] = [`${base}.${attempts}.log`, `${base}.json`];
+    mkdirSync(dirname(base), { recursive: true });
+    rmSync(report, { force: true });
+    const reporters = step.isVitest ? ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`] : [];
+    const begun = performance.now();
+    const hasSucceeded = await this.#execute([...step.command, ...reporters], step.env, log);
+    if (this.#interrupted.aborted) return null;
+
+    const failures = existsSync(report) ? readTestResults(report, 'release').failures : [];
+    if (!hasSucceeded && failures.length === 0)
+      failures.push(readFileSync(log, 'utf8').split('\n').slice(-20).join('\n'));
+    const seconds = Math.round((performance.now() - begun) / 1000);
+    const result: StepResult = { format: 1, ...judge(step, failures, log), seconds, attempts };
+    writeFileSync(`${base}.new`, JSON.stringify(result));
+    renameSync(`${base}.new`, `${base}.result`);
+    return result;
+  }
+
+  async #execute(command: string[], env: Step['env'], log: string): Promise<boolean> {
+    const output = openSync(log, 'w');
+    const child = spawn('timeout', [...TIME_LIMIT, ...command], {
+      env: { ...process.env, NO_COLOR: '1', ...env },
+      stdio: ['ignore', output, output],
+    });
+    closeSync(output);
+    // timeout(1) passes the signal on to the step's process group, and waits while the step cleans up.
+    const interrupt = (): void => void child.kill('SIGINT');
+    this.#interrupted.addEventListener('abort', interrupt);
+    await once(child, 'exit');
+    this.#interrupted.removeEventListener('abort', interrupt);
+    return child.exitCode === 0;
+  }
+}

@@ -1,0 +1,37 @@
+/** Evaluates the JSON report of a vitest run. */
+import { readFileSync } from 'node:fs';
+import type { JsonTestResults } from 'vitest/reporters';
+import { RELEASE_TAG } from '../suites.js';
+import { ALLOWED_SKIPS } from './exceptions.js';
+
+export interface TestResults {
+  passed: number;
+  /** The title and the error of each failed test. A skip that is not allowed is a failure. */
+  failures: string[];
+  /** The title and the reason of each allowed skip. */
+  skips: string[];
+  files: { path: string; seconds: number }[];
+}
+
+export function readTestResults(reportPath: string, tier: 'ci' | 'release'): TestResults {
+  const results: TestResults = { passed: 0, failures: [], skips: [], files: [] };
+  const report = JSON.parse(readFileSync(reportPath, 'utf8')) as JsonTestResults;
+  for (const file of report.testResults) {
+    const path = file.name.slice(file.name.lastIndexOf('/test/') + 1);
+    results.files.push({ path, seconds: (file.endTime - file.startTime) / 1000 });
+    if (file.status === 'failed' && file.assertionResults.every(({ status }) => status !== 'failed')) {
+      results.failures.push(`${path}\n${file.message || 'A setup or teardown hook failed.'}`);
+      continue;
+    }
+    for (const { fullName, status, failureMessages, tags } of file.assertionResults) {
+      const title = `${path}: ${fullName}`;
+      const allowed = ALLOWED_SKIPS.find(({ matches }) => matches.test(title));
+      if (status === 'passed') results.passed++;
+      else if (status === 'failed') results.failures.push(`${title}\n${failureMessages?.[0]?.slice(0, 1000)}`);
+      else if (tier === 'ci' && tags.includes(RELEASE_TAG)) continue;
+      else if (allowed) results.skips.push(`${title}\n${allowed.reason}`);
+      else results.failures.push(`${title}\nThe test was skipped, and test/tiers/exceptions.ts does not allow that.`);
+    }
+  }
+  return results;
+}
