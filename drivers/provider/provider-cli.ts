@@ -5,6 +5,8 @@ import { isSecret, redactSecrets } from '../../src/core/secret.js';
 import { whyProgramIsUnsafeToRun } from '../agent/trust.js';
 import { runToolSync } from '../host-tool.js';
 
+/** This is only a last resort, because batond ends the command after the provider's configured `timeout`. */
+const TIMEOUT_MS = 24 * 3_600_000;
 /** Masking a shorter value would garble the message. */
 const SECRET_LENGTH_MIN = 8;
 
@@ -45,7 +47,10 @@ export function findCli({ name, debianPackage }: ProviderCli, searchPath: string
 /** Returns the program's standard output. Throws an error with a one-line message if the program fails. */
 export function runCli(cli: ProviderCli, args: readonly string[], defaults: Record<string, string> = {}): string {
   const env = { ...defaults, ...process.env };
-  const { failure, stdout, stderr } = runToolSync(findCli(cli, env['PATH'] ?? ''), args, { env });
+  const { failure, stdout, stderr } = runToolSync(findCli(cli, env['PATH'] ?? ''), args, {
+    env,
+    timeoutMs: TIMEOUT_MS,
+  });
   if (failure === null) return stdout;
   const secrets = Object.entries(env).flatMap(([name, value = '']) =>
     isSecret(name) && value.length >= SECRET_LENGTH_MIN ? value : [],
