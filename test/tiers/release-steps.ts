@@ -57,6 +57,7 @@ export function releaseSteps(seed: number, pictures: string): Step[] {
     ...VM_CASE_NAMES.map((name) => ({ name: `vm/${name}`, command: ['node', 'dist/test/vm/run.js', name] })),
     ...debianSteps('debian-12', 'bookworm', Object.keys(DEB_PARTS)),
     ...debianSteps('debian-13', 'trixie', ['quick-start', 'life-cycle']),
+    { name: 'sanitizers', command: ['test/sanitizers.sh'] },
     { name: 'keepalived', command: ['node', 'dist/test/bench/run.js', 'keepalived-import'] },
     { name: 'soak', command: ['node', 'dist/test/soak/run.js', '--seed', String(seed)] },
   ];

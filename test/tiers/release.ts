@@ -54,6 +54,7 @@ const steps = all.filter(({ name }) => filters.length === 0 || filters.some((fil
 
 const interruption = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort());
+interruption.signal.onabort = (): void => console.log('Waiting for the running steps to end and clean up.');
 const runner = new StepRunner(directory, interruption.signal);
 console.log(`The results of commit ${commit}, with seed ${seed}, are in ${directory}.`);
 if (!list) {

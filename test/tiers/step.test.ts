@@ -37,6 +37,13 @@ test('a resumed run repeats only the steps that failed or were interrupted, and 
   expect(readFileSync(join(directory, 'ran'), 'utf8')).toBe('good\nbad\nlong\nbad\nlong\nlast\n');
 });
 
+test('an interruption lets a running test file finish, so that it cleans up', async () => {
+  const interruption = new AbortController();
+  const running = run([{ ...step('file', 'sleep 0.2'), isVitest: true }, step('next', 'true')], interruption.signal);
+  interruption.abort();
+  expect(await running).toMatchObject([{ verdict: 'passed' }, undefined]);
+});
+
 test.each([
   ['fails in the listed way', 'echo no route; false', 'known failure'],
   ['fails in another way', 'echo split brain; false', 'failed'],

@@ -27,6 +27,21 @@ export interface StepResult {
 /** The limit only ends a step that hangs. */
 const TIME_LIMIT = ['--signal=INT', '--kill-after=60', '90m'];
 
+async function execute({ command, env }: Step, log: string, interrupted?: AbortSignal): Promise<boolean> {
+  const output = openSync(log, 'w');
+  const child = spawn('timeout', [...TIME_LIMIT, ...command], {
+    env: { ...process.env, NO_COLOR: '1', ...env },
+    stdio: ['ignore', output, output],
+  });
+  closeSync(output);
+  // timeout(1) passes the signal on to the step's process group, and waits while the step cleans up.
+  const interrupt = (): void => void child.kill('SIGINT');
+  interrupted?.addEventListener('abort', interrupt);
+  await once(child, 'exit');
+  interrupted?.removeEventListener('abort', interrupt);
+  return child.exitCode === 0;
+}
+
 function judge({ knownFailure }: Step, failures: string[], log: string): Pick<StepResult, 'verdict' | 'detail'> {
   if (failures.length === 0)
     return knownFailure
@@ -75,8 +90,10 @@ export class StepRunner {
     rmSync(report, { force: true });
     const reporters = step.isVitest ? ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`] : [];
     const begun = performance.now();
-    const hasSucceeded = await this.#execute([...step.command, ...reporters], step.env, log);
-    if (this.#interrupted.aborted) return null;
+    // Vitest skips its teardown hooks on a signal, which would leave daemons running, so such a step runs to its end.
+    const interrupted = step.isVitest ? undefined : this.#interrupted;
+    const hasSucceeded = await execute({ ...step, command: [...step.command, ...reporters] }, log, interrupted);
+    if (interrupted?.aborted) return null;
 
     const failures = existsSync(report) ? readTestResults(report, 'release').failures : [];
     if (!hasSucceeded && failures.length === 0)
@@ -86,20 +103,5 @@ export class StepRunner {
     writeFileSync(`${base}.new`, JSON.stringify(result));
     renameSync(`${base}.new`, `${base}.result`);
     return result;
-  }
-
-  async #execute(command: string[], env: Step['env'], log: string): Promise<boolean> {
-    const output = openSync(log, 'w');
-    const child = spawn('timeout', [...TIME_LIMIT, ...command], {
-      env: { ...process.env, NO_COLOR: '1', ...env },
-      stdio: ['ignore', output, output],
-    });
-    closeSync(output);
-    // timeout(1) passes the signal on to the step's process group, and waits while the step cleans up.
-    const interrupt = (): void => void child.kill('SIGINT');
-    this.#interrupted.addEventListener('abort', interrupt);
-    await once(child, 'exit');
-    this.#interrupted.removeEventListener('abort', interrupt);
-    return child.exitCode === 0;
   }
 }
