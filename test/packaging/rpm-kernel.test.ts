@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { describeNodeEndOfLife } from '../../src/host/node-support.js';
+import { expectHardened } from './hardening.js';
 
 const hasRpm = spawnSync('rpmbuild', ['--version']).status === 0;
 /** Embedding Node takes longer, so it is done only if the tests do not run on the system's Node. */
@@ -28,6 +29,10 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
     output('sh', '-c', 'rpm2archive - < "$0" | tar -xz', file);
   }, 600_000);
   afterAll(() => rmSync(folder, { recursive: true }));
+
+  test('its raw-socket module is hardened', () => {
+    expectHardened(output('find', folder, '-name', 'raw.node').trim());
+  });
 
   test("it has Red Hat's paths and dependencies", () => {
     expect(query('--list')).toEqual(
