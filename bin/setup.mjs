@@ -100,7 +100,7 @@ const TO_TEST = {
   hcloud: 'hcloud-cli',
   '/usr/bin/aws': 'awscli',
 };
-const TO_RELEASE = { lintian: 'lintian', 'ansible-playbook': 'ansible-core' };
+const TO_RELEASE = { lintian: 'lintian', 'ansible-playbook': 'ansible-core', patchelf: 'patchelf' };
 
 /** The tools that this run needs, why it needs them, and what happens without them. */
 const NEEDS = [

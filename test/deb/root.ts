@@ -35,5 +35,7 @@ export function buildRpm(version: string, out: string, node?: string): string {
 
 function build(args: readonly string[], out: string, node?: string): string {
   const options = ['--compression', 'gzip', '--out', out, ...(node === undefined ? [] : ['--node', node])];
-  return runTool(process.execPath, [BUILDER, ...args, ...options]).trim();
+  // At its usual level, compression takes most of the build's time.
+  const env = { ...process.env, DPKG_DEB_COMPRESSOR_LEVEL: '1' };
+  return runTool(process.execPath, [BUILDER, ...args, ...options], { env }).trim();
 }
