@@ -315,6 +315,8 @@ export const scenarioSchema = z.strictObject({
        * S10). It works only in the simulator.
        */
       mildFrom: duration.optional(),
+      /** Whether the simulator also computes every evaluation that a node skips (rule S23). */
+      checkShortcuts: z.boolean().optional(),
       /**
        * The invariants that are not checked, because the scenario violates them on purpose and sets its own limits
        * instead.

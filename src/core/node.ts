@@ -26,7 +26,6 @@ import * as packages from './placement/packages.js';
 import * as takeover from './takeover/takeover.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
 import type { LocalPackageState, NodeContext } from './world.js';
-import { usesBatching } from './batching.js';
 import { PART_KIND } from './wire/part.js';
 
 export interface NodeOptions {
@@ -35,7 +34,7 @@ export interface NodeOptions {
   node: string;
   seal: HmacFunction;
   cipher: Cipher;
-  /** The IDs of the cluster keys at startup. See `World.keys`. */
+  /** The IDs of the cluster keys at startup. See `NodeContext.keys`. */
   keys: readonly KeyId[];
   /** The ID of this daemon run: 16 hex digits, chosen at random on each start. */
   incarnation: string;
@@ -49,16 +48,19 @@ export interface NodeOptions {
 export interface NodeState {
   random: { seed: number };
   host: Record<string, NicObservation>;
-  /** The NICs that are being reconfigured. See `World.moving`. */
+  /** The NICs that are being reconfigured. See `NodeContext.moving`. */
   moving: Record<string, number>;
   health: health.HealthState;
   membership: membership.MembershipState;
   packages: packages.PackagesState;
   takeover: takeover.TakeoverState;
   change: change.ReconfigState;
-  /** The local state of each package. See `World.jobs`. */
+  /** The local state of each package. See `NodeContext.jobs`. */
   jobs: Record<string, LocalPackageState>;
 }
+
+type StageContext<State> = Omit<takeover.TakeoverStageContext, 'state'> &
+  Pick<NodeState, 'takeover'> & { state: State };
 
 export class Node {
   readonly state: NodeState;
@@ -149,46 +151,22 @@ export class Node {
     // Most inputs bring no heartbeat, and setting an array's length costs much more than reading it.
     if (this.#world.heard.length > 0) this.#world.heard.length = 0;
     if (this.#world.mail.length > 0) this.#world.mail.length = 0;
-    health.handleInput(this.#world, state.health, now, input, actions);
+    health.handleInput(this.#context(state.health, now, actions), input);
     this.#wasOnlyRecorded = this.#recordWithoutEvaluating(now, input, actions);
     if (this.#wasOnlyRecorded) return this.#dropUnsafeSends(actions);
-    const membershipEvaluated = membership.handleInput(
-      this.#world,
-      state.membership,
-      now,
-      state.health,
-      input,
-      actions,
-    );
-    packages.handleInput(
-      this.#world,
-      state.packages,
-      now,
-      state.health,
-      state.membership,
-      input,
-      actions,
-      membershipEvaluated,
-    );
-    takeover.handleInput(
-      this.#world,
-      state.takeover,
-      now,
-      state.health,
-      state.membership,
-      state.packages,
-      input,
-      actions,
-      membershipEvaluated,
-    );
-    takeover.handleInputForProviders(this.#world, state.takeover, now, state.health, state.membership, input, actions);
-    if (change.hasWork(this.#world, state.change, state.membership, now, input)) {
-      const stages = { health: state.health, membership: state.membership, takeover: state.takeover };
-      change.handleInput({ world: this.#world, state: state.change, now, ...stages, out: actions }, input);
-    }
+    const membershipEvaluated = membership.handleInput(this.#context(state.membership, now, actions), input);
+    packages.handleInput(this.#context(state.packages, now, actions, membershipEvaluated), input);
+    takeover.handleInput(this.#context(state.takeover, now, actions, membershipEvaluated), input);
+    change.handleInput(this.#context(state.change, now, actions), input);
     if (actions.length === 0) return actions;
     this.#announceDeparture(now, actions);
     return this.#dropUnsafeSends(actions);
+  }
+
+  /** Returns the context of the stage that owns `state`. The stage's own context type hides the later stages from it. */
+  #context<State>(state: State, now: Ms, out: Action[], membershipEvaluated = false): StageContext<State> {
+    const { health, membership, packages, takeover } = this.state;
+    return { world: this.#world, state, now, out, health, membership, packages, takeover, membershipEvaluated };
   }
 
   /**
@@ -199,21 +177,20 @@ export class Node {
     const { state } = this;
     const world = this.#world;
     if ('hasMore' in input) {
-      if (input.kind !== 'check-answered')
-        takeover.recordResult(world, state.takeover, now, state.health, state.membership, input, out);
+      if (input.kind !== 'check-answered') takeover.recordResult(this.#context(state.takeover, now, out), input);
       return true;
     }
-    if (input.kind !== 'datagram-received' || !usesBatching(world.cluster) || world.mail.length > 0) return false;
+    if (input.kind !== 'datagram-received' || world.mail.length > 0) return false;
+    // A peer's report can change the health of a NIC, which is always logged and may call for a failover.
+    if (world.heard.length > 0 && out.some(({ kind }) => kind === 'journal')) return false;
     // A duplicate, or a heartbeat that has only check results, leaves no parts for the later stages.
     const { node = '', parts = [] } = world.heard[0] ?? {};
     if (parts.every(({ kind }) => kind === PART_KIND.prerequisites)) {
-      const stages = { health: state.health, membership: state.membership };
-      packages.exchangePackagePrerequisites({ world, state: state.packages, now, ...stages, out }, input);
+      packages.exchangePackagePrerequisites(this.#context(state.packages, now, out), input);
       return true;
     }
     return (
-      parts.length === 1 &&
-      membership.recordInnerStateChunk({ world, state: state.membership, now, out }, node, parts[0]!)
+      parts.length === 1 && membership.recordInnerStateChunk(this.#context(state.membership, now, out), node, parts[0]!)
     );
   }
 
@@ -226,9 +203,9 @@ export class Node {
     const before = this.#world.cluster;
     const world = { ...this.#world, cluster, file, self: requireClusterNode(cluster, this.options.node) };
     this.#world = world;
-    health.applyConfig({ world, state: state.health, now, out }, before);
-    takeover.applyConfig({ world, state: state.takeover, now, out }, before);
-    membership.applyConfig({ world, state: state.membership, now, out }, state.health, before);
+    health.applyConfig(this.#context(state.health, now, out), before);
+    takeover.applyConfig(this.#context(state.takeover, now, out), before);
+    membership.applyConfig(this.#context(state.membership, now, out), state.health, before);
     packages.applyConfig(world, state.packages);
   }
 
@@ -286,7 +263,7 @@ export class Node {
     const { state } = this;
     const healthStatus = health.status(this.#world, state.health, now);
     const membershipStatus = membership.status(this.#world, state.membership, now);
-    const run = packages.status(this.#world, state.packages, now, state.health, state.membership);
+    const run = packages.status(this.#context(state.packages, now, []));
     const moved = takeover.status(this.#world, state.takeover, now, membership.clusterState(state.membership));
     const changed = change.status(this.#world, state.change, state.membership);
     const stages = [healthStatus, membershipStatus, run, moved, changed];

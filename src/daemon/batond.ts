@@ -52,7 +52,7 @@ import { createFailoverForecaster } from './engine/shadow-forecast.js';
 import { lockStateDirectory } from './startup/state-lock.js';
 import { DaemonThreads } from './engine/threads.js';
 import { StartupError } from '../host/startup-error.js';
-import { usesBatching } from '../core/batching.js';
+import { batchIntervalMs } from '../core/batching.js';
 
 /**
  * The main thread ends the process this long after the engine thread should have stopped. The next daemon adopts
@@ -220,7 +220,7 @@ class Daemon {
   #listenToEngine(): void {
     const engine = this.#engine;
     const pace = new V8OptimizerScheduler();
-    pace.isLargeCluster = () => usesBatching(this.#cluster);
+    pace.batchIntervalMs = () => batchIntervalMs(this.#cluster);
     engine.onReady = () => pace.begin();
     this.#journal.follow(() => pace.noteActivity());
     // The event log is flushed before each reply, so that a client can find the events that led to the reply.

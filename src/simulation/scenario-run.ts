@@ -161,10 +161,15 @@ class ScenarioRun {
   /** Starts the invariant checkers, which inspect the simulated world directly. */
   #startInvariantChecks(): void {
     if (this.#lab.name !== 'simulator') return;
-    const mild = this.#scenario.always.mildFrom !== undefined;
+    const { mildFrom, checkShortcuts } = this.#scenario.always;
+    const mild = mildFrom !== undefined;
     const { splitBrainOnly = false } = this.#options;
     const reported = (invariant: string, text: string): void => this.#recordViolation(invariant, text);
-    this.#scene = new SimulatedClusterView(this.#lab as SimulatorLab, reported, { mild, splitBrainOnly });
+    this.#scene = new SimulatedClusterView(this.#lab as SimulatorLab, reported, {
+      mild,
+      checkShortcuts,
+      splitBrainOnly,
+    });
   }
 
   #recordViolation(invariant: string, text: string): void {

@@ -8,6 +8,7 @@ import { PACKAGE_MUTANTS } from './package.js';
 import { PROGRAM_MUTANTS } from './programs.js';
 import { RELAY_MUTANTS } from './relay.js';
 import { ROUTED_MUTANTS } from './routed.js';
+import { SHORTCUT_MUTANTS } from './shortcuts.js';
 import { STORAGE_MUTANTS } from './storage.js';
 import { TAKEOVER_MUTANTS } from './takeover.js';
 
@@ -22,4 +23,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...CHANGE_MUTANTS,
   ...RELAY_MUTANTS,
   ...ROUTED_MUTANTS,
+  ...SHORTCUT_MUTANTS,
 ];

@@ -12,7 +12,7 @@ import {
   type Heartbeat,
   type HeartbeatChannel,
 } from '../wire/heartbeat.js';
-import { encodedPartLength, type HeartbeatPart } from '../wire/part.js';
+import { PART_KIND, encodedPartLength, type HeartbeatPart } from '../wire/part.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { KeyId } from '../wire/crypto.js';
@@ -26,7 +26,7 @@ import { sendSerialHeartbeat } from './serial.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import { buildLinkReports } from './link-report.js';
-import { usesBatching } from '../batching.js';
+import { batchIntervalMs } from '../batching.js';
 import { buildCheckReports } from './check.js';
 
 /**
@@ -41,7 +41,7 @@ export const FIRST_NON_HEALTH_PART_KIND = 16;
 
 /**
  * Updates the message parts that are attached to every heartbeat. The new parts replace the existing ones for which
- * `isReplaced` returns true.
+ * `isReplaced` returns true. The order of the parts does not depend on which were updated last.
  */
 export function replaceRecurringHeartbeatParts(
   state: HealthState,
@@ -49,7 +49,8 @@ export function replaceRecurringHeartbeatParts(
   isReplaced: (kind: number) => boolean,
 ): void {
   const stored = parts.map(({ kind, bytes }) => ({ kind, text: String.fromCharCode(...bytes) }));
-  state.words = [...stored, ...state.words.filter(({ kind }) => !isReplaced(kind))];
+  const kept = state.words.filter(({ kind }) => !isReplaced(kind));
+  state.words = isReplaced(PART_KIND.revision) ? [...kept, ...stored] : [...stored, ...kept];
 }
 
 /** Converts the stored recurring parts to bytes. The result is cached, because the same parts are sent many times. */
@@ -79,7 +80,7 @@ export function sendHeartbeat(
   for (const [i, batch] of batches(context, peer, chosen, parts, typeof selection === 'object').entries()) {
     peer.sequence++;
     // A large message takes dozens of heartbeats, and a peer that is slow already must not have to answer each one.
-    const heartbeat = buildHeartbeat(context, peer, asks && (i === 0 || !usesBatching(world.cluster)), batch);
+    const heartbeat = buildHeartbeat(context, peer, asks && i === 0, batch);
     const plain = encodeHeartbeatBody(heartbeat);
     const key = typeof selection === 'object' ? keyForReply(state, peer) : keyForPeer(state, peer);
     for (const path of chosen)
@@ -138,13 +139,13 @@ function batches(
   if (clock !== null && encodedPartLength(clock) <= left) add(clock);
   for (const part of buildLinkReports(context, peer.sequence + all.length))
     if (encodedPartLength(part) <= left) add(part);
-  // The check results of a large cluster would never fit into the remaining space. They get additional heartbeats, but
-  // only about once per interval, and not in a reply on a single path, which may be broken.
-  const isReportDue = now - (peer.checksSentAt ?? NEVER) >= 0.75 * world.cluster.timing.heartbeatMs;
-  if (usesBatching(world.cluster) && isReportDue && !isReply) {
-    peer.checksSentAt = now;
-    for (const part of buildCheckReports(context)) add(part);
-  }
+  // Check results that do not fit get additional heartbeats, but only about once per interval, and not in a reply on a
+  // single path, which may be broken.
+  const sinceMs = now - (peer.checksSentAt ?? NEVER);
+  const isReportDue = !isReply && sinceMs >= 0.75 * world.cluster.timing.heartbeatMs;
+  if (isReportDue) peer.checksSentAt = now;
+  if (isReportDue || sinceMs >= 3 * batchIntervalMs(world.cluster))
+    for (const part of buildCheckReports(context)) if (isReportDue || encodedPartLength(part) <= left) add(part);
   return all;
 }
 

@@ -27,13 +27,11 @@ import {
 } from '../wire/link-report.js';
 import type { Ms } from '../input.js';
 import { bridgedNetConfig, bridgedNetName, hasPingTargets } from './bridged.js';
-import { buildCheckReports } from './check.js';
 import { storePeerConnectivityRows, buildConnectivityRows } from './connectivity.js';
 import { configuredNicNames } from './nic-index.js';
 import { countDroppedInput, nicKey, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState } from './peer-state.js';
 import type { NetState } from './nic-state.js';
-import { usesBatching } from '../batching.js';
 
 const TARGET_STATES: readonly PingTargetState[] = ['not-asked', 'answers', 'silent'];
 
@@ -45,7 +43,6 @@ export function buildLinkReports(context: HealthContextWithoutActions, sequence:
   const { world, state } = context;
   const parts = [nicReport(context, sequence)];
   if (hasPingTargets(world)) parts.push(targetReport(context, sequence));
-  if (!usesBatching(world.cluster)) parts.push(...buildCheckReports(context));
   const inFull: NetState[] = [];
   for (const name in state.nets)
     if (state.nets[name]!.polling === 'full' && !bridgedNetConfig(world, name).routed) inFull.push(state.nets[name]!);

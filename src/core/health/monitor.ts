@@ -17,7 +17,6 @@
  * that fails to send or receive for a whole window, while others reach each other, is faulty, and the reports show in
  * which direction. Silence alone proves nothing.
  */
-import type { Action } from '../action.js';
 import { ETHERTYPE_POLL, readEtherType } from '../wire/ethernet.js';
 import { isMacvlanName } from '../wire/macvlan.js';
 import { decodePoll, POLL_LENGTH_MAX, readClaimedSenderNic, type PollDropReason } from '../wire/poll.js';
@@ -58,7 +57,7 @@ import {
 import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
 import { recordTargetReply, pingTargetThatSentReply, capPingTargetMissCounts } from './target.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
-import { usesBatching } from '../batching.js';
+import { batchIntervalMs } from '../batching.js';
 
 export type { NicHealthVerdict } from './nic-state.js';
 export type { HealthState } from './state.js';
@@ -132,8 +131,8 @@ function answerPollNow(context: HealthContext, id: number, name: string | undefi
   });
 }
 
-export function handleInput(world: NodeContext, state: HealthState, now: Ms, input: Input, out: Action[]): void {
-  const context = { world, state, now, out };
+export function handleInput(context: HealthContext, input: Input): void {
+  const { world, state, now } = context;
   switch (input.kind) {
     case 'file-taken':
       pathsChanged(context);
@@ -186,7 +185,7 @@ export function handleInput(world: NodeContext, state: HealthState, now: Ms, inp
     case 'stalled':
       handleStall(context);
       // Repeating hundreds of checks after every short stall would add to the load that caused it.
-      if (!usesBatching(world.cluster) || input.forMs >= world.cluster.timing.nodeTimeoutMs)
+      if (input.forMs >= Math.min(20 * batchIntervalMs(world.cluster), world.cluster.timing.nodeTimeoutMs))
         discardChecksAfterDaemonStall(context);
       extendPeerTimeoutsAfterStall(context, input.forMs);
       scheduleHeartbeats(context);

@@ -157,7 +157,7 @@ export interface PeerState {
   asksReroute: boolean;
   /** The last time at which a new daemon instance of the peer was challenged to prove that it is live. */
   challengedAt: Ms;
-  /** When a large cluster last sent its check results to this peer. */
+  /** When all check results were last sent to this peer, regardless of the space that they needed. */
   checksSentAt?: Ms;
   /** For each network, the indexes in `nics` of the peer's NICs on that network. */
   nets: Record<string, number[]>;

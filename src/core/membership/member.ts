@@ -87,7 +87,6 @@ import {
   syncPeerHealthAndListLeaving,
   publishHeartbeatHeader,
 } from './heartbeat-header.js';
-import { usesBatching } from '../batching.js';
 
 export type { MembershipState } from './state.js';
 export { hasQuorum, isNeededForQuorum } from './status.js';
@@ -172,26 +171,19 @@ export function initialState(world: NodeContext, now: Ms): MembershipState {
 }
 
 /** Handles one input. Returns false if the input did not concern this stage and nothing has changed. */
-export function handleInput(
-  world: NodeContext,
-  state: MembershipState,
-  now: Ms,
-  health: HealthState,
-  input: Input,
-  out: Action[],
-): boolean {
+export function handleInput(context: MembershipContext & { readonly health: HealthState }, input: Input): boolean {
+  const { world, state, now, health } = context;
   if (state.kind === 'off') return false;
   state.now = now;
   if (!state.started && input.kind !== 'started') return false;
   // Every moved address causes several frames. A released package need not wait for one, because `deadline` reports it.
-  if (usesBatching(world.cluster) && isNicTrafficInput(input)) return false;
+  if (isNicTrafficInput(input)) return false;
   let hasReleased = false;
   // The set of held packages rarely changes, so check before rebuilding it.
   if (!matchesPackagesHeldLocally(world, state.held)) {
     hasReleased = hasReleasedPackage(world, state);
     state.held = packagesWithAddressesOnHost(world);
   }
-  const context = { world, state, now, out };
   switch (input.kind) {
     case 'started':
       handleStarted(context, input);
@@ -460,7 +452,8 @@ export function confirmNodePoweredOff(
 ): string | null {
   const context = { world, state, now, out };
   const refused = confirmFencedByOperator(context, node);
-  scheduleNextStep(context, false);
+  // The node's packages may now be free to move, which the next step finds out.
+  state.dueAt = now;
   return refused;
 }
 

@@ -12,7 +12,6 @@ import type { HealthState } from '../health/state.js';
 import type { ClusterState } from './cluster-state.js';
 import { packageNames, type MembershipState, type MembershipContext } from './state.js';
 import type { HeartbeatPart } from '../wire/part.js';
-import { usesBatching } from '../batching.js';
 import { memoizeByObject } from '../computed-once.js';
 
 /**
@@ -71,10 +70,9 @@ export function flushOutbox({ world, state, now, out }: MembershipContext, healt
   const parts: HeartbeatPart[] = [];
   for (const [i, { to, message, again }] of ready.entries()) {
     parts.push(encodeMembershipMessage(message, packages));
-    // The header of a large cluster needs a datagram of its own, so it is sent only once for all chunks of a state.
+    // The header may need a datagram of its own, so it is sent only once for all chunks of a state.
     const next = ready[i + 1];
-    if (usesBatching(world.cluster) && message.kind === 'piece' && next?.message.kind === 'piece' && next.to === to)
-      continue;
+    if (message.kind === 'piece' && next?.message.kind === 'piece' && next.to === to) continue;
     sendToPeer(world, health, now, to, parts.splice(0), out, again);
   }
 }

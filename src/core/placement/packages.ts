@@ -7,13 +7,10 @@
  *   health, membership ─▶ snapshot ─▶ eligibility ─▶ placement ─▶ coordinator ──one change──▶ membership
  *                                            └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
  */
-import type { Action } from '../action.js';
 import { retainEntries } from '../removed-names.js';
-import type { HealthState } from '../health/state.js';
 import { FAR_FUTURE, NEVER } from '../health/state.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import * as membership from '../membership/member.js';
-import type { MembershipState } from '../membership/member.js';
 import type { Alarm, DecisionExplanation, NodeStatus, PackageStatus } from '../status.js';
 import type { NodeContext } from '../world.js';
 import {
@@ -32,7 +29,7 @@ import { lockStatuses, withLockTimeRemainingUpdated } from './locks.js';
 import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
 import { decidePlacements } from './placement.js';
 import { trackPackageChanges, buildPackageStatuses, updatePackageAlarms, nodeRoles } from './report.js';
-import type { PackagesState, PlacementStageContext } from './state.js';
+import type { PackagesState, PlacementInputContext, PlacementStageContext } from './state.js';
 import {
   arePlacementInputsUnchanged,
   hasNoPendingWork,
@@ -103,21 +100,11 @@ export function applyConfig(world: NodeContext, state: PackagesState): void {
   state.lookedAt = NEVER;
 }
 
-/** Handles one input. `membershipEvaluated` is whether the membership stage processed this input. */
-export function handleInput(
-  world: NodeContext,
-  state: PackagesState,
-  now: Ms,
-  health: HealthState,
-  membershipState: MembershipState,
-  input: Input,
-  out: Action[],
-  membershipEvaluated: boolean,
-): void {
+export function handleInput(context: PlacementInputContext, input: Input): void {
   // Skip inputs that only report traffic on a NIC, because their effect on packages is picked up with the next
   // heartbeat.
   if (isNicTrafficInput(input)) return;
-  const context: PlacementStageContext = { world, state, now, health, membership: membershipState, out };
+  const { world, state, now, membership: membershipState } = context;
   if (input.kind === 'operator-asked') {
     const request = asClusterRequest(input.request);
     if (request !== null) acceptClusterRequest(context, input.id, request);
@@ -127,7 +114,7 @@ export function handleInput(
   handleMoveListenerInput(context, input);
   if (world.cluster.packages.length === 0) return;
   exchangePackagePrerequisites(context, input);
-  if (mayCoordinatorSkipPlacement(context, input, membershipEvaluated)) return;
+  if (mayCoordinatorSkipPlacement(context, input)) return;
   handleForwardedRequests(context);
   if (maySkipAsFollower(context, input) || postponeIfTooSoon(context, input)) return;
   state.lookedAt = now;
@@ -188,14 +175,8 @@ export function deadline(_world: NodeContext, state: PackagesState): Ms {
   return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
 }
 
-export function status(
-  world: NodeContext,
-  state: PackagesState,
-  now: Ms,
-  health: HealthState,
-  membershipState: MembershipState,
-): PackageStageStatus {
-  const context: PlacementStageContext = { world, state, now, health, membership: membershipState, out: [] };
+export function status(context: PlacementStageContext): PackageStageStatus {
+  const { world, state, membership: membershipState } = context;
   const { dropped, decisions } = state;
   const alarms = Object.values(state.alarms);
   const document = membership.clusterState(membershipState);
@@ -235,6 +216,6 @@ export function status(
  * Returns whether the daemon may exit after `stop-asked`: it holds nothing, no node can receive its packages, or the
  * wait has timed out. It is always true without packages.
  */
-export function mayDaemonExit(_world: NodeContext, state: PackagesState, _now: Ms): boolean {
+export function mayDaemonExit(state: PackagesState): boolean {
   return state.leaving?.mayGo ?? true;
 }

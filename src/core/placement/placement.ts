@@ -309,7 +309,7 @@ function applicableLock({ picture, orders, candidate }: PackagePlacementInputs, 
 
 /** Returns how long a node may take to start a package that has only addresses. */
 export function packageStartTimeoutMs(snapshot: ClusterSnapshot): number {
-  // In a large cluster, each step of a start waits for a batch, and the programs start one after another.
+  // Each step of a start waits for a batch, and the programs start one after another.
   return 1000 + 2 * snapshot.nodeTimeoutMs + 30 * batchIntervalMs(snapshot);
 }
 

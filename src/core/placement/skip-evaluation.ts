@@ -1,6 +1,7 @@
 /**
  * Lets a node skip the placement evaluation while all of its inputs are unchanged and no timer has expired. Evaluating
  * on every input gives the same decisions, but takes a third more CPU (measured with `scenario explore` over 12 seeds).
+ * The explorer checks that no input is missing from the lists here (invariant S23).
  */
 import { isDeepEqual, type DecisionInputs } from '../equality.js';
 import { PART_KIND } from '../wire/part.js';
@@ -11,9 +12,9 @@ import type { Input } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { isCoordinator } from './request-forwarding.js';
 import { packageNetNames } from './snapshot.js';
-import type { PackagesState, PlacementStageContext, LastPlacementInputs } from './state.js';
+import type { PackagesState, PlacementInputContext, PlacementStageContext, LastPlacementInputs } from './state.js';
 import { nextStoredTaskAnswerExpiry } from './task.js';
-import { usesBatching, batchIntervalMs } from '../batching.js';
+import { batchIntervalMs } from '../batching.js';
 
 /** Returns whether no request, warning or orderly stop is in progress. */
 export function hasNoPendingWork({ leaving, asked, tasks, warnings }: PackagesState): boolean {
@@ -23,38 +24,30 @@ export function hasNoPendingWork({ leaving, asked, tasks, warnings }: PackagesSt
   return true;
 }
 
-/**
- * Returns whether the coordinator may skip the evaluation. `membershipEvaluated` is whether the membership stage
- * processed this input.
- */
-export function mayCoordinatorSkipPlacement(
-  context: PlacementStageContext,
-  input: Input,
-  membershipEvaluated: boolean,
-): boolean {
-  const { world, state, now } = context;
+export function mayCoordinatorSkipPlacement(context: PlacementInputContext, input: Input): boolean {
+  const { world, state, now, membershipEvaluated } = context;
   const { rest } = state;
   if (rest === null || now >= state.dueAt || !hasNoPendingWork(state) || !isCoordinator(context)) return false;
   for (const { parts } of world.heard)
     for (const { kind } of parts) if (kind === PART_KIND.request || kind === PART_KIND.outcome) return false;
-  if (!membershipEvaluated && world.heard.length === 0 && now < rest.steadyUntil && now < rest.until)
-    // The timers of other stages fire often, and a large cluster leaves their effects to the next heartbeat.
-    return (input.kind === 'woke' && usesBatching(world.cluster)) || isDeepEqual(rest.own, ownFacts(context));
-  return arePlacementInputsUnchanged(context);
+  if (membershipEvaluated || world.heard.length > 0 || now >= rest.steadyUntil || now >= rest.until)
+    return arePlacementInputsUnchanged(context);
+  // The timers of other stages fire often, so their effects wait for the end of the pause or for the next heartbeat.
+  const isPaused = now - state.lookedAt < ALARMS_ONLY_FACTOR * batchIntervalMs(world.cluster);
+  return (input.kind === 'woke' && isPaused) || isDeepEqual(rest.own, ownFacts(context));
 }
 
 /** An evaluation that can only update the alarms waits this many times as long as one that may move a package. */
 const ALARMS_ONLY_FACTOR = 3;
 
 /**
- * Keeps a pause between the evaluations of a large cluster, so that they cannot delay a lease renewal. Returns whether
+ * Keeps a pause between evaluations, so that they cannot delay a lease renewal. Returns whether
  * this evaluation was postponed. A new configuration begins with a pause, because the gate must be rewritten first.
  */
 export function postponeIfTooSoon(
   { world, state, now, membership: members }: PlacementStageContext,
   input: Input,
 ): boolean {
-  if (!usesBatching(world.cluster)) return false;
   const intervalMs = batchIntervalMs(world.cluster);
   if (input.kind === 'file-taken') state.pausedSince = now + ALARMS_ONLY_FACTOR * intervalMs;
   const mayAct = !hasNoPendingWork(state) || membership.changeableClusterState(world, members, now) !== null;
@@ -93,7 +86,7 @@ export function capturePlacementInputs(context: PlacementStageContext): LastPlac
 function noteJobs(facts: DecisionInputs, jobs: membership.CoordinatorViewOfNode['jobs']): void {
   for (const name in jobs) {
     const { state, epoch, held, isBusy = false, isUnclean = false, failure = null } = jobs[name]!;
-    facts.push(name, state, epoch, held, isBusy, isUnclean, failure);
+    facts.push(name, state, epoch, held, isBusy, isUnclean, failure, 'servedByOther' in jobs[name]!);
   }
 }
 
@@ -152,7 +145,7 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
   for (const { name } of world.cluster.nodes) {
     const view = membership.buildCoordinatorViewOfNode(world, membershipState, health, now, name);
     facts.push(view.health, view.incarnation, view.leaving, view.isBeingShut);
-    facts.push(view.stores, view.keepsLease, view.answers, view.hasStored);
+    facts.push(view.stores, view.keepsLease, view.answers, view.hasStored, view.leaseEndsAt ?? null);
     noteNets(facts, world, health, name);
     noteJobs(facts, view.jobs);
   }

@@ -187,7 +187,7 @@ export interface PackagesState {
    * often enough for alarms.
    */
   lookedAt: Ms;
-  /** The time from which a large cluster counts the pause before its next evaluation. */
+  /** The time from which the pause before the next evaluation is counted. */
   pausedSince?: Ms;
   /**
    * The inputs of the last evaluation, which let the next be skipped while they are unchanged. It is null if an
@@ -212,6 +212,11 @@ export interface PlacementStageContext {
   health: HealthState;
   membership: MembershipState;
   out: Action[];
+}
+
+export interface PlacementInputContext extends PlacementStageContext {
+  /** Whether the membership stage processed this input. */
+  membershipEvaluated: boolean;
 }
 
 export interface NodeSnapshot extends CoordinatorViewOfNode {

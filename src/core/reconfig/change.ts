@@ -59,13 +59,7 @@ export function initialState(file: RunningConfig, now: Ms): ReconfigState {
 }
 
 /** Returns whether this stage needs to handle the input. In steady state it does not. */
-export function hasWork(
-  world: NodeContext,
-  state: ReconfigState,
-  membershipState: membership.MembershipState,
-  now: Ms,
-  input: Input,
-): boolean {
+function hasWork({ world, state, now, membership: membershipState }: ReconfigContext, input: Input): boolean {
   if (isNicTrafficInput(input)) return false;
   if (state.isBusy || world.mail.length > 0 || now >= (state.dueAt ?? Infinity)) return true;
   return input.kind === 'operator-asked' || input.kind === 'file-read' || isChangeInProgress(state, membershipState);
@@ -82,6 +76,7 @@ function isChangeInProgress(state: ReconfigState, membershipState: membership.Me
 }
 
 export function handleInput(context: ReconfigContext, input: Input): void {
+  if (!hasWork(context, input)) return;
   const { world, state, now } = context;
   if (input.kind === 'file-read') handleConfigRead(context, input);
   else if (input.kind === 'file-taken') handleConfigActivated(context);

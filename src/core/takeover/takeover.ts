@@ -45,59 +45,46 @@ export function initialState(world: NodeContext, now: Ms): TakeoverState {
   return initialTakeoverState(world, now);
 }
 
-/** Handles one input. `membershipEvaluated` is whether the membership stage processed this input. */
-export function handleInput(
-  world: NodeContext,
-  state: TakeoverState,
-  now: Ms,
-  health: HealthState,
-  membership: member.MembershipState,
-  packages: PackagesState,
-  input: Input,
-  out: Action[],
-  membershipEvaluated: boolean,
-): void {
+export interface TakeoverStageContext extends Pick<TakeoverContext, 'world' | 'state' | 'now' | 'out'> {
+  readonly health: HealthState;
+  readonly membership: member.MembershipState;
+  readonly packages: PackagesState;
+  /** Whether the membership stage processed this input. */
+  readonly membershipEvaluated: boolean;
+}
+
+export function handleInput(context: TakeoverStageContext, input: Input): void {
+  handleInputForHost(context, input);
+  handleInputForProviders(context, input);
+}
+
+function handleInputForHost(context: TakeoverStageContext, input: Input): void {
+  const { world, state, now, membership, membershipEvaluated } = context;
   const { firstClaims } = state.floating;
   if (firstClaims?.isAllServed === false)
     for (const { node } of world.heard)
       notePackagesServedByPeer(firstClaims, membership.peers[node]?.standing?.jobs ?? {});
-  const isIdle = mayBeIgnored(world, state, input) && hasNothingDue(world, state, now, health, input);
-  if (isIdle && !membershipEvaluated && (isNicTrafficInput(input) || isPermissionUnchanged(world, state, now))) return;
-  const servingPermission = currentPermission(
-    world,
-    now,
-    health,
-    membership,
-    packages,
-    state.stopping !== null || input.kind === 'stop-asked',
-  );
-  if (isIdle && membershipEvaluated && isPermissionUnchanged(world, state, now, servingPermission))
-    return noteLeaseEnd(state, servingPermission);
-  const peers = buildPeerAccess(world, health, membership, now, out);
+  const isIdle = mayBeIgnored(world, state, input) && hasNothingDue(context, input);
+  // A proposal of the placement stage changes the cluster state too, and makes the membership stage due.
+  const isMembershipIdle = !membershipEvaluated && now < membership.dueAt;
+  if (isIdle && (isNicTrafficInput(input) || (isMembershipIdle && isPermissionUnchanged(context)))) return;
+  const servingPermission = currentPermission(context, state.stopping !== null || input.kind === 'stop-asked');
+  if (isIdle && isPermissionUnchanged(context, servingPermission)) return noteLeaseEnd(state, servingPermission);
   const { lastEvaluation } = state.floating;
-  runTakeoverStep(
-    { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out },
-    input,
-  );
-  if (state.floating.hasUnreportedStart) reportStartToPeers(world, state, now, health, membership, out);
+  runTakeoverStep(buildStepContext(context, servingPermission), input);
+  if (state.floating.hasUnreportedStart) reportStartToPeers(context);
   const dueAt = nextTakeoverStepAt(world, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
   // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
   // floating addresses. Only a step with a full evaluation can have changed that.
-  if (lastEvaluation !== undefined && state.floating.lastEvaluation === lastEvaluation) return;
-  if (!isPermissionUnchanged(world, state, now, currentPermission(world, now, health, membership, packages, false)))
-    state.floating.lastPermission = null;
+  if (state.floating.lastEvaluation === lastEvaluation) return;
+  if (!isPermissionUnchanged(context, currentPermission(context, false))) state.floating.lastPermission = null;
 }
 
-/** Claims and verifies the provider addresses. It must follow `handleInput`, whose package states it reads. */
-export function handleInputForProviders(
-  world: NodeContext,
-  state: TakeoverState,
-  now: Ms,
-  health: HealthState,
-  membership: member.MembershipState,
+/** Claims and verifies the provider addresses. It must follow `handleInputForHost`, whose package states it reads. */
+function handleInputForProviders(
+  { world, state, now, health, membership, out }: TakeoverStageContext,
   input: Input,
-  out: Action[],
 ): void {
   if (state.provider === undefined && providerTargets(world.cluster).length === 0) return;
   const provider = (state.provider ??= initialProviderState());
@@ -113,15 +100,8 @@ export function handleInputForProviders(
  * Sends a heartbeat with the packages' new states now. On a routed network, the peers receive no announcement, and would
  * count the time until the next heartbeat as part of the outage.
  */
-function reportStartToPeers(
-  world: NodeContext,
-  { floating }: TakeoverState,
-  now: Ms,
-  health: HealthState,
-  membership: member.MembershipState,
-  out: Action[],
-): void {
-  delete floating.hasUnreportedStart;
+function reportStartToPeers({ world, state, now, health, membership, out }: TakeoverStageContext): void {
+  delete state.floating.hasUnreportedStart;
   publishHeartbeatHeader({ world, state: membership, now }, health);
   for (const { name } of world.cluster.nodes)
     if (name !== world.self.name && peerInfo(health, name).health === 'alive')
@@ -133,19 +113,12 @@ function reportStartToPeers(
  * batch performs it.
  */
 export function recordResult(
-  world: NodeContext,
-  state: TakeoverState,
-  now: Ms,
-  health: HealthState,
-  membership: member.MembershipState,
+  stage: TakeoverStageContext,
   input: KeeperInput | (Input & { kind: 'host-changed' }),
-  out: Action[],
 ): void {
+  const { world, state, now } = stage;
   if (state.stopping?.phase === 'done') return;
-  const servingPermission = new CurrentPermission(world, now, health, membership, false);
-  const peers = buildPeerAccess(world, health, membership, now, out);
-  const verdict: TakeoverContext['verdict'] = (nic) => nicVerdict(health, nic);
-  const context = { world, state, now, verdict, servingPermission, peers, out };
+  const context = buildStepContext(stage, new CurrentPermission(stage, false));
   if (input.kind === 'host-changed') handleHostChanged(context, input);
   else applyInputToPrograms(context, input);
   if (world.cluster.packages.length > 0) state.floating.lookAt = now;
@@ -186,18 +159,13 @@ function hasTakeoverParts({ heard }: NodeContext): boolean {
  * `permission` is absent, it checks only that the lease has not run out.
  */
 function isPermissionUnchanged(
-  world: NodeContext,
-  { floating }: TakeoverState,
-  now: Ms,
+  { world, state, now }: TakeoverStageContext,
   servingPermission?: PermissionToServePackages,
 ): boolean {
-  const { lastPermission } = floating;
+  const { lastPermission } = state.floating;
   if (world.cluster.packages.length === 0) return true;
-  return (
-    lastPermission !== null &&
-    isPermissionToServeUnexpired(lastPermission, now) &&
-    (servingPermission === undefined || isSamePermissionToServe(lastPermission, servingPermission))
-  );
+  if (lastPermission === null || !isPermissionToServeUnexpired(lastPermission, now)) return false;
+  return servingPermission === undefined || isSamePermissionToServe(world, lastPermission, servingPermission);
 }
 
 /** Records a new lease end, which is all that changes when a node that serves nothing renews its lease. */
@@ -207,7 +175,7 @@ function noteLeaseEnd({ floating }: TakeoverState, { leaseEnd }: PermissionToSer
 }
 
 /** Returns whether nothing is due, and every network that the input may affect is unchanged since its last evaluation. */
-function hasNothingDue(world: NodeContext, state: TakeoverState, now: Ms, health: HealthState, input: Input): boolean {
+function hasNothingDue({ world, state, now, health }: TakeoverStageContext, input: Input): boolean {
   if (!state.ready || state.stopping !== null || state.restartBy !== undefined || now >= deadline(world, state))
     return false;
   for (const own of netsAffectedByInput(world.self, input)) {
@@ -227,16 +195,9 @@ const NO_PERMISSION: PermissionToServePackages = {
   passesRequiredChecks: () => true,
 };
 
-function currentPermission(
-  world: NodeContext,
-  now: Ms,
-  health: HealthState,
-  membership: member.MembershipState,
-  packages: PackagesState,
-  stops: boolean,
-): PermissionToServePackages {
-  if (world.cluster.packages.length === 0) return NO_PERMISSION;
-  return new CurrentPermission(world, now, health, membership, stops && mayDaemonExit(world, packages, now));
+function currentPermission(context: TakeoverStageContext, stops: boolean): PermissionToServePackages {
+  if (context.world.cluster.packages.length === 0) return NO_PERMISSION;
+  return new CurrentPermission(context, stops && mayDaemonExit(context.packages));
 }
 
 class CurrentPermission implements PermissionToServePackages {
@@ -250,7 +211,7 @@ class CurrentPermission implements PermissionToServePackages {
   readonly #computeMay: () => PermissionToServePackages['may'];
   #may: PermissionToServePackages['may'] | null = null;
 
-  constructor(world: NodeContext, now: Ms, health: HealthState, membership: member.MembershipState, mayGo: boolean) {
+  constructor({ world, now, health, membership }: TakeoverStageContext, mayGo: boolean) {
     this.isKept = isInMaintenance(world, membership);
     this.leaseEnd = this.isKept ? maintenanceLeaseEnd(now) : member.leaseEnd(world, membership, now);
     this.document = member.clusterState(membership);
@@ -276,13 +237,13 @@ class CurrentPermission implements PermissionToServePackages {
   }
 }
 
-function buildPeerAccess(
-  world: NodeContext,
-  health: HealthState,
-  membership: member.MembershipState,
-  now: Ms,
-  out: Action[],
-): PeerLookupAndMessaging {
+function buildStepContext(stage: TakeoverStageContext, servingPermission: PermissionToServePackages): TakeoverContext {
+  const { world, state, now, health, out } = stage;
+  const peers = buildPeerAccess(stage);
+  return { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out };
+}
+
+function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageContext): PeerLookupAndMessaging {
   return {
     askable: (net) =>
       world.cluster.nodes

@@ -12,18 +12,18 @@ import type { Ms } from '../../core/input.js';
  * `ticks-before-optimization` ticks. The defaults are 67,584 bytes and 3 ticks, or one tick for small functions.
  */
 const TICK = '--interrupt-budget=5000 --max-bytecode-size-for-early-opt=0';
-const CONSERVATIVE = `${TICK} --ticks-before-optimization=800`;
-const EAGER = `${TICK} --ticks-before-optimization=1`;
+const CONSERVATIVE_TICKS = 800;
+const EAGER_TICKS = 1;
 /** This is about V8's default. With many packages, a failover is itself hot code, and must not run unoptimized. */
-const NORMAL = `${TICK} --ticks-before-optimization=20`;
+const NORMAL_TICKS = 20;
 
 const IDLE_AFTER_MS: Ms = 10_000;
 const EAGER_FOR_MS: Ms = 30_000;
 
 export class V8OptimizerScheduler {
   readonly #set: (flags: string) => void;
-  /** Tells whether the current configuration has many packages. */
-  isLargeCluster: () => boolean = () => false;
+  /** The longer the cluster's batch interval is, the closer the schedule stays to `NORMAL_TICKS`. */
+  batchIntervalMs: () => Ms = () => 0;
   #flags: string | null = null;
   #timer: NodeJS.Timeout | undefined;
 
@@ -36,10 +36,10 @@ export class V8OptimizerScheduler {
    * once the flags have changed.
    */
   begin(): void {
-    this.#use(CONSERVATIVE);
+    this.#use(CONSERVATIVE_TICKS);
     this.#after(IDLE_AFTER_MS, () => {
-      this.#use(EAGER);
-      this.#after(EAGER_FOR_MS, () => this.#use(CONSERVATIVE));
+      this.#use(EAGER_TICKS);
+      this.#after(EAGER_FOR_MS, () => this.#use(CONSERVATIVE_TICKS));
     });
   }
 
@@ -48,8 +48,9 @@ export class V8OptimizerScheduler {
     if (this.#flags !== null) this.begin();
   }
 
-  #use(wanted: string): void {
-    const flags = this.isLargeCluster() ? NORMAL : wanted;
+  #use(wantedTicks: number): void {
+    const ticks = NORMAL_TICKS + Math.round((wantedTicks - NORMAL_TICKS) / 2 ** this.batchIntervalMs());
+    const flags = `${TICK} --ticks-before-optimization=${ticks}`;
     if (flags !== this.#flags) this.#set(flags);
     this.#flags = flags;
   }

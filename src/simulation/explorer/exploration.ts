@@ -56,6 +56,8 @@ const STABLE_FOR_MS: Ms = 2000;
 const CONFIRM_FENCED_AT_MS: readonly Ms[] = [12_000, 25_000];
 /** The time from which mild network noise must cause no failover. Startup is over by then. */
 const MILD_FROM_MS: Ms = 7900;
+/** Every nth seed also computes the skipped evaluations (rule S23), which makes it about twice as slow. */
+const SHORTCUTS_CHECKED_EVERY = 4;
 
 /**
  * Runs the random simulation for one seed with the given fault injection strategy. If none is given, the seed
@@ -97,7 +99,11 @@ class Exploration {
       ...drawn.scenario,
       world: { seed, start: schedule.startsTogether ? 'together' : 'in-turn' },
       before: Object.entries(schedule.driftPpm).flatMap(([name, ppm]) => (ppm === 0 ? [] : [`drift ${name} ${ppm}`])),
-      always: { ...drawn.scenario.always, ...(schedule.isMild && { mildFrom: schedule.mildFromMs ?? MILD_FROM_MS }) },
+      always: {
+        ...drawn.scenario.always,
+        checkShortcuts: seed % SHORTCUTS_CHECKED_EVERY === 0,
+        ...(schedule.isMild && { mildFrom: schedule.mildFromMs ?? MILD_FROM_MS }),
+      },
     };
     this.#lab = new SimulatorLab({
       seed,
@@ -137,7 +143,8 @@ class Exploration {
     )
       for (const bridge of lab.network.bridges.values()) bridge.record();
     const onViolation = (invariant: string, text: string): void => this.#violated(invariant, text);
-    this.#scene = new SimulatedClusterView(lab, onViolation, { mild: this.#schedule.isMild });
+    const { checkShortcuts } = this.#scenario.always;
+    this.#scene = new SimulatedClusterView(lab, onViolation, { mild: this.#schedule.isMild, checkShortcuts });
     for (const fault of this.#scenario.before) await lab.injectFault(parseFault(fault));
     for (const name of this.#generated.nodes) await lab.startDaemon(name);
     lab.begin();

@@ -30,7 +30,10 @@ export function generatePackages(
     [4, 8],
     [2, nodes.length < 4 ? 16 : 5],
   ]);
-  const names = NAMES.slice(0, count);
+  // Many packages are costly to simulate, so they are rare and run only on a few nodes.
+  const many = random.stream('many');
+  const length = nodes.length < 4 && chance(many, 0.04) ? pick(many, [20, 30, 40, 60]) : count;
+  const names = Array.from({ length }, (_, i) => NAMES[i] ?? `app${i}`);
   const hasLan = nets.some(({ net }) => net === 'lan');
   for (const [i, name] of names.entries()) {
     const packageRandom = random.stream(name);
@@ -90,8 +93,9 @@ export function generateChecks(random: Random): object[] {
 
 function generateAddresses(random: Random, i: number, onLan: boolean, families: AddressFamilies): string[] {
   const subnet = onLan ? 88 : 77;
-  const four = [`10.${subnet}.0.${100 + 8 * i}`, `10.${subnet}.0.${101 + 8 * i}`];
-  const six = [`fd${subnet}::${100 + 8 * i}`, `fd${subnet}::${101 + 8 * i}`];
+  const host = 100 + 8 * (i % NAMES.length) + 2 * Math.floor(i / NAMES.length);
+  const four = [`10.${subnet}.0.${host}`, `10.${subnet}.0.${host + 1}`];
+  const six = [`fd${subnet}::${host}`, `fd${subnet}::${host + 1}`];
   if (families.length === 2) return pick(random, [four.slice(0, 1), four, six.slice(0, 1), [four[0]!, six[0]!]]);
   const own = families[0] === 'four' ? four : six;
   return chance(random, 0.5) ? own.slice(0, 1) : own;

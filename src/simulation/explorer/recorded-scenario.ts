@@ -55,7 +55,7 @@ export function formatScenarioYaml({
   before,
   steps,
   until,
-  always,
+  always: { mildFrom, checkShortcuts },
 }: Scenario): string {
   const { router, provider } = topology;
   const content = {
@@ -87,7 +87,7 @@ export function formatScenarioYaml({
       ...(expect && { expect: { within: ms(expect.within), peace: expect.peace } }),
     })),
     until: ms(until),
-    ...(always.mildFrom !== undefined && { always: { mildFrom: ms(always.mildFrom) } }),
+    always: { checkShortcuts, ...(mildFrom !== undefined && { mildFrom: ms(mildFrom) }) },
   };
   return stringify(content, { lineWidth: 120, aliasDuplicateObjects: false });
 }

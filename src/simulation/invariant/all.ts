@@ -2,6 +2,7 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { HealthCheckFailoverInvariant } from './checked-move.js';
+import { CheckedShortcutsInvariant } from './checked-shortcuts.js';
 import { MatchingConfigInvariant } from './config-guard.js';
 import { FailoverBackOffInvariant } from './damped-failover.js';
 import { MonotonicEpochInvariant } from './epochs-rise.js';
@@ -52,11 +53,13 @@ export interface InvariantOptions {
   isEstimated?: boolean;
   /** Whether to check only for split brain (rule S1). The other rules test baton itself, not a cluster's design. */
   splitBrainOnly?: boolean;
+  /** Whether to compute the skipped evaluations too (rule S23), which runs every state machine twice. */
+  checkShortcuts?: boolean | undefined;
 }
 
 export function allInvariants(
   facts: ClusterViewForInvariants,
-  { mild = false, isEstimated = false, splitBrainOnly = false }: InvariantOptions,
+  { mild = false, isEstimated = false, splitBrainOnly = false, checkShortcuts = false }: InvariantOptions,
 ): Invariant[] {
   if (splitBrainOnly) return [new SingleOwnerInvariant(facts)];
   return [
@@ -77,6 +80,7 @@ export function allInvariants(
     new HealthyTargetInvariant(facts),
     ...(facts.lab === null ? [] : simulatorOnlyInvariants(facts, facts.lab)),
     new NoFlappingInvariant(facts),
+    ...(checkShortcuts ? [new CheckedShortcutsInvariant(facts)] : []),
     ...(mild ? [new NoFalseFailoverInvariant(facts)] : []),
   ];
 }

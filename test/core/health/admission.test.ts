@@ -66,7 +66,10 @@ function inject(
   const counts = { ...node.state.dropped };
   const out: Action[] = [];
   node.world.heard.length = 0;
-  health.handleInput(node.world, node.state, wire.now, { kind: 'datagram-received', nic, to, from, bytes }, out);
+  health.handleInput(
+    { world: node.world, state: node.state, now: wire.now, out },
+    { kind: 'datagram-received', nic, to, from, bytes },
+  );
   const dropped = Object.keys(node.state.dropped).filter((reason) => node.state.dropped[reason] !== counts[reason]);
   return { out, dropped, same: stateOf(node) === before, heard: node.world.heard.length };
 }
@@ -249,7 +252,10 @@ describe('invalid input has no effect (S5)', () => {
         KEY_ID,
       );
       const counts = { ...alpha.state.dropped };
-      health.handleInput(alpha.world, alpha.state, wire.now, { kind: 'frame-received', nic: 'eth0', bytes }, []);
+      health.handleInput(
+        { world: alpha.world, state: alpha.state, now: wire.now, out: [] },
+        { kind: 'frame-received', nic: 'eth0', bytes },
+      );
       return Object.keys(alpha.state.dropped).filter((reason) => alpha.state.dropped[reason] !== counts[reason]);
     };
 
@@ -390,7 +396,10 @@ describe('mutated and forged datagrams', () => {
     for (let i = 0; i < count; i++) {
       const bytes = mutator.mutate(mutator.pick(corpus), mutator.pick(corpus));
       if (good.has(Buffer.from(bytes).toString('latin1'))) continue;
-      health.handleInput(world, state, wire.now, { kind: 'datagram-received', ...mutator.pick(arrivals), bytes }, out);
+      health.handleInput(
+        { world, state, now: wire.now, out },
+        { kind: 'datagram-received', ...mutator.pick(arrivals), bytes },
+      );
       if (out.length + world.heard.length > 0) throw new Error(`admitted: ${Buffer.from(bytes).toString('hex')}`);
       if (i % 10_000 === 0) expect(stateOf(alpha)).toBe(before);
     }

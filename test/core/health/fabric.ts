@@ -128,7 +128,7 @@ export class FabricHost {
   handleInput(input: Input): void {
     if (this.stopped) return;
     const out: Action[] = [];
-    health.handleInput(this.world, this.state, this.fabric.now, input, out);
+    health.handleInput({ world: this.world, state: this.state, now: this.fabric.now, out }, input);
     for (const action of out) this.fabric.perform(this, action);
   }
 

@@ -148,7 +148,7 @@ export class HeartbeatNode {
     }
     const out: Action[] = [];
     this.world.heard.length = 0;
-    health.handleInput(this.world, this.state, this.wire.now, input, out);
+    health.handleInput({ world: this.world, state: this.state, now: this.wire.now, out }, input);
     for (const beat of this.world.heard) this.heard.push({ ...beat, at: this.wire.now });
     this.perform(out);
   }

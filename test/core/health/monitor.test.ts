@@ -74,14 +74,11 @@ describe('NIC polling', () => {
   it("an operator's `poll-now` request makes all NICs on the network send link polls", () => {
     const fabric = settled();
     alpha(fabric).state.dropped = {};
-    const out: Parameters<typeof health.handleInput>[4] = [];
+    const out: Parameters<typeof health.handleInput>[0]['out'] = [];
     const request = { ask: 'poll-now', net: 'public' } as const;
     health.handleInput(
-      alpha(fabric).world,
-      alpha(fabric).state,
-      fabric.now,
+      { world: alpha(fabric).world, state: alpha(fabric).state, now: fabric.now, out },
       { kind: 'operator-asked', id: 7, request },
-      out,
     );
     expect(out).toContainEqual(expect.objectContaining({ kind: 'answer-operator', id: 7 }));
     fabric.run(DEFAULT_TIMING.pollMs);

@@ -25,7 +25,7 @@ function inject(fabric: Fabric, nic: string, bytes: Uint8Array): { out: Action[]
   const before = JSON.stringify({ ...state, dropped: {} });
   const counts = { ...state.dropped };
   const out: Action[] = [];
-  health.handleInput(world, state, fabric.now, { kind: 'frame-received', nic, bytes }, out);
+  health.handleInput({ world, state, now: fabric.now, out }, { kind: 'frame-received', nic, bytes });
   const dropped = Object.keys(state.dropped).filter((reason) => state.dropped[reason] !== counts[reason]);
   return { out, dropped, same: JSON.stringify({ ...state, dropped: {} }) === before };
 }

@@ -29,7 +29,7 @@ describe('ping targets', () => {
     const fabric = settled();
     const { world, state } = fabric.hosts['alpha']!;
     const later = fabric.now + 5000;
-    health.handleInput(world, state, later, { kind: 'stalled', forMs: 5000 }, []);
+    health.handleInput({ world, state, now: later, out: [] }, { kind: 'stalled', forMs: 5000 });
     expect(health.reachesPingTarget(world, state)).toBe(true);
     fabric.targetAlive = false;
     fabric.run(5000);

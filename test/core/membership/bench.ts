@@ -145,7 +145,10 @@ export class MembershipBench {
 
   handleInput(input: Input): void {
     const out: Action[] = [];
-    member.handleInput(this.world, this.state, this.now, this.health as never, input, out);
+    member.handleInput(
+      { world: this.world, state: this.state, now: this.now, health: this.health as never, out },
+      input,
+    );
     this.world.heard.length = 0;
     this.actions.push(...out);
     for (const action of out) if (action.kind === 'journal') this.journal.push(action.entry);

@@ -224,7 +224,10 @@ describe('the coordinator', () => {
     for (let t = stand.now + 100; t < 2800; t += 100) stand.wakeUntil(t).receiveAnswer('gamma', t, makeVersion(1, 2));
     expect(member.deadline(stand.world, stand.state)).toBeGreaterThan(stand.now + 1);
     const woke = (): boolean =>
-      member.handleInput(stand.world, stand.state, stand.now, stand.health as never, { kind: 'woke' }, []);
+      member.handleInput(
+        { world: stand.world, state: stand.state, now: stand.now, health: stand.health as never, out: [] },
+        { kind: 'woke' },
+      );
     stand.setTime(stand.now + 1);
     expect(woke()).toBe(false);
     stand.health.peers['beta']!.health = 'lost';

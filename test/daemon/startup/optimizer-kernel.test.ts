@@ -35,6 +35,13 @@ test('V8 optimizes eagerly only in the steady state, and only for a limited time
   ]);
 });
 
+test('with hundreds of packages, V8 always optimizes at its normal pace', () => {
+  pace.batchIntervalMs = () => 150;
+  pace.begin();
+  vi.runAllTimers();
+  expect(ticks()).toEqual([[0, 20]]);
+});
+
 test.skipIf(!process.versions.v8.startsWith('11.3.'))('V8 accepts the optimizer flags (needs Node 20)', () => {
   pace.begin();
   vi.runAllTimers();

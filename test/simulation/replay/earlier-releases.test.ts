@@ -15,7 +15,7 @@ import type { JournalEntry } from '../../../src/core/status.js';
 const folder = mkdtempSync(join(tmpdir(), 'baton-releases-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const SAMPLES = ['recorded-by-0.1.0', 'recorded-by-0.2.0'].flatMap((release) =>
+const SAMPLES = ['recorded-by-0.1.0', 'recorded-by-0.2.0', 'recorded-by-0.3.0'].flatMap((release) =>
   readdirSync(new URL(release, import.meta.url)).map((name) => `${release}/${name}`),
 );
 
@@ -38,8 +38,8 @@ it.each(SAMPLES)('a replay shows exactly the recorded events of %s', async (samp
   expect(renderReplayReport(report)).not.toContain('class="failures');
 });
 
-it('a replay merges the recordings of a failover from 0.2.0', async () => {
-  const paths = ['alpha', 'beta'].map((node) => unpack(`recorded-by-0.2.0/${node}.jsonl.gz`));
+it.each(['0.2.0', '0.3.0'])('a replay merges the recordings of a failover from %s', async (release) => {
+  const paths = ['alpha', 'beta'].map((node) => unpack(`recorded-by-${release}/${node}.jsonl.gz`));
   const report = await replayRecordings(paths);
   expect(report.timeline).toHaveLength(paths.flatMap(eventsIn).length);
   expect(report.violation).toBeUndefined();

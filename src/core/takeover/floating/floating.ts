@@ -82,6 +82,7 @@ import {
   hasMatchingPackageJob,
   isJobServing,
   isBlockedByClosedGate,
+  gateBlocksPackagesAt,
   announceNewAddresses,
   reannounceWhenNicsUp,
 } from './job.js';
@@ -102,7 +103,6 @@ import { nextReplyRouteAlarmAt, raiseMissingReplyRouteAlarms } from './reply-rou
 import type { FloatingAddressesState } from './state.js';
 import { expireAddressTamperingRecords, recordLinkLoss, addressRepairBackOffDeadline } from './tampering.js';
 import { isListed } from '../../lookup.js';
-import { usesBatching } from '../../batching.js';
 
 /** Stops serving all addresses if the lease has expired. It runs before any address is handled in a step. */
 export function stopServingIfLeaseExpired(context: TakeoverContext): void {
@@ -266,16 +266,14 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
   ];
   for (const { net } of world.self.nets)
     facts.push(activeNicForNet(context, net), isWaitingForHostScripts(state.nets[net]!, context.now));
+  for (const name in servingPermission.may)
+    if (world.jobs[name]?.state === 'halted' && !servingPermission.passesRequiredChecks(name)) facts.push(name);
   for (const name in tests.own) facts.push(name, tests.own[name]!.use);
   facts.push(gate.known === null, addressListsGateMayAllow(gate));
   if (state.relays !== undefined) facts.push(gate.known?.relays ?? null, gate.pending.at(-1)?.relays ?? null);
-  // Include the end of the lease only if no gate (nftables rules) is used or a package is starting. Otherwise a lease
-  // extension only updates the gate and needs no full evaluation.
-  // In a large cluster, some package is starting for a long time. It needs to know only for what the gate is open.
-  if (usesGate(world.cluster) && usesBatching(world.cluster))
-    facts.push(isGateOpenFor(gate, context.now, []), gate.known?.held ?? null);
-  else if (!usesGate(world.cluster) || hasMatchingPackageJob(world, ({ state: is }) => is === 'starting'))
-    facts.push(servingPermission.leaseEnd, gate.known?.leaseEnd ?? null);
+  // With a gate, a lease extension needs no full evaluation. A starting package needs to know only for what it is open.
+  if (usesGate(world.cluster)) facts.push(isGateOpenFor(gate, context.now, []), gate.known?.held ?? null);
+  else facts.push(servingPermission.leaseEnd);
   return facts;
 }
 
@@ -330,7 +328,7 @@ function adoptionEnd({ world, state, servingPermission: { document } }: Takeover
 function reconcileAll(context: TakeoverContext): void {
   const { world, state, now } = context;
   const { floating } = state;
-  if (floating.lastEvaluation) delete floating.lastEvaluation;
+  floating.lastEvaluation = null;
   // Keep the previous daemon's addresses of a package that is placed on this node, because serving it may be allowed in
   // a moment. A lease is usable only once its cluster state is stored (rule N2), and a coordinator may have its lease
   // before that state is on its own disk.
@@ -366,11 +364,10 @@ function reconcileAll(context: TakeoverContext): void {
   reannounceAfterConflictEnds(context);
   reannounceAfterSplitBrain(context);
   endGateAlarm(context);
-  if (usesBatching(world.cluster))
-    floating.lastEvaluation = {
-      held: addressesForGate(context, servedPackages(world)),
-      programsDueAt: nextProgramDeadline(context),
-    };
+  floating.lastEvaluation = {
+    held: addressesForGate(context, servedPackages(world)),
+    programsDueAt: nextProgramDeadline(context),
+  };
   floating.lookAt = hasPackageAwaitingStart(context) ? context.now : nextEvaluationAt(context);
 }
 
@@ -439,6 +436,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   wait(nextReplyRouteAlarmAt(context));
   wait(addressConflictDeadline(context));
   wait(gateDeadline(gate, now));
+  wait(gateBlocksPackagesAt(context));
   wait(nextRelayStepAt(context));
   wait(nextFirstClaimProbeAt(state.floating.firstClaims, now));
   return next === Infinity ? null : next;

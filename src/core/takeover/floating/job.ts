@@ -98,12 +98,12 @@ function mayDrain(context: TakeoverContext, name: string, { epoch }: LocalPackag
   return isOurs && hasValidLease(context) && hasProgramsToStopInOrder(context, name);
 }
 
-/** Returns whether a stopped package may be served, because it was allowed again while it was stopping. */
+/** Returns whether a package may be served although the evaluation has just left it stopped or suspended. */
 export function hasPackageAwaitingStart(context: TakeoverContext): boolean {
   const { jobs } = context.world;
   return Object.keys(jobs).some(
     (name) =>
-      jobs[name]!.state === 'halted' &&
+      (jobs[name]!.state === 'halted' || jobs[name]!.state === 'suspended') &&
       packageEpochIfAllowedToServe(context, name) !== null &&
       !isFirstClaimPending(context, name),
   );
@@ -195,14 +195,14 @@ export function updatePackageStatesFromKernel(context: TakeoverContext): void {
  * lease extension was written in time. The package then answers no client, and is given to another node like one that
  * fails to start.
  */
-export function isBlockedByClosedGate(
-  { world, state, now, servingPermission }: TakeoverContext,
-  job: LocalPackageState,
-): boolean {
-  const { known } = state.floating.gate;
-  if (job.state !== 'running' || !usesGate(world.cluster) || known === null || known.leaseEnd === null) return false;
-  const hasLonger = servingPermission.leaseEnd !== null && servingPermission.leaseEnd > now;
-  return hasLonger && now - known.leaseEnd >= world.cluster.timing.nodeTimeoutMs / 2;
+export function isBlockedByClosedGate(context: TakeoverContext, job: LocalPackageState): boolean {
+  return job.state === 'running' && context.now >= gateBlocksPackagesAt(context) && hasValidLease(context);
+}
+
+/** Returns when the running packages count as blocked, unless a lease extension is written to the gate before then. */
+export function gateBlocksPackagesAt({ world: { cluster }, state }: TakeoverContext): number {
+  const closesAt = usesGate(cluster) ? state.floating.gate.known?.leaseEnd : null;
+  return (closesAt ?? Infinity) + cluster.timing.nodeTimeoutMs / 2;
 }
 
 /**

@@ -4,7 +4,9 @@
  */
 import type { Ms } from '../../input.js';
 import { compareVersions, type StateVersion } from '../../membership/cluster-state.js';
+import type { NodeContext } from '../../world.js';
 import type { PermissionToServePackages } from '../context.js';
+import { hasMatchingPackageJob, jobNeedsAddresses } from './job.js';
 import type { PermissionToServeSnapshot } from './state.js';
 
 export function snapshotPermissionToServe({
@@ -21,6 +23,7 @@ export function isPermissionToServeUnexpired({ leaseEnd }: PermissionToServeSnap
 }
 
 export function isSamePermissionToServe(
+  world: NodeContext,
   { leaseEnd, may, version }: PermissionToServeSnapshot,
   now: PermissionToServePackages,
 ): boolean {
@@ -31,8 +34,8 @@ export function isSamePermissionToServe(
     if (!isSame(may[name]!, now.may[name] ?? null)) return false;
   }
   for (const name in now.may) if (may[name] === undefined) return false;
-  // Compare the lease ends only if a package may be served, because otherwise a lease extension changes nothing.
-  return isIdle || leaseEnd === now.leaseEnd;
+  // A lease extension matters only if a package may be served, or keeps its addresses while its programs stop.
+  return leaseEnd === now.leaseEnd || (isIdle && !hasMatchingPackageJob(world, jobNeedsAddresses));
 }
 
 function isSame(one: StateVersion | null, other: StateVersion | null): boolean {

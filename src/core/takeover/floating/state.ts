@@ -156,10 +156,10 @@ export interface FloatingAddressesState {
    */
   lastPermission: PermissionToServeSnapshot | null;
   /**
-   * The addresses for the gate and the programs' next deadline, as the last evaluation found them. Only a large cluster
-   * keeps them, so that a lease renewal need not look at every program.
+   * The addresses for the gate and the programs' next deadline, as the last evaluation found them. With them, a lease
+   * renewal need not look at every program. It is null during an evaluation.
    */
-  lastEvaluation?: { held: string[]; programsDueAt: Ms | null };
+  lastEvaluation?: { held: string[]; programsDueAt: Ms | null } | null;
   /** The time at which the next evaluation is due without any input, or null if none is. */
   lookAt: Ms | null;
 }

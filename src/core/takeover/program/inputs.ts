@@ -70,14 +70,13 @@ function handleOperatorRequest(context: TakeoverContext, { id, request }: Input 
   if (!Object.hasOwn(state.programs, request.package))
     return answer({ ok: false, text: `package ${request.package} does not exist or has no programs` });
   answer(request.ask === 'package-clear' ? clearPackage(context, request) : handleAgentReport(context, request));
+  if (context.world.cluster.packages.length === 0) return;
   const { floating } = state;
   const { lastEvaluation } = floating;
-  if (lastEvaluation !== undefined && request.ask === 'agent-report') {
-    // Hundreds of programs may report every few seconds, so a large cluster evaluates their reports together.
-    const dueAt = now + batchIntervalMs(context.world.cluster);
-    lastEvaluation.programsDueAt = Math.min(lastEvaluation.programsDueAt ?? dueAt, dueAt);
-    floating.lookAt = Math.min(floating.lookAt ?? dueAt, dueAt);
-  } else if (context.world.cluster.packages.length > 0) floating.lookAt = now;
+  // Hundreds of programs may report every few seconds, so their reports are evaluated together.
+  const dueAt = request.ask === 'agent-report' ? now + batchIntervalMs(context.world.cluster) : now;
+  if (lastEvaluation) lastEvaluation.programsDueAt = Math.min(lastEvaluation.programsDueAt ?? dueAt, dueAt);
+  floating.lookAt = Math.min(floating.lookAt ?? dueAt, dueAt);
 }
 
 /**

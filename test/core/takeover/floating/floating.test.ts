@@ -18,6 +18,27 @@ describe('taking over floating addresses', () => {
     expect(jobs['web']).toMatchObject({ state: 'halted', held: false });
   });
 
+  it('a package that waits for its required checks starts as soon as they pass', () => {
+    const bench = new FloatingBench().start();
+    bench.servingPermission.passesRequiredChecks = () => false;
+    bench.grant({ web: 5 });
+    bench.pass(2000);
+    expect(bench.job().state).toBe('halted');
+    bench.servingPermission.passesRequiredChecks = () => true;
+    bench.handleInput({ kind: 'check-answered', id: 1, result: 'passes', text: '' });
+    expect(bench.job().state).toBe('running');
+  });
+
+  it('a package stops counting as running when its gate stays closed, even if no input arrives', () => {
+    const bench = running();
+    bench.pass(5000);
+    bench.gateIdle = false;
+    bench.renew(15_000);
+    bench.pass(LEASE_MS + bench.world.cluster.timing.nodeTimeoutMs / 2, false);
+    expect(bench.journal.filter(({ cause }) => cause === 'gate-shut')).toHaveLength(1);
+    expect(bench.job().state).toBe('starting');
+  });
+
   it('N4: the firewall update and the virtual IP additions are requested together, and the announcement waits for both', () => {
     const bench = new FloatingBench().start();
     bench.handsIdle = false;

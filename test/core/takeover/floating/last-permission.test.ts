@@ -10,6 +10,7 @@ import {
   snapshotPermissionToServe,
   isPermissionToServeUnexpired,
 } from '../../../../src/core/takeover/floating/last-permission.js';
+import type { LocalPackageState, NodeContext } from '../../../../src/core/world.js';
 
 const EPOCH = { term: 3, revision: 2 };
 
@@ -24,6 +25,11 @@ function servingPermission(change: Partial<PermissionToServePackages> = {}): Per
     isCommitted: () => true,
     ...change,
   };
+}
+
+function worldWith(change: Partial<LocalPackageState>): NodeContext {
+  const jobs: NodeContext['jobs'] = { web: { state: 'halting', epoch: EPOCH, since: 0, held: true, ...change } };
+  return { jobs } as NodeContext;
 }
 
 const idle: Partial<PermissionToServePackages> = { may: {} };
@@ -54,10 +60,20 @@ it.each<[string, Partial<PermissionToServePackages>, Partial<PermissionToServePa
   "a node's permission to serve packages counts as changed only if the change needs action: it is %s",
   (_, before, after, same) => {
     expect(
-      isSamePermissionToServe(snapshotPermissionToServe(servingPermission(before)), servingPermission(after)),
+      isSamePermissionToServe(
+        worldWith({}),
+        snapshotPermissionToServe(servingPermission(before)),
+        servingPermission(after),
+      ),
     ).toBe(same);
   },
 );
+
+it('R3: a lease extension counts as a change while a stopping package keeps its addresses', () => {
+  const before = snapshotPermissionToServe(servingPermission(idle));
+  const after = servingPermission({ ...idle, leaseEnd: 1100 });
+  expect(isSamePermissionToServe(worldWith({ draining: 'answering' }), before, after)).toBe(false);
+});
 
 it("N6: a node's last permission to serve packages stays valid until its lease ends, or indefinitely if it has no lease", () => {
   expect(isPermissionToServeUnexpired(snapshotPermissionToServe(servingPermission()), 999)).toBe(true);
