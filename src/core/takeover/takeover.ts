@@ -69,7 +69,9 @@ function handleInputForHost(context: TakeoverStageContext, input: Input): void {
   const isMembershipIdle = !membershipEvaluated && now < membership.dueAt;
   if (isIdle && (isNicTrafficInput(input) || (isMembershipIdle && isPermissionUnchanged(context)))) return;
   const servingPermission = currentPermission(context, state.stopping !== null || input.kind === 'stop-asked');
-  if (isIdle && isPermissionUnchanged(context, servingPermission)) return noteLeaseEnd(state, servingPermission);
+  // Without a quorum, it also matters which packages the peer serves.
+  if (isIdle && membership.kind !== 'solo' && isPermissionUnchanged(context, servingPermission))
+    return noteLeaseEnd(state, servingPermission);
   const { lastEvaluation } = state.floating;
   runTakeoverStep(buildStepContext(context, servingPermission), input);
   if (state.floating.hasUnreportedStart) reportStartToPeers(context);
