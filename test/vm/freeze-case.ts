@@ -137,7 +137,7 @@ async function run(fixture: VmFixture): Promise<void> {
     await daemon.until((line) => line.event === 'package' && line.to === 'running', 'serving', HOLDER_WITHIN_MS);
     await freeze(fixture, machine, cluster, 'its batond stopped just before', 'kill -STOP $(cat /tmp/batond.pid)');
     await machine.runOrThrow('kill -CONT $(cat /tmp/batond.pid)');
-    const moved = await untilMoved(cluster.beta);
+    const moved = await untilMoved(cluster.beta, machine);
     fixture.report(`moved back: ${moved}`);
     await freeze(fixture, machine, cluster, 'its batond at work');
   } finally {
@@ -147,13 +147,16 @@ async function run(fixture: VmFixture): Promise<void> {
 }
 
 /** Retries the move to alpha, because the resumed node must rejoin the cluster before a package can move there. */
-async function untilMoved(beta: DaemonProcess): Promise<string> {
+async function untilMoved(beta: DaemonProcess, alpha: VirtualMachine): Promise<string> {
   const until = monotonicMs() + HOLDER_WITHIN_MS;
   for (;;) {
     const { code, stdout, stderr } = await beta.runCommand(['package', 'move', 'web', '--to', 'alpha']);
     if (code === 0) return stdout.trim();
-    if (monotonicMs() > until) throw new Error(`web cannot be moved to alpha: ${stderr}`);
-    await sleep(1000);
+    if (monotonicMs() > until) {
+      const { text } = await alpha.run('cat /proc/loadavg; tail -n 30 /tmp/batond.log');
+      throw new Error(`web cannot be moved to alpha: ${stderr}\nThe load and the log of alpha:\n${text}`);
+    }
+    await sleep(5000);
   }
 }
 
