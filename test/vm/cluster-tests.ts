@@ -30,7 +30,7 @@ export function describeClusterOn(version: KernelVersion): void {
     }, SETUP_WITHIN_MS);
 
     it('a planned move loses no ping', () => {
-      expect(seen.move, seen.diagnostics).toMatchObject({
+      expect(seen.move, `${JSON.stringify(seen.move?.pings)}\n${seen.diagnostics}`).toMatchObject({
         ...handover('alpha', 'beta'),
         pings: inBothFamilies({ lost: 0, duplicated: 0 }),
       });

@@ -118,6 +118,8 @@ async function freeze(
   fixture.report(
     `${what}: taken over ${(firstOther - frozenAt).toFixed(0)} ms after the freeze; after the thaw alpha answered ${late.length} questions, the last after ${lastMs.toFixed(0)} ms (bound ${BOUND_MS.toFixed(0)} ms)`,
   );
+  // A batond that is at work may close the gate before the first question arrives.
+  if (before !== undefined) assertThat(late.length > 0, 'the lease of alpha had expired before the freeze');
   assertThat(lastMs <= BOUND_MS + MEASURED_WITHIN_MS, `alpha answered for ${lastMs.toFixed(0)} ms after the thaw`);
   assertThat(!isGuest(segment.lastAnsweringMac(ADDRESS)!), 'alpha still answers');
 }

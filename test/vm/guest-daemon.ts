@@ -40,7 +40,8 @@ export class GuestDaemon {
     await machine.runOrThrow(`echo ${file} | busybox base64 -d > /tmp/cluster.yaml`);
     await machine.runOrThrow(`echo ${key} > /tmp/key && chmod 600 /tmp/key && mkdir -p /tmp/run /tmp/state`);
     const places = '--config /tmp/cluster.yaml --run-dir /tmp/run --state-dir /tmp/state';
-    const daemonWords = `node bin/baton.js daemon --node ${node} ${places}`;
+    // An idle batond optimizes its code in one burst, which stalls an emulated processor for longer than a lease.
+    const daemonWords = `env NODE_OPTIONS=--jitless node bin/baton.js daemon --node ${node} ${places}`;
     await machine.runOrThrow(`(setsid sh -c 'echo $$ > /tmp/batond.pid; exec ${daemonWords}' > ${LOG} 2>&1 &)`);
     const daemon = new GuestDaemon(machine);
     await daemon.until((line) => line.msg === 'ready', 'ready', READY_WITHIN_MS);

@@ -23,6 +23,8 @@ import {
 
 const REPLY_WITHIN_MS = 3000;
 const CHANGE_WITHIN_MS = 30_000;
+/** Three daemons that have just started keep the only processor busy, and are still announcing their addresses. */
+const AFTER_START_MS = 3000;
 /** The old node forwards packets for 1.5 seconds after a move, and a ping counts as lost after another second. */
 const AFTER_MOVE_MS = 3000;
 
@@ -138,6 +140,7 @@ try {
   await startNodes();
   const all = Object.values(ADDRESSES).flat();
   await until('alpha has the addresses', async () => !(await configuredOn('alpha', all)).includes(false));
+  await sleep(AFTER_START_MS);
   observations.move = await observe(ADDRESSES.plain, move);
   observations.drain = await observe(ADDRESSES.drained, drain);
   observations.hang = await observe(ADDRESSES.plain, hang);
