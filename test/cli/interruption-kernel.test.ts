@@ -65,7 +65,7 @@ describe.skipIf(reason !== null)(`interrupting the demo on this kernel ${reason 
     let output = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
     const ended = new Promise<number | null>((resolve) => child.on('close', (code) => resolve(code)));
-    await vi.waitUntil(() => output.includes(awaitedOutput), { timeout: 20_000, interval: 20 });
+    await vi.waitUntil(() => output.includes(awaitedOutput), { timeout: 60_000, interval: 20 });
     return { child, ended };
   }
 

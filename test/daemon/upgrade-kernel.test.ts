@@ -8,12 +8,11 @@ import { labDirectory } from '../../drivers/namespaces/names.js';
 import { runningProgramPids } from '../../drivers/namespaces/programs.js';
 import { replayRecordings } from '../../src/simulation/replay/replay.js';
 import { plainNetwork } from '../bench/network.js';
-import { buildRelease, digestsComputedBy, whyReleasesUnavailable, RELEASES } from '../release.js';
+import { buildRelease, digestsComputedBy, whyReleasesUnavailable, RELEASES, type Release } from '../release.js';
 import { waitUpToAMinute } from './systemd.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESS = '10.77.0.100';
-const WITH_PROGRAMS = RELEASES.filter((release) => release !== '0.1.0');
 const reason = kernelLabUnavailableReason() ?? whyReleasesUnavailable();
 
 function controlsOf(lab: NamespacesLab) {
@@ -34,7 +33,7 @@ function controlsOf(lab: NamespacesLab) {
   return { holds, operate, waitForQuorum, restartWith };
 }
 
-describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, () => {
+describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, { tags: 'release' }, () => {
   const lab = new NamespacesLab();
   const { holds, operate, waitForQuorum, restartWith } = controlsOf(lab);
 
@@ -95,7 +94,7 @@ describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, () => {
   });
 });
 
-describe.skipIf(reason).each(WITH_PROGRAMS)(`a cluster of baton %s with programs ${reason ?? ''}`, (release) => {
+function testUpgradeWithPrograms(release: Release): void {
   const lab = new NamespacesLab();
   const { holds, operate, waitForQuorum, restartWith } = controlsOf(lab);
   /** The nodes share a file system, so the check reads something in the node's network namespace: the alias of `lo`. */
@@ -193,10 +192,19 @@ describe.skipIf(reason).each(WITH_PROGRAMS)(`a cluster of baton %s with programs
     await runsOnlyOn('alpha');
     expect(lab.overlaps()).toEqual([]);
   });
-});
+}
+
+// Release 0.1.0 cannot run programs. CI tests the newest release only.
+for (const release of RELEASES.slice(1)) {
+  const options = { skip: reason !== null, tags: release === RELEASES.at(-1) ? [] : ['release'] };
+  describe(`a cluster of baton ${release} with programs ${reason ?? ''}`, options, () =>
+    testUpgradeWithPrograms(release),
+  );
+}
 
 test.skipIf(whyReleasesUnavailable())(
   'the configuration digests that `npm test` expects match those that the released versions compute',
+  { tags: 'release' },
   async () => {
     const digests = Object.fromEntries(RELEASES.map((release) => [release, digestsComputedBy(release)]));
     await expect(`${JSON.stringify(digests, null, 2)}\n`).toMatchFileSnapshot('../config/released-digests.json');

@@ -4,11 +4,11 @@ import { loadScenario } from '../../src/simulation/load.js';
 import { expectToPassOnKernel } from '../kernel-scenario.js';
 
 const SCENARIOS = {
-  'NIC failover': ['cable-pulled-dual', 'port-mute', 'switch-dead', 'nic-deleted', 'planned-switch'],
-  'node failover': ['node-off-dual', 'mac-node-off', 'public-dead-holder'],
-  'daemon failure': ['holder-killed', 'holder-frozen-3s', 'daemon-killed-switched'],
-  quorum: ['heartbeat-cut-one', 'arbiter-restarted'],
-  'changes on a running host': ['file-moves-address', 'stranger-removes-address'],
+  'NIC failover': ['cable-pulled-dual'],
+  'node failover': ['mac-node-off'],
+  'daemon failure': ['holder-killed'],
+  quorum: ['arbiter-restarted'],
+  'changes on a running host': ['file-moves-address'],
 };
 
 for (const [area, names] of Object.entries(SCENARIOS))

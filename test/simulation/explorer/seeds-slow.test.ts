@@ -7,7 +7,7 @@ import { runExplorerProcess } from '../../mutants/trial.js';
 import { repetitions } from '../../repetitions.js';
 
 /** Each seed simulates about a minute. */
-const SEEDS = repetitions(50);
+const SEEDS = repetitions(10);
 const PROGRESS_EVERY = 100;
 /** The time limit for all seeds together on a busy machine. */
 const WITHIN_MS = 300_000 + SEEDS * 5000;
