@@ -115,7 +115,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     expect((await report('gamma')).outages.at(-1)!.ms).toBeGreaterThan(5900);
   });
 
-  it('a drill waits for the provider, and counts that time', { tags: 'release' }, async () => {
+  it('a drill waits for the provider, and counts that time', async () => {
     api.delayMs = 600;
     wanted.push('alpha', 'beta');
     const drill = await baton('beta', 'drill web --json');

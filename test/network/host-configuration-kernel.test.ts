@@ -1,6 +1,5 @@
 /**
- * batond beside Debian's network managers, under a real systemd, with the shipped units and the default timing. CI runs only
- * ifupdown, without the slower cases.
+ * batond beside Debian's network managers, under a real systemd, with the shipped units and the default timing.
  */
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -128,7 +127,6 @@ function expectOn(server: DebianServer, primary: PrimaryNic, nic: string): void 
 
 describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit, files, down, up, keepsLinkUp }) => {
   const runs = asRoot && hasSystemd && existsSync(program);
-  const tags = name === 'ifupdown' ? [] : ['release'];
   let server: DebianServer;
   const run = (line: string): string => server.machine.run(line);
   const allHome = (): Promise<void> =>
@@ -152,7 +150,7 @@ describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit,
     await allHome();
   };
 
-  describe.runIf(runs)('running alongside batond', { tags, timeout: 180_000 }, () => {
+  describe.runIf(runs)('running alongside batond', { timeout: 180_000 }, () => {
     beforeAll(() => void (server = new DebianServer(files, unit, unpack)), 180_000);
     afterAll(() => server.remove());
 
@@ -178,29 +176,21 @@ describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit,
         await allHome();
       });
 
-    test('a reboot restores all addresses and routes', { tags: 'release' }, reboot);
+    test('a reboot restores all addresses and routes', reboot);
 
-    test(
-      'all addresses and routes return when the primary interfaces are taken down and immediately brought up',
-      { tags: 'release' },
-      async () => {
-        run(`${down}; ${up}`);
-        await allHome();
-      },
-    );
+    test('all addresses and routes return when the primary interfaces are taken down and immediately brought up', async () => {
+      run(`${down}; ${up}`);
+      await allHome();
+    });
 
-    test(
-      'the addresses stay on the standby interfaces if the network service restarts while the primaries are unplugged',
-      { tags: 'release' },
-      async () => {
-        await reboot();
-        cables('down');
-        await onStandbys();
-        run(`systemctl restart ${unit}`);
-        await onStandbys();
-        cables('up');
-        await allHome();
-      },
-    );
+    test('the addresses stay on the standby interfaces if the network service restarts while the primaries are unplugged', async () => {
+      await reboot();
+      cables('down');
+      await onStandbys();
+      run(`systemctl restart ${unit}`);
+      await onStandbys();
+      cables('up');
+      await allHome();
+    });
   });
 });

@@ -106,20 +106,16 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await saveScreenshot(ann, 'all-well');
   });
 
-  test(
-    'an audit can be run from the console, which keeps updating meanwhile',
-    { tags: 'release', timeout: 660_000 },
-    async () => {
-      await bob.click('#audit');
-      await waitForText(bob, '#answer pre', /Simulating.* 2 s/);
-      expect(await bob.locator('body').getAttribute('data-state')).toBe('live');
-      await bob.locator('#answer pre', { hasNotText: 'Simulating each' }).waitFor({ timeout: 600_000 });
-      const text = await bob.locator('#answer pre').textContent();
-      expect(text).toMatch(/power-off alpha/);
-      expect(text).toMatch(/single points? of failure/i);
-      await bob.keyboard.press('Escape');
-    },
-  );
+  test('an audit can be run from the console, which keeps updating meanwhile', { timeout: 660_000 }, async () => {
+    await bob.click('#audit');
+    await waitForText(bob, '#answer pre', /Simulating.* 2 s/);
+    expect(await bob.locator('body').getAttribute('data-state')).toBe('live');
+    await bob.locator('#answer pre', { hasNotText: 'Simulating each' }).waitFor({ timeout: 600_000 });
+    const text = await bob.locator('#answer pre').textContent();
+    expect(text).toMatch(/power-off alpha/);
+    expect(text).toMatch(/single points? of failure/i);
+    await bob.keyboard.press('Escape');
+  });
 
   test('the console hides the cluster for an invalid token, and with a valid one can poll all NICs and switch themes', async () => {
     await bob.evaluate(`location.hash = 'watch-0'`);

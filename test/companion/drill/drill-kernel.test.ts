@@ -95,7 +95,7 @@ describe.skipIf(reason)(`live drills on the real kernel ${reason ?? ''}`, () => 
 
   test(
     'an interrupted failover drill leaves the package running and reports which node runs it',
-    { tags: 'release', timeout: 180_000 },
+    { timeout: 180_000 },
     async () => {
       await lab.clearFault({ fault: 'kill', node: 'gamma' });
       await waitUpToAMinute('gamma is back', () => isWell('gamma'));

@@ -165,7 +165,7 @@ describe.skipIf(reason !== null)(`two nodes and a distant tie-breaker ${reason ?
 
   it(
     'the last node keeps its lease although 5 percent of the packets to and from the tie-breaker are lost',
-    { tags: 'release', timeout: 60_000 * ROUNDS },
+    { timeout: 60_000 * ROUNDS },
     async () => {
       printJournalOnFailure();
       const active = await healthy();

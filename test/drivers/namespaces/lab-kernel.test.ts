@@ -185,7 +185,7 @@ describe.skipIf(!asRoot)('the network namespace lab (needs root)', () => {
     await heal('manager alpha.eth0');
   });
 
-  it("the lab's probes correctly measure an outage of known length", { tags: 'release' }, async () => {
+  it("the lab's probes correctly measure an outage of known length", async () => {
     await build();
     const from = lab.now();
     await inject('drop in alpha.eth0');

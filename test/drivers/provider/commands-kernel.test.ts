@@ -165,7 +165,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
     it.each([
       ['0.0.0.0/0', 'DestinationCidrBlock=0.0.0.0/0'],
       ['2001:db8::10', 'DestinationIpv6CidrBlock=2001:db8::10/128'],
-    ])('move the route to %s between instances', { tags: 'release' }, async (address, destination) => {
+    ])('move the route to %s between instances', async (address, destination) => {
       const table = await ec2(`CreateRouteTable&VpcId=${vpc}`, 'routeTableId');
       await ec2(`CreateRoute&RouteTableId=${table}&${destination}&InstanceId=${instances[0]}`);
       const run = commandsOf('aws-route', address, 'aws.env', { BATON_ROUTE_TABLE: table });
@@ -173,7 +173,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       expect(await run('holder', instances[0]!)).toEqual(holder(instances[1]!));
     });
 
-    it('move an Elastic IP to a given private address', { tags: 'release' }, async () => {
+    it('move an Elastic IP to a given private address', async () => {
       const nic = await ec2(
         `CreateNetworkInterface&SubnetId=${subnet}&PrivateIpAddress=10.0.1.11`,
         'networkInterfaceId',
