@@ -4,7 +4,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
-import { labDirectory } from '../../drivers/namespaces/names.js';
 import { runningProgramPids } from '../../drivers/namespaces/programs.js';
 import { replayRecordings } from '../../src/simulation/replay/replay.js';
 import { plainNetwork } from '../bench/network.js';
@@ -33,6 +32,14 @@ function controlsOf(lab: NamespacesLab) {
   return { holds, operate, waitForQuorum, restartWith };
 }
 
+/** Replays the recording of the node's first daemon, which belonged to the release. */
+async function expectFirstRecordingToOpen(lab: NamespacesLab, node: string): Promise<void> {
+  const state = lab.pathOf(node, 'state');
+  const [first] = readdirSync(state).filter((name) => name.startsWith('recording-'));
+  const { timeline } = await replayRecordings([join(state, first!)]);
+  expect(timeline.map(({ entry }) => entry.event)).toContain('node-started');
+}
+
 describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, { tags: 'release' }, () => {
   const lab = new NamespacesLab();
   const { holds, operate, waitForQuorum, restartWith } = controlsOf(lab);
@@ -57,12 +64,7 @@ describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, { tags: 'rel
     expect((await lab.runCommand('beta', ['node', 'lock', 'gamma'])).code).toBe(1);
   });
 
-  test('the current version can replay a recording made by 0.1.0', async () => {
-    const state = join(labDirectory(lab.namespaceOf('').slice(0, -1)), 'beta/state');
-    const [first] = readdirSync(state).filter((name) => name.startsWith('recording-'));
-    const { timeline } = await replayRecordings([join(state, first!)]);
-    expect(timeline.map(({ entry }) => entry.event)).toContain('node-started');
-  });
+  test('the current version can replay a recording made by 0.1.0', () => expectFirstRecordingToOpen(lab, 'beta'));
 
   test('a package moves and fails over in both directions between 0.1.0 and the current version', async () => {
     await operate('alpha', 'package move web --to beta');
@@ -141,7 +143,7 @@ function testUpgradeWithPrograms(release: Release): void {
       ],
     };
     const program = buildRelease(release);
-    await lab.build(plainNetwork(NODES, [ADDRESS], { packages: { web } }));
+    await lab.build(plainNetwork(NODES, [ADDRESS], { record: true, packages: { web } }));
     for (const node of NODES) lab.install(node, program);
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
@@ -157,6 +159,9 @@ function testUpgradeWithPrograms(release: Release): void {
     const { peers } = (await lab.status('beta'))!;
     expect(peers.filter(({ version }) => version === release)).toHaveLength(1);
   });
+
+  test('the current version can replay a recording made by the release', () =>
+    expectFirstRecordingToOpen(lab, 'alpha'));
 
   test('a failing health check causes failover in both directions between the release and the current version', async () => {
     for (const [from, to] of [
