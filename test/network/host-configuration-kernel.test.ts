@@ -125,7 +125,7 @@ function expectOn(server: DebianServer, primary: PrimaryNic, nic: string): void 
   expect(addressesOf(primary).filter((address) => !server.answers(address))).toEqual([]);
 }
 
-describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit, files, down, up, keepsLinkUp }) => {
+describe.each(MANAGERS)('network manager $name', ({ program, unpack, unit, files, down, up, keepsLinkUp }) => {
   const runs = asRoot && hasSystemd && existsSync(program);
   let server: DebianServer;
   const run = (line: string): string => server.machine.run(line);
