@@ -271,7 +271,8 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
     if (world.jobs[name]?.state === 'halted' && !servingPermission.passesRequiredChecks(name)) facts.push(name);
   for (const name in tests.own) facts.push(name, tests.own[name]!.use);
   facts.push(gate.known === null, addressListsGateMayAllow(gate));
-  if (state.relays !== undefined) facts.push(gate.known?.relays ?? null, gate.pending.at(-1)?.relays ?? null);
+  facts.push(gate.known?.relays ?? null);
+  for (const { relays } of gate.pending) if (relays !== undefined) facts.push(relays);
   // With a gate, a lease extension needs no full evaluation. A starting package needs to know only for what it is open.
   if (usesGate(world.cluster)) facts.push(isGateOpenFor(gate, context.now, []), gate.known?.held ?? null);
   else facts.push(servingPermission.leaseEnd);
@@ -432,7 +433,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   wait(addressChangeDeadline(context));
   wait(state.floating.hostRouteRepair?.at ?? Infinity);
   wait(macvlansDeadline(context));
-  wait(nextAddressRenewalAt(context));
+  wait(nextAddressRenewalAt(context, now));
   wait(addressRepairBackOffDeadline(context));
   wait(nextReplyRouteAlarmAt(context));
   wait(addressConflictDeadline(context));

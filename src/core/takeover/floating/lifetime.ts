@@ -39,7 +39,7 @@ export function mustRenewAddress(context: TakeoverContext, key: string, nic: str
     isExpirySetByMaintenanceMode(until, now) !== context.servingPermission.isKept
   )
     return true;
-  return until === NO_END || until - now < RENEW_BELOW;
+  return until === NO_END || until - RENEW_BELOW <= now;
 }
 
 /** Returns whether the expiry time is so far away that only maintenance mode can have set it. */
@@ -59,10 +59,11 @@ export function hasAddressExpired(until: Ms, now: Ms): boolean {
   return until !== NO_END && until <= now;
 }
 
-/** Returns the time at which the next renewal is due, or Infinity if none is. */
-export function nextAddressRenewalAt({ world, state }: TakeoverContext): Ms {
+/** Returns the first time after `after` at which a renewal is due, or Infinity if there is none. */
+export function nextAddressRenewalAt({ world, state }: TakeoverContext, after: Ms = -Infinity): Ms {
   if (world.cluster.fence === 'lifetime') return Infinity;
   let at = Infinity;
-  for (const until of Object.values(state.floating.until)) if (until !== NO_END) at = Math.min(at, until - RENEW_BELOW);
+  for (const until of Object.values(state.floating.until))
+    if (until !== NO_END && until - RENEW_BELOW > after) at = Math.min(at, until - RENEW_BELOW);
   return at;
 }
