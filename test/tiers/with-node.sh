@@ -18,8 +18,11 @@ unset npm_execpath npm_config_local_prefix
 (
   flock 9
   if [[ ! -x $home/bin/node ]]; then
-    command -v micromamba > /dev/null || { echo "micromamba is needed to install Node $major." >&2; exit 1; }
+    hash micromamba patchelf || { echo "micromamba and patchelf are needed to install Node $major." >&2; exit 1; }
     micromamba create --yes --quiet --prefix "$home/conda" --channel conda-forge "nodejs=$major"
+    # Some tests mount the binary at another path, from which it must still find its libraries.
+    patchelf --force-rpath --set-rpath "$home/conda/lib" --output "$home/node" "$home/conda/bin/node"
+    mv "$home/node" "$home/conda/bin/node"
     # The environment's other programs, such as openssl, must not hide those of the host.
     ln -sf "$home"/conda/bin/{npm,npx,node} "$home/bin"
   fi
