@@ -18,20 +18,30 @@ interface Latency {
   budgetMs: number;
 }
 
-async function callInNamespace<T>(file: string, name: string, ...args: unknown[]): Promise<T> {
+/** Prints the result of a module's function. `Namespace.call` does not work in compiled code, such as a benchmark. */
+const CALL = `import(process.argv[1]).then(async (exported) => {
+  console.log(JSON.stringify(await exported[process.argv[2]](...JSON.parse(process.argv[3]))));
+  process.exit();
+})`;
+
+function callInNamespace<T>(file: string, name: string, ...args: unknown[]): T {
   const namespace = new Namespace('latency', 'a');
   try {
-    return await namespace.call<T>(new URL(`test/${file}.ts`, packageRoot()), name, ...args);
+    const module = new URL(`test/${file}.ts`, packageRoot()).href;
+    const loader = new URL('test/drivers/linux/typescript.js', packageRoot()).href;
+    return JSON.parse(
+      namespace.run(process.execPath, '--import', loader, '-e', CALL, module, name, JSON.stringify(args)),
+    ) as T;
   } finally {
     namespace.remove();
   }
 }
 
-async function netlink(): Promise<Latency[]> {
+function netlink(): Latency[] {
   type Samples = Record<'switches' | 'news', number[]>;
   type Dumps = Record<'all' | 'few', { ms: number }>;
-  const { switches, news } = await callInNamespace<Samples>('drivers/linux/inside/hands-cases', 'latency', 40);
-  const { all, few } = await callInNamespace<Dumps>('drivers/linux/inside/tables', 'manyRoutes', 5000);
+  const { switches, news } = callInNamespace<Samples>('drivers/linux/inside/hands-cases', 'latency', 40);
+  const { all, few } = callInNamespace<Dumps>('drivers/linux/inside/tables', 'manyRoutes', 5000);
   return [
     { what: 'move addresses and routes to another interface', samplesMs: switches, budgetMs: 500 },
     { what: 'notice an address that another program added', samplesMs: news, budgetMs: 500 },
@@ -39,11 +49,11 @@ async function netlink(): Promise<Latency[]> {
   ];
 }
 
-async function timeouts(): Promise<Latency[]> {
-  const sample = async (name: string): Promise<number[]> => [await callInNamespace<number>('bench/timeouts', name)];
+function timeouts(): Latency[] {
+  const sample = (name: string): number[] => [callInNamespace<number>('bench/timeouts', name)];
   return [
-    { what: 'end an HTTP check with a timeout of 100 ms', samplesMs: await sample('httpCheck'), budgetMs: 5000 },
-    { what: 'read from the third etcd endpoint, within 4 s', samplesMs: await sample('etcdRead'), budgetMs: 3900 },
+    { what: 'end an HTTP check with a timeout of 100 ms', samplesMs: sample('httpCheck'), budgetMs: 5000 },
+    { what: 'read from the third etcd endpoint, within 4 s', samplesMs: sample('etcdRead'), budgetMs: 3900 },
   ];
 }
 
@@ -84,7 +94,7 @@ async function webConsole(): Promise<Latency[]> {
   }
 }
 
-const PARTS: Record<string, () => Promise<Latency[]>> = { netlink, timeouts, console: webConsole };
+const PARTS: Record<string, () => Latency[] | Promise<Latency[]>> = { netlink, timeouts, console: webConsole };
 
 export const latencyBench: Bench = {
   usage: `[--only ${Object.keys(PARTS).join()}] [--json]`,

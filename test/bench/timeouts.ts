@@ -24,6 +24,6 @@ export async function etcdRead(): Promise<number> {
   const endpoints = [await serve(), await serve(), await serve((_, response) => response.end('{"header":{}}'))];
   const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints } });
   const begun = performance.now();
-  assert.equal((await etcd.ask({ ask: 'read' }, 4000)).outcome, 'done');
+  assert.equal((await etcd.ask({ ask: 'read' }, 4000)).outcome, 'missing', 'the third endpoint has no record');
   return performance.now() - begun;
 }
