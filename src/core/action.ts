@@ -8,6 +8,7 @@ import type { CheckTarget, PackageProgram } from '../config/cluster.js';
 import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
 import type { ArbiterRequest } from './membership/arbiter-record.js';
 import type { JournalEntry } from './status.js';
+import type { ProbeAction } from './probe-io.js';
 import type { DrainAction, GateRelay } from './relay.js';
 import type { OperatorAnswer, PlannedMoveNotice } from './request.js';
 import type { RunningConfig, ConfigTextId } from './revision.js';
@@ -210,7 +211,11 @@ export type Action =
   | ({ kind: 'run-agent'; id: string; until?: Ms } & RunAgentOptions)
   /** Kills the agent's process group. An `agent-exited` input is still delivered. */
   | { kind: 'end-agent'; id: string }
-  /** Runs a health check once. The check fails if there is no answer within `withinMs`. The result is `check-answered`. */
+  | ProbeAction
+  /**
+   * Runs a health check once. The check fails if there is no answer within `withinMs`. The result is `check-answered`.
+   * A negative ID marks a run on behalf of a reachability probe.
+   */
   | { kind: 'run-check'; id: number; package: string; check: CheckTarget; withinMs: Ms }
   | KeeperAction
   | WatchdogAction

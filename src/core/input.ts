@@ -9,6 +9,7 @@
  */
 import type { Cluster, PackageProgram } from '../config/cluster.js';
 import type { ArbiterAnswer } from './membership/arbiter-record.js';
+import type { ProbeInput } from './probe-io.js';
 import type { RelayInput } from './relay.js';
 import type { OperatorRequest } from './request.js';
 import type { ConfigReadResult, RunningConfig, ConfigTextId } from './revision.js';
@@ -360,6 +361,7 @@ export type Input =
    */
   | { kind: 'gate-lost'; text: string }
   | RelayInput
+  | ProbeInput
   /** The result of `run-agent`. `output` is the tail of the combined stdout and stderr, with secrets masked. */
   | { kind: 'agent-exited'; id: string; outcome: AgentOutcome; output: string; tookMs: Ms }
   /** The result of `run-check`. `unknown` means that the checker itself was stalled. `text` explains a failure. */

@@ -177,6 +177,22 @@ export interface ProviderStatus {
   addresses: ProviderAddressStatus[];
 }
 
+/** What the reachability probes have found out about a package. */
+export interface ReachabilityStatus {
+  /**
+   * - `reachable`: a probe succeeds, and none that used to succeed fails.
+   * - `unverified`: no probe gives any evidence, for example because the network filters them all.
+   * - `doubtful`: one node cannot use the service, but the fault may be that node's own.
+   * - `partial`: some of the virtual IPs are unreachable, and others are reachable.
+   * - `unreachable`: a probe that used to succeed fails. This outlasts a move, until the probe succeeds on the new node.
+   */
+  state: 'reachable' | 'unverified' | 'doubtful' | 'partial' | 'unreachable';
+  /** The evidence, as a clause without a capital or a period. */
+  text: string;
+  /** The estimated time at which clients began to experience this state, which precedes its detection. */
+  since: Ms;
+}
+
 export interface PackageStatus {
   name: string;
   /**
@@ -233,6 +249,8 @@ export interface PackageStatus {
   barred?: string[];
   /** The state of the package's provider addresses. It is absent if it has none. */
   provider?: ProviderStatus;
+  /** The result of the reachability probes. It is absent if they are turned off, and in an older batond. */
+  reachability?: ReachabilityStatus;
   /** The drain in progress: the node that the package has left, its open connections, and the time to the deadline. */
   drain?: { node: string; connections: number; remainingMs: Ms };
   /** Why planned moves of the package are not relayed, and so interrupt it briefly. It is absent if that is expected. */

@@ -218,6 +218,8 @@ export function handleInput(context: HealthContext, input: Input): void {
     case 'gate-lost':
     case 'relay-probed':
     case 'connections-counted':
+    case 'ping-answered':
+    case 'handshakes-watched':
     case 'file-read':
       return;
   }

@@ -151,6 +151,8 @@ function applyInput(context: TakeoverContext, input: Input): void {
     case 'gate-lost':
     case 'relay-probed':
     case 'connections-counted':
+    case 'ping-answered':
+    case 'handshakes-watched':
     case 'agent-exited':
     case 'agents-described':
     case 'check-answered':

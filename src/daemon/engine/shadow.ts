@@ -41,6 +41,8 @@ export function suppressActionsInShadowMode(
         return [action];
       case 'send-frame':
       case 'send-echo':
+      case 'ping-from':
+      case 'watch-handshakes':
       case 'persist':
       case 'read-file':
       case 'take-file':
