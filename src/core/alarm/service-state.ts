@@ -25,6 +25,7 @@ export type PackageNotUpReason =
   | 'route'
   | 'address'
   | 'provider'
+  | 'unreachable'
   | 'check'
   | 'program'
   | 'changing'
@@ -48,6 +49,8 @@ export interface ServiceState {
    * if the package is up.
    */
   reason: string;
+  /** What the state rests on, as one or more clauses without a capital or a period. It is never empty. */
+  evidence: string;
 }
 
 type Finding = Pick<ServiceState, 'state' | 'severity' | 'cause' | 'reason'>;
@@ -72,13 +75,26 @@ export function serviceStates(status: NodeStatus): ServiceState[] {
     const name = packageNamedInAlarm(alarm, status);
     alarms.set(name, [...(alarms.get(name) ?? []), alarm]);
   }
-  return status.packages.map((one) => ({
-    name: one.name,
-    node: one.node,
-    addresses: clientAddresses(one),
-    programs: one.programs?.map(({ name }) => name) ?? [],
-    ...assessPackage(status, one, (what) => alarms.get(one.name)?.find((alarm) => alarm.what === what)),
-  }));
+  return status.packages.map((one) => {
+    const finding = assessPackage(status, one, (what) => alarms.get(one.name)?.find((alarm) => alarm.what === what));
+    return {
+      name: one.name,
+      node: one.node,
+      addresses: clientAddresses(one),
+      programs: one.programs?.map(({ name }) => name) ?? [],
+      ...finding,
+      evidence: finding.state === 'up' ? evidenceOfService(one) : finding.reason,
+    };
+  });
+}
+
+function evidenceOfService({ node, checks, provider, reachability }: PackageStatus): string {
+  const clauses = [`it is running on ${node}`];
+  if (checks?.[node ?? '']?.passes === true) clauses.push('its health checks pass there');
+  if (provider?.state === 'confirmed') clauses.push('the provider has confirmed its address');
+  if (reachability?.state === 'reachable') clauses.push(reachability.text);
+  else clauses.push(`its reachability is not verified${reachability ? `: ${reachability.text}` : ''}`);
+  return clauses.join('; ');
 }
 
 /** Returns the package's virtual IPs, followed by the provider addresses that are on no interface. */
@@ -175,6 +191,8 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
   if (broken) return down('program', `its program ${broken.name} is not running on ${node}`);
   if (one.provider?.state === 'waiting')
     return down('provider', `it is waiting for the provider to direct its address to ${node}`);
+  const { reachability } = one;
+  if (reachability?.state === 'unreachable') return down('unreachable', reachability.text);
   if (alarm('address-conflict')) {
     const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
     return { state: 'degraded', severity: 'critical', cause: 'address', reason };
@@ -183,6 +201,10 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
     const reason = 'only clients in the same subnet can reach it, because the default route does not work';
     return { state: 'degraded', severity: 'critical', cause: 'route', reason };
   }
+  if (reachability?.state === 'partial')
+    return { state: 'degraded', severity: 'critical', cause: 'unreachable', reason: reachability.text };
+  if (reachability?.state === 'doubtful')
+    return { state: 'unknown', severity: 'warning', cause: 'unreachable', reason: reachability.text };
   const degraded = programs.find(({ state }) => state === 'degraded');
   if (degraded) {
     const reason = `its program ${degraded.name} is degraded`;
