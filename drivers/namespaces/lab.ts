@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { floatingAddressesBySwitch, getNamedConfig } from '../scenario/floating.js';
-import { isRoutingFault, parseFault, type ArbiterFault, type Fault, type Scenario } from '../scenario/scenario.js';
+import { isReachabilityFault, isRoutingFault, parseFault, type ArbiterFault, type Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type {
   ObservedAnnouncement,
@@ -45,6 +46,7 @@ import { tcpClientArguments } from './tcp-clients.js';
 import { NetworkProbeProcess, compileProber, monotonicMs, type AddressOwnerProbeReport } from './prober.js';
 import { kernelLabUnavailableReason } from './prerequisites.js';
 import { runningProgramPids, installLabProgram, injectProgramFault } from './programs.js';
+import { injectReachabilityFault } from './reachability-faults.js';
 import { injectDuplicationOrReordering, startFrameRecorder } from './relay.js';
 import { EmulatedSerialLine } from './serial-line.js';
 import { LabHttpServices } from './services.js';
@@ -329,6 +331,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
 
   async #inject(fault: Fault): Promise<UndoFault | null> {
     if (!this.#wire) throw new Error('the test network has not been built yet');
+    if (isReachabilityFault(fault)) return injectReachabilityFault(this.#wire, this.#scenario!, fault);
     if (isRoutingFault(fault)) throw new Error(`the fault ${fault.fault} is available only in the simulator`);
     switch (fault.fault) {
       case 'cut':

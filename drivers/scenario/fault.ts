@@ -25,6 +25,29 @@ const trunk = requiredArg('trunk', anyStringParser('the trunk (such as left-righ
 const device = requiredArg('device', anyStringParser('the fence device'));
 const pack = requiredArg('package', anyStringParser('the package'));
 const command = requiredArg('command', oneOf('start', 'halt', 'monitor'));
+/** A client, or `router` for the topology's router. */
+const outsideHost = requiredArg('host', anyStringParser('the client or router'));
+
+/** The faults that cut off clients or probes, while every link, daemon and local health check still works. */
+const REACHABILITY_FAULTS = {
+  /** Makes the node's firewall drop the requests of all other hosts to the packages' addresses. */
+  'block-service': [node],
+  /** Makes the node's firewall drop its own outside checks. */
+  'block-checks': [node],
+  /** Makes the firewall of every node drop all reachability probes, but not the requests of clients. */
+  'block-probes': [],
+  /** Makes the host ignore gratuitous ARP and unsolicited advertisements. It still learns from ordinary requests. */
+  'ignore-announcements': [outsideHost],
+  /** Makes the host's present neighbor entry for the address permanent. Healing deletes it. */
+  'static-neighbor': [outsideHost, address],
+  /** Makes the router send the address's packets to the node, whatever is advertised. It works only in the simulator. */
+  'stale-route': [address, node],
+  /** Makes the provider deliver to each of two nodes what the other has claimed. It works only in the simulator. */
+  'swap-provider-ids': [
+    requiredArg('from', anyStringParser('the first node')),
+    requiredArg('to', anyStringParser('the second node')),
+  ],
+} as const;
 
 const FAULTS = {
   /** Unplugs the cable, so that the node loses the carrier. */
@@ -278,6 +301,7 @@ const FAULTS = {
    * kernel lab.
    */
   'rtnl-busy': [],
+  ...REACHABILITY_FAULTS,
 } as const satisfies Record<string, readonly FaultArgument[]>;
 
 type Faults = typeof FAULTS;
@@ -328,6 +352,12 @@ export type RoutingFault = ProviderFault | Extract<Fault, { fault: 'router-off' 
 
 export function isRoutingFault(fault: Fault): fault is RoutingFault {
   return isProviderFault(fault) || fault.fault === 'router-off' || fault.fault === 'bgp-off';
+}
+
+export type ReachabilityFault = Extract<Fault, { fault: keyof typeof REACHABILITY_FAULTS }>;
+
+export function isReachabilityFault(fault: Fault): fault is ReachabilityFault {
+  return Object.hasOwn(REACHABILITY_FAULTS, fault.fault);
 }
 
 /** A fault of the serial line. */

@@ -40,6 +40,8 @@ export class Cable {
    * of other frames.
    */
   readonly #randomOfLong: Random;
+  /** The reachability probes have their own stream for the same reason. */
+  readonly #randomOfProbes: Random;
   /** Injected fault: the frames that are queued in a congested cable. It is null if the cable is not congested. */
   #clogged: { frame: Frame; end: CableEnd; hops: number }[] | null = null;
   #lossPercent = 0;
@@ -54,6 +56,7 @@ export class Cable {
     this.#world = world;
     this.#random = world.random.stream(`cable ${name}`);
     this.#randomOfLong = world.random.stream(`cable ${name} long`);
+    this.#randomOfProbes = world.random.stream(`cable ${name} probes`);
     this.ends = [one, other];
   }
 
@@ -155,7 +158,8 @@ export class Cable {
     else end.receive(frame, hops);
   }
 
-  #randomFor({ bytes }: Frame): Random {
+  #randomFor({ bytes, packet }: Frame): Random {
+    if (packet?.isProbe) return this.#randomOfProbes;
     return bytes.length > POLL_LENGTH_MAX ? this.#randomOfLong : this.#random;
   }
 

@@ -31,6 +31,7 @@ import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
 import { checkedLinkState } from './services.js';
 import type { Host } from './host.js';
 import { observeSimulatedNic } from './observation.js';
+import { outsideEndpoint, performProbeAction, runOutsideCheck } from './probes.js';
 import type { Random } from './random.js';
 import type { Errno } from './routes.js';
 import type { SerialPort } from './serial-wire.js';
@@ -69,10 +70,7 @@ export interface SimulatorDriverConfig {
   macvlans: string[];
   timing: Timing;
   wiring: SocketAndGateSettings;
-  /**
-   * The configured packages. They are needed only if an injected fault targets one particular health check of a
-   * package.
-   */
+  /** The configured packages. They are needed for outside checks, and for a fault of one particular health check. */
   packages?: readonly Package[];
   arbiter?: ArbiterConnection | null;
 }
@@ -258,6 +256,10 @@ export class SimulatorDriver implements Driver {
           break;
         case 'send-echo':
           this.#echo(action.nic, action.target);
+          break;
+        case 'ping-from':
+        case 'watch-handshakes':
+          performProbeAction(this.#options.host, action, (input) => this.#deliver(input));
           break;
         case 'change-host':
         case 'persist':
@@ -530,10 +532,13 @@ export class SimulatorDriver implements Driver {
     else this.#options.host.world.clock.after(0, () => onAnswer({ outcome: 'unknown', text: 'there is no arbiter' }));
   }
 
-  #check({ id, package: name, check }: RunHealthCheckAction): void {
+  #check(action: RunHealthCheckAction): void {
+    const { id, package: name, check } = action;
     const { host, packages } = this.#options;
-    const checks = packages?.find((one) => one.name === name)?.checks ?? [];
-    const nth = checks.findIndex(({ target }) => target === check) + 1;
+    const one = packages?.find((it) => it.name === name);
+    const endpoint = one && outsideEndpoint(one, action);
+    if (endpoint) return runOutsideCheck(host, { ...action, ...endpoint, one }, (input) => this.#results.add(input));
+    const nth = (one?.checks ?? []).findIndex(({ target }) => target === check) + 1;
     host.world.clock.after(CHECK_MS, () => {
       const isOff = !host.services.stateForCheck(name, nth).isOn || !checkedLinkState(host.nics, check).isOn;
       const problem = check.kind === 'interface' ? 'the interface has no carrier' : 'ECONNREFUSED';

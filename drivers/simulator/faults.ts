@@ -2,7 +2,7 @@
  * Injects each fault of the scenario language into the simulated world. Each injection returns a function that heals
  * the fault, or null if the fault ends by itself.
  */
-import { SMALL_FRAME_MAX_BYTES, type Fault, type NicRef } from '../scenario/scenario.js';
+import { isReachabilityFault, SMALL_FRAME_MAX_BYTES, type Fault, type NicRef } from '../scenario/scenario.js';
 import type { Ms } from '../../src/core/input.js';
 import { programsOfPackage } from '../../src/core/takeover/program/stack.js';
 import { setNicAdminDown, setNicAdminUp } from './addresses.js';
@@ -23,6 +23,7 @@ import {
 } from './net-faults.js';
 import { addAddressManually, injectDaemonFault, injectHostFault } from './node-faults.js';
 import { SimulatedNetworkManager } from './competing-software.js';
+import { injectReachabilityFault } from './reachability-faults.js';
 import type { HealFault } from './wire.js';
 
 /** The indexes of the two ends of a cable between a NIC and a switch port. The NIC is the first end. */
@@ -45,6 +46,7 @@ function nicAt(network: Network, at: NicRef): { host: Host; nic: Nic } {
 }
 
 export function injectFault(network: Network, fault: Fault): HealFault | null {
+  if (isReachabilityFault(fault)) return injectReachabilityFault(network, fault);
   switch (fault.fault) {
     case 'cut':
       return cut(cableAt(network, fault.at));

@@ -23,6 +23,9 @@ import { Sysctls } from './sysctls.js';
 import { HOPS_MAX, type Datagram, type Frame, type Packet, type Segment, type SimulationEnvironment } from './wire.js';
 import { SimulatedWatchdog } from './watchdog.js';
 
+/** A rule of the host's own firewall. It returns true to drop the packet. */
+export type PacketFilter = (packet: Packet, hook: 'input' | 'output') => boolean;
+
 export class Host {
   readonly world: SimulationEnvironment;
   readonly name: string;
@@ -42,6 +45,9 @@ export class Host {
   readonly deafTo = new Map<string, number>();
   /** The UDP port that the host's firewall blocks for incoming traffic, if any. */
   closedPort: number | null = null;
+  readonly filters = new Set<PacketFilter>();
+  /** Each tap sees the application packets on the wire, outside the firewall and the gate. */
+  readonly taps = new Set<(packet: Packet) => void>();
   /** The number of times that the host has lost power. */
   boot = 0;
   powered = true;
@@ -51,6 +57,8 @@ export class Host {
   masquerades = false;
   /** If the host is a router, this forwards a frame whose packet or datagram is for another host. */
   forward: ((frame: Frame) => void) | null = null;
+  /** Applies a router's learned routes to its own packets. The result is undefined if they are dropped. */
+  nextHop: (destination: string) => string | undefined = (destination) => destination;
   /** The provider addresses that are on no NIC, such as Elastic IPs, and whose package runs on this host. */
   readonly translated = new Set<string>();
   /** A counter that increases whenever a kernel table or a NIC changes. */
@@ -275,6 +283,7 @@ export class Host {
       return;
     }
     if (frame.packet) {
+      for (const tap of this.taps) tap(frame.packet);
       if (!this.#relay(nic, frame, frame.packet)) this.#arrive(nic, frame.packet);
       return;
     }
@@ -287,7 +296,8 @@ export class Host {
    * for address resolution is sent afterward, unless it is only being traced.
    */
   send(packet: Packet, out?: Nic, preferred?: Nic): void {
-    const { destination } = packet;
+    const destination = this.nextHop(packet.destination);
+    if (destination === undefined || this.#isFiltered(packet, 'output')) return;
     const route = out
       ? { nic: out, gateway: this.routes.nextHopOn(out, destination) }
       : this.routes.lookup(destination, preferred);
@@ -334,7 +344,8 @@ export class Host {
 
   #transmit(nic: Nic, destination: string, packet: Packet): void {
     if (!this.gate.passesOutput(packet)) return;
-    this.world.onTraffic?.({ kind: 'sent', host: this.name, packet });
+    if (!packet.isProbe) this.world.onTraffic?.({ kind: 'sent', host: this.name, packet });
+    for (const tap of this.taps) tap(packet);
     this.#emit(nic, destination, packet);
   }
 
@@ -362,10 +373,11 @@ export class Host {
       if (this.masquerades) this.#forward(packet);
       return;
     }
-    if (!this.gate.allowsInput(packet)) return;
-    this.world.onTraffic?.({ kind: 'accepted', host: this.name, packet });
+    if (!this.gate.allowsInput(packet) || this.#isFiltered(packet, 'input')) return;
+    if (!packet.isProbe) this.world.onTraffic?.({ kind: 'accepted', host: this.name, packet });
     if (packet.segment) {
-      if (packet.segment.isFromServer) this.onSegment(packet.segment);
+      if (packet.check) this.#receiveCheck(packet, packet.segment, packet.check);
+      else if (packet.segment.isFromServer) this.onSegment(packet.segment);
       else this.sockets.receive(packet, packet.segment);
       return;
     }
@@ -380,6 +392,24 @@ export class Host {
       this.world.clock.after(packet.serviceMs, () => {
         if (this.owns(answer.source)) this.send(answer);
       });
+  }
+
+  #isFiltered(packet: Packet, hook: 'input' | 'output'): boolean {
+    for (const filter of this.filters) if (filter(packet, hook)) return true;
+    return false;
+  }
+
+  #receiveCheck(
+    packet: Packet,
+    { connection, flag, isFromServer }: Segment,
+    check: NonNullable<Packet['check']>,
+  ): void {
+    if (isFromServer) return check.onAnswer(flag === 'syn');
+    const { isOn } = this.services.stateForCheck(check.package, check.nth);
+    // A node's check of its own provider address comes back to it through the router.
+    if (this.owns(packet.source)) return check.onAnswer(isOn);
+    const segment: Segment = { connection, flag: isOn ? 'syn' : 'rst', isFromServer: true };
+    this.send({ ...packet, source: packet.destination, destination: packet.source, segment });
   }
 
   /**

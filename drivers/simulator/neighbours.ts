@@ -82,6 +82,8 @@ interface NeighboursHost {
 }
 
 export class NeighbourTable {
+  /** Injected fault: gratuitous ARP and unsolicited neighbor advertisements have no effect. */
+  ignoresAnnouncements = false;
   /** The neighbor entries, by NIC name and then by address. */
   readonly #entries = new Map<string, Map<string, NeighbourEntry>>();
   readonly #host: NeighboursHost;
@@ -168,7 +170,7 @@ export class NeighbourTable {
       this.#reply(nic, arp.tpa, arpReply(nic.mac, arp.tpa, arp.sha, arp.spa));
       return;
     }
-    if (arp.spa === UNSPECIFIED_V4) return;
+    if (arp.spa === UNSPECIFIED_V4 || (this.ignoresAnnouncements && isGratuitousArp(arp))) return;
     const entry = this.of(nic.name, arp.spa);
     if (!entry) return;
     const gratuitous =
@@ -196,6 +198,7 @@ export class NeighbourTable {
   #receiveAdvertisement(nic: Nic, advertisement: NeighborAdvertisement): void {
     const entry = this.of(nic.name, advertisement.target);
     if (!entry || advertisement.targetLinkLayer === undefined) return;
+    if (this.ignoresAnnouncements && !advertisement.solicited) return;
     const known = (entry.state & VALID) !== 0 && entry.mac !== advertisement.targetLinkLayer;
     // RFC 4861 section 7.2.5: without the override flag, a different MAC only turns a reachable entry stale.
     if (known && !advertisement.override) {

@@ -34,6 +34,10 @@ export class SimulatedRouter {
   readonly sessions: RouterSession[] = [];
   /** Returns the node to which a provider delivers the address: null for none, or undefined if no provider has it. */
   assignedNode: (address: string) => string | null | undefined = () => undefined;
+  /** Injected fault: maps an address to the node that gets its packets, whatever the nodes advertise or claim. */
+  readonly staleRoutes = new Map<string, string>();
+  /** Injected fault: maps a node to the node that really has its provider ID. */
+  readonly swappedNodes = new Map<string, string>();
   /** Maps each floating address to its routes, oldest first. */
   readonly #learned = new Map<string, LearnedRoute[]>();
 
@@ -42,6 +46,7 @@ export class SimulatedRouter {
     this.updateMs = updateDelay;
     this.holdMs = holdTime;
     host.forward = (frame) => this.#forward(frame);
+    host.nextHop = (destination) => this.#nextHop(destination);
   }
 
   /** Replaces all routes of the session. `routes` maps each address to its metric. */
@@ -71,9 +76,12 @@ export class SimulatedRouter {
 
   /** Returns the address of the neighbor that gets packets for the destination, or undefined if they are dropped. */
   #nextHop(destination: string): string | undefined {
+    const stale = this.staleRoutes.get(destination);
+    if (stale !== undefined) return this.sessionOf(stale, destination)?.address;
     const assigned = this.assignedNode(destination);
     if (assigned === undefined) return this.bestRoute(destination)?.session.address ?? destination;
-    return assigned === null ? undefined : this.sessionOf(assigned, destination)?.address;
+    if (assigned === null) return undefined;
+    return this.sessionOf(this.swappedNodes.get(assigned) ?? assigned, destination)?.address;
   }
 
   #forward(frame: Frame): void {

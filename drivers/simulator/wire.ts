@@ -19,6 +19,10 @@ export interface Packet {
   destination: string;
   what: 'echo' | 'echo-answer' | 'datagram' | 'segment';
   segment?: Segment;
+  /** Whether the packet is a daemon's reachability probe, or the answer to one. */
+  isProbe?: true;
+  /** The outside check that a segment belongs to. It tests the service behind the package's n-th health check. */
+  check?: { package: string; nth: number; port: number; onAnswer: (isAccepted: boolean) => void };
   /** The time that the server needs to answer an echo request. If it is absent, the answer is immediate. */
   serviceMs?: Ms;
   trace: PacketTrace;

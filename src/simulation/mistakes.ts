@@ -40,7 +40,7 @@ function validateFault(topology: Scenario['topology'], text: string): string[] {
  */
 function findUnknownNames(topology: Scenario['topology'], fault: Fault): string[] {
   const { switches, trunks, nodes, clients, fences, router } = topology;
-  if ((fault.fault === 'router-off' || fault.fault === 'bgp-off') && router === undefined)
+  if (['router-off', 'bgp-off', 'stale-route', 'swap-provider-ids'].includes(fault.fault) && router === undefined)
     return ['the topology has no router'];
   const members = [...Object.keys(nodes), 'arbiter'];
   const named: [what: string, name: string, known: string[]][] = [];
@@ -51,6 +51,7 @@ function findUnknownNames(topology: Scenario['topology'], fault: Fault): string[
   if ('trunk' in fault)
     named.push(['trunk', fault.trunk, [...trunks, ...trunks.map((one) => one.split('-').reverse().join('-'))]]);
   if ('client' in fault) named.push(['client', fault.client, Object.keys(clients)]);
+  if ('host' in fault) named.push(['host', fault.host, [...Object.keys(clients), ...(router ? ['router'] : [])]]);
   if ('device' in fault) named.push(['fence device', fault.device, Object.keys(fences)]);
   if ('groups' in fault) for (const name of fault.groups.flat()) named.push(['node', name, members]);
   if ('from' in fault) for (const name of [fault.from, fault.to]) named.push(['node', name, members]);

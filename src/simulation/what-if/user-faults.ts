@@ -78,6 +78,7 @@ export function validateUserFault(situation: WhatIfClusterInput, text: string): 
 const SCENARIO_ONLY_FAULTS: readonly Fault['fault'][] = [
   ...(['rtnl-busy', 'cpu-busy', 'firewall-busy', 'new-file', 'copy-key', 'provider-late'] as const),
   ...(['replay', 'claim', 'claim-silently', 'arbiter-backup', 'arbiter-restore', 'certificate-over'] as const),
+  ...(['ignore-announcements', 'static-neighbor', 'stale-route', 'swap-provider-ids'] as const),
 ];
 
 function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string | null {
