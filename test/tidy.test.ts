@@ -73,7 +73,7 @@ const layerOf = (path: string): string => (path.startsWith('drivers/') ? 'driver
 const isLayered = (path: string): boolean => /^(?:src|drivers)\//.test(path);
 
 /** The stages of the state machine, in the order in which data flows through them. */
-const STAGES = ['wire', 'health', 'membership', 'placement', 'takeover', 'reconfig'];
+const STAGES = ['wire', 'health', 'membership', 'reachability', 'placement', 'takeover', 'reconfig'];
 const stageOf = (path: string): number => STAGES.indexOf(/^src\/core\/([^/]+)\//.exec(path)?.[1] ?? '');
 /** These files of `core` describe stored files or draw random numbers, and are not part of the state machine. */
 const OUTSIDE_THE_MACHINE = ['src/core/recording.ts', 'src/core/revision-record.ts', 'src/core/random.ts'];

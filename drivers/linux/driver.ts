@@ -28,6 +28,8 @@ import { isAnyDescriptorReady, pauseWhenSpinning } from './syscalls.js';
 import { SerialFrameChannel, type SerialThreadPort, type SerialInput } from './serial-port.js';
 import { type StateWriteCompletedInput, StateStore } from './state-store.js';
 import { monotonicMs, WakeTimer } from './wake-timer.js';
+import type { ProbeInput } from '../../src/core/probe-io.js';
+import { HandshakeWatcher } from './handshake-watch.js';
 import { NetworkIo, type NetworkIoConfig } from './network-io.js';
 
 export type DaemonHandledAction =
@@ -94,6 +96,10 @@ export class LinuxDriver implements Driver {
   readonly #serial: SerialFrameChannel | null;
   readonly #store: StateStore | null;
   readonly #wake: WakeTimer;
+  readonly #handshakes = new HandshakeWatcher(
+    (input) => this.#receive(input),
+    (reason) => this.#drop(reason),
+  );
   readonly #waiting: Input[] = [];
   readonly #dropped: Record<string, number> = {};
   #handleInput: ((input: Input) => void) | null = null;
@@ -210,6 +216,7 @@ export class LinuxDriver implements Driver {
   async close(): Promise<void> {
     this.stopInputs();
     this.#wake.close();
+    this.#handshakes.close();
     this.#wire.close();
     // The close is not awaited, because a hung disk must not prevent the daemon from exiting.
     void this.#store?.close().catch(() => undefined);
@@ -278,7 +285,14 @@ export class LinuxDriver implements Driver {
   }
 
   #receive(
-    input: NetlinkWorkerInput | GateInput | ArbiterInput | AgentChannelInput | SerialInput | StateWriteCompletedInput,
+    input:
+      | NetlinkWorkerInput
+      | GateInput
+      | ArbiterInput
+      | AgentChannelInput
+      | SerialInput
+      | StateWriteCompletedInput
+      | ProbeInput,
   ): void {
     this.#wake.check();
     if (input.kind === 'joined-results') {
@@ -319,6 +333,10 @@ export class LinuxDriver implements Driver {
         return this.#wire.outbox.add(action.nic, action.bytes, action.until);
       case 'send-echo':
         return this.#wire.echo.send(action.nic, action.target);
+      case 'ping-from':
+        return this.#wire.echo.sendFrom(action.source, action.nic, action.target);
+      case 'watch-handshakes':
+        return this.#handshakes.watch(action);
       case 'change-host':
       case 'persist':
       case 'observe':

@@ -1,15 +1,15 @@
 /**
- * Sends ICMP and ICMPv6 echo requests (RFC 792, RFC 4443 section 4) to on-link ping targets through a given NIC, and
- * accepts replies only on that NIC.
+ * Sends ICMP and ICMPv6 echo requests (RFC 792, RFC 4443 section 4) to ping targets. A request through a given NIC
+ * accepts its reply only on that NIC. A request from a given address is routed, and accepts its reply on any NIC.
  *
  * It uses baton's own socket, because the npm package raw-socket always polls on the main thread's event loop, and so
  * crashes the process at the first reply when it is used from the engine thread.
  */
 import { checksum } from '../../src/core/wire/checksum.js';
-import { parseIp } from '../../src/core/wire/ip.js';
+import { ipBytes, parseIp } from '../../src/core/wire/ip.js';
 import type { NicRegistry } from './nics.js';
 import { ReceiveBatch } from './receive-batch.js';
-import { AF, IS_LITTLE_ENDIAN, openSocket, SO, SOCK, SOL, type NativeSocket } from './socket.js';
+import { AF, assembleBpf, internetAddress, openSocket, SO, SOCK, SOL, type NativeSocket } from './socket.js';
 
 interface Protocol {
   domain: number;
@@ -49,6 +49,10 @@ const FILTER_OPTION = 1;
 const ECHO_LENGTH = 32;
 const COOKIE_OFFSET = 8;
 const NUMBER_OFFSET = 16;
+/** This byte is 1 in a routed request, so that each socket's filter can select its own replies. */
+const ROUTED_OFFSET = 20;
+/** The name under which the sockets for routed requests are kept. */
+const ANY_NIC = '';
 /** The number of requests that are remembered. A reply to an older request is ignored. */
 const PENDING_MAX = 4096;
 /** This limit prevents a flood of replies from keeping the engine in one drain loop forever. */
@@ -58,6 +62,7 @@ interface Pending {
   number: number;
   nic: string;
   target: string;
+  source?: string;
 }
 
 interface EchoSocket {
@@ -70,7 +75,7 @@ interface EchoSocket {
 
 export class IcmpEcho {
   readonly #nics: NicRegistry;
-  readonly #onReply: (nic: string, target: string) => void;
+  readonly #onReply: (nic: string, target: string, source?: string) => void;
   readonly #drop: (reason: string) => void;
   readonly #enter: () => void;
   readonly #opened = new Map<string, EchoSocket>();
@@ -85,7 +90,7 @@ export class IcmpEcho {
   constructor(
     nics: NicRegistry,
     cookie: Uint8Array,
-    onReply: (nic: string, target: string) => void,
+    onReply: (nic: string, target: string, source?: string) => void,
     drop: (reason: string) => void,
     enter: () => void,
   ) {
@@ -109,6 +114,29 @@ export class IcmpEcho {
     if (sent < 0) this.#drop('echo-unsent');
   }
 
+  /** `nic` only gives a link-local address its scope. */
+  sendFrom(source: string, nic: string, target: string): void {
+    const [from, to] = [ipBytes(source), ipBytes(target)];
+    const protocol = to.length === 4 ? ICMP : ICMPV6;
+    const ifindex = this.#nics.ifindexOf(nic);
+    const number = ++this.#number;
+    this.#pending[number % PENDING_MAX] = { number, nic: ANY_NIC, target, source };
+    this.#open(ANY_NIC, protocol);
+    // A bound socket receives only for its own address, so the receiving socket cannot send the request.
+    let sender: NativeSocket | undefined;
+    try {
+      sender = openSocket(protocol.domain, SOCK.raw, protocol.protocol);
+      sender.bind(socketAddress(from, ifindex));
+      if (sender.send(this.#buildRequest(protocol, number, true), socketAddress(to, ifindex)) < 0)
+        this.#drop('echo-unsent');
+    } catch {
+      // The address has just left this host.
+      this.#drop('echo-unsent');
+    } finally {
+      sender?.close();
+    }
+  }
+
   drain(): void {
     for (const opened of this.#opened.values()) {
       for (let i = 0; i < DRAIN_BATCHES_MAX; i++) {
@@ -124,7 +152,7 @@ export class IcmpEcho {
     this.#opened.clear();
   }
 
-  #buildRequest(protocol: Protocol, number: number): Uint8Array {
+  #buildRequest(protocol: Protocol, number: number, isRouted = false): Uint8Array {
     const bytes = new Uint8Array(ECHO_LENGTH);
     const view = new DataView(bytes.buffer);
     bytes[0] = protocol.request;
@@ -132,6 +160,7 @@ export class IcmpEcho {
     view.setUint16(6, number & 0xffff);
     bytes.set(this.#cookie, COOKIE_OFFSET);
     view.setUint32(NUMBER_OFFSET, number);
+    bytes[ROUTED_OFFSET] = Number(isRouted);
     // The kernel itself fills in the checksum of ICMPv6 (RFC 3542 section 3.1).
     if (protocol === ICMP) view.setUint16(2, checksum(bytes));
     return bytes;
@@ -142,12 +171,13 @@ export class IcmpEcho {
     const known = this.#opened.get(key);
     if (known !== undefined) return known;
     const ifindex = this.#nics.ifindexOf(nic);
-    if (ifindex === 0) return null;
+    if (ifindex === 0 && nic !== ANY_NIC) return null;
     let socket: NativeSocket | undefined;
     try {
       socket = openSocket(protocol.domain, SOCK.raw, protocol.protocol);
       socket.setOption(protocol.filterLevel, FILTER_OPTION, protocol.filter);
-      socket.setOption(SOL.socket, SO.bindToDevice, new TextEncoder().encode(nic));
+      socket.setFilter(replyFilter(protocol, nic === ANY_NIC));
+      if (nic !== ANY_NIC) socket.setOption(SOL.socket, SO.bindToDevice, new TextEncoder().encode(nic));
     } catch {
       // The NIC has just been deleted or renamed, or the host has no IPv6.
       socket?.close();
@@ -184,7 +214,7 @@ export class IcmpEcho {
       return this.#drop('echo-from-elsewhere');
     }
     this.#pending[number % PENDING_MAX] = undefined;
-    this.#onReply(pending.nic, pending.target);
+    this.#onReply(pending.nic, pending.target, pending.source);
   }
 
   #closeSockets(nic: string): void {
@@ -207,10 +237,17 @@ const bytesEqual = (one: Uint8Array, other: Uint8Array): boolean =>
 
 /** Builds a struct sockaddr_in or sockaddr_in6. For a link-local target, the scope ID selects the link. */
 function socketAddress(ip: Uint8Array, ifindex: number): Uint8Array {
-  const address = new Uint8Array(ip.length === 4 ? 16 : 28);
-  const view = new DataView(address.buffer);
-  view.setUint16(0, ip.length === 4 ? AF.inet : AF.inet6, IS_LITTLE_ENDIAN);
-  address.set(ip, ip.length === 4 ? 4 : 8);
-  if (ip.length === 16 && ip[0] === 0xfe && (ip[1]! & 0xc0) === 0x80) view.setUint32(24, ifindex, IS_LITTLE_ENDIAN);
-  return address;
+  return internetAddress(ip, 0, ip[0] === 0xfe && (ip[1]! & 0xc0) === 0x80 ? ifindex : 0);
+}
+
+/** Returns a classic BPF program that admits the replies to routed requests, or all other replies. */
+function replyFilter(protocol: Protocol, isRouted: boolean): Uint8Array {
+  const [loadIpv4HeaderLength, loadIndex, loadByteAtIndex, jumpIfEqual, accept] = [0xb1, 0x01, 0x50, 0x15, 0x06];
+  return assembleBpf([
+    [protocol === ICMP ? loadIpv4HeaderLength : loadIndex, 0, 0, 0],
+    [loadByteAtIndex, 0, 0, ROUTED_OFFSET],
+    [jumpIfEqual, Number(!isRouted), Number(isRouted), 1],
+    [accept, 0, 0, 0xffff],
+    [accept, 0, 0, 0],
+  ]);
 }

@@ -54,7 +54,8 @@ export class NetworkIo {
     this.echo = new IcmpEcho(
       nics,
       randomBytes(8),
-      (nic, target) => take({ kind: 'echo-answered', nic, target }),
+      (nic, target, source) =>
+        take(source ? { kind: 'ping-answered', source, target } : { kind: 'echo-answered', nic, target }),
       drop,
       wake,
     );

@@ -194,6 +194,19 @@ export interface HealthCheck {
   weight?: number;
 }
 
+/** A check that the package's other nodes run against the active node. */
+export type OutsideCheck = Pick<HealthCheck, 'target' | 'everyMs' | 'timeoutMs' | 'fall'>;
+
+/** A package's settings for the reachability probes. Absent fields have their defaults. */
+export interface Reachability {
+  /** If false, the active node does not ping the targets from the virtual IPs. */
+  ping?: false;
+  /** If present, these checks replace the one that is derived from the local HTTP check. */
+  checks?: OutsideCheck[];
+  /** Whether an unreachable package fails over. By default it does unless programs would have to move. */
+  failover?: boolean;
+}
+
 export interface Package {
   name: string;
   /** The nodes that may run the package. The first is its primary node, and the others are standbys. */
@@ -240,6 +253,8 @@ export interface Package {
   onDrain?: CommandLine;
   /** If false, the package's TCP connections are not reset after it has moved. If absent, they are. */
   resetConnections?: false;
+  /** The settings of the reachability probes. It is absent if all have their defaults. */
+  reachability?: Reachability;
   /** The TCP port that answers a load balancer's health probes on the active node. */
   probePort?: number;
   /** The commands that run when the package changes its state on a node. It is absent if there are none. */

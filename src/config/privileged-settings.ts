@@ -3,6 +3,7 @@
  * and parameters, paths that root opens, requests that root sends, and access to the daemon.
  */
 import type { Cluster, CommandLine, Package } from './cluster.js';
+import { configuredChecks } from './configured-checks.js';
 import { configuredArbiter } from './model/arbiter.js';
 
 export interface PrivilegedSetting {
@@ -71,7 +72,7 @@ function packageSettings(one: Package, node: string): PrivilegedSetting[] {
   };
   for (const resource of one.resources)
     if (resource.kind !== 'address') add('a program', resource, Object.values(resource.commands), resource.user);
-  for (const { target, nodes } of one.checks ?? []) {
+  for (const { target, nodes } of configuredChecks(one)) {
     if (target.kind === 'command') add('a health check', target, [target.command], target.user, nodes);
     else if (target.kind === 'http' || target.kind === 'file') add('a health check', target, [], undefined, nodes);
   }

@@ -464,6 +464,33 @@ packages:
     #   clients reconnect at once instead of waiting for a timeout. baton 0.2.0 does not accept this key.
     #   Default: `true`.
     resetConnections: true
+    # reachability: The probes that test the package from the clients' side, or `false` to turn them off. See
+    #   docs/configuring/reachability.md. baton 0.3.0 does not accept this key. Default: on.
+    reachability:
+      # ping: Whether the active node pings the network's targets from each virtual IP. Default: `true`.
+      ping: true
+      # failover: Whether an unreachable package moves to another node. Default: `true`, unless the package, or one
+      #   that moves with it, has programs or storage.
+      failover: true
+      # checks: The checks that the standby nodes run against the address that clients use. Default: the first local
+      #   `http` check, with the virtual IP as its host.
+      checks:
+        # http: A URL that must answer with a status from 200 to 399.
+        - http: http://203.0.113.10/health
+          # host: The Host header of the request. Default: the host in the URL.
+          host: www.example.com
+          # every: The interval between attempts. Default: `2s`.
+          every: 2s
+          # timeout: The time limit of one attempt. Default: `1s`.
+          timeout: 1s
+          # fall: The number of consecutive failed attempts after which the check fails. Default: `3`.
+          fall: 3
+        # tcp: An address and port that must accept a connection.
+        - tcp: 203.0.113.10:443
+        # command: A command that must exit with 0.
+        - command: [/usr/local/bin/query-public-address]
+          # user: The user that runs the command. Default: root.
+          user: nobody
     # probePort: A TCP port, from 1024 to 65535, that answers the health probes of a cloud load balancer. The port is
     #   open only on the active node, and only while that node has a lease. See
     #   docs/configuring/load-balancer-probes.md. baton 0.2.0 does not accept this key. Default: no probe port.

@@ -147,6 +147,7 @@ const RESOURCE_FIELDS: SecrecyRulesByField = {
 
 const PACKAGE_FIELDS: SecrecyRulesByField = {
   checks: [CHECK_FIELDS],
+  reachability: { checks: [CHECK_FIELDS], [SHORTHAND_VALUE_RULE_KEY]: 'public', ...publicFields('ping', 'failover') },
   copy: [COPY_FIELDS],
   hooks: [HOOK_FIELDS],
   providerAddresses: [PROVIDER_ADDRESS_FIELDS],

@@ -47,6 +47,9 @@ export type PlacementCause =
   | 'no-answer'
   /** The package's node keeps losing its lease, while other nodes keep theirs. */
   | 'loses-lease'
+  /** A reachability probe fails: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
+  | 'probe-failed'
+  | 'moved-back'
   | 'failback'
   | 'operator'
   | 'follows'
@@ -97,6 +100,8 @@ const MOVE_KINDS: Readonly<Record<PlacementCause, MoveKind>> = {
   'cannot-store': 'failure',
   'no-answer': 'failure',
   'loses-lease': 'failure',
+  'probe-failed': 'failure',
+  'moved-back': 'failure',
 };
 
 /** Classifies a move by its cause. An unknown cause, from another version of baton, counts as a failure. */
@@ -291,6 +296,7 @@ type AddressAlarm =
   | 'address-conflict'
   | 'address-in-use'
   | 'announce-unconfirmed'
+  | 'unreachable'
   | 'gate-flushed'
   | 'gate-refused'
   | 'locked'

@@ -31,6 +31,12 @@ export const EVENT_CATALOG = {
   program: { scope: 'node', fault: hasFailed, uses: [] },
   hook: { scope: 'node', fault: ({ cause }) => cause !== 'done', uses: [] },
   output: { scope: 'detail', fault: false, uses: [] },
+  reachability: {
+    scope: 'cluster',
+    fault: ({ cause }) => cause === 'probe-failed',
+    uses: ['availability', 'progress', 'console'],
+    recovery: ({ to }) => to === 'reachable',
+  },
   check: {
     scope: 'node',
     fault: ({ to }) => to === 'fails',

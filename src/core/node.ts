@@ -2,12 +2,13 @@
  * Implements one cluster node as a pure state machine that turns inputs and time into actions.
  *
  *            ┌──────────────────────── step(now, input) ────────────────────────┐
- *   input ──▶│ host ──▶ health ──▶ membership ──▶ placement ──▶ takeover ──▶    │──▶ actions
- *            │                                                      reconfig    │
+ *   input ──▶│ host ──▶ health ──▶ membership ──▶ reachability ──▶ placement    │──▶ actions
+ *            │                                     ──▶ takeover ──▶ reconfig    │
  *            └──────────────────── deadline(): when to wake ────────────────────┘
  *
  * `host` is the latest observation of the kernel. Health decides what is up, membership who belongs to the cluster,
- * placement which node runs each package, takeover how addresses move, and reconfig which configuration is next.
+ * reachability whether clients reach each package, placement which node runs it, takeover how addresses move, and
+ * reconfig which configuration is next.
  *
  * The stages run in data-flow order. Each reads the state of the earlier stages, never their events, so a stage that
  * missed an event (after a restart or a snapshot) still makes the same decision. The state is plain data.
@@ -23,6 +24,7 @@ import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
 import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
 import * as packages from './placement/packages.js';
+import * as reachability from './reachability/reachability.js';
 import * as takeover from './takeover/takeover.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
 import type { LocalPackageState, NodeContext } from './world.js';
@@ -52,6 +54,7 @@ export interface NodeState {
   moving: Record<string, number>;
   health: health.HealthState;
   membership: membership.MembershipState;
+  reachability: reachability.ReachabilityState;
   packages: packages.PackagesState;
   takeover: takeover.TakeoverState;
   change: change.ReconfigState;
@@ -98,6 +101,7 @@ export class Node {
       moving,
       health: health.initialState(this.#world, now),
       membership: membership.initialState(this.#world, now),
+      reachability: reachability.initialState(this.#world, now),
       packages: packages.initialState(this.#world, now),
       takeover: takeover.initialState(this.#world, now),
       change: change.initialState(this.#world.file, now),
@@ -151,10 +155,13 @@ export class Node {
     // Most inputs bring no heartbeat, and setting an array's length costs much more than reading it.
     if (this.#world.heard.length > 0) this.#world.heard.length = 0;
     if (this.#world.mail.length > 0) this.#world.mail.length = 0;
-    health.handleInput(this.#context(state.health, now, actions), input);
+    if (reachability.isProbeResult(input))
+      reachability.recordProbeResult(this.#context(state.reachability, now, actions), input);
+    else health.handleInput(this.#context(state.health, now, actions), input);
     this.#wasOnlyRecorded = this.#recordWithoutEvaluating(now, input, actions);
     if (this.#wasOnlyRecorded) return this.#dropUnsafeSends(actions);
     const membershipEvaluated = membership.handleInput(this.#context(state.membership, now, actions), input);
+    reachability.handleInput(this.#context(state.reachability, now, actions), input);
     packages.handleInput(this.#context(state.packages, now, actions, membershipEvaluated), input);
     takeover.handleInput(this.#context(state.takeover, now, actions, membershipEvaluated), input);
     change.handleInput(this.#context(state.change, now, actions), input);
@@ -165,8 +172,19 @@ export class Node {
 
   /** Returns the context of the stage that owns `state`. The stage's own context type hides the later stages from it. */
   #context<State>(state: State, now: Ms, out: Action[], membershipEvaluated = false): StageContext<State> {
-    const { health, membership, packages, takeover } = this.state;
-    return { world: this.#world, state, now, out, health, membership, packages, takeover, membershipEvaluated };
+    const { health, membership, reachability, packages, takeover } = this.state;
+    return {
+      world: this.#world,
+      state,
+      now,
+      out,
+      health,
+      membership,
+      reachability,
+      packages,
+      takeover,
+      membershipEvaluated,
+    };
   }
 
   /**
@@ -180,6 +198,7 @@ export class Node {
       if (input.kind !== 'check-answered') takeover.recordResult(this.#context(state.takeover, now, out), input);
       return true;
     }
+    if (input.kind === 'ping-answered' || input.kind === 'handshakes-watched') return true;
     if (input.kind !== 'datagram-received' || world.mail.length > 0) return false;
     // A peer's report can change the health of a NIC, which is always logged and may call for a failover.
     if (world.heard.length > 0 && out.some(({ kind }) => kind === 'journal')) return false;
@@ -206,6 +225,7 @@ export class Node {
     health.applyConfig(this.#context(state.health, now, out), before);
     takeover.applyConfig(this.#context(state.takeover, now, out), before);
     membership.applyConfig(this.#context(state.membership, now, out), state.health, before);
+    reachability.applyConfig(this.#context(state.reachability, now, out), before);
     packages.applyConfig(world, state.packages);
   }
 
@@ -243,7 +263,7 @@ export class Node {
       for (const step of action.steps) moving['route' in step ? step.route.nic : step.nic] = action.id;
     }
     return actions.filter((action) => {
-      if (action.kind === 'send-echo') return moving[action.nic] === undefined;
+      if (action.kind === 'send-echo' || action.kind === 'ping-from') return moving[action.nic] === undefined;
       return action.kind !== 'send-frame' || !takeover.usesOutdatedMac(this.#world, this.state.takeover, action);
     });
   }
@@ -253,6 +273,7 @@ export class Node {
     return Math.min(
       health.deadline(this.#world, this.state.health),
       membership.deadline(this.#world, this.state.membership),
+      reachability.deadline(this.state.reachability),
       packages.deadline(this.#world, this.state.packages),
       takeover.deadline(this.#world, this.state.takeover),
       change.deadline(this.state.change),
@@ -266,7 +287,7 @@ export class Node {
     const run = packages.status(this.#context(state.packages, now, []));
     const moved = takeover.status(this.#world, state.takeover, now, membership.clusterState(state.membership));
     const changed = change.status(this.#world, state.change, state.membership);
-    const stages = [healthStatus, membershipStatus, run, moved, changed];
+    const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];
     return {
       cluster: this.#world.cluster.name,
       node: this.#world.self.name,

@@ -59,6 +59,7 @@ const PACKAGE_KEYS = [
   'exclusive: false',
   `drain: 30s, onDrain: ${COMMAND}`,
   `checks: [{ http: "http://127.0.0.1/?Hunter2" }, { http: "http://127.0.0.1/ping/Hunter2-f81d4f#Hunter2" }, { command: ${COMMAND} }]`,
+  `reachability: { checks: [{ http: "http://203.0.113.10/?Hunter2" }, { command: ${COMMAND} }] }`,
   `providerAddresses: [{ address: 203.0.113.10, ids: { alpha: a, beta: b }, claim: ${COMMAND}, holder: ${COMMAND} }]`,
   `hooks: [{ on: [active, stop], command: ${COMMAND} }]`,
   `copy: [{ path: /srv/www, when: ${COMMAND}, ssh: ${COMMAND} }]`,

@@ -14,6 +14,7 @@ const MOVE_CAUSES: readonly PlacementCause[] = [
   ...(['operator', 'failback', 'follows', 'gives-way', 'rallies'] as const),
   ...(['node-lost', 'node-left', 'node-leaving', 'node-halted', 'node-removed', 'net-down'] as const),
   ...(['check-failed', 'program-failed', 'not-started', 'cannot-store', 'no-answer', 'loses-lease'] as const),
+  ...(['probe-failed', 'moved-back'] as const),
 ];
 
 /**

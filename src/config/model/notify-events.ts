@@ -21,6 +21,7 @@ export const NOTIFY_TOPICS = {
       'net-down-nowhere-to-go',
       'check-failed-nowhere-to-go',
       'provider-unconfirmed',
+      'unreachable',
     ],
     warning: [
       'package-failed-over',

@@ -5,6 +5,7 @@
 import { statSync } from 'node:fs';
 import { unescape } from 'node:querystring';
 import type { HealthCheck, Cluster, FenceAgent, Package, PackageResource } from '../cluster.js';
+import { configuredChecks } from '../configured-checks.js';
 import { configuredArbiter } from '../model/arbiter.js';
 import type { NotifyDestination } from '../model/notification.js';
 import {
@@ -63,10 +64,17 @@ function redactFenceAgent(agent: FenceAgent): FenceAgent {
 }
 
 function redactChecks(one: Package): Package {
-  if (one.checks === undefined) return one;
+  const { checks, reachability } = one;
   const rules = { ...CHECK_FIELDS, url: CHECK_FIELDS.http };
-  const checks = one.checks.map((check): HealthCheck => ({ ...check, target: maskSecrets(check.target, rules) }));
-  return { ...one, checks };
+  const redact = <Check extends Pick<HealthCheck, 'target'>>(check: Check): Check => ({
+    ...check,
+    target: maskSecrets(check.target, rules),
+  });
+  return {
+    ...one,
+    ...(checks && { checks: checks.map(redact) }),
+    ...(reachability?.checks && { reachability: { ...reachability, checks: reachability.checks.map(redact) } }),
+  };
 }
 
 function redactResource(resource: PackageResource): PackageResource {
@@ -220,7 +228,7 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
   for (const one of cluster.packages) {
     for (const { name, ocf, commands } of programsInStartOrder(one))
       add(name, ocf ? secretValues(ocf.parameters) : Object.values(commands).flatMap(inCommand));
-    for (const { target } of one.checks ?? []) {
+    for (const { target } of configuredChecks(one)) {
       if (target.kind === 'http') add(`a health check of ${one.name}`, secretsInUrls(target.url));
       if (target.kind === 'command') add(`a health check of ${one.name}`, inCommand(target.command));
     }

@@ -12,7 +12,7 @@ import {
   type Heartbeat,
   type HeartbeatChannel,
 } from '../wire/heartbeat.js';
-import { PART_KIND, encodedPartLength, type HeartbeatPart } from '../wire/part.js';
+import { encodedPartLength, type HeartbeatPart } from '../wire/part.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { KeyId } from '../wire/crypto.js';
@@ -50,7 +50,7 @@ export function replaceRecurringHeartbeatParts(
 ): void {
   const stored = parts.map(({ kind, bytes }) => ({ kind, text: String.fromCharCode(...bytes) }));
   const kept = state.words.filter(({ kind }) => !isReplaced(kind));
-  state.words = isReplaced(PART_KIND.revision) ? [...kept, ...stored] : [...stored, ...kept];
+  state.words = [...kept, ...stored].sort((a, b) => a.kind - b.kind);
 }
 
 /** Converts the stored recurring parts to bytes. The result is cached, because the same parts are sent many times. */

@@ -76,7 +76,7 @@ export {
   isNetUp,
   nodeOfMac,
   peerInfo,
-  setConfigRevisionInHeartbeats,
+  setRecurringPart,
   setRecurringParts,
   sendToPeer,
   type PeerView,

@@ -18,15 +18,20 @@ import { countDroppedInput, NEVER, type HealthState } from './state.js';
  * monitoring.
  */
 export function setRecurringParts(state: HealthState, parts: readonly HeartbeatPart[]): void {
-  replaceRecurringHeartbeatParts(state, parts, (kind) => kind !== PART_KIND.revision);
+  replaceRecurringHeartbeatParts(
+    state,
+    parts,
+    (kind) => kind !== PART_KIND.revision && kind !== PART_KIND.reachability,
+  );
 }
 
-/**
- * Sets the configuration revision that every heartbeat reports. It is set separately from the other recurring message
- * parts because the reconfiguration stage owns it.
- */
-export function setConfigRevisionInHeartbeats(state: HealthState, part: HeartbeatPart): void {
-  replaceRecurringHeartbeatParts(state, [part], (kind) => kind === PART_KIND.revision);
+/** Sets or removes a recurring part that a stage other than membership owns. */
+export function setRecurringPart(
+  state: HealthState,
+  kind: typeof PART_KIND.revision | typeof PART_KIND.reachability,
+  part: HeartbeatPart | null,
+): void {
+  replaceRecurringHeartbeatParts(state, part === null ? [] : [part], (other) => other === kind);
 }
 
 /**

@@ -127,6 +127,8 @@ export function whyPackageCannotRunOnNode(
   if (failing !== null && !(byOperator && isFailing(snapshot, candidate))) return failing;
   if (!byOperator && !there.isPardoned && isBannedOnNode(snapshot, candidate.name, node))
     return bannedNodeText(candidate.name, node);
+  if (!byOperator && !there.isPardoned && snapshot.reachability?.[candidate.name]?.facts.avoided.includes(node))
+    return `clients could not reach ${candidate.name} on ${node}. Once that is fixed, run: baton package reset-failed ${candidate.name}`;
   if (!byOperator && (snapshot.memory.failed[`${candidate.name}@${node}`] ?? 0) > snapshot.now)
     return `${candidate.name} did not start on ${node}`;
   return conflictWithOtherPackages(snapshot, placements, candidate, node);

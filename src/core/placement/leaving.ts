@@ -85,7 +85,8 @@ function destination(
   // If the package is leaving because its node keeps losing its lease, accept only a healthy destination. An
   // intermittent service is better than a node on which the package has failed.
   if (healthy.node !== null || cause === 'loses-lease') return healthy;
-  const isNoBetterElsewhere = cause === 'not-started' || (cause === 'check-failed' && !failsRequired);
+  const isNoBetterElsewhere =
+    cause === 'not-started' || cause === 'probe-failed' || (cause === 'check-failed' && !failsRequired);
   const views = [...progressivelyRelaxedSnapshots(picture)].slice(1, isNoBetterElsewhere ? -1 : undefined);
   if (cause === 'program-failed' || cause === 'not-started') {
     // The nodes are retried in turn. By preference alone, two nodes that always fail would keep a third from being tried.

@@ -49,6 +49,7 @@ import {
   type PlacementVerdictCause,
   type PlacementVerdict,
 } from './verdict.js';
+import { moveIfUnreachable } from './unreachable.js';
 import { nodeHealthText } from './wording.js';
 import { findPackage } from '../lookup.js';
 import { directDependents } from './group.js';
@@ -262,7 +263,8 @@ function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdi
   if (locked !== null) return { ...stay, cause: 'locked', why: [locked] };
   const failing = describeCheckFailure(picture, candidate, node);
   if (failing !== null) return leaveFailing(one, node, failing);
-  const together = moveIfDependentLacksNetwork(one, node) ?? leaveUnstableLease(one, node);
+  const together =
+    moveIfDependentLacksNetwork(one, node) ?? leaveUnstableLease(one, node) ?? moveIfUnreachable(one, node);
   if (together !== null) return together;
   if (placements[name]!.state === 'run')
     return moveIfBlockingOtherPackage(one, node) ?? moveToPreferredNode(one, node, stay);

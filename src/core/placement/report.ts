@@ -227,6 +227,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
     const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, one, node!, false) : [];
+    const reachability = snapshot.reachability?.[name]?.finding;
     const moveFallback = membership.describeMoveFallback(context.world, context.membership, one);
     return {
       name,
@@ -241,6 +242,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       ...(netsDown.length > 0 && { netsDown }),
       ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
       ...(checks !== undefined && { checks }),
+      ...(reachability && { reachability }),
       ...(priorities && { priorities }),
       ...(failbacks[name] && { failback: failbacks[name] }),
       ...(barred.length > 0 && { barred }),

@@ -20,10 +20,11 @@ import {
   sendTaskResponse,
   unknownNameInRequest,
 } from './task.js';
+import { verificationTimeoutMs } from './move-verification.js';
 import { countDroppedInput, type PendingRequest, type PlacementStageContext } from './state.js';
 
 const requestTimeoutMs = (context: PlacementStageContext, asked: PendingRequest): Ms =>
-  taskTimeoutMs(context, asked) + 1000;
+  taskTimeoutMs(context, asked) + verificationTimeoutMs(context.world.cluster.packages, asked.request) + 1000;
 const PENDING_REQUESTS_MAX = 32;
 
 function reply({ out }: PlacementStageContext, id: number, answer: OperatorAnswer): void {

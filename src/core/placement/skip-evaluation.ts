@@ -86,7 +86,17 @@ export function capturePlacementInputs(context: PlacementStageContext): LastPlac
 function noteJobs(facts: DecisionInputs, jobs: membership.CoordinatorViewOfNode['jobs']): void {
   for (const name in jobs) {
     const { state, epoch, held, isBusy = false, isUnclean = false, failure = null } = jobs[name]!;
-    facts.push(name, state, epoch, held, isBusy, isUnclean, failure, 'servedByOther' in jobs[name]!);
+    facts.push(
+      name,
+      state,
+      epoch,
+      held,
+      isBusy,
+      isUnclean,
+      failure,
+      'servedByOther' in jobs[name]!,
+      jobs[name]!.provider ?? null,
+    );
   }
 }
 
@@ -126,7 +136,7 @@ function noteNets(
  */
 function ownFacts(context: PlacementStageContext): DecisionInputs {
   const { world, health } = context;
-  const facts: DecisionInputs = [];
+  const facts: DecisionInputs = [context.reachability.changes];
   noteChecks(facts, context);
   for (const { name } of world.cluster.nodes) noteNets(facts, world, health, name);
   noteJobs(facts, world.jobs);
@@ -141,6 +151,7 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
     version,
     membership.changeableClusterState(world, membershipState, now) !== null,
     membership.knownCoordinator(membershipState),
+    context.reachability.changes,
   ];
   for (const { name } of world.cluster.nodes) {
     const view = membership.buildCoordinatorViewOfNode(world, membershipState, health, now, name);

@@ -6,6 +6,7 @@ import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/cluster-state.js';
 import { exclusivePackages, describeNodeStillUsingStorage } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
+import { routedNetOf } from '../routed.js';
 import { packageNets } from './eligibility.js';
 import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
 
@@ -69,6 +70,8 @@ export function buildClusterSnapshot(
         describeNodeStillUsingStorage(world, context.membership, name),
       ]),
     ),
+    reachability: context.reachability.packages,
+    isRouted: (one) => one.providerAddresses !== undefined || routedNetOf(cluster, one) !== undefined,
     memory: state,
     lasts,
     wakeAt,

@@ -8,6 +8,7 @@ import type { HealthState } from '../health/state.js';
 import type { PackagePrerequisites, Ms } from '../input.js';
 import type { ClusterState, OperatorOverrides } from '../membership/cluster-state.js';
 import type { MembershipState, CoordinatorViewOfNode } from '../membership/member.js';
+import type { ReachabilityState } from '../reachability/state.js';
 import type { Alarm, DecisionExplanation, PackageStatus } from '../status.js';
 import type { OperatorAnswer, ClusterRequest, MoveOrder } from '../request.js';
 import type { NodeContext } from '../world.js';
@@ -52,6 +53,10 @@ export interface OperatorRequestTask {
   waitMs?: Ms;
   /** Descriptions of the programs that were warned of the move and were not ready in time. */
   late?: string[];
+  /** The time at which the request's conditions were met, after which only the verification of its moves remains. */
+  arrivedAt?: Ms;
+  /** For each package whose move has cut its clients off, the source node and the reason. */
+  failedMoves?: Record<string, { from: string; why: string }>;
   answer: OperatorAnswer | null;
   answeredAt: Ms;
 }
@@ -211,6 +216,7 @@ export interface PlacementStageContext {
   now: Ms;
   health: HealthState;
   membership: MembershipState;
+  reachability: ReachabilityState;
   out: Action[];
 }
 
@@ -265,6 +271,10 @@ export interface ClusterSnapshot {
    * null.
    */
   otherUsers?: Record<string, string | null>;
+  /** The results of the reachability probes, for each package that has them. */
+  reachability?: ReachabilityState['packages'];
+  /** Returns whether a route or a provider leads clients to the package. */
+  isRouted?: (one: Package) => boolean;
   memory: Pick<PackagesState, 'requestedNodes' | 'moves' | 'failed' | 'failovers'>;
   /** Records that the condition holds now, and returns whether it has held for `forMs` without interruption. */
   lasts: (condition: string, forMs: Ms) => boolean;

@@ -18,6 +18,7 @@ import { disabledPackageText, mustDisableFailedPackage, describeIncompletePackag
 import { dependencyGroup } from './group.js';
 import { lockOrMaintenanceRefusal } from './lock-requests.js';
 import { maxMoveDelayByListenersMs } from './listeners.js';
+import { noteFailedMoves, verificationTimeoutMs, verifyMoves, withFailedHaltsUndone } from './move-verification.js';
 import { unmetRequestConditions } from './request-progress.js';
 import { planRequest } from './request-planning.js';
 import { whyPackageWillNotRun } from './placement.js';
@@ -118,7 +119,10 @@ export interface PlannedOperatorTasks {
  * it out is proposed.
  */
 export function planNewOperatorTasks(context: PlacementStageContext, snapshot: ClusterSnapshot): PlannedOperatorTasks {
-  const beginning: PlannedOperatorTasks = { orders: snapshot.document.orders, tasks: [] };
+  const beginning: PlannedOperatorTasks = {
+    orders: withFailedHaltsUndone(context.state, snapshot.document.orders),
+    tasks: [],
+  };
   for (const task of Object.values(context.state.tasks)) {
     if (task.answer !== null || task.begun) continue;
     const document = { ...snapshot.document, orders: beginning.orders };
@@ -171,16 +175,44 @@ export function resetTasksForReplanning({ state }: PlacementStageContext, { task
 export function answerFinishedOperatorTasks(context: PlacementStageContext, snapshot: ClusterSnapshot): void {
   for (const task of Object.values(context.state.tasks)) {
     if (task.answer !== null || !task.begun) continue;
+    noteFailedMoves(snapshot, task);
+    const open = task.arrivedAt === undefined && !task.failedMoves ? unmetRequestConditions(snapshot, task) : [];
+    if (open.length === 0) {
+      answerOnceVerified(context, snapshot, task);
+      continue;
+    }
     const lost = uncleanAmong(snapshot, task) ?? lostTarget(snapshot, task) ?? lockedMeanwhile(context, snapshot, task);
-    const open = unmetRequestConditions(snapshot, task);
-    if (open.length === 0) finish(context, task, { ok: true, text: doneText(task), data: { targets: task.targets } });
-    else if (lost !== null) finish(context, task, { ok: false, text: lost });
+    if (lost !== null) finish(context, task, { ok: false, text: lost });
     else if (context.now - task.since >= taskTimeoutMs(context, task))
       finish(context, task, {
         ok: false,
         text: `the command did not complete within ${taskTimeoutMs(context, task) / 1000} s: ${open.join('; ')}`,
       });
   }
+}
+
+function answerOnceVerified(
+  context: PlacementStageContext,
+  snapshot: ClusterSnapshot,
+  task: OperatorRequestTask,
+): void {
+  const { world, now } = context;
+  releaseRequestedNodes(context, task);
+  task.arrivedAt ??= now;
+  const { isComplete, failures, warnings } = verifyMoves(snapshot, task);
+  if (!isComplete && now - task.arrivedAt < verificationTimeoutMs(world.cluster.packages, task.request)) return;
+  if (failures.length > 0) finish(context, task, { ok: false, text: failures.join('\n') });
+  else
+    finish(context, task, {
+      ok: true,
+      text: [doneText(task), ...warnings].join('\n'),
+      data: { targets: task.targets },
+    });
+}
+
+/** Lets the task's packages move again. After their arrival, a requested node belongs to a later task. */
+function releaseRequestedNodes({ state }: PlacementStageContext, { targets, arrivedAt }: OperatorRequestTask): void {
+  if (arrivedAt === undefined) for (const name of Object.keys(targets)) delete state.requestedNodes[name];
 }
 
 function doneText({ targets, text, late = [] }: OperatorRequestTask): string {
@@ -237,8 +269,10 @@ export function nextStoredTaskAnswerExpiry({ tasks }: PlacementStageContext['sta
 export function expireTasks(context: PlacementStageContext): void {
   const { state, now } = context;
   for (const [key, task] of Object.entries(state.tasks)) {
+    const extraMs =
+      task.arrivedAt === undefined ? 0 : verificationTimeoutMs(context.world.cluster.packages, task.request);
     if (task.answer !== null && now - task.answeredAt >= ANSWER_RETENTION_MS) delete state.tasks[key];
-    else if (task.answer === null && now - task.since >= taskTimeoutMs(context, task) + 500)
+    else if (task.answer === null && now - task.since >= taskTimeoutMs(context, task) + extraMs + 500)
       finish(context, task, {
         ok: false,
         text: 'the cluster state could not be updated in time, so the cluster may have lost its quorum. Run: baton status',
@@ -250,7 +284,7 @@ export function expireTasks(context: PlacementStageContext): void {
 function finish(context: PlacementStageContext, task: OperatorRequestTask, answer: OperatorAnswer): void {
   task.answer = answer;
   task.answeredAt = context.now;
-  for (const name of Object.keys(task.targets)) delete context.state.requestedNodes[name];
+  releaseRequestedNodes(context, task);
   const { ask, dryRun } = task.request;
   if (dryRun !== true) {
     const evidence = { asked: task.node, done: answer.ok, text: answer.text, tookMs: context.now - task.since };

@@ -47,6 +47,7 @@ const AUTOMATIC_MOVE_CAUSES: readonly PlacementVerdictCause[] = [
   'cannot-store',
   'no-answer',
   'loses-lease',
+  'probe-failed',
   'failback',
   'gives-way',
   'rallies',

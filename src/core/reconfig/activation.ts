@@ -8,7 +8,8 @@
  */
 import { isDeepEqual } from '../equality.js';
 import { encodeRevisionReport, type RevisionReport } from '../wire/revision-report.js';
-import { setConfigRevisionInHeartbeats, sendToPeer } from '../health/monitor.js';
+import { setRecurringPart, sendToPeer } from '../health/monitor.js';
+import { PART_KIND } from '../wire/part.js';
 import type { Ms } from '../input.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../journal.js';
 import * as membership from '../membership/member.js';
@@ -194,7 +195,7 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
   const report = { revision: known.revision, runs: runsKnownRevision, isClear, isOnTrial: known.isOnTrial };
   if (!isDeepEqual(state.word, report)) {
     state.word = report;
-    setConfigRevisionInHeartbeats(health, encodeRevisionReport(report));
+    setRecurringPart(health, PART_KIND.revision, encodeRevisionReport(report));
     const leads = membershipState.election.role === 'coordinator' || membershipState.kind === 'off';
     const listeners = reachablePeers(context).filter((node) => leads || node === membershipState.coordinator);
     for (const node of listeners) sendToPeer(world, health, now, node, [], out, true);

@@ -16,7 +16,7 @@ import {
   sendToPeer,
   nicVerdict,
 } from '../health/monitor.js';
-import type { HealthState } from '../health/state.js';
+import { NEVER, type HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput, type KeeperInput } from '../input.js';
 import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/maintenance.js';
 import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
@@ -32,6 +32,8 @@ import { canSkipNetEvaluation } from './switch/interface-failover.js';
 import { handleHostChanged, nextTakeoverStepAt, runTakeoverStep } from './step.js';
 import { findPackage } from '../lookup.js';
 import { applyInputToPrograms } from './program/inputs.js';
+import type { ReachabilityState } from '../reachability/state.js';
+import { announceUnreachablePackages } from './announce/refresh.js';
 import { advanceProviderAddresses } from './provider/provider.js';
 import { initialProviderState, providerTargets } from './provider/state.js';
 
@@ -48,12 +50,15 @@ export function initialState(world: NodeContext, now: Ms): TakeoverState {
 export interface TakeoverStageContext extends Pick<TakeoverContext, 'world' | 'state' | 'now' | 'out'> {
   readonly health: HealthState;
   readonly membership: member.MembershipState;
+  readonly reachability: ReachabilityState;
   readonly packages: PackagesState;
   /** Whether the membership stage processed this input. */
   readonly membershipEvaluated: boolean;
 }
 
 export function handleInput(context: TakeoverStageContext, input: Input): void {
+  if (context.reachability.announcedAt > (context.state.announcer.repeatedAt ?? NEVER))
+    announceUnreachablePackages(buildStepContext(context, currentPermission(context, false)), context.reachability);
   handleInputForHost(context, input);
   handleInputForProviders(context, input);
 }

@@ -12,6 +12,7 @@ const AWAITS_RESTARTS = 4;
 const TAKES_CONNECTION_LISTS = 8;
 const KNOWS_RELAYS = 16;
 const KERNEL_REFUSES_RELAYS = 32;
+const PROBES_REACHABILITY = 64;
 
 export interface NodeCapabilities {
   /**
@@ -29,6 +30,8 @@ export interface NodeCapabilities {
   knowsRelays: boolean;
   /** Whether the node has found that its kernel lacks a feature that relayed moves need. */
   kernelRefusesRelays: boolean;
+  /** Whether the node runs reachability probes and reports their results. */
+  probesReachability: boolean;
   version: string;
 }
 
@@ -39,6 +42,7 @@ export const NO_CAPABILITIES: NodeCapabilities = {
   takesConnectionLists: false,
   knowsRelays: false,
   kernelRefusesRelays: false,
+  probesReachability: false,
   version: '0.1.0',
 };
 
@@ -49,7 +53,7 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
   return {
     kind: PART_KIND.abilities,
     bytes: Uint8Array.of(
-      HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | relays,
+      HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | PROBES_REACHABILITY | relays,
       major,
       minor,
       patch,
@@ -68,6 +72,7 @@ export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabil
     takesConnectionLists: (flags & TAKES_CONNECTION_LISTS) !== 0,
     knowsRelays: (flags & KNOWS_RELAYS) !== 0,
     kernelRefusesRelays: (flags & KERNEL_REFUSES_RELAYS) !== 0,
+    probesReachability: (flags & PROBES_REACHABILITY) !== 0,
     version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
   };
 }

@@ -45,6 +45,8 @@ export const PART_KIND = {
    * itself, and the program's reply.
    */
   warning: 35,
+  /** The sender's results of the reachability probes. */
+  reachability: 36,
   /** The takeover stage's request to probe who answers for an address, and the result of that probe. */
   inquiry: 40,
   probeResult: 41,

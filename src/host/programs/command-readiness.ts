@@ -4,6 +4,7 @@ import { DIRECT_SPAWN_RESERVATION } from '../../../drivers/agent/child.js';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { configuredChecks } from '../../config/configured-checks.js';
 import { hooksOnNode } from '../../config/model/hook.js';
 import type { Ms } from '../../core/input.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
@@ -57,7 +58,7 @@ export async function checkConfiguredCommands(cluster: Cluster, self: ClusterNod
 function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): Command[] {
   const commands: Command[] = [];
   for (const one of packages.filter(({ nodes }) => nodes.includes(self.name))) {
-    for (const { target, nodes = one.nodes } of one.checks ?? [])
+    for (const { target, nodes = one.nodes } of configuredChecks(one))
       if (target.kind === 'command' && nodes.includes(self.name))
         commands.push({ owner: `a health check of package ${one.name}`, path: target.command[0]!, user: target.user });
     if (one.onDrain)

@@ -4,6 +4,7 @@
  */
 import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
 import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
+import { configuredChecks } from '../../config/configured-checks.js';
 import { hooksOnNode } from '../../config/model/hook.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../prerequisites.js';
@@ -45,7 +46,7 @@ function checkCommandPermissions(one: Package, self: ClusterNode): ProgramFindin
     ...packagePrerequisites(one).flatMap(({ kind, name, user }) =>
       kind === 'command' && user === undefined ? name : [],
     ),
-    ...(one.checks ?? []).flatMap(({ target, nodes = one.nodes }) =>
+    ...configuredChecks(one).flatMap(({ target, nodes = one.nodes }) =>
       target.kind === 'command' && target.user === undefined && nodes.includes(self.name) ? target.command[0]! : [],
     ),
     ...(one.onDrain?.slice(0, 1) ?? []),

@@ -19,6 +19,8 @@ const PLACEMENT: Readonly<Record<PlacementCause, string>> = {
   'cannot-store': 'the active node cannot write to its state directory',
   'no-answer': 'the active node no longer answers the coordinator',
   'loses-lease': 'the active node keeps losing its lease',
+  'probe-failed': 'a reachability probe fails',
+  'moved-back': 'clients could not reach the package after a planned move',
   failback: 'the package is failing back to its preferred node',
   operator: 'an operator requested it',
   follows: 'the package has to run on the same node as a package that it depends on',

@@ -1,6 +1,7 @@
 /** Renders an entry of the event log as one sentence, for `baton events` and for the daemon's text log. */
 import { IN_PLACE_REPAIR_CAUSES } from '../../core/cause.js';
 import type { JournalEvent } from '../../core/event-catalog.js';
+import { REACHABILITY_PHRASES } from '../../core/reachability/wording.js';
 import type { JournalEntry } from '../../core/status.js';
 import { explainCause } from './causes.js';
 import { lookUpCode, nicStateClause, nodeStateLabel } from './states.js';
@@ -272,6 +273,8 @@ const PACKAGES = {
   },
   check: ({ name, node, to, fact }) =>
     `Health check${optional(' ', fact('check'))} of package ${name} ${to === 'fails' ? 'is failing' : 'is passing'} on ${node}${detail(fact('text'))}`,
+  reachability: ({ name, to, fact }) =>
+    `Package ${name} ${REACHABILITY_PHRASES[to as keyof typeof REACHABILITY_PHRASES] ?? `is ${to}`}${detail(fact('text'))}`,
   program: ({ name, node, to, fact }) =>
     `Program ${fact('program')} of package ${name} ${runStatePhrase(to)} on ${node}${detail(fact('text'))}`,
   hook: ({ name, node, to, cause, fact }) =>

@@ -32,6 +32,16 @@ export const PACKAGE_ALARMS = {
     page: 'docs/configuring/networks.md',
     isAboutPackage: true,
   },
+  unreachable: {
+    title: 'Package unreachable',
+    meaning:
+      'The package is running, but a reachability probe that used to succeed fails. If the alarm says that the package may be unreachable, only one node has seen the failure, and the fault may be on that node.',
+    effect: 'Clients that take the same path as the probe cannot reach the package.',
+    action:
+      "Check the firewall of the active node, and the router's route and neighbor entry for the virtual IP. To try another node, run `baton package move PACKAGE`. If the probe was blocked on purpose, set `reachability: false` for the package.",
+    page: 'docs/configuring/reachability.md',
+    isAboutPackage: true,
+  },
   'too-many-moves': {
     title: 'Failover delayed',
     meaning:

@@ -7,13 +7,13 @@
  * an older one, so the last announcement on the wire always comes from the current owner. If the network limits the
  * announcement rate, first rounds go before repeats, and the longest-waiting burst goes first.
  */
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet, pingTargetsOf } from '../../routed.js';
 import type { Cause } from '../../cause.js';
 import type { Action } from '../../action.js';
 import { memoizeByObject } from '../../computed-once.js';
-import { gratuitousArpReply, gratuitousArpRequest } from '../../wire/arp.js';
+import { arpRequest, gratuitousArpReply, gratuitousArpRequest } from '../../wire/arp.js';
 import { ipFamily } from '../../wire/ip.js';
-import { unsolicitedAdvertisement } from '../../wire/ndp.js';
+import { neighborSolicitationFrame, unsolicitedAdvertisement } from '../../wire/ndp.js';
 import type { Ms } from '../../input.js';
 import type { NodeContext } from '../../world.js';
 import { burstKey, BurstScheduler } from './burst-order.js';
@@ -21,6 +21,12 @@ import type { AnnouncerState, AnnouncementBurst, AnnouncementBursts } from './st
 
 /** The pause before each round, in milliseconds. The rounds thus start 0, 0.2, 1.2, 2.3 and 3.4 s after the first. */
 const PAUSES: readonly Ms[] = [0, 200, 1000, 1100, 1100];
+
+/**
+ * These rounds end with an ordinary request from the address to each ping target, from which a router learns even if it
+ * ignores announcements. The first round has none, because they would delay the first frames for other addresses.
+ */
+const ROUNDS_WITH_REQUESTS: readonly number[] = [1, 3];
 
 /**
  * The maximum number of frames sent in one step. Each takes the kernel some microseconds, and more would keep the
@@ -127,12 +133,17 @@ export function sendDueAnnouncements(
       const mac = macOf(burst.nic, burst.address) ?? nic.mac;
       if (burst.rounds > 1 && burst.round === 0 && burst.form === 0) logAnnouncement(burst, mac, now, out);
       const router = nic.settings['ipv6/conf/{nic}/forwarding'] === '1';
-      const bytes = buildFrame(burst.address, burst.form, mac, router);
+      const targets = targetsToAsk(world, burst);
+      const target = targets[burst.form - formCount(burst.address)];
+      const bytes =
+        target === undefined
+          ? buildFrame(burst.address, burst.form, mac, router)
+          : (ipFamily(target) === 4 ? arpRequest : neighborSolicitationFrame)(mac, burst.address, target);
       out.push({ kind: 'send-frame', nic: burst.nic, bytes, ...(ours === true ? {} : { until: ours }) });
       sent++;
       countSent(world, state, burst.net, now);
       state.lastAt[burstKey(burst.net, burst.address)] = now;
-      if (advance(state, burst, now)) order.add(burst);
+      if (advance(state, burst, now, targets.length)) order.add(burst);
     }
   }
 }
@@ -143,15 +154,20 @@ function formCount(address: string): number {
   return ipFamily(address) === 4 ? 2 : 1;
 }
 
+function targetsToAsk({ cluster, self }: NodeContext, { net, address, round }: AnnouncementBurst): string[] {
+  if (!ROUNDS_WITH_REQUESTS.includes(round)) return [];
+  return pingTargetsOf(cluster, self.name, net).flatMap((it) => (it.family === ipFamily(address) ? it.address : []));
+}
+
 function buildFrame(address: string, form: number, mac: string, router: boolean): Uint8Array {
   if (ipFamily(address) === 6) return unsolicitedAdvertisement(mac, address, router);
   return form === 0 ? gratuitousArpRequest(mac, address) : gratuitousArpReply(mac, address);
 }
 
 /** Advances a burst to its next frame. Returns false if the burst has sent its last one. */
-function advance(state: AnnouncerState, burst: AnnouncementBurst, now: Ms): boolean {
+function advance(state: AnnouncerState, burst: AnnouncementBurst, now: Ms, requests: number): boolean {
   burst.form++;
-  if (burst.form < formCount(burst.address)) return true;
+  if (burst.form < formCount(burst.address) + requests) return true;
   burst.form = 0;
   burst.round++;
   const pause = PAUSES[burst.round];

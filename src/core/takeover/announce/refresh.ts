@@ -1,13 +1,15 @@
 /**
  * Announces every running address periodically, spread evenly over `announceEvery`, so that no neighbor cache forgets
- * it or stays wrong for long.
+ * it or stays wrong for long, and at once when a reachability probe fails.
  */
 import { isRoutedNet } from '../../routed.js';
 import type { Ms } from '../../input.js';
+import { NEVER } from '../../health/state.js';
+import type { ReachabilityState } from '../../reachability/state.js';
 import type { TakeoverContext } from '../context.js';
 import { type FloatingAddress, floatingAddresses } from '../floating-address.js';
 import { activeNicForNet, findNetConfig } from '../own-nets.js';
-import { announceOnce } from './announce.js';
+import { announceOnce, startAnnouncementBurst } from './announce.js';
 import type { PeriodicAnnouncementSchedule } from './state.js';
 
 /** Returns the addresses to announce and probe for periodically. A routed network has none. */
@@ -42,6 +44,22 @@ export function refreshAnnouncements(context: TakeoverContext): void {
       next: (known.next + 1) % running.length,
     };
   }
+}
+
+export function announceUnreachablePackages(
+  context: TakeoverContext,
+  { packages, announcedAt }: ReachabilityState,
+): void {
+  const { world, state, now } = context;
+  const { repeatedAt = NEVER } = state.announcer;
+  for (const { net } of world.self.nets) {
+    const nic = activeNicForNet(context, net);
+    for (const { prefix, package: name } of runningAddressesOnNet(context, net))
+      if (nic !== null && (packages[name]?.announcedAt ?? NEVER) > repeatedAt)
+        startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'probe-failed' });
+  }
+  state.announcer.repeatedAt = announcedAt;
+  state.dueAt = now;
 }
 
 export function nextPeriodicAnnouncementAt(refresh: Readonly<Record<string, PeriodicAnnouncementSchedule>>): Ms {

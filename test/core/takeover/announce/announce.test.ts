@@ -24,7 +24,7 @@ function nic(name: string, forwarding = '0'): NicObservation {
  */
 function makeWorld(rate?: number, host = { eth0: nic('eth0'), eth1: nic('eth1') }): NodeContext {
   const nets = [{ name: 'public' }, { name: 'slow', ...(rate === undefined ? {} : { announceRate: rate }) }];
-  return { cluster: { nets }, host } as unknown as NodeContext;
+  return { cluster: { nets, nodes: [] }, self: { name: 'alpha' }, host } as unknown as NodeContext;
 }
 
 interface Sent {

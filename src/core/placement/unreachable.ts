@@ -1,0 +1,94 @@
+/** Decides when a package moves because clients cannot reach it: back after a planned move, or on to a ready node. */
+import type { Package } from '../../config/cluster.js';
+import type { Ms } from '../input.js';
+import { placementReasons } from '../membership/member.js';
+import { whyPackageCannotRunOnNode } from './eligibility.js';
+import { dependencyGroup } from './group.js';
+import { decidePackageMoveOffNode } from './leaving.js';
+import type { ClusterSnapshot } from './state.js';
+import type { PackagePlacementInputs, PlacementVerdict } from './verdict.js';
+
+/** The time that the repeated announcements get to cure a failure. */
+const ANNOUNCEMENT_WAIT_MS: Ms = 2000;
+/** The time that routers get to converge, where a route or a provider leads clients to the package. */
+const CONVERGENCE_WAIT_MS: Ms = 8000;
+const BACK_OFF_FIRST_MS: Ms = 300_000;
+const BACK_OFF_MAX_MS: Ms = 3_600_000;
+
+/** The causes of moves that can be undone. A node that shuts down does not get its packages back. */
+const REVERSIBLE_CAUSES: readonly string[] = ['operator', 'failback', 'node-halted'];
+
+/** Returns the node that served the package before a planned move, until clients are known to be served after it. */
+export function sourceOfUnverifiedMove({ reachability, document }: ClusterSnapshot, name: string): string | null {
+  const servedOn = reachability?.[name]?.facts.servedOn ?? null;
+  if (servedOn === null || servedOn === document.placements[name]?.node) return null;
+  const arrival = placementReasons(document, name).at(-1);
+  return arrival?.from === servedOn && REVERSIBLE_CAUSES.includes(arrival.cause) ? servedOn : null;
+}
+
+/** Returns the time within which the package's providers should have directed its addresses to a new node. */
+export function providerWaitMs({ providerAddresses = [] }: Package): Ms {
+  return Math.max(0, ...providerAddresses.map(({ timeoutMs }) => timeoutMs));
+}
+
+/** Describes the failing probe once it has failed on that node for so long that the package should leave. */
+function lastingFailure(snapshot: ClusterSnapshot, one: Package, node: string): string | null {
+  const known = snapshot.reachability?.[one.name];
+  if (known?.facts.failingOn !== node) return null;
+  const uselessMoves = known.facts.failedOn.length - 1;
+  const firstWaitMs = snapshot.isRouted?.(one) ? CONVERGENCE_WAIT_MS : ANNOUNCEMENT_WAIT_MS;
+  const backOffMs = Math.min(BACK_OFF_FIRST_MS * 2 ** (uselessMoves - 1), BACK_OFF_MAX_MS);
+  const isDue = snapshot.lasts(`unreachable ${one.name}@${node}`, uselessMoves > 0 ? backOffMs : firstWaitMs);
+  return isDue ? `clients cannot reach ${one.name} on ${node}: ${known.finding.text}` : null;
+}
+
+/** Returns the source node and the reason if a planned move of the package has cut its clients off. */
+export function failedPlannedMove(snapshot: ClusterSnapshot, one: Package): { from: string; why: string } | null {
+  const { name } = one;
+  const from = sourceOfUnverifiedMove(snapshot, name);
+  const node = snapshot.document.placements[name]?.node ?? null;
+  if (from === null || node === null) return null;
+  const isWaiting = snapshot.nodes[node]?.jobs[name]?.provider === 'waiting';
+  if (isWaiting && snapshot.lasts(`provider ${name}@${node}`, providerWaitMs(one)))
+    return { from, why: `the provider has not directed the addresses of ${name} to ${node}` };
+  const why = lastingFailure(snapshot, one, node);
+  return why === null ? null : { from, why };
+}
+
+/** A move restarts programs and remounts storage, which is too high a price for an attempt, unless the file asks for it. */
+function mayFailOver({ reachability }: Package, group: readonly Package[]): boolean {
+  return reachability?.failover ?? group.every(({ resources }) => resources.every(({ kind }) => kind === 'address'));
+}
+
+/** Returns null unless the package, or one that depends on it, is unreachable on `node` and should move now. */
+export function moveIfUnreachable(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, placements, candidate } = one;
+  if (candidate.dependsOn.length > 0) return null;
+  const group = dependencyGroup(picture.packages, candidate);
+  // The probes end when the package stops, so a move that has begun continues for its recorded reason.
+  if (placements[candidate.name]?.state === 'halt') {
+    const reasons = placementReasons(picture.document, candidate.name);
+    if (reasons[0]?.cause === 'moved-back') return moveBack(one, reasons.at(-1)?.from, reasons[0].text);
+    if (reasons[0]?.cause === 'probe-failed') return failOver(one, node, reasons[0].text);
+  }
+  for (const member of group) {
+    const failed = failedPlannedMove(picture, member);
+    const back = failed && moveBack(one, failed.from, failed.why);
+    if (back !== null) return back;
+    const why = lastingFailure(picture, member, node);
+    if (why !== null && mayFailOver(member, group)) return failOver(one, node, why);
+  }
+  return null;
+}
+
+function moveBack(one: PackagePlacementInputs, to: string | undefined, why: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate } = one;
+  if (to === undefined || whyPackageCannotRunOnNode(picture, orders, placements, candidate, to, true) !== null)
+    return null;
+  return { to: 'node', node: to, cause: 'moved-back', why: [why] };
+}
+
+function failOver(one: PackagePlacementInputs, node: string, why: string): PlacementVerdict | null {
+  const verdict = decidePackageMoveOffNode(one, node, 'probe-failed', [why]);
+  return verdict.to === 'node' && verdict.node !== node ? verdict : null;
+}

@@ -1,0 +1,60 @@
+/** Determines where a package should be reachable now, and which nodes can observe it from outside. */
+import { isNetUp } from '../health/monitor.js';
+import { compareVersions } from '../membership/cluster-state.js';
+import { clusterState } from '../membership/member.js';
+import type { ReportedPackageState } from '../wire/heartbeat-header.js';
+import { freshAttempts } from './attempts.js';
+import type { ProbedPackage } from './plan.js';
+import type { ActivePlacement, ReachabilityContext } from './state.js';
+
+/** Two observers tell a fault of the service from their own, and more would only add load. */
+const OBSERVERS_MAX = 2;
+
+/** Returns the package's state on a node, unless that node is offline or lacks one of the package's networks. */
+function jobOnConnectedNode(
+  { world, health, membership }: ReachabilityContext,
+  { one, nets }: ProbedPackage,
+  node: string,
+): ReportedPackageState | undefined {
+  if (nets.some((net) => isNetUp(world, health, node, net) === false)) return undefined;
+  if (node === world.self.name) return world.jobs[one.name];
+  const peer = membership.peers[node];
+  return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.standing?.jobs[one.name] : undefined;
+}
+
+/** Returns null if baton already knows that clients are not served, so that a probe would add nothing. */
+function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage): ActivePlacement | null {
+  const placement = clusterState(context.membership)?.placements[probed.one.name];
+  if (placement?.node == null || placement.state !== 'run') return null;
+  const { node, epoch, giver } = placement;
+  const job = jobOnConnectedNode(context, probed, node);
+  if (job?.state !== 'running' || job.provider === 'waiting') return null;
+  if (job.epoch !== null && compareVersions(job.epoch, epoch) !== 0) return null;
+  const relay = giver?.relay === undefined ? null : giver.drainMs === undefined ? 'forwarding' : 'draining';
+  const tag = (2 * (epoch.term + epoch.revision) + Number(relay !== null)) % 0x10000;
+  return { node, tag, relay, since: context.now };
+}
+
+/** Starts the package's probes again if its placement has changed. */
+export function trackActivePlacement(context: ReachabilityContext, probed: ProbedPackage): void {
+  const { state, now } = context;
+  const known = state.packages[probed.one.name]!;
+  const active = findActivePlacement(context, probed);
+  const isSameNode = active?.node === known.active?.node;
+  if (isSameNode && active?.tag === known.active?.tag) return;
+  known.active = active;
+  known.changedAt = now;
+  for (const { index } of probed.probes) {
+    const probe = state.probes[index]!;
+    const tag = active?.tag ?? 0;
+    // The end of a relay voids a success, but not a failure.
+    probe.own = isSameNode && probe.own.misses > 0 ? { ...probe.own, tag, changedAt: now } : freshAttempts(now, tag);
+  }
+}
+
+/** Returns the nodes that check the package from outside. A node that still has its addresses would check itself. */
+export function observersOf(context: ReachabilityContext, probed: ProbedPackage, active: string): string[] {
+  return probed.one.nodes
+    .filter((node) => node !== active && jobOnConnectedNode(context, probed, node)?.held === false)
+    .slice(0, OBSERVERS_MAX);
+}

@@ -1,0 +1,62 @@
+/** Follows a package's reachability across its moves, for the placement stage. */
+import type { Ms } from '../input.js';
+import { clusterState } from '../membership/member.js';
+import { isUndecided, type JudgedProbe } from './finding.js';
+import type { ProbedPackage } from './plan.js';
+import type { ReachabilityContext, ReachabilityFacts } from './state.js';
+
+/** A command does not wait longer than this for a first attempt, which the rate limits delay in a large cluster. */
+const FIRST_ATTEMPT_WAIT_MS: Ms = 2000;
+/** The avoidance of a node doubles up to this many times, because each failback to it interrupts the service. */
+const DOUBLINGS_MAX = 7;
+/** The back-off has reached its limit after this many moves. */
+const FAILED_NODES_KEPT = 8;
+
+export const NO_FACTS: ReachabilityFacts = {
+  failingOn: null,
+  servedOn: null,
+  isVerifying: false,
+  failedOn: [],
+  avoided: [],
+};
+
+export function nextFacts(
+  { state, membership, now }: ReachabilityContext,
+  { one, probes }: ProbedPackage,
+  judged: readonly JudgedProbe[],
+): ReachabilityFacts {
+  const known = state.packages[one.name]!;
+  const { active } = known;
+  let { servedOn, failedOn } = known.facts;
+  const resets = clusterState(membership)?.orders.packages[one.name]?.resets ?? 0;
+  if (resets !== known.resets) {
+    Object.assign(known, { resets, avoidance: {} });
+    failedOn = [];
+  }
+  const failingOn = judged.find(({ result }) => result === 'fails')?.active ?? null;
+  if (failingOn !== null) {
+    if (servedOn === failingOn) servedOn = null;
+    if (failedOn.at(-1) !== failingOn) failedOn = [...failedOn, failingOn].slice(-FAILED_NODES_KEPT);
+  } else if (active?.relay === null && !judged.some(isUndecided)) {
+    servedOn = active.node;
+    if (known.finding.state === 'reachable') {
+      // A fault that followed the package to this node says nothing against the other nodes.
+      for (const node of failedOn.includes(servedOn) ? [] : new Set(failedOn)) {
+        const count = Math.min(known.avoidance[node]?.count ?? 0, DOUBLINGS_MAX);
+        known.avoidance[node] = { count: count + 1, until: now + one.movesWindowMs * 2 ** count };
+      }
+      delete known.avoidance[servedOn];
+      failedOn = [];
+    }
+  }
+  const isAwaited = ({ result, probe }: JudgedProbe): boolean =>
+    result === 'suspect' ||
+    (result === 'pending' &&
+      now - known.changedAt < FIRST_ATTEMPT_WAIT_MS + ('timeoutMs' in probe ? probe.timeoutMs : 0));
+  const isVerifying =
+    active === null || active.relay === 'forwarding'
+      ? probes.some(({ index }) => state.probes[index]!.isVerified)
+      : judged.some(isAwaited);
+  const avoided = one.nodes.filter((node) => now < (known.avoidance[node]?.until ?? now));
+  return { failingOn, servedOn, isVerifying, failedOn, avoided };
+}

@@ -1,0 +1,114 @@
+/** Combines the results of all nodes into one finding for each package. */
+import type { Ms } from '../input.js';
+import type { ReachabilityStatus } from '../status.js';
+import { observersOf } from './active-placement.js';
+import type { Probe, ProbedPackage } from './plan.js';
+import { resultOnNode } from './reports.js';
+import type { ActivePlacement, ProbeOutcome, ReachabilityContext } from './state.js';
+
+/** A failure stands for this long while the package runs nowhere, which covers the move that should cure it. */
+const FAILURE_KEPT_MS: Ms = 10_000;
+
+export interface JudgedProbe extends ProbeOutcome {
+  probe: Probe;
+}
+
+export const isUndecided = ({ result }: Pick<ProbeOutcome, 'result'>): boolean =>
+  result === 'pending' || result === 'suspect';
+
+/** Returns the outcome of each verified probe under the active placement, and updates the recorded failures. */
+export function judgeProbes(context: ReachabilityContext, probed: ProbedPackage): JudgedProbe[] {
+  const { state, now } = context;
+  const { active, changedAt } = state.packages[probed.one.name]!;
+  const judged: JudgedProbe[] = [];
+  for (const probe of probed.probes) {
+    const known = state.probes[probe.index]!;
+    if (active === null && now - changedAt >= FAILURE_KEPT_MS) known.failure = null;
+    if (active === null || !known.isVerified) continue;
+    const outcome = outcomeOf(context, probed, probe, active);
+    if (!isUndecided(outcome))
+      known.failure = outcome.result === 'fails' || outcome.result === 'doubtful' ? outcome : null;
+    judged.push({ ...outcome, probe });
+  }
+  return judged;
+}
+
+function outcomeOf(
+  context: ReachabilityContext,
+  probed: ProbedPackage,
+  probe: Probe,
+  active: ActivePlacement,
+): ProbeOutcome {
+  const known = context.state.probes[probe.index]!;
+  const { node } = active;
+  const silent: ProbeOutcome = { result: 'inconclusive', since: context.now, active: node, by: [] };
+  const own = resultOnNode(context, known, node, active);
+  if (probe.kind === 'ping')
+    return own && probe.targets[node] ? { ...silent, result: own.result, since: own.since } : silent;
+  const seen = observersOf(context, probed, node).flatMap((by) => {
+    const result = resultOnNode(context, known, by, active);
+    return result === null ? [] : { ...silent, result: result.result, since: result.since, by: [by] };
+  });
+  // The loss of the last observer does not end an outage that was confirmed, but nobody can see its end any more.
+  if (seen.length === 0)
+    return known.failure?.active === node && context.state.packages[probed.one.name]!.facts.failedOn.includes(node)
+      ? { ...known.failure, result: 'doubtful' }
+      : silent;
+  const open = seen.find(({ result }) => result === 'passes') ?? seen.find(({ result }) => result !== 'fails');
+  if (open !== undefined) return open;
+  if (own === null || own.result === 'inconclusive') return silent;
+  const result = isUndecided(own) ? 'suspect' : own.result === 'fails' || seen.length > 1 ? 'fails' : 'doubtful';
+  return { result, since: Math.max(...seen.map(({ since }) => since)), active: node, by: seen.flatMap(({ by }) => by) };
+}
+
+export function findingOf(
+  { state, now }: ReachabilityContext,
+  { one, probes }: ProbedPackage,
+  judged: readonly JudgedProbe[],
+): ReachabilityStatus {
+  const failures: JudgedProbe[] = [];
+  for (const probe of probes) {
+    const { failure } = state.probes[probe.index]!;
+    if (failure !== null) failures.push({ ...failure, probe });
+  }
+  const confirmed = failures.filter(({ result }) => result === 'fails');
+  const passing = judged.filter(({ result }) => result === 'passes');
+  const worst = confirmed[0] ?? failures[0];
+  if (worst !== undefined) {
+    const extent = isPartial(confirmed, passing) ? 'partial' : 'unreachable';
+    return { state: confirmed.length === 0 ? 'doubtful' : extent, text: describeOutcome(worst), since: worst.since };
+  }
+  const examples = ['check', 'ping'].flatMap((kind) => passing.find(({ probe }) => probe.kind === kind) ?? []);
+  if (examples.length > 0)
+    return { state: 'reachable', text: examples.map(describeOutcome).join(', and '), since: now };
+  return { state: 'unverified', text: whyUnverified(probes, state.packages[one.name]!.active, judged), since: now };
+}
+
+/** Returns whether only pings fail, and another virtual IP is reachable. */
+function isPartial(failing: readonly JudgedProbe[], passing: readonly JudgedProbe[]): boolean {
+  const addresses = new Set(failing.map(({ probe }) => (probe.kind === 'ping' ? probe.address : null)));
+  return !addresses.has(null) && passing.some(({ probe }) => probe.kind === 'ping' && !addresses.has(probe.address));
+}
+
+function describeOutcome({ probe, result, active, by }: JudgedProbe): string {
+  if (probe.kind === 'ping')
+    return result === 'passes'
+      ? `${probe.targets[active]} answers pings from ${probe.address}`
+      : `${probe.targets[active]} answers pings from ${active}, but not from the virtual IP ${probe.address}`;
+  const observers = by.join(' and ');
+  if (result === 'passes') return `the check ${probe.label} passes from ${observers}`;
+  const failure = `the check ${probe.label} fails from ${observers}`;
+  if (result === 'doubtful') return `${failure}, but no second node can confirm that`;
+  return probe.control ? `${failure}, although it passes locally on ${active}` : failure;
+}
+
+function whyUnverified(
+  probes: readonly Probe[],
+  active: ActivePlacement | null,
+  judged: readonly JudgedProbe[],
+): string {
+  if (probes.length === 0) return 'it has no ping target and no outside check';
+  if (active === null) return 'no node is serving it';
+  if (judged.length === 0) return 'no probe has succeeded yet, so the network may be filtering them';
+  return judged.some(isUndecided) ? 'the probes are in progress' : 'the probes are inconclusive at present';
+}

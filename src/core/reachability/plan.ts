@@ -1,0 +1,112 @@
+/** Derives the reachability probes from the configuration. Every node derives the same list, in the same order. */
+import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } from '../../config/cluster.js';
+import { memoizeByObject } from '../computed-once.js';
+import { describeCheck } from '../health/check-text.js';
+import type { Ms } from '../input.js';
+import { pingTargetsOf } from '../routed.js';
+import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../secret.js';
+import { formatIp, parseIp } from '../wire/ip.js';
+
+/** A ping from one virtual IP to one target. */
+export interface PingProbe {
+  kind: 'ping';
+  address: string;
+  net: string;
+  /** The target on each node. On a routed network, the nodes have different routers. */
+  targets: Record<string, string | undefined>;
+}
+
+/** A check of the service that other nodes run. */
+export interface CheckProbe extends OutsideCheck {
+  kind: 'check';
+  label: string;
+  /** The interval after a failed attempt. */
+  retryMs: Ms;
+  /** The local health check that this one repeats. While that fails too, the failure is not one of reachability. */
+  control?: CheckTarget;
+  /** The virtual IP and port to which the check connects, if it does. */
+  listener?: { address: string; port: number };
+}
+
+export type Probe = (PingProbe | CheckProbe) & { index: number };
+
+export interface ProbedPackage {
+  one: Package;
+  nets: readonly string[];
+  probes: readonly Probe[];
+}
+
+type VirtualIp = Extract<PackageResource, { kind: 'address' }>;
+
+/** The limits of a repeated local check, which make it at least as patient as the original, and cheaper. */
+const REPEATED = { everyMs: 4000, retryMs: 1000, timeoutMs: 1000, fall: 3 };
+const LOOPBACK_URL = /^(https?:\/\/)(127(?:\.\d+){3}|localhost|\[::1\])(:\d+)?(\/.*)?$/;
+
+export const probedPackages = memoizeByObject((cluster: Cluster): readonly ProbedPackage[] => {
+  let index = 0;
+  return cluster.packages.flatMap((one) => {
+    const { ping = true, checks } = one.reachability ?? {};
+    if (!ping && checks?.length === 0) return [];
+    const ips = one.resources.filter((it) => it.kind === 'address');
+    const probes = [
+      ...(checks?.map((check) => configuredCheck(check, ips)) ?? repeatedLocalCheck(one, ips)),
+      ...(ping ? ips.flatMap((ip) => pingProbes(cluster, one, ip)) : []),
+    ];
+    const nets = [...new Set(ips.map(({ net }) => net))];
+    return { one, nets, probes: probes.map((probe) => ({ ...probe, index: index++ })) };
+  });
+});
+
+function pingProbes(cluster: Cluster, { nodes }: Package, { net, address: ip }: VirtualIp): PingProbe[] {
+  const probes: PingProbe[] = [];
+  for (const node of nodes) {
+    // The reversal puts the shared targets first, so that each has the same position on every node.
+    const targets = pingTargetsOf(cluster, node, net).filter(({ family }) => family === ip.family);
+    for (const [i, { address }] of targets.reverse().entries())
+      (probes[i] ??= { kind: 'ping', address: ip.address, net, targets: {} }).targets[node] = address;
+  }
+  return probes;
+}
+
+function configuredCheck(check: OutsideCheck, ips: readonly VirtualIp[]): CheckProbe {
+  const listener = endpointOf(check.target);
+  const isOwn = ips.some(({ address }) => address.address === listener?.address);
+  const label = describeCheck(check.target);
+  return { kind: 'check', ...check, label, retryMs: check.everyMs, ...(listener && isOwn && { listener }) };
+}
+
+/** Returns the IP address and port to which a check connects, or null if it names no address. */
+function endpointOf(target: CheckTarget): { address: string; port: number } | null {
+  if (target.kind === 'http') {
+    const { hostname, port, protocol } = new URL(target.url);
+    const host = hostname.replace(/^\[|\]$/g, '');
+    return endpointOf({ kind: 'tcp', host, port: Number(port) || (protocol === 'https:' ? 443 : 80) });
+  }
+  if (target.kind !== 'tcp') return null;
+  const ip = parseIp(target.host);
+  return ip && { address: formatIp(ip), port: target.port };
+}
+
+/**
+ * Repeats the first local HTTP check against a virtual IP. A TCP check is never repeated, because some servers ban a
+ * host that connects without logging in. A weighted check is not, because its failure must only change a priority.
+ */
+function repeatedLocalCheck({ checks = [] }: Package, ips: readonly VirtualIp[]): CheckProbe[] {
+  for (const { target, weight, nodes, everyMs, timeoutMs, fall } of checks) {
+    if (target.kind !== 'http' || weight !== undefined || nodes !== undefined) continue;
+    // A token that was meant for the loopback interface must stay there.
+    if (redactUrlQuery(target.url).includes(REDACTED_PLACEHOLDER)) continue;
+    const [, scheme, host, port = '', path = '/'] = LOOPBACK_URL.exec(target.url) ?? [];
+    const ip = (ips.find(({ address }) => address.family === (host === '[::1]' ? 6 : 4)) ?? ips[0])?.address;
+    if (host === undefined || ip === undefined) continue;
+    const url = `${scheme}${ip.family === 6 ? `[${ip.address}]` : ip.address}${port}${path}`;
+    const check: OutsideCheck = {
+      target: { kind: 'http', url, host: target.host ?? host + port },
+      everyMs: Math.max(everyMs, REPEATED.everyMs),
+      timeoutMs: Math.max(timeoutMs, REPEATED.timeoutMs),
+      fall: Math.max(fall, REPEATED.fall),
+    };
+    return [{ ...configuredCheck(check, ips), label: url, retryMs: REPEATED.retryMs, control: target }];
+  }
+  return [];
+}

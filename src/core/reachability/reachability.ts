@@ -1,0 +1,177 @@
+/**
+ * The entry point of the reachability stage, which tests each package from the clients' side. It works in rounds:
+ *
+ *   placement ─▶ pings (active node), checks (observers) ─▶ reports ─▶ finding ─▶ alarm, status
+ *                                                                          └────▶ facts ─▶ placement stage
+ */
+import type { Cluster } from '../../config/cluster.js';
+import { isDeepEqual } from '../equality.js';
+import { NEVER } from '../health/state.js';
+import { isNicTrafficInput, type Input, type Ms } from '../input.js';
+import { clearAlarm, logEvent, raiseAlarm, recordDecision } from '../journal.js';
+import { clusterState } from '../membership/member.js';
+import type { NodeStatus, ReachabilityStatus } from '../status.js';
+import type { NodeContext } from '../world.js';
+import { trackActivePlacement } from './active-placement.js';
+import { freshAttempts, requestRound } from './attempts.js';
+import { nextFacts, NO_FACTS } from './facts.js';
+import { findingOf, judgeProbes } from './finding.js';
+import { handleOutsideResult, runDueOutsideChecks } from './outside-check.js';
+import { probedPackages, type Probe, type ProbedPackage } from './plan.js';
+import { publishResults, readReports } from './reports.js';
+import { handlePingReply, RETRY_MS, sendDuePings } from './return-path.js';
+import type { PackageReachability, ReachabilityContext, ReachabilityState } from './state.js';
+import { REACHABILITY_PHRASES } from './wording.js';
+
+export type { ReachabilityState } from './state.js';
+
+const ROUTINE_ROUND_MS: Ms = 500;
+/** How long a routine round waits for another input to wake the node. */
+const ROUTINE_SLACK_MS: Ms = 500;
+/** The rate limits of one node, however many addresses and packages it has. */
+const PER_SECOND = { ping: 20, check: 10 };
+/** After a package has stopped, the rounds stay frequent for this long, because it is probably moving. */
+const MOVE_MS: Ms = 5000;
+
+const isFailure = (state: ReachabilityStatus['state']): boolean => state !== 'reachable' && state !== 'unverified';
+
+export function initialState({ cluster }: NodeContext, now: Ms): ReachabilityState {
+  const probed = probedPackages(cluster);
+  const blank = (): PackageReachability => ({
+    active: null,
+    changedAt: now,
+    finding: { state: 'unverified', text: 'no node is serving it', since: now },
+    facts: NO_FACTS,
+    avoidance: {},
+    resets: 0,
+    announcedAt: NEVER,
+  });
+  return {
+    packages: Object.fromEntries(probed.map(({ one }) => [one.name, blank()])),
+    probes: probed.flatMap(({ probes }) =>
+      probes.map(() => ({ isVerified: false, own: freshAttempts(now, 0), told: {}, failure: null })),
+    ),
+    controlAnsweredAt: {},
+    reporters: {},
+    reportCursor: 0,
+    announcedAt: NEVER,
+    changes: 0,
+    lastId: 0,
+    credit: { ping: 0, check: 0 },
+    revision: 0,
+    roundAt: now,
+    dueAt: now,
+    isUrgent: false,
+    alarms: {},
+    decisions: [],
+  };
+}
+
+/** Switches to a new configuration. A probe keeps its history only if it tests the same thing as before. */
+export function applyConfig(context: ReachabilityContext, before: Cluster): void {
+  const { world, state, now } = context;
+  const keyOf = ({ one }: ProbedPackage, probe: Probe): string =>
+    JSON.stringify([
+      one.name,
+      probe.kind === 'ping' ? [probe.address, ...new Set(Object.values(probe.targets))] : probe.target,
+    ]);
+  const kept = new Map(
+    probedPackages(before).flatMap((it) => it.probes.map((probe) => [keyOf(it, probe), probe.index])),
+  );
+  const { packages, probes } = initialState(world, now);
+  for (const probed of probedPackages(world.cluster)) {
+    const { name } = probed.one;
+    const known = (packages[name] = state.packages[name] ?? packages[name]!);
+    for (const probe of probed.probes) {
+      const key = keyOf(probed, probe);
+      const old = state.probes[kept.get(key) ?? -1];
+      kept.delete(key);
+      if (old === undefined) probes[probe.index]!.own.tag = known.active?.tag ?? 0;
+      else probes[probe.index] = old;
+    }
+  }
+  for (const name in state.packages)
+    if (!(name in packages)) setFinding(context, name, { state: 'unverified', text: 'it has no probes', since: now });
+  Object.assign(state, { packages, probes, controlAnsweredAt: {} });
+  // The indexes in the old report would name other probes now.
+  publishResults(context);
+  requestRound(context);
+}
+
+export function isProbeResult(input: Input): boolean {
+  const { kind } = input;
+  return kind === 'ping-answered' || kind === 'handshakes-watched' || (kind === 'check-answered' && input.id < 0);
+}
+
+export function recordProbeResult(context: ReachabilityContext, input: Input): void {
+  if (input.kind === 'ping-answered') handlePingReply(context, input.source, input.target);
+  if (input.kind === 'handshakes-watched') handleOutsideResult(context, input.id, input.accepted || !input.requested);
+  if (input.kind === 'check-answered')
+    handleOutsideResult(context, input.id, input.result === 'unknown' ? null : input.result === 'passes');
+}
+
+export function handleInput(context: ReachabilityContext, input: Input): void {
+  const { world, state, membership, now } = context;
+  if (isNicTrafficInput(input)) return;
+  if (world.heard.length > 0) readReports(context);
+  const revision = clusterState(membership)?.version.revision ?? 0;
+  if (revision !== state.revision) requestRound(context);
+  state.revision = revision;
+  if (now >= state.dueAt) runRound(context);
+}
+
+function runRound(context: ReachabilityContext): void {
+  const { world, state, now } = context;
+  const probed = probedPackages(world.cluster);
+  for (const kind of ['ping', 'check'] as const) {
+    const earned = (PER_SECOND[kind] * (now - state.roundAt)) / 1000;
+    state.credit[kind] = Math.min(state.credit[kind] + earned, PER_SECOND[kind] / 2);
+  }
+  state.isUrgent = false;
+  for (const one of probed) trackActivePlacement(context, one);
+  sendDuePings(context);
+  runDueOutsideChecks(context);
+  for (const one of probed) conclude(context, one);
+  publishResults(context);
+  state.roundAt = now;
+  state.dueAt = now + (state.isUrgent ? RETRY_MS : ROUTINE_ROUND_MS);
+}
+
+function conclude(context: ReachabilityContext, probed: ProbedPackage): void {
+  const { state, now } = context;
+  const known = state.packages[probed.one.name]!;
+  const judged = judgeProbes(context, probed);
+  setFinding(context, probed.one.name, findingOf(context, probed, judged));
+  const facts = nextFacts(context, probed, judged);
+  state.isUrgent ||= facts.isVerifying && now - known.changedAt < MOVE_MS;
+  if (isDeepEqual(facts, known.facts)) return;
+  known.facts = facts;
+  state.changes++;
+}
+
+function setFinding(context: ReachabilityContext, name: string, finding: ReachabilityStatus): void {
+  const known = context.state.packages[name]!;
+  const { state: from, text: oldText, since } = known.finding;
+  const { state: to, text } = finding;
+  if (to === from && text === oldText) return;
+  known.finding = to === from ? { ...finding, since } : finding;
+  context.state.changes++;
+  const sentence = `${name} ${REACHABILITY_PHRASES[to]}: ${text}`;
+  // Every move makes a package unverified for a moment, so only failures and their ends are logged.
+  if (to !== from && (isFailure(to) || isFailure(from))) {
+    const cause = isFailure(to) ? 'probe-failed' : 'observed';
+    logEvent(context, { event: 'reachability', package: name, from, to, cause, evidence: { text } });
+    recordDecision(context, name, sentence, cause, {});
+  }
+  if (!isFailure(to)) clearAlarm(context, `unreachable ${name}`, { package: name });
+  else raiseAlarm(context, `unreachable ${name}`, 'unreachable', sentence, { package: name });
+}
+
+export function deadline({ probes, dueAt, isUrgent }: ReachabilityState): Ms {
+  if (probes.length === 0) return Infinity;
+  return isUrgent ? dueAt : dueAt + ROUTINE_SLACK_MS;
+}
+
+export function status({ alarms, decisions }: ReachabilityState): Pick<NodeStatus, 'alarms' | 'decisions' | 'dropped'> {
+  return { alarms: Object.values(alarms), decisions, dropped: {} };
+}

@@ -1,0 +1,129 @@
+/** Defines the state of the reachability stage, as plain data. */
+import type { Action } from '../action.js';
+import type { HealthState } from '../health/state.js';
+import type { Ms } from '../input.js';
+import type { MembershipState } from '../membership/member.js';
+import type { Alarm, DecisionExplanation, ReachabilityStatus } from '../status.js';
+import type { ProbeResult } from '../wire/reachability-report.js';
+import type { NodeContext } from '../world.js';
+
+/** One node's result of one probe. */
+export interface NodeResult {
+  result: ProbeResult;
+  /** The estimated time since which the result has been true. */
+  since: Ms;
+  /** The `ActivePlacement.tag` for which the result holds. */
+  tag: number;
+}
+
+/** This node's attempts of one probe under the current placement. */
+export interface OwnAttempts extends NodeResult {
+  /** The time at which the result was established. */
+  changedAt: Ms;
+  dueAt: Ms;
+  /** The start of the attempt in progress, or null. */
+  askedAt: Ms | null;
+  /** The time of the last success, or null. */
+  passedAt: Ms | null;
+  /** The number of consecutive failed attempts, and the estimated start of their cause. */
+  misses: number;
+  missedSince: Ms;
+  /** The number of consecutive lost pings whose control was answered or, if negative, was lost too. */
+  controlled: number;
+  /** The ID of the check or handshake watch in progress. */
+  id?: number;
+  /** The progress of the active node's attempt to confirm that a check fails. */
+  confirmation?: { step: 'control-before' | 'test' | 'control-after'; isConfirmed: boolean };
+}
+
+/** The result of one probe over all nodes. `doubtful` is a failure that only one node has seen. */
+export interface ProbeOutcome {
+  result: ProbeResult | 'doubtful';
+  since: Ms;
+  /** The node that ran the package, and the nodes that ran the probe. */
+  active: string;
+  by: string[];
+}
+
+export interface ProbeState {
+  /** Whether the probe has ever succeeded on any node. Until then, its failure means nothing. */
+  isVerified: boolean;
+  own: OwnAttempts;
+  told: Record<string, NodeResult>;
+  /** The last failure. It stands through a move, until the probe has a new result. */
+  failure: ProbeOutcome | null;
+}
+
+/** The placement under which a package should be reachable now. */
+export interface ActivePlacement {
+  node: string;
+  /** Identifies the epoch in 16 bits. It changes again when a relay ends, because a relay hides a stale neighbor entry. */
+  tag: number;
+  relay: 'forwarding' | 'draining' | null;
+  since: Ms;
+}
+
+/** The conclusions on which the placement stage acts. */
+export interface ReachabilityFacts {
+  /** The node on which the package runs while a probe is confirmed to fail. */
+  failingOn: string | null;
+  /** The last node on which the probes completed without a failure, unless they have failed there since. */
+  servedOn: string | null;
+  /** Whether a result under the current placement is expected soon. */
+  isVerifying: boolean;
+  /** The nodes on which the package has been unreachable in the present outage, in order. */
+  failedOn: string[];
+  /** The nodes on which the package was recently unreachable, although it was then reachable on another. */
+  avoided: string[];
+}
+
+export interface PackageReachability {
+  active: ActivePlacement | null;
+  /** The time at which `active` last changed. */
+  changedAt: Ms;
+  finding: ReachabilityStatus;
+  facts: ReachabilityFacts;
+  /** For each node, how often it was avoided in a row, and until when. */
+  avoidance: Record<string, { count: number; until: Ms }>;
+  /** The number of `package reset-failed` commands that have been applied. */
+  resets: number;
+  /** The time at which this stage last asked the takeover stage to announce the package's addresses. */
+  announcedAt: Ms;
+}
+
+export interface ReachabilityState {
+  packages: Record<string, PackageReachability>;
+  /** The probes, by `Probe.index`. */
+  probes: ProbeState[];
+  /** The time at which each target last answered a control ping. */
+  controlAnsweredAt: Record<string, Ms>;
+  /** The newest heartbeat with a report from each peer. A daemon before version 0.4.0 sends none. */
+  reporters: Record<string, { incarnation: string; sequence: number }>;
+  /** The position from which the next report continues, if the results do not fit in one. */
+  reportCursor: number;
+  /** The latest `announcedAt` of any package. */
+  announcedAt: Ms;
+  /** Counts the changes of findings and facts, so that the placement stage knows when to evaluate. */
+  changes: number;
+  /** The last ID of a check or watch. IDs are negative, which keeps them apart from those of the health stage. */
+  lastId: number;
+  /** The number of pings and checks that the rate limits allow now. */
+  credit: { ping: number; check: number };
+  /** The revision of the cluster state at the last round. */
+  revision: number;
+  roundAt: Ms;
+  dueAt: Ms;
+  /** Whether the next round needs its own timer. A routine round waits for another input, which saves a wake-up. */
+  isUrgent: boolean;
+  alarms: Record<string, Alarm>;
+  decisions: DecisionExplanation[];
+}
+
+export interface ReachabilityContext {
+  readonly world: NodeContext;
+  readonly state: ReachabilityState;
+  readonly now: Ms;
+  readonly health: HealthState;
+  readonly membership: MembershipState;
+  readonly out: Action[];
+}
