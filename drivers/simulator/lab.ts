@@ -52,7 +52,7 @@ import { SimulationEnvironment } from './wire.js';
 const SETTLE_MS: Ms = 3000;
 /** The time that a daemon needs after its start to observe the host and poll every NIC once. */
 const READY_MS: Ms = 50;
-const OPERATOR_WAITS_MS: Ms = 15_000;
+const OPERATOR_WAITS_MS: Ms = 60_000;
 /** The cluster key of all nodes, except nodes that the scenario gives a different key. */
 const KEY = 0xba;
 const OTHER_KEY = 0xbb;

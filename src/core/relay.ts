@@ -7,10 +7,22 @@
  *
  * Everything that a relay permits is valid only while the gate's lease is, so it ends in the kernel if batond hangs.
  */
+import type { Cluster } from '../config/cluster.js';
+import { findPackage } from './lookup.js';
 import type { Ms } from './time.js';
 
 /** How long the source node may still send from an address after it has begun to forward that address (rule M4). */
 export const RELAY_LINGER_MS: Ms = 50;
+/** How long packets are forwarded after the addresses have left. It covers three rounds of announcements. */
+const FORWARDING_MS: Ms = 1500;
+
+/** Returns how long to forward. A network's `announceRate` delays the last announcement, and so extends that time. */
+export function forwardingMs(cluster: Cluster, name: string): Ms {
+  const nets = findPackage(cluster, name)?.resources.flatMap((it) => (it.kind === 'address' ? it.net : [])) ?? [];
+  const rates = cluster.nets.flatMap((net) => (nets.includes(net.name) ? (net.announceRate ?? []) : []));
+  const frames = 2 * nets.length;
+  return FORWARDING_MS + (1000 * frames) / Math.min(...rates);
+}
 
 /** The prefix of the `run-agent` IDs under which `onDrain` commands run. */
 export const DRAIN_HOOK_PREFIX = 'drain ';

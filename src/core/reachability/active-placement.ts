@@ -1,7 +1,10 @@
 /** Determines where a package should be reachable now, and which nodes can observe it from outside. */
 import { isNetUp } from '../health/monitor.js';
+import { FAR_FUTURE } from '../health/state.js';
+import type { Ms } from '../input.js';
 import { compareVersions } from '../membership/cluster-state.js';
 import { clusterState } from '../membership/member.js';
+import { forwardingMs } from '../relay.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import { freshAttempts } from './attempts.js';
 import type { ProbedPackage } from './plan.js';
@@ -9,6 +12,8 @@ import type { ActivePlacement, ReachabilityContext } from './state.js';
 
 /** Two observers tell a fault of the service from their own, and more would only add load. */
 const OBSERVERS_MAX = 2;
+/** The time that the source node of a relay may need to remove its rules. */
+const FORWARDING_MARGIN_MS: Ms = 250;
 
 /** Returns the package's state on a node, unless that node is offline or lacks one of the package's networks. */
 function jobOnConnectedNode(
@@ -30,7 +35,8 @@ function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage
   const job = jobOnConnectedNode(context, probed, node);
   if (job?.state !== 'running' || job.provider === 'waiting') return null;
   if (job.epoch !== null && compareVersions(job.epoch, epoch) !== 0) return null;
-  const relay = giver?.relay === undefined ? null : giver.drainMs === undefined ? 'forwarding' : 'draining';
+  const isForwarded = context.now < context.state.packages[probed.one.name]!.forwardedUntil;
+  const relay = !isForwarded ? null : giver?.drainMs === undefined ? 'forwarding' : 'draining';
   const tag = (2 * (epoch.term + epoch.revision) + Number(relay !== null)) % 0x10000;
   return { node, tag, relay, since: context.now };
 }
@@ -39,9 +45,13 @@ function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage
 export function trackActivePlacement(context: ReachabilityContext, probed: ProbedPackage): void {
   const { state, now } = context;
   const known = state.packages[probed.one.name]!;
+  const hasRelay = clusterState(context.membership)?.placements[probed.one.name]?.giver?.relay !== undefined;
+  if (hasRelay) known.forwardedUntil = FAR_FUTURE;
+  else if (known.forwardedUntil === FAR_FUTURE)
+    known.forwardedUntil = now + forwardingMs(context.world.cluster, probed.one.name) + FORWARDING_MARGIN_MS;
   const active = findActivePlacement(context, probed);
   const isSameNode = active?.node === known.active?.node;
-  if (isSameNode && active?.tag === known.active?.tag) return;
+  if (isSameNode && active?.tag === known.active?.tag && active?.relay === known.active?.relay) return;
   known.active = active;
   known.changedAt = now;
   for (const { index } of probed.probes) {

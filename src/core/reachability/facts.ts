@@ -53,8 +53,11 @@ export function nextFacts(
     result === 'suspect' ||
     (result === 'pending' &&
       now - known.changedAt < FIRST_ATTEMPT_WAIT_MS + ('timeoutMs' in probe ? probe.timeoutMs : 0));
+  // A drain without connections ends at once, but any other may take too long to wait for.
+  const isRelayEnding =
+    active?.relay === 'forwarding' || (active?.relay === 'draining' && now - known.changedAt < 1000);
   const isVerifying =
-    active === null || active.relay === 'forwarding'
+    active === null || isRelayEnding
       ? probes.some(({ index }) => state.probes[index]!.isVerified)
       : judged.some(isAwaited);
   const avoided = one.nodes.filter((node) => now < (known.avoidance[node]?.until ?? now));

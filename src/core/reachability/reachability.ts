@@ -40,6 +40,7 @@ export function initialState({ cluster }: NodeContext, now: Ms): ReachabilitySta
   const blank = (): PackageReachability => ({
     active: null,
     changedAt: now,
+    forwardedUntil: NEVER,
     finding: { state: 'unverified', text: 'no node is serving it', since: now },
     facts: NO_FACTS,
     avoidance: {},

@@ -81,6 +81,8 @@ export interface PackageReachability {
   active: ActivePlacement | null;
   /** The time at which `active` last changed. */
   changedAt: Ms;
+  /** The time until which the source node of the last relayed move may forward packets. */
+  forwardedUntil: Ms;
   finding: ReachabilityStatus;
   facts: ReachabilityFacts;
   /** For each node, how often it was avoided in a row, and until when. */

@@ -17,18 +17,16 @@ import { findPackage } from '../../lookup.js';
 import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
 import { RELAY_LINGER_MS } from '../../relay.js';
 import { logEvent } from '../alarms.js';
+import { forwardingMs } from '../../relay.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
 import { mayPassGate } from '../floating/gate-request.js';
 import { setJobState } from '../floating/job.js';
-import { findNetConfig } from '../own-nets.js';
 import { hasShutdownHandoverEnded, hasValidLease, isPlacedHere } from '../serving-permission.js';
 import { askAboutConnections, runDrainHook } from './drain.js';
-import { isStepInEffect, netsOfPackage } from './gate-rules.js';
+import { isStepInEffect } from './gate-rules.js';
 import { isBeforeSwitch, type OutgoingRelay, type RelayState } from './state.js';
 
-/** How long packets are forwarded after the addresses have left. It covers three rounds of announcements. */
-const FORWARDING_MS: Ms = 1500;
 /** How long a stopping daemon keeps forwarding. It covers two rounds of announcements. */
 export const FORWARDING_AT_STOP_MS: Ms = 300;
 /** How long the driver may take to reset the connections that remain at the end of a drain. */
@@ -78,7 +76,7 @@ export function advanceOutgoingRelay(context: TakeoverContext, name: string, rel
     return false;
   }
   if (relay.step === 'forwarding')
-    return mayContinue(context, relay) && now < relay.since + forwardingMs(context, name);
+    return mayContinue(context, relay) && now < relay.since + forwardingMs(context.world.cluster, name);
   if (!mayContinue(context, relay) || job.failure !== undefined)
     return abandon(context, name, relay, whyNodeCannotContinue(context, relay));
   const problem = whyMoveCannotContinue(context, name, relay);
@@ -218,13 +216,6 @@ function logRelay(
   logEvent(context, { event: 'relay', package: name, peer, cause, evidence });
 }
 
-/** Returns how long to forward. A network's `announceRate` delays the last announcement, and so extends that time. */
-function forwardingMs(context: TakeoverContext, name: string): Ms {
-  const frames = 2 * floatingAddressesOfPackage(context.world.cluster, name).length;
-  const rates = netsOfPackage(context, name).map((net) => findNetConfig(context.world, net)?.announceRate ?? Infinity);
-  return FORWARDING_MS + (1000 * frames) / Math.min(...rates);
-}
-
 /** Returns the times at which the relay must be advanced even without any input. */
 export function outgoingRelayDeadlines(context: TakeoverContext, name: string, relay: OutgoingRelay): Ms[] {
   const { step, since, giveUpAt, countAt, drainMs = 0 } = relay;
@@ -232,5 +223,7 @@ export function outgoingRelayDeadlines(context: TakeoverContext, name: string, r
   if (step === 'lingering') return [since + RELAY_LINGER_MS];
   if (step === 'draining') return [giveUpAt, since + drainMs, countAt ?? Infinity];
   if (step === 'resetting') return [since + RESET_TIMEOUT_MS];
-  return step === 'forwarding' ? [since + FORWARDING_AT_STOP_MS, since + forwardingMs(context, name)] : [];
+  return step === 'forwarding'
+    ? [since + FORWARDING_AT_STOP_MS, since + forwardingMs(context.world.cluster, name)]
+    : [];
 }

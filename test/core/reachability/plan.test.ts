@@ -1,0 +1,64 @@
+import { expect, test } from 'vitest';
+import { parseCluster } from '../../../src/config/parse.js';
+import { probedPackages } from '../../../src/core/reachability/plan.js';
+import { decodeReachabilityReport, encodeReachabilityReport } from '../../../src/core/wire/reachability-report.js';
+
+const cluster = (keys: string) =>
+  parseCluster(`
+cluster: shop
+key: /etc/baton/key
+quorum: none
+nets: { public: { heartbeat: public, targets: [10.0.0.254] } }
+nodes:
+  alpha: { public: { primary: eth0, address: [10.0.0.1/24, 'fd00::1/64'] } }
+  beta: { public: { primary: eth0, address: [10.0.0.2/24, 'fd00::2/64'] } }
+packages:
+  web: { nodes: [alpha, beta], resources: [{ address: 10.0.0.100, net: public }, { address: 'fd00::100', net: public }], ${keys} }
+`);
+
+const checks = (keys: string) => probedPackages(cluster(keys))[0]!.probes.filter(({ kind }) => kind === 'check');
+
+test.each([
+  ['http://127.0.0.1/health', 'http://10.0.0.100/health', '127.0.0.1', '10.0.0.100', 80],
+  ['https://localhost', 'https://10.0.0.100/', 'localhost', '10.0.0.100', 443],
+  ['http://[::1]:8080/up', 'http://[fd00::100]:8080/up', '[::1]:8080', 'fd00::100', 8080],
+])('the local check %s is repeated as %s', (local, url, host, address, port) => {
+  expect(checks(`checks: [{ http: '${local}' }]`)).toMatchObject([
+    { target: { url, host }, listener: { address, port } },
+  ]);
+});
+
+test.each([
+  'checks: [{ tcp: 3306 }]',
+  "checks: [{ http: 'http://10.0.0.9/backend' }]",
+  "checks: [{ http: 'http://localhost.example.com/' }]",
+  "checks: [{ http: 'http://127.0.0.1/?token=x' }]",
+  "checks: [{ http: 'http://127.0.0.1/', nodes: [alpha] }]",
+  "checks: [{ http: 'http://127.0.0.1/', weight: 2 }], nodePriorities: { alpha: 101, beta: 100 }",
+  "checks: [{ http: 'http://127.0.0.1/' }], reachability: { checks: [] }",
+])('no outside check is derived from %s', (keys) => {
+  expect(checks(keys)).toEqual([]);
+});
+
+test.each([
+  ['{ checks: [{ tcp: 80 }] }', 'must name the address that clients use'],
+  ["{ checks: [{ http: 'http://localhost/' }] }", 'must name the address that clients use'],
+  ['{ checks: [{ every: 1s }] }', 'exactly one of these keys'],
+  ['{ checks: [{ http: nonsense }] }', 'a URL'],
+  ['sometimes', 'true or false'],
+])('reachability: %s is rejected', (value, message) => {
+  expect(() => cluster(`reachability: ${value}`)).toThrow(message);
+});
+
+test('explicit defaults do not change the digest', () => {
+  for (const value of ['true', '{ ping: true }'])
+    expect(cluster(`reachability: ${value}`).digest).toBe(cluster('').digest);
+});
+
+test('a report has eight bytes for each probe', () => {
+  const entries = [{ probe: 258, tag: 7, result: 'fails' as const, lagMs: 3000 }];
+  const { bytes } = encodeReachabilityReport(entries);
+  expect([...bytes]).toEqual([0, 1, 2, 0, 7, 3, 1, 44]);
+  expect(decodeReachabilityReport(bytes)).toEqual(entries);
+  expect(decodeReachabilityReport(bytes.subarray(1))).toBeNull();
+});

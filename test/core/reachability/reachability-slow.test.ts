@@ -1,0 +1,204 @@
+/** Tests the reachability probes and the moves that follow from them on simulated clusters with default timing. */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Action } from '../../../src/core/action.js';
+import { floatingAddresses, plainNetwork, takeoverNetwork } from '../../bench/network.js';
+
+const VIP = '10.77.0.100';
+const ADDRESS = { address: VIP, net: 'public' };
+const HTTP = { http: 'http://127.0.0.1:8081/health' };
+const WITH_PROGRAM = { exclusive: false, resources: [ADDRESS, { service: ['/bin/sleep', '86400'] }] };
+const THREE = ['alpha', 'beta', 'gamma'];
+
+function network(keys: object = {}, nodes = ['alpha', 'beta']) {
+  const web = { nodes, checks: [HTTP], resources: [ADDRESS], ...keys };
+  return plainNetwork(nodes, [], { ...(nodes.length === 2 && { quorum: 'none' }), packages: { web } });
+}
+
+async function start(scenario: Scenario, faultAtStart?: string) {
+  const probes: Action[] = [];
+  const lab = new SimulatorLab({
+    stepped: (_node, _input, actions) =>
+      probes.push(...actions.filter((it) => it.kind === 'ping-from' || (it.kind === 'run-check' && it.id < 0))),
+  });
+  onTestFinished(() => lab.destroy());
+  await lab.build(scenario);
+  const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
+  const inject = (fault: string) => lab.injectFault(parseFault(fault));
+  const heal = (fault: string) => lab.clearFault(parseFault(fault));
+  if (faultAtStart) await inject(faultAtStart);
+  for (const daemon of lab.network.daemons.values()) daemon.start();
+  lab.begin();
+  await wait(10);
+  const web = async (node = 'alpha') => (await lab.status(node))!.packages[0]!;
+  return {
+    ...{ lab, probes, wait, inject, heal, web },
+    state: async (node?: string) => (await web(node)).reachability?.state,
+    run: (command: string) => lab.runCommand('beta', command.split(' ')),
+    moves: () =>
+      lab
+        .journal()
+        .flatMap(({ event, from, to, cause }) => (event === 'placed' && from && to !== 'halt' ? `${cause} ${to}` : [])),
+    alarms: () => lab.journal().filter(({ event, cause }) => event === 'alarm-raised' && cause === 'unreachable'),
+  };
+}
+
+describe('a probe that used to succeed fails', () => {
+  test.each([[['alpha', 'beta']], [THREE]])(
+    'the package is announced again and moves once, with nodes %j',
+    async (nodes) => {
+      const { lab, inject, wait, state, moves, alarms } = await start(network({}, nodes));
+      await inject('block-service alpha');
+      await wait(15);
+      expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'announced', cause: 'probe-failed' }));
+      expect(moves()).toEqual(['probe-failed beta']);
+      expect(alarms()).toHaveLength(nodes.length);
+      for (const node of nodes) expect(await state(node)).toBe('reachable');
+      expect(await lab.reaches('client', VIP)).toBe(true);
+    },
+  );
+
+  test('a move that does not help is repeated only after the back-off, and the alarm stays raised', async () => {
+    const { inject, heal, wait, state, moves, alarms, web } = await start(network({}, THREE));
+    for (const node of THREE) await inject(`block-service ${node}`);
+    await wait(290);
+    expect(moves()).toHaveLength(1);
+    await wait(60);
+    expect(moves()).toHaveLength(2);
+    expect(alarms()).toHaveLength(3);
+    for (const node of THREE) await heal(`block-service ${node}`);
+    await wait(3);
+    expect(await state()).toBe('reachable');
+    expect((await web()).ready).toEqual({ ok: true, why: [] });
+  });
+
+  test('the package does not fail back to the old node until an operator resets it', async () => {
+    const { inject, heal, wait, moves, run, web } = await start(network({ failback: 'automatic' }));
+    await inject('block-service alpha');
+    await wait(60);
+    expect(moves()).toEqual(['probe-failed beta']);
+    expect((await web()).ready?.why.join()).toContain('clients could not reach web on alpha');
+    await heal('block-service alpha');
+    await run('package reset-failed web');
+    await wait(10);
+    expect(moves()).toEqual(['probe-failed beta', 'failback alpha']);
+  });
+
+  test.each([
+    ['programs', WITH_PROGRAM, []],
+    ['programs and failover: true', { ...WITH_PROGRAM, reachability: { failover: true } }, ['probe-failed beta']],
+    ['failover: false', { reachability: { failover: false } }, []],
+    ['failover: manual', { failover: 'manual' }, []],
+    ['a configured check', { reachability: { checks: [{ tcp: `${VIP}:8081` }] } }, ['probe-failed beta']],
+  ])('a package with %s moves only as configured', async (_, keys, expected) => {
+    const { inject, wait, moves, alarms } = await start(network(keys));
+    await inject('block-service alpha');
+    await wait(30);
+    expect(alarms()).toHaveLength(2);
+    expect(moves()).toEqual(expected);
+  });
+
+  test('the package does not move to a node whose service is dead', async () => {
+    const { inject, wait, moves, state } = await start(network());
+    await inject('service-off beta web');
+    await inject('block-service alpha');
+    await wait(30);
+    expect([await state(), moves()]).toEqual(['unreachable', []]);
+  });
+
+  test('a sole survivor notices that the router still sends to the dead node', async () => {
+    const { inject, wait, state } = await start(network());
+    await inject(`static-neighbor client ${VIP}`);
+    await inject('power-off alpha');
+    await wait(6);
+    expect(await state('beta')).toBe('unreachable');
+  });
+});
+
+describe('nothing moves', () => {
+  test.each([
+    [['alpha', 'beta'], 'doubtful'],
+    [THREE, 'reachable'],
+  ])('if the fault is on an observer, with nodes %j', async (nodes, expected) => {
+    const { inject, wait, moves, state } = await start(network({}, nodes));
+    await inject('block-checks beta');
+    await wait(60);
+    expect([await state(), moves()]).toEqual([expected, []]);
+  });
+
+  test('if the probes have never succeeded, and a planned move then succeeds', async () => {
+    const { wait, moves, state, alarms, run } = await start(network(), 'block-probes');
+    await wait(60);
+    expect(await run('package move web')).toMatchObject({ code: 0 });
+    await wait(60);
+    expect([await state(), moves(), alarms()]).toEqual(['unverified', ['operator beta'], []]);
+  });
+
+  test('if the service is down for less time than its local check allows', async () => {
+    const { inject, heal, wait, moves, alarms } = await start(
+      network({ checks: [{ ...HTTP, every: '10s', fall: 5 }] }, THREE),
+    );
+    await inject('service-off alpha web');
+    await wait(35);
+    await heal('service-off alpha web');
+    await wait(20);
+    expect([moves(), alarms()]).toEqual([[], []]);
+  });
+
+  test('if the probes are turned off, and none is sent', async () => {
+    const { inject, wait, moves, state, probes } = await start(network({ reachability: false }));
+    await inject('block-service alpha');
+    await wait(30);
+    expect([await state(), moves(), probes]).toEqual([undefined, [], []]);
+  });
+});
+
+describe('a planned move that cuts clients off is undone', () => {
+  test.each([
+    ['package move web', 'block-service beta', {}],
+    ['package move web', `static-neighbor client ${VIP}`, {}],
+    ['package move web', 'block-service beta', WITH_PROGRAM],
+    ['package move web', 'block-service beta', { drain: '30s' }],
+    ['takeover alpha', 'block-service beta', { failover: 'manual' }],
+    ['node halt alpha', 'block-service beta', {}],
+  ])('%s fails after %s, with %j', async (command, fault, keys) => {
+    const { lab, inject, heal, wait, run, state } = await start(network(keys));
+    await inject(fault);
+    const { code, stderr } = await run(command);
+    expect(stderr).toMatch(/^clients cannot reach web on beta: .* was moved back to alpha/);
+    expect([code, lab.currentOwner(VIP)]).toEqual([1, 'alpha']);
+    await wait(20);
+    expect([await state(), lab.currentOwner(VIP), (await lab.status('alpha'))!.halted]).toEqual([
+      'reachable',
+      'alpha',
+      [],
+    ]);
+    await heal(fault);
+    expect(await run('package move web')).toMatchObject({ code: 0, stdout: 'web is running on beta\n' });
+  });
+
+  test('but not if clients were cut off before it', async () => {
+    const { inject, wait, run, moves } = await start(network(WITH_PROGRAM));
+    for (const node of ['alpha', 'beta']) await inject(`block-service ${node}`);
+    await wait(15);
+    await run('package move web');
+    await wait(30);
+    expect(moves()).toEqual(['operator beta']);
+  });
+});
+
+test('500 addresses are all probed within the rate limit, and the loss of one is noticed', async () => {
+  const addresses = floatingAddresses(500);
+  const scenario = takeoverNetwork({ name: '', nodeTimeoutMs: 1000, cluster: 'default', keepalivedS: 0 }, addresses);
+  scenario.topology.clients['client']!.probes = [];
+  const { wait, probes, inject, state } = await start(scenario);
+  probes.length = 0;
+  await wait(35);
+  expect(probes.length).toBeLessThanOrEqual(35 * 20);
+  expect(probes.map((it) => 'source' in it && it.source)).toEqual(expect.arrayContaining(addresses));
+  await inject(`static-neighbor client ${addresses[400]}`);
+  await inject('power-off alpha');
+  await wait(40);
+  expect(await state('gamma')).toBe('partial');
+});
