@@ -88,6 +88,7 @@ export const KERNEL_PARALLEL = [
   'test/companion/notify/tls-kernel.test.ts',
   'test/core/wire/tshark-kernel.test.ts',
   'test/daemon/provider-unit-kernel.test.ts',
+  'test/daemon/reachability-kernel.test.ts',
   'test/drivers/agent/fence-agents-kernel.test.ts',
   'test/drivers/simulator/kernel-facts-kernel.test.ts',
   'test/drivers/simulator/neighbour-facts-kernel.test.ts',

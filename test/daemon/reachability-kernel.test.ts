@@ -44,7 +44,8 @@ async function start(ip: { address: string; mac?: string }, rulesOfAllHosts: str
     );
   const url = `http://${ip === IPV6 ? `[${ip.address}]` : ip.address}:8081/`;
   const expectServed = () => expect(on('client', 'curl', '-gsfm3', '--noproxy', '*', url)).toBe('well\n');
-  const causes = (event: string) => lab.journal().flatMap((it) => (it.event === event ? it.cause : []));
+  const causes = (event: string) =>
+    lab.journal().flatMap((it) => (it.event === event && it.to !== 'halt' ? it.cause : []));
   await expectOnBoth(
     rulesOfAllHosts.length > 0 ? /^alpha unverified: no probe/ : /^alpha reachable: the check .* answers pings/,
   );

@@ -12,6 +12,8 @@ import type { PackagePlacementInputs, PlacementVerdict } from './verdict.js';
 const ANNOUNCEMENT_WAIT_MS: Ms = 2000;
 /** The time that routers get to converge, where a route or a provider leads clients to the package. */
 const CONVERGENCE_WAIT_MS: Ms = 8000;
+/** The time that a cloud load balancer gets to find the new node with its own health probes. */
+const LOAD_BALANCER_WAIT_MS: Ms = 40_000;
 const BACK_OFF_FIRST_MS: Ms = 300_000;
 const BACK_OFF_MAX_MS: Ms = 3_600_000;
 
@@ -36,7 +38,8 @@ function lastingFailure(snapshot: ClusterSnapshot, one: Package, node: string): 
   const known = snapshot.reachability?.[one.name];
   if (known?.facts.failingOn !== node) return null;
   const uselessMoves = known.facts.failedOn.length - 1;
-  const firstWaitMs = snapshot.isRouted?.(one) ? CONVERGENCE_WAIT_MS : ANNOUNCEMENT_WAIT_MS;
+  const networkWaitMs = snapshot.isRouted?.(one) ? CONVERGENCE_WAIT_MS : ANNOUNCEMENT_WAIT_MS;
+  const firstWaitMs = one.probePort === undefined ? networkWaitMs : LOAD_BALANCER_WAIT_MS;
   const backOffMs = Math.min(BACK_OFF_FIRST_MS * 2 ** (uselessMoves - 1), BACK_OFF_MAX_MS);
   const isDue = snapshot.lasts(`unreachable ${one.name}@${node}`, uselessMoves > 0 ? backOffMs : firstWaitMs);
   return isDue ? `clients cannot reach ${one.name} on ${node}: ${known.finding.text}` : null;

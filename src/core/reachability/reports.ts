@@ -40,7 +40,7 @@ export function readReports(context: ReachabilityContext): void {
     if (entries === null || entries.some(({ probe }) => probe >= state.probes.length))
       return countDroppedInput(health, 'heartbeat-malformed');
     if (!isSameDaemon) for (const { told } of state.probes) delete told[node];
-    state.reporters[node] = { incarnation, sequence };
+    state.reporters[node] = { incarnation, sequence, at: now };
     for (const { probe: index, tag, result, lagMs } of entries) {
       const probe = state.probes[index]!;
       const before = probe.told[node];
@@ -54,7 +54,7 @@ export function readReports(context: ReachabilityContext): void {
 
 /** Returns a node's result under the active placement, or null if its daemon does not report any. */
 export function resultOnNode(
-  { world, state, membership }: ReachabilityContext,
+  { world, state, membership, now }: ReachabilityContext,
   probe: ProbeState,
   node: string,
   { tag, since }: ActivePlacement,
@@ -62,6 +62,9 @@ export function resultOnNode(
   if (node === world.self.name) return probe.own;
   const peer = membership.peers[node];
   if (!peer?.abilities.probesReachability) return null;
-  const told = state.reporters[node]?.incarnation === peer.incarnation ? probe.told[node] : undefined;
+  const last = state.reporters[node]?.incarnation === peer.incarnation ? state.reporters[node] : undefined;
+  // A peer can stay online through the serial line, which carries no reports.
+  if (last && now - last.at > 2 * world.cluster.timing.nodeTimeoutMs + RECENT_MS) return null;
+  const told = last && probe.told[node];
   return told?.tag === tag ? told : { result: 'pending', since, tag };
 }

@@ -99,8 +99,8 @@ export interface ReachabilityState {
   probes: ProbeState[];
   /** The time at which each target last answered a control ping. */
   controlAnsweredAt: Record<string, Ms>;
-  /** The newest heartbeat with a report from each peer. A daemon before version 0.4.0 sends none. */
-  reporters: Record<string, { incarnation: string; sequence: number }>;
+  /** The newest heartbeat with a report from each peer. */
+  reporters: Record<string, { incarnation: string; sequence: number; at: Ms }>;
   /** The position from which the next report continues, if the results do not fit in one. */
   reportCursor: number;
   /** The latest `announcedAt` of any package. */
