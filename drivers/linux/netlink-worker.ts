@@ -120,6 +120,7 @@ export class NetlinkWorker {
     this.#monitor = new NetlinkMonitor(listener, monitorBytes);
     this.#post({
       kind: 'started',
+      testsReadiness: true,
       run: readRunDirectoryFiles(data.runDir),
       ...this.#readDurable(data),
       hostUpMs: uptime() * 1000,

@@ -226,6 +226,7 @@ export class SimulatorDriver implements Driver {
     const runs = host.keeper.open();
     this.#deliver({
       kind: 'started',
+      testsReadiness: true,
       run: run.switch === null && run.ledger === null ? null : run,
       ...disk.read(),
       hostUpMs: host.clock.now - host.bootedAt,

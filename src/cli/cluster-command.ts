@@ -15,6 +15,10 @@ export const dryRunFlag = {
   'dry-run': Flags.boolean({ description: 'Show what would be done, without doing it', default: false }),
 };
 
+export const forceMoveFlag = {
+  force: Flags.boolean({ description: 'Proceed even if no destination is ready, which can cause an outage' }),
+};
+
 const DRAIN_POLL_MS = 500;
 
 /** Keeps the progress line up to date with the drain that ends last, until the signal is aborted. */

@@ -286,6 +286,7 @@ type ClusterAlarm =
   | 'node-slow'
   | 'state-lost'
   | 'state-not-stored'
+  | 'disk-test-failed'
   | 'unfencing-failed';
 
 /**

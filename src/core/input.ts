@@ -299,6 +299,8 @@ export type Input =
    */
   | {
       kind: 'started';
+      /** Absent in recordings from before version 0.4.0, which hold no results of readiness tests. */
+      testsReadiness?: true;
       run: { switch: unknown; ledger: unknown } | null;
       durable: unknown;
       damaged: boolean;

@@ -226,7 +226,7 @@ export class Node {
     takeover.applyConfig(this.#context(state.takeover, now, out), before);
     membership.applyConfig(this.#context(state.membership, now, out), state.health, before);
     reachability.applyConfig(this.#context(state.reachability, now, out), before);
-    packages.applyConfig(world, state.packages);
+    packages.applyConfig(world, state.packages, before);
   }
 
   /**

@@ -77,7 +77,9 @@ export type ClusterRequest =
   | ({ ask: 'node-lock'; node: string; adopts?: string[] } & LockParameters)
   | { ask: 'package-unlock'; package: string; dryRun?: boolean }
   | { ask: 'node-unlock'; node: string; dryRun?: boolean }
-  | { ask: 'node-run' | 'node-halt' | 'node-remove'; node: string; dryRun?: boolean }
+  | { ask: 'node-run' | 'node-remove'; node: string; dryRun?: boolean }
+  /** Here and in the requests that move packages, `force` accepts a destination that is not ready. */
+  | { ask: 'node-halt'; node: string; force?: boolean; dryRun?: boolean }
   /**
    * With `node-fenced`, the operator confirms that the node is powered off. With `node-unfence`, the fence agents are
    * asked to unfence it.
@@ -88,11 +90,12 @@ export type ClusterRequest =
       package: string;
       dryRun?: boolean;
     }
-  | { ask: 'package-start' | 'package-move'; package: string; to?: string; dryRun?: boolean }
+  | { ask: 'package-start'; package: string; to?: string; dryRun?: boolean }
+  | { ask: 'package-move'; package: string; to?: string; force?: boolean; dryRun?: boolean }
   /** Moves all packages from `node` to the node that received the request. */
-  | { ask: 'takeover'; node: string; dryRun?: boolean }
+  | { ask: 'takeover'; node: string; force?: boolean; dryRun?: boolean }
   /** Moves all packages away from the node that received the request. */
-  | { ask: 'surrender'; to?: string; dryRun?: boolean };
+  | { ask: 'surrender'; to?: string; force?: boolean; dryRun?: boolean };
 
 /** The response to an operator request. `no-quorum` means that no node may make a decision at the moment. */
 export type OperatorAnswer =

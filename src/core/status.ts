@@ -1,4 +1,5 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
+import type { ReadinessTest } from './wire/health-flags.js';
 import type { HealthReason } from './cause.js';
 import type { JournalEvent } from './event-catalog.js';
 
@@ -292,6 +293,8 @@ export interface MembershipStatus {
    * nodes.
    */
   fences: { node: string; state: 'due' | 'under-way' | 'failed' | 'shut' | 'opening'; agent?: string; text?: string }[];
+  /** The failing readiness tests of each online node that has any. Absent if there are none. */
+  failedTests?: Record<string, ReadinessTest[]>;
   /** Whether this node is a voter. A node that has lost its stored state is not one until it is added again. */
   hasVote: boolean;
   leaseLeftMs: Ms | null;

@@ -62,6 +62,8 @@ export interface LocalPackageState {
    * them all but can no longer be asked (`unverified`).
    */
   provider?: 'waiting' | 'unverified';
+  /** Set while this node, as a standby, cannot ask one of the providers. */
+  failsProviderTest?: true;
   /** Whether one of the package's programs is being started or stopped. */
   isBusy?: true;
   /** Whether part of an exclusive package is not confirmed stopped, and baton has nothing left to try (rule X5). */

@@ -25,7 +25,8 @@ test.skipIf(reason !== null).concurrent.for(['bird', 'frr'] as const)(
     const succeeds = (node: RoutedNode, ...words: string[]): Promise<void> =>
       expect.poll(() => lab.daemons[node].runCommand(words), { timeout: 30_000 }).toMatchObject({ code: 0 });
     await lab.buildNetwork();
-    await Promise.all([lab.startRouting(daemon, daemon), lab.startCluster()]);
+    await lab.startRouting(daemon, daemon);
+    await lab.startCluster();
     await lab.startPinging();
     await waitUntil('a node serves', async () => (await lab.routedTo()) !== null && lab.isAnswered('client'));
     const [first, since] = [(await lab.routedTo())!, monotonicMs()];

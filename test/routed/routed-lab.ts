@@ -50,6 +50,7 @@ export function readSample(name: string): string {
 export class RoutedLab {
   readonly #prefix = nextLabNamePrefix();
   readonly #probers = new Map<Host, NetworkProbeProcess>();
+  #routingDaemon: RoutingDaemon = 'bird';
   readonly daemons = { alpha: this.#daemonOf('alpha'), beta: this.#daemonOf('beta') };
 
   namespaceOf(host: Host | 'router'): string {
@@ -118,6 +119,7 @@ export class RoutedLab {
     onRouter: RoutingDaemon,
     edit = (text: string): string => text,
   ): Promise<void> {
+    this.#routingDaemon = onNodes;
     const folder = this.pathOf('router-routing');
     await startRoutingDaemon(onRouter, this.namespaceOf('router'), folder, edit(readSample(`router-${onRouter}.conf`)));
     await Promise.all(
@@ -133,6 +135,18 @@ export class RoutedLab {
       'all BGP sessions are established',
       async () => (await establishedSessions(onRouter, folder)) === 4,
     );
+  }
+
+  /** Returns the sample with the session check for the nodes' routing daemon, directed to each node's own socket. */
+  #sampleConfig(): string {
+    const sample = readSample('cluster.yaml');
+    const [ofFrr = '', ofBird = ''] = sample.match(/test \$.* -ge 2/g) ?? [];
+    const folder = `${this.pathOf()}/$(ip netns identify | sed s/.*-//)-routing`;
+    const check =
+      this.#routingDaemon === 'bird'
+        ? ofBird.replace('birdc', `birdc -s ${folder}/bird.ctl`)
+        : ofFrr.replace('vtysh', `vtysh --vty_socket ${folder}`);
+    return sample.replace(ofBird, check);
   }
 
   /** Starts etcd and both daemons with the sample configuration, which `edit` may change. */
@@ -155,7 +169,7 @@ export class RoutedLab {
       mkdirSync(this.pathOf(node), { mode: 0o700 });
       writeFileSync(
         this.pathOf(node, 'cluster.yaml'),
-        edit(readSample('cluster.yaml')).replace('/etc/baton/cluster.key', key),
+        edit(this.#sampleConfig()).replace('/etc/baton/cluster.key', key),
       );
     }
     await Promise.all(NODES.map((node) => this.daemons[node].start()));

@@ -16,7 +16,10 @@ nodes:
 packages:
   web:
     nodes: [alpha, beta]
-    # Add a health check for your routing daemon, such as checks: [{ process: bird }] or checks: [{ process: bgpd }].
+    # A node can serve clients only while both of its BGP sessions are established. With FRR, use this test instead:
+    # test $(vtysh -c "show bgp neighbors" | grep -c "state = Established") -ge 2
+    checks:
+      - command: [/bin/sh, -c, 'test $(/usr/sbin/birdc show protocols | grep -c Established) -ge 2']
     resources:
       - { address: 192.0.2.100, net: public }
       - { address: '2001:db8::100', net: public }

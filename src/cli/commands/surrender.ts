@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { ClusterOperationCommand, dryRunFlag } from '../cluster-command.js';
+import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../cluster-command.js';
 import type { OperatorResult } from '../operator-request.js';
 
 export default class Surrender extends ClusterOperationCommand {
@@ -15,12 +15,18 @@ export default class Surrender extends ClusterOperationCommand {
     to: Flags.string({
       description: 'Node to move the packages to (default: the best available node for each package)',
     }),
+    ...forceMoveFlag,
     ...dryRunFlag,
   };
 
   async run(): Promise<OperatorResult> {
     const { flags } = await this.parse(Surrender);
     const to = flags.to === undefined ? {} : { to: flags.to };
-    return this.sendAdminRequest(flags['run-dir'], { ask: 'surrender', ...to, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], {
+      ask: 'surrender',
+      ...to,
+      ...(flags.force && { force: true }),
+      dryRun: flags['dry-run'],
+    });
   }
 }

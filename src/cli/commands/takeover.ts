@@ -1,5 +1,5 @@
 import { Args } from '@oclif/core';
-import { ClusterOperationCommand, dryRunFlag } from '../cluster-command.js';
+import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../cluster-command.js';
 import type { OperatorResult } from '../operator-request.js';
 
 export default class Takeover extends ClusterOperationCommand {
@@ -12,10 +12,15 @@ export default class Takeover extends ClusterOperationCommand {
   ];
   static override enableJsonFlag = true;
   static override args = { node: Args.string({ description: 'Node to take the packages from', required: true }) };
-  static override flags = dryRunFlag;
+  static override flags = { ...forceMoveFlag, ...dryRunFlag };
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(Takeover);
-    return this.sendAdminRequest(flags['run-dir'], { ask: 'takeover', node: args.node, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], {
+      ask: 'takeover',
+      node: args.node,
+      ...(flags.force && { force: true }),
+      dryRun: flags['dry-run'],
+    });
   }
 }

@@ -208,8 +208,9 @@ function leaseLeftMs({ membership }: NodeStatus): number | null {
 
 function membershipToJson(membership: MembershipStatus | null): MembershipJson | null {
   if (membership === null) return null;
-  const { role, waiting, version, committed, voters, previousVoters, hasVote, fences, arbiter } = membership;
-  const known = arbiter === undefined ? {} : { arbiter };
+  const { role, waiting, version, committed, voters, previousVoters, hasVote, fences, arbiter, failedTests } =
+    membership;
+  const known = { ...(arbiter && { arbiter }), ...(failedTests && { failedTests }) };
   const former = previousVoters === undefined ? {} : { previousVoters };
   return { role, waiting: waiting ?? null, version, committed, voters, ...former, hasVote, fences, ...known };
 }

@@ -42,7 +42,7 @@ export function drillBlockers(status: NodeStatus, name: string): string[] {
     file !== undefined &&
       file.state !== 'settled' &&
       `revision ${file.number} of the configuration is still being applied`,
-    (one.provider?.state ?? 'confirmed') !== 'confirmed' && `the provider has not verified the address of ${name}`,
+    one.provider?.state === 'waiting' && `the provider has not verified the address of ${name}`,
     !one.enabled && `failover is disabled for ${name}`,
     one.ready !== undefined && one.ready.why.length > 0 && `no standby is ready: ${one.ready.why.join(', ')}`,
     ...locks.map((lock) => `${lock.what} ${lock.name} is locked by ${lock.owner}`),

@@ -10,7 +10,7 @@ export type Severity = (typeof SEVERITIES)[number];
 export const NOTIFY_TOPICS = {
   nodes: {
     critical: ['node-lost', 'node-copied'],
-    warning: ['node-crashed', 'node-fenced', 'node-slow', 'node-removed', 'clock-rate', 'watchdog'],
+    warning: ['node-crashed', 'node-fenced', 'node-slow', 'disk-test-failed', 'node-removed', 'clock-rate', 'watchdog'],
     info: ['node-stopped', 'node-started'],
   },
   packages: {

@@ -9,7 +9,7 @@ import { clearAlarm, raiseAlarm } from '../journal.js';
 import { targetsOnBridgedNet } from './bridged.js';
 import { memoizeByObject } from '../computed-once.js';
 import { isTargetAnswering } from './target.js';
-import type { HealthContext, HealthContextWithoutActions } from './state.js';
+import type { HealthContext, HealthContextWithoutActions, HealthState } from './state.js';
 
 /**
  * The delay before the alarm, by which time an interface failover has finished and the routes lost with a link are
@@ -45,6 +45,12 @@ export function updateDefaultRouteAlarms(context: HealthContext): void {
     for (const route of defaultRoutesOver(world.host[nic]!)) (found[route.key] ??= []).push(route);
   for (const key in found) state.waysOut[key] ??= { via: [], since: null };
   for (const key in state.waysOut) review(context, key, found[key] ?? []);
+}
+
+const MAIN_TABLE_ALARMS = { 4: `no-way-out 4 ${MAIN_TABLE}`, 6: `no-way-out 6 ${MAIN_TABLE}` };
+
+export function hasLostDefaultRoute({ alarms }: HealthState, family: 4 | 6): boolean {
+  return MAIN_TABLE_ALARMS[family] in alarms;
 }
 
 function review(context: HealthContext, key: string, routes: readonly DefaultRoute[]): void {

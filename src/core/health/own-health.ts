@@ -1,5 +1,6 @@
 /** Summarizes this node's health as it concerns one package, for code that observes the state machine from outside. */
 import type { HealthCheck, Package } from '../../config/cluster.js';
+import { clientNetsByPackage } from '../client-nets.js';
 import type { HealthReason } from '../status.js';
 import type { NodeContext } from '../world.js';
 import { checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
@@ -23,7 +24,7 @@ const LINK_FAILURES: readonly (HealthReason | undefined)[] = ['carrier', 'admin'
 
 export function ownPackageHealth(world: NodeContext, state: HealthState, one: Package): OwnPackageHealth {
   const { name, nets } = world.self;
-  const used = nets.filter(({ net }) => one.resources.some((it) => it.kind === 'address' && it.net === net));
+  const used = nets.filter(({ net }) => clientNetsByPackage(world.cluster)[one.name]?.includes(net));
   const result = checkResultOnNode(world, state, name, one.name);
   return {
     isNetDown: used.some(({ net }) => isNetUp(world, state, name, net) === false),

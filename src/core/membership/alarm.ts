@@ -18,6 +18,7 @@ export type MembershipAlarm =
    */
   | 'arbiter-lost'
   | 'state-not-stored'
+  | 'disk-test-failed'
   /** This node repeatedly loses its lease. */
   | 'node-slow'
   /**

@@ -47,6 +47,8 @@ import {
  * vote needs one.
  */
 export const ARBITER_WRITE_INTERVAL_MAX_MS: Ms = 300_000;
+/** A tie-breaker is tested more often, because it keeps no history, whereas etcd grows with each write. */
+const TIE_BREAKER_WRITE_INTERVAL_MS: Ms = 60_000;
 
 /** Returns whether the arbiter accepts writes. Two consecutive failed writes are taken as proof that it does not. */
 export function canArbiterVote({ arbiter }: MembershipState): boolean {
@@ -222,7 +224,9 @@ function needsAck({ world, state, now }: MembershipContextWithoutActions, electi
   const own = arbiter === null ? undefined : election.acked[arbiter];
   // The arbiter's last acknowledgment is still fresh, so the next one can wait for the next heartbeat.
   if (own !== undefined && now - own.sentAt < world.cluster.timing.heartbeatMs) return false;
-  if (own !== undefined && now - own.sentAt >= ARBITER_WRITE_INTERVAL_MAX_MS) return true;
+  const testEveryMs =
+    state.diskTest && hasTieBreaker(world) ? TIE_BREAKER_WRITE_INTERVAL_MS : ARBITER_WRITE_INTERVAL_MAX_MS;
+  if (own !== undefined && now - own.sentAt >= testEveryMs) return true;
   if (lostWrites > 0 && now - triedAt >= world.cluster.timing.nodeTimeoutMs) return true;
   const { counts, freshMs } = policyForSkippingArbiterWrite(world, state.arbiter!);
   return !isQuorum(

@@ -39,6 +39,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   const { cannotStore, losesLease, outlastsLease = false, asksForTime = false } = healthFlags;
   const facts: DecisionInputs = [storageId, term, role, version, state.leaving, cannotStore, losesLease, outlastsLease];
   if (asksForTime) facts.push('restart');
+  if (healthFlags.failedTests) facts.push(...healthFlags.failedTests);
   if (state.relayError !== undefined) facts.push('no relay');
   for (const name in world.jobs) {
     const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null, provider } = world.jobs[name]!;

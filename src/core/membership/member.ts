@@ -56,7 +56,8 @@ import {
   unfence,
   confirmFencedByOperator,
 } from './fencing.js';
-import { healthFlagDeadlines } from './node-fitness.js';
+import { DISK_TEST_INTERVAL_MS, recordDiskTestResult, testDiskIfDue } from './disk-test.js';
+import { collectFailedTests, healthFlagDeadlines } from './node-fitness.js';
 import {
   forceClusterState,
   whyForceStartIsRefused,
@@ -190,6 +191,7 @@ export function handleInput(context: MembershipContext & { readonly health: Heal
       break;
     case 'persisted':
       handleDurableWriteResult(context, input);
+      recordDiskTestResult(context, input);
       break;
     case 'arbiter-answered': {
       const done = handleArbiterAnswer(context, input);
@@ -238,6 +240,7 @@ function handleStarted(context: MembershipContext, input: Extract<Input, { kind:
   state.answeredAt = now;
   resetElectionTimer(context);
   if (typeof quorum === 'object') state.patientUntil = now - input.hostUpMs + quorum.startWaitMs;
+  if (input.testsReadiness) state.diskTest = { isWriting: false, dueAt: now + DISK_TEST_INTERVAL_MS };
   restoreDurableRecord(context, input);
 }
 
@@ -258,6 +261,7 @@ function requestRestartGrace(context: MembershipContext, health: HealthState): b
  * ages keep running.
  */
 function handleStall({ world, state, now }: MembershipContextWithoutActions, forMs: Ms): void {
+  if (state.diskTest?.isWriting) state.diskTest.dueAt += forMs;
   state.electAt = Math.max(state.electAt, now + world.cluster.timing.heartbeatMs);
   const { election } = state;
   if (election.role !== 'coordinator') return;
@@ -339,6 +343,8 @@ function reconcile(context: MembershipContext, health: HealthState, input: Input
   advanceFenceOperations(context, mayJudgeSilence);
   sendNextArbiterRequestIfDue(context);
   sendAppendReply(context);
+  testDiskIfDue(context);
+  collectFailedTests(context, health);
   const hasMessages = state.outbox.length > 0;
   // Update the heartbeat header before sending, because the same heartbeat may report that a package is released. The
   // coordinator must already know by then if no other node may start a failed package, and the header must not still

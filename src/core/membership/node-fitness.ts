@@ -1,12 +1,15 @@
 /**
  * Detects two conditions that make this node unsuitable for packages and that only the node itself can see. A node that
  * cannot write to disk cannot follow any order. A node that keeps losing its lease, because of slow messages or stalls,
- * serves only intermittently. Both conditions are reported in every heartbeat.
+ * serves only intermittently. Both conditions are reported in every heartbeat, as are the failing readiness tests.
  */
-import type { NodeHealthFlags } from '../wire/health-flags.js';
+import { hasLostDefaultRoute } from '../health/default-route.js';
+import type { HealthState } from '../health/state.js';
+import type { NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
 import type { Ms } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
+import { canArbiterVote } from './arbiter.js';
 import { mayOwnGateStayOpenPastLease } from './maintenance.js';
 import type { MembershipState, MembershipContext, MembershipContextWithoutActions } from './state.js';
 
@@ -43,7 +46,29 @@ export function localHealthFlags(world: NodeContext, state: MembershipState): No
   const flags: NodeHealthFlags = { cannotStore: cannotStore(world, state), losesLease: losesLease(world, state) };
   if (mayOwnGateStayOpenPastLease(world, state)) flags.outlastsLease = true;
   if (state.restart !== undefined) flags.asksForTime = true;
+  if (state.failedTests) flags.failedTests = state.failedTests;
   return flags;
+}
+
+export function collectFailedTests({ world, state }: MembershipContextWithoutActions, health: HealthState): void {
+  if (state.diskTest === undefined) return;
+  const failed: ReadinessTest[] = [];
+  if ('disk-test-failed' in state.alarms) failed.push('disk');
+  if (!canArbiterVote(state)) failed.push('arbiter');
+  if (hasLostDefaultRoute(health, 4)) failed.push('ipv4-route');
+  if (hasLostDefaultRoute(health, 6)) failed.push('ipv6-route');
+  if (world.cluster.packages.some((one) => one.providerAddresses && world.jobs[one.name]?.failsProviderTest))
+    failed.push('provider');
+  if (failed.length > 0) state.failedTests = failed;
+  else if (state.failedTests) delete state.failedTests;
+}
+
+/** Returns the failing readiness tests of this node and of the peers that are online. Nodes without any are left out. */
+export function failedTestsByNode(world: NodeContext, state: MembershipState): Record<string, ReadinessTest[]> {
+  const found = state.failedTests ? { [world.self.name]: state.failedTests } : {};
+  for (const [node, { health, healthFlags }] of Object.entries(state.peers))
+    if (health === 'alive' && healthFlags.failedTests) found[node] = healthFlags.failedTests;
+  return found;
 }
 
 export function updateSlowNodeAlarm({ world, state, now, out }: MembershipContext): void {

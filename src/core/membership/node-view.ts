@@ -1,6 +1,6 @@
 /** Provides the later stages with the membership stage's view of each node. */
 import type { Package } from '../../config/cluster.js';
-import { NO_HEALTH_FLAGS } from '../wire/health-flags.js';
+import { NO_HEALTH_FLAGS, type ReadinessTest } from '../wire/health-flags.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
@@ -30,6 +30,7 @@ export interface CoordinatorViewOfNode {
   stores: boolean;
   /** Whether the node reports that it is not repeatedly losing its lease. */
   keepsLease: boolean;
+  failedTests?: readonly ReadinessTest[] | undefined;
   /**
    * Whether the node still replies to the coordinator, which only the coordinator can know. A node that sends
    * heartbeats but does not reply gets no lease.
@@ -56,9 +57,18 @@ export function buildCoordinatorViewOfNode(
   const restart = state.record.document?.restarts?.[node] !== undefined && { isRestarting: true as const };
   if (node === world.self.name) {
     const { incarnation, jobs } = world;
-    const { cannotStore, losesLease } = localHealthFlags(world, state);
+    const { cannotStore, losesLease, failedTests } = localHealthFlags(world, state);
     const own = { stores: !cannotStore, keepsLease: !losesLease, answers: true, hasStored: true };
-    return { health: 'alive', incarnation, leaving: state.leaving, isBeingShut: false, ...own, ...restart, jobs };
+    return {
+      health: 'alive',
+      incarnation,
+      leaving: state.leaving,
+      isBeingShut: false,
+      ...own,
+      ...restart,
+      failedTests,
+      jobs,
+    };
   }
   const { health, standing, healthFlags, incarnation } = state.peers[node] ?? {
     health: 'unheard',
@@ -83,6 +93,7 @@ export function buildCoordinatorViewOfNode(
     leaving,
     isBeingShut,
     ...reported,
+    failedTests: healthFlags.failedTests,
     ...known,
     ...(health === 'suspect' && leaseEndOfSuspect(world, state, node)),
     ...(!isOff && restart),

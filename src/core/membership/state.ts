@@ -5,7 +5,7 @@
 import type { Cause, MembershipInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
 import type { NodeCapabilities } from '../wire/capabilities.js';
-import type { NodeHealthFlags } from '../wire/health-flags.js';
+import type { NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
 import type { AnsweredMessageId, MembershipMessage } from '../wire/membership-message.js';
 import type { HeartbeatHeader } from '../wire/heartbeat-header.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
@@ -271,6 +271,10 @@ export interface MembershipState {
   storeId: number;
   /** The ID of the latest successful disk write. */
   storedId: number;
+  /** `dueAt` is the time of the next test write, or the end of the wait for the current one. Absent in old recordings. */
+  diskTest?: { isWriting: boolean; dueAt: Ms };
+  /** This node's failing readiness tests. Absent if there are none. */
+  failedTests?: ReadinessTest[];
   /** The time at which a failed disk write is retried. */
   retryAt: Ms;
   /** Whether the disk had no valid record when the daemon started. */

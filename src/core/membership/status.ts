@@ -7,7 +7,7 @@ import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { ARBITER_VOTER_NAME, formatStateVersion, type ClusterState } from './cluster-state.js';
 import { isWaitingForPeersAfterBoot } from './election.js';
 import { fenceStatuses } from './fence.js';
-import { recordLeaseLoss, updateSlowNodeAlarm } from './node-fitness.js';
+import { failedTestsByNode, recordLeaseLoss, updateSlowNodeAlarm } from './node-fitness.js';
 import { nodesBlockingFormation } from './formation.js';
 import { findOldClusterOnArbiter, type FormerCluster } from './former-cluster.js';
 import { currentLeaseEnd } from './lease.js';
@@ -88,7 +88,13 @@ export function isNeededForQuorum(world: NodeContext, state: MembershipState, no
   const { document } = state.record;
   const { nodes } = world.cluster;
   if (state.kind !== 'voting' || document === null || nodes.length + (state.arbiter === null ? 0 : 1) < 3) return false;
-  return !isQuorum(document.voters, allBut([...absentVoters(world, state, document), node]));
+  const unable = [...absentVoters(world, state, document), node];
+  for (const [name, tests] of Object.entries(failedTestsByNode(world, state))) {
+    if (tests.includes('disk')) unable.push(name);
+    // Each node tests its own access to an arbiter disk. Other arbiters are tested by the coordinator, for all nodes.
+    if (tests.includes('arbiter') && (name !== node || !state.arbiter?.disk)) unable.push(ARBITER_VOTER_NAME);
+  }
+  return !isQuorum(document.voters, allBut(unable));
 }
 
 /** Returns the voter's name for use in messages. */
@@ -294,6 +300,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
   if (state.kind === 'off') return null;
   const { election, record, arbiter } = state;
   const end = currentLeaseEnd(context);
+  const failedTests = failedTestsByNode(context.world, state);
   const waiting = describeQuorumWait(context);
   return {
     coordinator: currentCoordinator(context),
@@ -309,6 +316,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
     }),
     hasVote: state.kind === 'solo' || (record.document !== null && isVoter(record.document.voters, selfVoter(context))),
     fences: fenceStatuses(context),
+    ...(Object.keys(failedTests).length > 0 && { failedTests }),
     leaseLeftMs: end === null ? null : end - now,
     ...(arbiter !== null && {
       arbiter: {

@@ -4,6 +4,7 @@ import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { whyPackageCannotRunOnNode, packageNamesPlacedOn, type Placements } from './eligibility.js';
 import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
 import { assumedPriority } from './priorities.js';
+import { describeFailedTest } from './readiness-tests.js';
 import type { NodeSnapshot, ClusterSnapshot } from './state.js';
 
 /** Returns the best of these nodes, and the reasons why the ineligible ones were rejected. */
@@ -22,7 +23,9 @@ export function chooseBestNode(
     if (blocker === null) eligible.push(node);
     else why.push(blocker);
   }
-  const orderings: ((node: string) => number)[] = [];
+  const orderings: ((node: string) => number)[] = [
+    (node) => (describeFailedTest(snapshot, candidate, node) === null ? 0 : 1),
+  ];
   // Prefer a node on which the packages that depend on this one can run too. This applies only to a package without
   // dependencies of its own, because any other must run where its dependencies do.
   if (candidate.dependsOn.length === 0 && dependencyGroup(snapshot.packages, candidate).length > 1)
@@ -92,8 +95,16 @@ export function snapshotIgnoringNodeBans(
 
 /**
  * Returns the cluster snapshot as if no package had ever failed on any node, and every node kept its lease and passed
- * the optional health checks.
+ * the readiness tests and the optional health checks.
  */
 export function snapshotWithRelaxedEligibility(snapshot: ClusterSnapshot): ClusterSnapshot {
   return snapshotIgnoringNodeBans(snapshot, { keepsLease: true, isBehind: false, isLastResort: true });
+}
+
+/** Returns the snapshot by which to judge the node that an operator has requested for the package. */
+export function snapshotForRequestedMove(snapshot: ClusterSnapshot, name: string): ClusterSnapshot {
+  const isForced = Object.values(snapshot.memory.tasks ?? {}).some(
+    ({ request, targets, answer }) => answer === null && name in targets && 'force' in request && request.force,
+  );
+  return isForced ? snapshotWithRelaxedEligibility(snapshot) : snapshot;
 }

@@ -5,6 +5,7 @@ import type { MoveSource, OperatorOverrides, PackageOverride, Placement } from '
 import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { bannedNodeText, isBannedOnNode } from './failed-programs.js';
 import { describeLock } from './locks.js';
+import { describeFailedTest, describeWeightedFault, failedTestText } from './readiness-tests.js';
 import type { ClusterSnapshot } from './state.js';
 import { nodeHealthText } from './wording.js';
 
@@ -17,9 +18,9 @@ type Placed = Pick<Placement, 'node' | 'state'> & {
   next?: string;
 };
 
-export const packageNets = memoizeByObject((one: Package): readonly string[] => [
-  ...new Set(one.resources.flatMap((resource) => (resource.kind === 'address' ? [resource.net] : []))),
-]);
+export function packageNets({ clientNets }: ClusterSnapshot, { name }: Package): readonly string[] {
+  return clientNets[name] ?? [];
+}
 
 export function withPackageOverride(
   orders: OperatorOverrides,
@@ -50,7 +51,7 @@ export function packageNetsDownOrUnknown(
   node: string,
   up: false | null,
 ): string[] {
-  return packageNets(candidate).filter((net) => (snapshot.nodes[node]?.nets[net] ?? null) === up);
+  return packageNets(snapshot, candidate).filter((net) => (snapshot.nodes[node]?.nets[net] ?? null) === up);
 }
 
 /** Returns why no package at all can run on that node. Returns null if one can, or if that is not known yet. */
@@ -89,9 +90,42 @@ function isFailing(snapshot: ClusterSnapshot, candidate: Package): boolean {
   return node !== null && describeCheckFailure(snapshot, candidate, node) !== null;
 }
 
+/** Returns the node on which the package runs without a known fault, or null if there is none. */
+export function servingNode(snapshot: ClusterSnapshot, candidate: Package): string | null {
+  const node = snapshot.document.placements[candidate.name]?.node ?? null;
+  if (node === null || !isServedSteadily(snapshot, candidate) || !canFollowOrders(snapshot, node)) return null;
+  const job = snapshot.nodes[node]?.jobs[candidate.name];
+  if (job?.state !== 'running' || job.provider === 'waiting' || isFailing(snapshot, candidate)) return null;
+  return packageNetsDownOrUnknown(snapshot, candidate, node, false).length === 0 ? node : null;
+}
+
 /**
- * Returns why the package cannot be placed on that node now, or null if it can. `placements` are the placements as they
- * are about to be.
+ * Returns why a working package should not be given up for that node. A package that has failed, or whose node is
+ * shutting down, has nothing to lose, so a failed test then only makes the node the last choice.
+ */
+function whyTestsForbidMove(
+  snapshot: ClusterSnapshot,
+  candidate: Package,
+  node: string,
+  byOperator: boolean,
+): string | null {
+  const from = snapshot.document.placements[candidate.name]?.node ?? null;
+  if (from === null || from === node || snapshot.nodes[from]?.leaving) return null;
+  // The active node asks the provider more often than a standby does, so it is the first to notice an API outage.
+  const isApiFailing = snapshot.nodes[from]?.jobs[candidate.name]?.provider === 'unverified';
+  const why =
+    describeFailedTest(snapshot, candidate, node) ??
+    (isApiFailing ? failedTestText('provider', from) : null) ??
+    // For automatic moves, the configured weights decide.
+    (byOperator ? describeWeightedFault(snapshot, candidate, node, from) : null);
+  if (why === null || servingNode(snapshot, candidate) === null) return null;
+  if (byOperator && snapshot.reachability?.[candidate.name]?.facts.failingOn === from) return null;
+  return describeWeightedFault(snapshot, candidate, from, node) === null ? why : null;
+}
+
+/**
+ * Returns why the node could not take the package over now, or null if it could. Every move, command and prediction
+ * asks this function. `placements` are the placements as they are about to be.
  */
 export function whyPackageCannotRunOnNode(
   snapshot: ClusterSnapshot,
@@ -125,6 +159,8 @@ export function whyPackageCannotRunOnNode(
   const failing = there.isLastResort ? null : describeCheckFailure(snapshot, candidate, node);
   // An operator may move the package to a node that fails a check, if its current node fails one too.
   if (failing !== null && !(byOperator && isFailing(snapshot, candidate))) return failing;
+  const failedTest = there.isLastResort ? null : whyTestsForbidMove(snapshot, candidate, node, byOperator);
+  if (failedTest !== null) return failedTest;
   if (!byOperator && !there.isPardoned && isBannedOnNode(snapshot, candidate.name, node))
     return bannedNodeText(candidate.name, node);
   if (!byOperator && !there.isPardoned && snapshot.reachability?.[candidate.name]?.facts.avoided.includes(node))

@@ -10,6 +10,7 @@ import { progressivelyRelaxedSnapshots } from './choice.js';
 import { whyMoveLimitForbidsFailover } from './damping.js';
 import * as group from './group.js';
 import { inPriorityOrder } from './priorities.js';
+import { describeFailedTest } from './readiness-tests.js';
 import type { ClusterSnapshot } from './state.js';
 
 export interface FailoverReadiness {
@@ -95,9 +96,11 @@ function predictForPackage(
     // Make no prediction if the package has a standby, but would start there only after an operator confirms that its
     // current node is off.
     if (needsOperator) return null;
-    const drawback = whyNot(to);
+    const drawback = whyNot(to) ?? describeFailedTest(snapshot, one, to);
     left[name] = { node: to, state: 'run' };
-    return { ok: true, why: drawback === null ? [] : [drawback] };
+    // A node starts a package only after it has stored the placement.
+    const ok = !snapshot.nodes[to]?.failedTests?.includes('disk');
+    return { ok, why: drawback === null ? [] : [drawback] };
   }
   const reasons = allowed.map((node) => ({ node, reason: whyNot(node)! }));
   // Make no prediction if a standby fails only the check for being the service's leader, because other software decides

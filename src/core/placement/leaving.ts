@@ -137,7 +137,7 @@ function unsteadyText(
     return (
       describeCheckFailure(picture, candidate, node) ?? `${node} has not passed its health checks since the failure`
     );
-  const nets = (down.length > 0 ? down : packageNets(candidate)).join(', ');
+  const nets = (down.length > 0 ? down : packageNets(picture, candidate)).join(', ');
   return down.length > 0 ? `network ${nets} is down on ${node}` : `network ${nets} has only just come up on ${node}`;
 }
 

@@ -7,6 +7,9 @@
  *   health, membership ─▶ snapshot ─▶ eligibility ─▶ placement ─▶ coordinator ──one change──▶ membership
  *                                            └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
  */
+import type { Cluster } from '../../config/cluster.js';
+import { isDeepEqual } from '../equality.js';
+import { findPackage } from '../lookup.js';
 import { retainEntries } from '../removed-names.js';
 import { FAR_FUTURE, NEVER } from '../health/state.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
@@ -78,7 +81,7 @@ export function initialState(_world: NodeContext, now: Ms): PackagesState {
  * Switches this stage to the new configuration in `world`. Unfinished requests were planned under the old one, so they
  * are planned again.
  */
-export function applyConfig(world: NodeContext, state: PackagesState): void {
+export function applyConfig(world: NodeContext, state: PackagesState, before: Cluster): void {
   const packages = world.cluster.packages.map(({ name }) => name);
   const nodes = world.cluster.nodes.map(({ name }) => name);
   const prerequisiteReports = state.prerequisites?.of ?? {};
@@ -92,6 +95,10 @@ export function applyConfig(world: NodeContext, state: PackagesState): void {
     ...ofListeners,
   ])
     retainEntries<unknown>(byPackage, (name) => packages.includes(name));
+  // Reports only add to what is known, so a missing prerequisite of a removed program would block moves forever.
+  retainEntries(prerequisiteReports, (name) =>
+    isDeepEqual(findPackage(before, name)?.resources, findPackage(world.cluster, name)?.resources),
+  );
   retainEntries(state.requestedNodes, (_, node) => nodes.includes(node));
   retainEntries(state.failed, (key) => packages.includes(key.split('@')[0]!) && nodes.includes(key.split('@')[1]!));
   retainEntries(state.tasks, (_, { answer }) => answer !== null);

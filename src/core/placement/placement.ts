@@ -22,7 +22,7 @@ import {
   type Placements,
 } from './eligibility.js';
 import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
-import { chooseAnyUsableNode } from './choice.js';
+import { chooseAnyUsableNode, snapshotForRequestedMove } from './choice.js';
 import { canBePrepared, mayFailOverEarly } from './early-failover.js';
 import {
   bannedNodeText,
@@ -132,7 +132,8 @@ function decideForPackage(
       placements[name]?.node === requestedNode &&
       !isNodeOutOfService(orders, requestedNode) &&
       whyPackageWillNotRun(picture, name, requestedNode) === null;
-    if (isThere || whyPackageCannotRunOnNode(picture, orders, placements, candidate, requestedNode, true) === null)
+    const view = snapshotForRequestedMove(picture, name);
+    if (isThere || whyPackageCannotRunOnNode(view, orders, placements, candidate, requestedNode, true) === null)
       return { to: 'node', node: requestedNode, cause: 'operator', why: ['an operator requested this node'] };
   }
   const node = placements[name]?.node ?? null;

@@ -7,7 +7,7 @@ import type { ClusterSnapshot } from './state.js';
 type Nodes = Pick<ClusterSnapshot, 'nodes'>;
 
 /** Returns the weighted checks that fail on the node, or null if the node has not reported a result for each. */
-function failingWeightedChecks({ nodes }: Nodes, one: Package, node: string): HealthCheck[] | null {
+export function failingWeightedChecks({ nodes }: Nodes, one: Package, node: string): HealthCheck[] | null {
   const weighted = weightedChecks(one);
   if (weighted.length === 0) return [];
   const bits = nodes[node]?.checks[one.name]?.failingWeighted;

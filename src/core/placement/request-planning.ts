@@ -2,7 +2,7 @@
 import type { Package } from '../../config/cluster.js';
 import { compareVersions, type OperatorOverrides } from '../membership/cluster-state.js';
 import { packageNamesPlacedOn, withPackageOverride, type Placements } from './eligibility.js';
-import { chooseBestNode } from './choice.js';
+import { chooseBestNode, snapshotWithRelaxedEligibility } from './choice.js';
 import { whyPrioritiesUndoMove } from './failback.js';
 import { isDisabledByFailure } from './failed-programs.js';
 import {
@@ -11,6 +11,7 @@ import {
   whyRunningGroupCannotMoveToNode,
   evictionsToMakeRoomForPackage,
 } from './group.js';
+import { whyNodeHaltIsRefused } from './halt-refusal.js';
 import { planMaintenance, planLock, lockOrMaintenanceRefusal, planUnlock } from './lock-requests.js';
 import { decidePlacements } from './placement.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from './state.js';
@@ -65,7 +66,7 @@ export function planRequest(
     case 'node-run':
       return runNode(snapshot, request.node);
     case 'node-halt':
-      return haltNode(snapshot, request.node);
+      return haltNode(snapshot, request.node, request.force);
     case 'node-remove':
       return removeNode(snapshot, request.node);
     case 'node-fenced':
@@ -88,12 +89,25 @@ export function planRequest(
     case 'package-start':
       return start(snapshot, request.package, request.to);
     case 'package-move':
-      return move(snapshot, task, request.package, request.to);
+      return planWithForce(snapshot, request.force, (view) => move(view, task, request.package, request.to));
     case 'takeover':
-      return takeover(snapshot, request.node, task.node);
+      return planWithForce(snapshot, request.force, (view) => takeover(view, request.node, task.node));
     case 'surrender':
-      return surrender(snapshot, task.node, request.to);
+      return planWithForce(snapshot, request.force, (view) => surrender(view, task.node, request.to));
   }
+}
+
+/** Plans a move to a ready node. Failing that, `force` accepts any node that a failover would use as a last resort. */
+function planWithForce(
+  snapshot: ClusterSnapshot,
+  force: boolean | undefined,
+  plan: (view: ClusterSnapshot) => PlanningResult,
+): PlanningResult {
+  const careful = plan(snapshot);
+  if (!('refused' in careful)) return careful;
+  const forced = plan(snapshotWithRelaxedEligibility(snapshot));
+  if (force) return forced;
+  return 'refused' in forced ? careful : { refused: `${careful.refused}. To move anyway, add --force` };
 }
 
 /**
@@ -130,7 +144,9 @@ function runNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
   return { plan: { orders: next, targets: {}, awaits, text: `${node} is in service and can run packages` } };
 }
 
-function haltNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
+function haltNode(snapshot: ClusterSnapshot, node: string, force = false): PlanningResult {
+  const refused = force ? null : whyNodeHaltIsRefused(snapshot, node);
+  if (refused !== null) return { refused };
   const { orders } = snapshot.document;
   const next = { ...orders, haltedNodes: [...without(orders.haltedNodes, node), node] };
   const awaits = packageNamesPlacedOn(snapshot.document.placements, node);

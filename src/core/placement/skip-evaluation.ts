@@ -158,6 +158,7 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
     facts.push(view.health, view.incarnation, view.leaving, view.isBeingShut);
     facts.push(view.stores, view.keepsLease, view.answers, view.hasStored, view.leaseEndsAt ?? null);
     noteNets(facts, world, health, name);
+    if (view.failedTests) facts.push(...view.failedTests);
     noteJobs(facts, view.jobs);
   }
   noteChecks(facts, context);

@@ -7,7 +7,7 @@ import type { ClusterState } from '../membership/cluster-state.js';
 import { exclusivePackages, describeNodeStillUsingStorage } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
 import { routedNetOf } from '../routed.js';
-import { packageNets } from './eligibility.js';
+import { clientNetsByPackage } from '../client-nets.js';
 import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
 
 /**
@@ -44,6 +44,7 @@ export function buildClusterSnapshot(
     nodeTimeoutMs,
     netDownMs,
     packages,
+    clientNets: clientNetsByPackage(cluster),
     nodes: Object.fromEntries(cluster.nodes.map(({ name }) => [name, nodeSnapshot(context, name, lasts, netDownMs)])),
     capacities: Object.fromEntries(
       cluster.nodes.flatMap(({ name, capacity }) => (capacity === undefined ? [] : [[name, capacity]])),
@@ -78,9 +79,9 @@ export function buildClusterSnapshot(
   };
 }
 
-/** Returns the networks on which packages have floating addresses. */
+/** Returns the networks through which clients reach any package. */
 export const packageNetNames = memoizeByObject((cluster: Cluster): readonly string[] => [
-  ...new Set(cluster.packages.flatMap((one) => packageNets(one))),
+  ...new Set(Object.values(clientNetsByPackage(cluster)).flat()),
 ]);
 
 function nodeSnapshot(

@@ -239,7 +239,7 @@ export interface NodeSnapshot extends CoordinatorViewOfNode {
   steady: string[];
   /** Whether earlier program failures on this node are ignored, because there is no better node. */
   isPardoned?: true;
-  /** Whether checks that are not required are ignored on this node, because no node passes them. */
+  /** Whether readiness tests, and checks that are not required, are ignored on this node for lack of a better one. */
   isLastResort?: true;
 }
 
@@ -250,6 +250,8 @@ export interface ClusterSnapshot {
   /** How long a network must be down on a node before a package leaves because of it. */
   netDownMs: Ms;
   packages: readonly Package[];
+  /** The networks through which clients reach each package. */
+  clientNets: Readonly<Record<string, readonly string[]>>;
   /** The nodes by name, in configuration order. */
   nodes: Record<string, NodeSnapshot>;
   capacities: Record<string, number>;
@@ -275,7 +277,8 @@ export interface ClusterSnapshot {
   reachability?: ReachabilityState['packages'];
   /** Returns whether a route or a provider leads clients to the package. */
   isRouted?: (one: Package) => boolean;
-  memory: Pick<PackagesState, 'requestedNodes' | 'moves' | 'failed' | 'failovers'>;
+  memory: Pick<PackagesState, 'requestedNodes' | 'moves' | 'failed' | 'failovers' | 'prerequisites'> &
+    Partial<Pick<PackagesState, 'tasks'>>;
   /** Records that the condition holds now, and returns whether it has held for `forMs` without interruption. */
   lasts: (condition: string, forMs: Ms) => boolean;
   /** Requests another evaluation at that time, even if nothing else changes. */

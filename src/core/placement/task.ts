@@ -11,6 +11,7 @@ import { FAR_FUTURE } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { authorOf, type OperatorAnswer } from '../request.js';
+import { snapshotForRequestedMove } from './choice.js';
 import { whyPackageCannotRunOnNode } from './eligibility.js';
 import * as membership from '../membership/member.js';
 import { packageStopsAndStartsInPlan } from './dry-run.js';
@@ -251,7 +252,8 @@ function lostTarget(snapshot: ClusterSnapshot, { targets }: OperatorRequestTask)
       if (failed !== null) return `${name} could not start on ${to}: ${failed}`;
       continue;
     }
-    const blocker = whyPackageCannotRunOnNode(snapshot, orders, placements, candidate, to, true);
+    const view = snapshotForRequestedMove(snapshot, name);
+    const blocker = whyPackageCannotRunOnNode(view, orders, placements, candidate, to, true);
     if (blocker !== null) return `${name} can no longer move to ${to}: ${blocker}`;
   }
   return null;

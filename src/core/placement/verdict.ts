@@ -98,5 +98,5 @@ export function movedTooOften({ memory, now }: ClusterSnapshot, { name, movesMax
 }
 
 export function hasStableNets(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
-  return packageNets(candidate).every((net) => snapshot.nodes[node]?.steady.includes(net) === true);
+  return packageNets(snapshot, candidate).every((net) => snapshot.nodes[node]?.steady.includes(net) === true);
 }

@@ -78,9 +78,8 @@ export function parseClusterRequest(value: unknown): ClusterRequest | null {
   const request: Record<string, unknown> = { ask };
   for (const { name, type, isOptional } of listRequestFields(ask)) {
     const field = value[name];
-    // Skip `force`, because the node that received the operator's command has already acted on it. Absent optional
-    // fields are skipped too.
-    if (name === 'force' || (isOptional && field === undefined)) continue;
+    // A forced start is not forwarded, because the node that received the operator's command has already acted on it.
+    if ((name === 'force' && ask === 'cluster-run') || (isOptional && field === undefined)) continue;
     // Unlike the control socket, the wire protocol accepts an infinite duration.
     if (!FIELD_TYPES[type].fits(field) && !(type === 'duration' && field === Infinity)) return null;
     request[name] = field;

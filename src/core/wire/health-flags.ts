@@ -1,6 +1,7 @@
 /**
- * Encodes the conditions that make a node a poor place for packages, as one byte of flags. Later versions may add flags
- * and append bytes. The part is sent alongside the heartbeat header while any flag is set, and a header without it
+ * Encodes the conditions that make a node a poor place for packages, as one byte of flags. If a readiness test fails,
+ * a second byte has one bit for each test. Later versions may add flags and append bytes.
+ * The part is sent alongside the heartbeat header while any flag is set, and a header without it
  * means that none is set.
  */
 import { PART_KIND, type HeartbeatPart } from './part.js';
@@ -9,6 +10,10 @@ const CANNOT_STORE = 1;
 const LOSES_LEASE = 2;
 const OUTLASTS_LEASE = 4;
 const ASKS_FOR_TIME = 8;
+
+/** What each node tests regularly, because a takeover needs it. The order is that of the bits on the wire. */
+export const READINESS_TESTS = ['disk', 'arbiter', 'ipv4-route', 'ipv6-route', 'provider'] as const;
+export type ReadinessTest = (typeof READINESS_TESTS)[number];
 
 export interface NodeHealthFlags {
   /**
@@ -25,6 +30,8 @@ export interface NodeHealthFlags {
   outlastsLease?: true;
   /** Whether the node's daemon is about to restart (rule U1). */
   asksForTime?: true;
+  /** Absent if no test fails. */
+  failedTests?: ReadinessTest[];
 }
 
 export const NO_HEALTH_FLAGS: NodeHealthFlags = { cannotStore: false, losesLease: false };
@@ -35,22 +42,29 @@ export function encodeHealthFlags({
   losesLease,
   outlastsLease,
   asksForTime,
+  failedTests = [],
 }: NodeHealthFlags): HeartbeatPart[] {
   const flags =
     (cannotStore ? CANNOT_STORE : 0) |
     (losesLease ? LOSES_LEASE : 0) |
     (outlastsLease ? OUTLASTS_LEASE : 0) |
     (asksForTime ? ASKS_FOR_TIME : 0);
+  const tests = failedTests.reduce((bits, test) => bits | (1 << READINESS_TESTS.indexOf(test)), 0);
+  if (tests !== 0) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests) }];
   return flags === 0 ? [] : [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags) }];
 }
 
 export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFlags {
-  const flags = parts.find(({ kind }) => kind === PART_KIND.healthFlags)?.bytes[0] ?? 0;
-  if (flags === 0) return NO_HEALTH_FLAGS;
+  const bytes = parts.find(({ kind }) => kind === PART_KIND.healthFlags)?.bytes;
+  const flags = bytes?.[0] ?? 0;
+  const tests = bytes?.[1] ?? 0;
+  if (flags === 0 && tests === 0) return NO_HEALTH_FLAGS;
+  const failedTests = READINESS_TESTS.filter((_, bit) => (tests & (1 << bit)) !== 0);
   return {
     cannotStore: (flags & CANNOT_STORE) !== 0,
     losesLease: (flags & LOSES_LEASE) !== 0,
     ...((flags & OUTLASTS_LEASE) !== 0 && { outlastsLease: true }),
     ...((flags & ASKS_FOR_TIME) !== 0 && { asksForTime: true }),
+    ...(failedTests.length > 0 && { failedTests }),
   };
 }

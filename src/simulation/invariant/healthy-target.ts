@@ -1,5 +1,6 @@
 import type { Cluster } from '../../config/cluster.js';
 import type { Input, Ms } from '../../core/input.js';
+import { TEST_WRITE_ID } from '../../core/membership/disk-test.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
@@ -42,7 +43,7 @@ export class HealthyTargetInvariant implements Invariant {
 
   stepping(node: string, input: Input): void {
     if (input.kind === 'started' || (input.kind === 'persisted' && !input.failed)) this.#storesNothing.delete(node);
-    else if (input.kind === 'persisted' && !this.#storesNothing.has(node))
+    else if (input.kind === 'persisted' && input.id !== TEST_WRITE_ID && !this.#storesNothing.has(node))
       this.#storesNothing.set(node, this.#facts.now());
   }
 

@@ -2,7 +2,7 @@
 import type { Cluster } from '../../config/cluster.js';
 import { storageFenceAgentNames } from '../../core/membership/exclusive.js';
 import { isRoutedNet, pingTargetsOf } from '../../core/routed.js';
-import { packagesUsingProvider } from './routing.js';
+import { packagesUsingProvider, BGP_CHECK_ADVICE } from './routing.js';
 import { physicalNicName, type FailableComponent } from './components.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { servicesLostIn, type AuditCaseResult } from './audit-case.js';
@@ -149,7 +149,7 @@ function suggestFix(
     case 'serial line':
       return SECOND_NET_FIX;
     case 'routing daemon':
-      return 'Give the package a health check that fails when the routing daemon is not running, such as: { process: bird }';
+      return BGP_CHECK_ADVICE;
     case 'provider':
       return PROVIDER_FIX;
   }

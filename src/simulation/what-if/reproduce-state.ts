@@ -7,6 +7,8 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { FAILBACK_TIMEOUTS } from '../../core/placement/failback.js';
+import { DISK_TEST_INTERVAL_MS } from '../../core/membership/disk-test.js';
+import { failedTestText } from '../../core/placement/readiness-tests.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
@@ -42,7 +44,8 @@ export async function reproduceClusterState(
     );
     // Wait until the failure is detected and handled, including the resulting change of voters.
     const checksMs = faultGroup[0]!.startsWith('service-off') ? maxHealthCheckDetectionMs(cluster) : 0;
-    await lab.runUntil(lab.now() + Math.max(4 * cluster.timing.nodeTimeoutMs, checksMs));
+    const testMs = faultGroup[0]!.startsWith('disk-') ? DISK_TEST_INTERVAL_MS : 0;
+    await lab.runUntil(lab.now() + Math.max(4 * cluster.timing.nodeTimeoutMs, checksMs, testMs));
     await settle(lab, living, cluster.timing.nodeTimeoutMs);
   }
   return [...wrong, ...(await differences(lab, situation, living))];
@@ -88,7 +91,7 @@ async function replayOperatorCommands(
     )
       await runCommand(node, 'link', 'switch', '--net', net, '--to', nic);
   for (const { node, nic } of standing.locked) await runCommand(node, 'link', 'lock', nic);
-  for (const node of standing.halted) await runCommand(firstNode!, 'node', 'halt', node);
+  for (const node of standing.halted) await runCommand(firstNode!, 'node', 'halt', node, '--force');
   for (const command of standing.stilled ?? []) await runCommand(firstNode!, ...command);
   return wrong;
 }
@@ -111,6 +114,9 @@ export function faultsToReproduce(standing: DeviationsFromHealthyCluster): strin
     ...standing.lost.map((node) => [`power-off ${node}`]),
     standing.arbiterDead ? ['arbiter-off'] : [],
     standing.providerFailing ? ['provider-fail'] : [],
+    Object.entries(standing.failedTests ?? {}).flatMap(([node, tests]) =>
+      tests.includes('disk') ? `disk-read-only ${node}` : [],
+    ),
   ].filter((faultGroup) => faultGroup.length > 0);
 }
 
@@ -203,6 +209,9 @@ async function differences(
   for (const { node, package: name } of standing.bans)
     if (!status?.packages.find((one) => one.name === name)?.barred?.includes(node))
       wrong.push(`package ${name} is banned from ${node}, but the ban is missing in the simulator`);
+  for (const [node, tests] of Object.entries(standing.failedTests ?? {}))
+    for (const test of tests.filter((it) => it.endsWith('-route')))
+      wrong.push(`${failedTestText(test, node)}, so it could not serve remote clients, but it can in the simulator`);
   const found = status?.membership?.coordinator ?? null;
   if (standing.coordinator !== null && found !== standing.coordinator)
     wrong.push(

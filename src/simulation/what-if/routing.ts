@@ -6,6 +6,7 @@ import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { providerSchema, routerSchema } from '../../../drivers/scenario/scenario.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
+import { clientNetsByPackage } from '../../core/client-nets.js';
 import { isRoutedNet } from '../../core/routed.js';
 import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
 import type { InferredWiring, NetworkSegment } from './wiring.js';
@@ -45,6 +46,17 @@ export function runsRoutingDaemon(cluster: Cluster, node: string): boolean {
 /** Matches a health check that mentions BIRD, FRR or BGP, or that connects to the BGP port. */
 const ROUTING_DAEMON_CHECK = /bird|frr|vtysh|bgp|"port":179\b/i;
 
+export const BGP_CHECK_ADVICE =
+  "Give the package a health check for each BGP session, such as: { command: [/bin/sh, -c, '/usr/sbin/birdc show protocols uplink4 | grep -q Established'] }";
+
+/** Returns the packages that check the routing daemon, but only in ways that cannot ask it for its sessions. */
+export function packagesBlindToBgpSessions(cluster: Cluster): Package[] {
+  return packagesUsingBgp(cluster).filter(({ checks = [] }) => {
+    const ofDaemon = checks.filter(({ target }) => ROUTING_DAEMON_CHECK.test(JSON.stringify(target)));
+    return ofDaemon.length > 0 && ofDaemon.every(({ target }) => target.kind === 'process' || target.kind === 'tcp');
+  });
+}
+
 /** Returns the faults that make the health checks of the node's routing daemon fail. */
 export function routingDaemonCheckFaults({ packages }: Cluster, node: string): string[] {
   return packages.flatMap(({ name, checks = [] }) =>
@@ -60,12 +72,13 @@ export function packagesUsingProvider({ packages }: Cluster): Package[] {
 
 /**
  * Returns the addresses that clients reach through the router, each with its network. A provider address that is not a
- * virtual IP arrives on the first network that serves clients. Routes to whole subnets are left out.
+ * virtual IP arrives on its package's client network. Routes to whole subnets are left out.
  */
 export function addressesBehindRouter(cluster: Cluster): { address: string; net: string }[] {
-  const provided = cluster.packages.flatMap(({ providerAddresses = [] }) => providerAddresses);
+  const provided = cluster.packages.flatMap(({ name, providerAddresses = [] }) =>
+    providerAddresses.map((it) => ({ ...it, net: clientNetsByPackage(cluster)[name]?.[0] ?? cluster.nets[0]!.name })),
+  );
   const floating = floatingAddresses(cluster).map(({ prefix: { address }, net }) => ({ address, net }));
-  const [first = cluster.nets[0]!] = cluster.nets.filter(({ heartbeat }) => heartbeat !== 'private');
   const translated = provided
     .filter(({ address, routeTable }) => routeTable === undefined && !address.includes('/'))
     .filter(({ address }) => !floating.some((one) => one.address === address));
@@ -73,7 +86,7 @@ export function addressesBehindRouter(cluster: Cluster): { address: string; net:
     ...floating.filter(
       ({ address, net }) => isRoutedNet(cluster, net) || provided.some((it) => it.address === address),
     ),
-    ...translated.map(({ address }) => ({ address, net: first.name })),
+    ...translated.map(({ address, net }) => ({ address, net })),
   ];
 }
 

@@ -7,6 +7,7 @@ import { parseYamlDocument } from '../../config/reading/yaml-reader.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { describeCheck } from '../../core/health/check-text.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
+import type { ReadinessTest } from '../../core/wire/health-flags.js';
 import { inferWiring, type InferredWiring } from './wiring.js';
 
 export interface FailingCheck {
@@ -57,6 +58,8 @@ export interface DeviationsFromHealthyCluster {
   arbiterDead: boolean;
   /** It is set if the commands of a provider address are failing or rate limited. */
   providerFailing?: true;
+  /** The failing readiness tests of each node that has any. */
+  failedTests?: Record<string, ReadinessTest[]>;
 }
 
 export interface WhatIfClusterInput {
@@ -142,6 +145,8 @@ function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFr
   const lost = having(['lost', 'unheard']);
   const left = having(['left']);
   const mute = [...lost, ...left];
+  const failedTests = membership?.failedTests;
+  const failed = Object.values(failedTests ?? {}).flat();
   const stilled = (status.locks ?? []).map(({ what, name }) => [what, 'lock', name]);
   if (status.maintenance) stilled.push(['cluster', 'halt', '--keep-packages']);
   return {
@@ -183,8 +188,9 @@ function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFr
       barred.filter((at) => !mute.includes(at)).map((at) => ({ node: at, package: name })),
     ),
     failovers: Object.fromEntries(packages.flatMap(({ name, failovers }) => (failovers ? [[name, failovers]] : []))),
-    arbiterDead: status.alarms.some(({ what }) => what === 'arbiter-unreachable'),
-    ...(packages.some(isProviderFailing) && { providerFailing: true }),
+    ...(failedTests && { failedTests }),
+    arbiterDead: failed.includes('arbiter') || status.alarms.some(({ what }) => what === 'arbiter-unreachable'),
+    ...((failed.includes('provider') || packages.some(isProviderFailing)) && { providerFailing: true }),
   };
 }
 

@@ -2,9 +2,10 @@
 import type { Cluster, Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../core/placement/programs.js';
+import { failedTestText } from '../../core/placement/readiness-tests.js';
 import { isRoutedNet } from '../../core/routed.js';
 import { physicalNicName } from './components.js';
-import { packagesUsingProvider } from './routing.js';
+import { BGP_CHECK_ADVICE, packagesBlindToBgpSessions, packagesUsingProvider } from './routing.js';
 import type { FailingCheck, WhatIfClusterInput } from './situation.js';
 import type { AuditCaseResult } from './audit-case.js';
 
@@ -12,6 +13,13 @@ export function collectAuditWarnings(situation: WhatIfClusterInput, singles: rea
   const { cluster } = situation;
   return [
     ...downNow(situation),
+    ...Object.entries(situation.standing.failedTests ?? {}).flatMap(([node, tests]) =>
+      tests.map((test) => `A readiness test is failing: ${failedTestText(test, node)}.`),
+    ),
+    ...packagesBlindToBgpSessions(cluster).map(
+      ({ name }) =>
+        `Package ${name} checks that the routing daemon runs, but would stay on a node whose BGP sessions are down. ${BGP_CHECK_ADVICE}`,
+    ),
     ...healthCheckWarnings(situation),
     ...recentFailures(situation),
     ...packagesWithPrograms(cluster).flatMap(unmonitoredWarnings),

@@ -227,7 +227,7 @@ describe('planning an operator request', () => {
     },
     {
       what: 'halting a node leaves its package down if no other node can take it',
-      request: { ask: 'node-halt', node: 'alpha' },
+      request: { ask: 'node-halt', node: 'alpha', force: true },
       told: { placements, nodes: { beta: lost, gamma: lost } },
       says: 'alpha is out of service: web is down (an operator took alpha out of service; beta is offline; gamma is offline)',
     },

@@ -1,6 +1,7 @@
 /** Builds cluster snapshots for table-driven placement tests. Everything is healthy unless the test specifies otherwise. */
 import { PACKAGE_DEFAULTS } from '../../bare-cluster.js';
 import type { HealthCheck, Package } from '../../../src/config/cluster.js';
+import { clientNetsByPackage } from '../../../src/core/client-nets.js';
 import type { OperatorOverrides, Placement } from '../../../src/core/membership/cluster-state.js';
 import { decidePlacements, type PlacementDecision } from '../../../src/core/placement/placement.js';
 import type { NodeSnapshot, ClusterSnapshot } from '../../../src/core/placement/state.js';
@@ -76,6 +77,7 @@ export interface PlacementCase extends SnapshotSetup {
 
 export function makeSnapshot(setup: SnapshotSetup = {}): ClusterSnapshot {
   const placements = Object.fromEntries((setup.placements ?? []).map(parsePlacement));
+  const packages = setup.packages ?? [makePackage('web')];
   const names = ['alpha', 'beta', 'gamma'];
   const jobsOf = (node: string): NodeSnapshot['jobs'] =>
     Object.fromEntries(
@@ -87,7 +89,8 @@ export function makeSnapshot(setup: SnapshotSetup = {}): ClusterSnapshot {
     now: setup.now ?? 100_000,
     nodeTimeoutMs: 1000,
     netDownMs: 600,
-    packages: setup.packages ?? [makePackage('web')],
+    packages,
+    clientNets: clientNetsByPackage({ packages, nets: [], nodes: [] }),
     nodes: Object.fromEntries(
       names.map((name) => [
         name,

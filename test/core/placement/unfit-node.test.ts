@@ -180,8 +180,12 @@ describe('operator requests that involve ineligible nodes', () => {
     );
     const dying = { ...silent, health: 'suspect' as const };
     expect(planMove({ nodes: { gamma: dying } })).toEqual(refused('gamma does not answer the coordinator'));
-    expect(planMove({ nodes: { gamma: slow } })).toEqual(refused('gamma keeps losing its lease'));
-    expect(planMove({ nodes: { gamma: behind } })).toEqual(refused('gamma has not saved the latest cluster state yet'));
+    expect(planMove({ nodes: { gamma: slow } })).toEqual(
+      refused('gamma keeps losing its lease. To move anyway, add --force'),
+    );
+    expect(planMove({ nodes: { gamma: behind } })).toEqual(
+      refused('gamma has not saved the latest cluster state yet. To move anyway, add --force'),
+    );
   });
 
   test('an operator may move a package between nodes that keep losing their leases, and may start a stopped package on one', () => {

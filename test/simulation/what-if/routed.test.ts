@@ -76,6 +76,7 @@ describe('what-if and audit on a routed network', () => {
   it('a routing daemon is a single point of failure unless a health check watches it', async () => {
     expect((await audited(routed, 'bgp-off alpha')).findings).toMatchObject([{ subjects: ['web'] }]);
     const checked = sampleSituation(`${ROUTED}    checks: [{ process: bird }]\n`);
+    expect(collectAuditWarnings(checked, [])).toEqual([expect.stringContaining('BGP sessions are down')]);
     expect(await audited(checked, 'bgp-off alpha')).toMatchObject({ after: 'beta', forGood: false, findings: [] });
   });
 

@@ -1,11 +1,11 @@
 import { Args } from '@oclif/core';
-import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../../cluster-command.js';
 import type { OperatorResult } from '../../operator-request.js';
 
 export default class NodeHalt extends ClusterOperationCommand {
   static override summary = 'Take a node out of service by moving all its packages to other nodes';
   static override description =
-    'Use this command before maintenance on a node. The server is not shut down, and batond keeps running on it. A package that no other node can run is stopped. If a package has "drain", the command waits until its connections have ended or the drain time is over. To let the node run packages again, use "baton node run".';
+    'Use this command before maintenance on a node. The server is not shut down, and batond keeps running on it. The command refuses if a working package has standby nodes in service and none of them is ready. Otherwise, a package that no other node can run is stopped. If a package has "drain", the command waits until its connections have ended or the drain time is over. To let the node run packages again, use "baton node run".';
   static override aliases = ['node:standby', 'node:drain'];
   static override examples = [
     '<%= config.bin %> <%= command.id %> beta',
@@ -13,10 +13,15 @@ export default class NodeHalt extends ClusterOperationCommand {
   ];
   static override enableJsonFlag = true;
   static override args = { node: Args.string({ description: 'Name of the node', required: true }) };
-  static override flags = dryRunFlag;
+  static override flags = { ...forceMoveFlag, ...dryRunFlag };
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(NodeHalt);
-    return this.sendAdminRequest(flags['run-dir'], { ask: 'node-halt', node: args.node, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], {
+      ask: 'node-halt',
+      node: args.node,
+      ...(flags.force && { force: true }),
+      dryRun: flags['dry-run'],
+    });
   }
 }

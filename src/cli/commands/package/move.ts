@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../../cluster-command.js';
 import type { OperatorResult } from '../../operator-request.js';
 
 export default class PackageMove extends ClusterOperationCommand {
@@ -16,6 +16,7 @@ export default class PackageMove extends ClusterOperationCommand {
   static override args = { name: Args.string({ description: 'Name of the package', required: true }) };
   static override flags = {
     to: Flags.string({ description: 'Node to move the package to (default: the best available node)' }),
+    ...forceMoveFlag,
     ...dryRunFlag,
   };
 
@@ -26,6 +27,7 @@ export default class PackageMove extends ClusterOperationCommand {
       ask: 'package-move',
       package: args.name,
       ...to,
+      ...(flags.force && { force: true }),
       dryRun: flags['dry-run'],
     });
   }

@@ -84,6 +84,15 @@ export const QUORUM_ALARMS = {
     page: 'docs/operating/troubleshooting.md',
     explains: ['quorum'],
   },
+  'disk-test-failed': {
+    title: 'State directory fails its test',
+    meaning: 'batond tests its state directory with a write every 10 s. The last write failed, or took more than 5 s.',
+    effect:
+      'The packages of this node keep running until the cluster state next changes. The node could not vote or take over a package.',
+    action:
+      'Repair the disk or file system of the state directory (by default `/var/lib/baton`). Look for I/O errors in `dmesg`.',
+    page: 'docs/operating/troubleshooting.md',
+  },
   'fencing-failed': {
     title: 'Fencing failed',
     meaning:

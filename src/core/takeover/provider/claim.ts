@@ -22,12 +22,12 @@ const POLL_LONGEST_MS: Ms = 5000;
 const RETRY_FIRST_MS: Ms = 1000;
 const RETRY_LONGEST_MS: Ms = 30_000;
 /** A longer `retry-after` is cut to this, so that a wrong value cannot prolong an outage by hours. */
-const RETRY_AFTER_MAX_MS: Ms = 600_000;
+export const RETRY_AFTER_MAX_MS: Ms = 600_000;
 /** How long and how often an address is verified while a late claim from another node is likely. */
 const WATCH_MS: Ms = 120_000;
 const WATCH_INTERVAL_MS: Ms = 5000;
 /** A single failure raises no alarm, because providers routinely refuse a request while a server is locked. */
-const FAILURES_UNTIL_ALARM = 2;
+export const FAILURES_UNTIL_ALARM = 2;
 
 export const isConfirmed = ({ provider }: ProviderContext, { key }: ProviderTarget): boolean =>
   key in provider.confirmed;
@@ -136,7 +136,7 @@ function pauseApi(
   recordFailure(context, target, claim, 'rate-limited', text);
 }
 
-const retryDelayMs = (failures: number): Ms => backOffDelayMs(failures, RETRY_FIRST_MS, RETRY_LONGEST_MS);
+export const retryDelayMs = (failures: number): Ms => backOffDelayMs(failures, RETRY_FIRST_MS, RETRY_LONGEST_MS);
 
 function recordFailure(
   context: ProviderContext,

@@ -1,6 +1,6 @@
 /**
  * Keeps the provider addresses of each package that runs on this node directed here. It follows the packages' local
- * states and never changes them, so the provider's API has no influence on where a package runs.
+ * states and never changes them, so the provider's API never causes a failover.
  */
 import type { HealthState } from '../../health/state.js';
 import type { Input, Ms } from '../../input.js';
@@ -10,6 +10,7 @@ import { saveRunDirectoryRecord } from '../run-record.js';
 import { beginClaim, failingAlarmKey, handleProviderAnswer, isConfirmed, runningEpoch, watchClosely } from './claim.js';
 import type { ProviderContext } from './context.js';
 import { startDueProviderCommands } from './pacing.js';
+import { advanceStandbyTests } from './standby-test.js';
 import { providerTargets } from './state.js';
 
 const UNCONFIRMED_ALARM_AFTER_MS: Ms = 10_000;
@@ -27,6 +28,7 @@ export function advanceProviderAddresses(
   if (input.kind === 'started' || input.kind === 'file-taken') forgetRemovedAddresses(context);
   followPackages(context);
   if (input.kind === 'agent-exited') handleCommandExited(context, input);
+  advanceStandbyTests(context, leaseEnd, input);
   if (hasPeerComeOnline(context, health) || input.kind === 'file-taken')
     for (const claim of Object.values(provider.claims)) watchClosely(context, claim);
   let next = Infinity;

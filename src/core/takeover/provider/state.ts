@@ -18,7 +18,20 @@ export interface ProviderState {
   /** The peers that were online at the last evaluation. */
   online: string[];
   nextRun: number;
+  /** The tests that this node runs as a standby, by account, and the number of commands that they have started. */
+  tests?: Record<string, StandbyTest>;
+  testRuns?: number;
   dueAt: Ms | null;
+}
+
+export interface StandbyTest {
+  dueAt: Ms;
+  /** The ID of the running command. */
+  run: string | null;
+  /** The number of results so far, which selects the next address. */
+  turn: number;
+  /** The number of failures in a row. */
+  failures: number;
 }
 
 export interface ClaimState {

@@ -137,7 +137,7 @@ test.each<[string, (node: ReturnType<typeof activeNode>) => unknown]>([
   expect(node.running).toEqual([]);
   node.now = 60_000;
   node.step({ kind: 'agent-exited', id: run!.id, outcome: { how: 'exited', code: 1 }, output: '', tookMs: 0 });
-  expect(node.started).toEqual(['claim@0']);
+  expect(node.started.filter((command) => command.startsWith('claim'))).toEqual(['claim@0']);
 });
 
 test.each([
@@ -187,4 +187,19 @@ test.each<[AgentOutcome, string, object]>([
   [exited(75), 'retry-after=soon', { is: 'rate-limited', retryAfterMs: 0 }],
 ])('the outcome %j with the output %j means %j', (outcome, output, answer) => {
   expect(parseProviderAnswer('holder', outcome, output)).toMatchObject(answer);
+});
+
+test('a standby asks once per minute for any number of addresses, and a claim does not wait for that', () => {
+  const node = activeNode(20);
+  node.job.state = 'halted';
+  node.started = [];
+  for (; node.now < 121_000; node.now += 500) {
+    node.step();
+    if (node.running.length > 0) node.answer('holder=b');
+  }
+  node.step();
+  expect(node.started).toEqual(['holder@1000', 'holder@61000', 'holder@121000']);
+  node.job.state = 'running';
+  node.step();
+  expect(node.running.map(({ environment }) => environment['BATON_ACTION'])).toEqual(Array(4).fill('claim'));
 });

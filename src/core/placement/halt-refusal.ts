@@ -1,0 +1,33 @@
+/** Keeps `baton node halt` from giving up a working package while its standby nodes are not ready. */
+import type { Package } from '../../config/cluster.js';
+import { isNodeOutOfService, servingNode, whyPackageCannotRunOnNode } from './eligibility.js';
+import { dependencyGroup, mayMoveAutomatically } from './group.js';
+import type { ClusterSnapshot } from './state.js';
+
+/** Returns why the node should stay in service, or null if it may be taken out. */
+export function whyNodeHaltIsRefused(snapshot: ClusterSnapshot, node: string): string | null {
+  const { orders } = snapshot.document;
+  if (isNodeOutOfService(orders, node)) return null;
+  const moving = new Set(
+    snapshot.packages.filter((one) => servingNode(snapshot, one) === node && mayMoveAutomatically(one, orders)),
+  );
+  for (const one of moving) {
+    if (one.dependsOn.length > 0) continue;
+    const group = dependencyGroup(snapshot.packages, one).filter((it) => moving.has(it));
+    const reasons = one.nodes
+      .filter((other) => other !== node && !isNodeOutOfService(orders, other))
+      .map((other) => whyNotReady(snapshot, group, other));
+    if (reasons.length > 0 && !reasons.includes(null))
+      return `no other node is ready to take over ${one.name}: ${reasons.join('; ')}. To take ${node} out of service anyway, add --force`;
+  }
+  return null;
+}
+
+/** Node lists, capacities and exclusions are left out, because a package that they stop is stopped as configured. */
+function whyNotReady(snapshot: ClusterSnapshot, group: readonly Package[], node: string): string | null {
+  const unlimited = { ...snapshot, capacities: {} };
+  const reasons = group
+    .filter(({ nodes }) => nodes.includes(node))
+    .flatMap((one) => whyPackageCannotRunOnNode(unlimited, snapshot.document.orders, {}, one, node, true) ?? []);
+  return reasons[0] ?? null;
+}

@@ -1,0 +1,66 @@
+/** Interprets the results of the tests with which each node exercises what a takeover would need. */
+import type { Package } from '../../config/cluster.js';
+import type { ReadinessTest } from '../wire/health-flags.js';
+import { describeCheck } from '../health/monitor.js';
+import { failingWeightedChecks } from './priorities.js';
+import type { ClusterSnapshot } from './state.js';
+
+export function failedTestText(test: ReadinessTest, node: string): string {
+  switch (test) {
+    case 'disk':
+      return `${node} cannot write to its state directory`;
+    case 'arbiter':
+      return `${node} cannot write to the arbiter`;
+    case 'ipv4-route':
+      return `the IPv4 default route does not work on ${node}`;
+    case 'ipv6-route':
+      return `the IPv6 default route does not work on ${node}`;
+    case 'provider':
+      return `requests to the provider's API fail on ${node}`;
+  }
+}
+
+/** Describes a failed test that shows that the package would not serve its clients on the node, or returns null. */
+export function describeFailedTest(snapshot: ClusterSnapshot, one: Package, node: string): string | null {
+  const failed = snapshot.nodes[node]?.failedTests?.find((test) => matters(snapshot, one, test));
+  if (failed !== undefined) return failedTestText(failed, node);
+  const prerequisites = snapshot.memory.prerequisites?.of[one.name]?.[node];
+  for (const thing in prerequisites)
+    if (prerequisites[thing] === null) return `${thing} is missing or unusable on ${node}`;
+  return null;
+}
+
+/** Describes a weighted check that fails on `node` but not on `other`, and is not a mere preference. */
+export function describeWeightedFault(
+  snapshot: ClusterSnapshot,
+  one: Package,
+  node: string,
+  other: string,
+): string | null {
+  const fault = failingWeightedChecks(snapshot, one, node)?.find(
+    (check) => !('preference' in check) && !failingWeightedChecks(snapshot, one, other)?.includes(check),
+  );
+  return fault ? `the weighted health check ${describeCheck(fault.target)} fails on ${node}` : null;
+}
+
+function matters({ nodes, document }: ClusterSnapshot, one: Package, test: ReadinessTest): boolean {
+  switch (test) {
+    case 'disk':
+      return true;
+    case 'arbiter':
+      // It concerns the quorum after a node's death, and not where a package can run.
+      return false;
+    case 'provider':
+      return one.providerAddresses !== undefined;
+    case 'ipv4-route':
+    case 'ipv6-route': {
+      // If the active node has the same fault, the router is to blame, and a move loses nothing.
+      const active = nodes[document.placements[one.name]?.node ?? ''];
+      if (active?.health === 'alive' && active.failedTests?.includes(test)) return false;
+      const virtualIps = one.resources.flatMap((it) => (it.kind === 'address' ? [it.address] : []));
+      return [...virtualIps, ...(one.providerAddresses ?? [])].some(
+        ({ address }) => address.includes(':') === (test === 'ipv6-route'),
+      );
+    }
+  }
+}
