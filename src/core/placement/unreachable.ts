@@ -3,7 +3,7 @@ import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { placementReasons } from '../membership/member.js';
 import { whyPackageCannotRunOnNode } from './eligibility.js';
-import { dependencyGroup } from './group.js';
+import { dependencyGroup, whyRunningGroupCannotMoveToNode } from './group.js';
 import { decidePackageMoveOffNode } from './leaving.js';
 import type { ClusterSnapshot } from './state.js';
 import type { PackagePlacementInputs, PlacementVerdict } from './verdict.js';
@@ -77,7 +77,7 @@ export function moveIfUnreachable(one: PackagePlacementInputs, node: string): Pl
   for (const member of group) {
     const failed = failedPlannedMove(picture, member);
     const back = failed && moveBack(one, failed.from, failed.why);
-    if (back !== null) return back;
+    if (back?.to === 'node' && back.node !== node) return back;
     const why = lastingFailure(picture, member, node);
     if (why !== null && mayFailOver(member, group)) return failOver(one, node, why);
   }
@@ -93,5 +93,8 @@ function moveBack(one: PackagePlacementInputs, to: string | undefined, why: stri
 
 function failOver(one: PackagePlacementInputs, node: string, why: string): PlacementVerdict | null {
   const verdict = decidePackageMoveOffNode(one, node, 'probe-failed', [why]);
-  return verdict.to === 'node' && verdict.node !== node ? verdict : null;
+  if (verdict.to !== 'node' || verdict.node === node) return null;
+  const { picture, orders, placements, candidate } = one;
+  const blocker = whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, verdict.node, true);
+  return blocker === null ? verdict : null;
 }

@@ -1,6 +1,6 @@
 /** Follows a package's reachability across its moves, for the placement stage. */
 import type { Ms } from '../input.js';
-import { clusterState } from '../membership/member.js';
+import { clusterState, placementReasons, type MembershipState } from '../membership/member.js';
 import { isUndecided, type JudgedProbe } from './finding.js';
 import type { ProbedPackage } from './plan.js';
 import type { ReachabilityContext, ReachabilityFacts } from './state.js';
@@ -20,6 +20,12 @@ export const NO_FACTS: ReachabilityFacts = {
   avoided: [],
 };
 
+/** A dependent package stops before its group can move, and its failure must remain the reason for that move. */
+function isStoppedForDependency(membership: MembershipState, name: string): boolean {
+  const document = clusterState(membership);
+  return document?.placements[name]?.state === 'halt' && placementReasons(document, name)[0]?.cause === 'depends-on';
+}
+
 export function nextFacts(
   { state, membership, now }: ReachabilityContext,
   { one, probes }: ProbedPackage,
@@ -33,7 +39,9 @@ export function nextFacts(
     Object.assign(known, { resets, avoidance: {} });
     failedOn = [];
   }
-  const failingOn = judged.find(({ result }) => result === 'fails')?.active ?? null;
+  const failingOn = isStoppedForDependency(membership, one.name)
+    ? known.facts.failingOn
+    : (judged.find(({ result }) => result === 'fails')?.active ?? null);
   if (failingOn !== null) {
     if (servedOn === failingOn) servedOn = null;
     if (failedOn.at(-1) !== failingOn) failedOn = [...failedOn, failingOn].slice(-FAILED_NODES_KEPT);

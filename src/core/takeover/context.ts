@@ -49,6 +49,8 @@ export interface PermissionToServePackages {
 export interface PeerLookupAndMessaging {
   /** Returns the peers that are alive and have a working NIC on that network. */
   askable: (net: string) => string[];
+  /** Returns whether the peer's heartbeats used to arrive on that network, and have stopped. */
+  isCutOff: (node: string, net: string) => boolean;
   tell: (node: string, part: HeartbeatPart) => void;
   /** Returns the node whose NIC has sent poll frames from that MAC address, or null. */
   nodeOf: (mac: string) => string | null;

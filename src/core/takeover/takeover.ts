@@ -258,6 +258,12 @@ function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageC
         .filter(({ name, nets }) => nets.some((x) => x.net === net) && peerInfo(health, name).health === 'alive')
         .filter(({ name }) => isNetUp(world, health, name, net) === true)
         .map(({ name }) => name),
+    isCutOff: (node, net) => {
+      const path = health.paths[`${node}/${net}`];
+      return (
+        path?.state === 'down' && path.heardAt !== NEVER && now - path.heardAt > world.cluster.timing.nodeTimeoutMs
+      );
+    },
     tell: (node, part) => sendToPeer(world, health, now, node, [part], out),
     nodeOf: (mac) => nodeOfMac(health, mac),
     mayShare: (one) => member.mayBeServedElsewhere(world, membership, one),

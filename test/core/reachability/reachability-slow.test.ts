@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Action } from '../../../src/core/action.js';
+import { loadScenario } from '../../../src/simulation/load.js';
 import { floatingAddresses, plainNetwork, takeoverNetwork } from '../../bench/network.js';
 
 const VIP = '10.77.0.100';
@@ -201,4 +202,50 @@ test('500 addresses are all probed within the rate limit, and the loss of one is
   await inject('power-off alpha');
   await wait(40);
   expect(await state('gamma')).toBe('partial');
+});
+
+test('a group moves together if a dependent package is unreachable', async () => {
+  const scenario = network({ dependsOn: 'base' });
+  const base = { nodes: ['alpha', 'beta'], resources: [{ address: '10.77.0.101', net: 'public' }] };
+  Object.assign(scenario.cluster['packages'] as object, { base });
+  const { lab, inject, wait, run, state } = await start(scenario);
+  await inject('block-service alpha');
+  await wait(20);
+  expect([lab.currentOwner(VIP), lab.currentOwner('10.77.0.101'), await state()]).toEqual([
+    'beta',
+    'beta',
+    'reachable',
+  ]);
+  expect((await run('package move base')).stderr).toContain('was moved back to beta');
+});
+
+test('turning the probes off resolves their alarm, and an unrelated change does not', async () => {
+  const scenario = network({ failover: 'manual' });
+  const packages = (keys: object) => ({ packages: network({ failover: 'manual', ...keys }).cluster['packages'] });
+  scenario.files = { other: packages({ priority: 1 }), off: packages({ reachability: false }) };
+  const { lab, inject, wait, run, state, alarms } = await start(scenario);
+  await inject('block-service alpha');
+  await wait(15);
+  expect(await run('apply other')).toMatchObject({ code: 0 });
+  await wait(40);
+  expect([await state(), alarms().length]).toEqual(['unreachable', 2]);
+  expect(await run('apply off')).toMatchObject({ code: 0 });
+  await wait(5);
+  expect((await lab.status('alpha'))!.alarms).toEqual([]);
+});
+
+test('a move is undone if the provider never follows it', async () => {
+  const { lab, inject, run, wait } = await start(loadScenario('provider-fails'));
+  await inject('provider-late beta');
+  expect((await run('package move web')).stderr).toMatch(/provider has not directed .* was moved back to alpha/);
+  await wait(2);
+  expect(await lab.reaches('client', '192.0.2.100')).toBe(true);
+});
+
+test('random loss of a fifth of all frames does not make a probe fail', async () => {
+  const { lab, inject, wait, probes } = await start(network({ checks: [] }));
+  await inject('loss 20%');
+  await wait(300);
+  expect(probes).toContainEqual(expect.objectContaining({ source: '10.77.0.1' }));
+  expect(lab.journal().filter(({ event }) => event === 'reachability')).toEqual([]);
 });

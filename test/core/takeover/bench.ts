@@ -259,6 +259,7 @@ export class TakeoverBench {
           isCommitted: () => true,
         },
         peers: {
+          isCutOff: () => false,
           askable: () => [],
           tell: () => undefined,
           nodeOf: () => null,

@@ -89,7 +89,8 @@ function requestProbes(context: TakeoverContext, net: string): void {
   const limit = findNetConfig(world, net)?.announceRate;
   const rate = limit === undefined ? Infinity : limit * PROBE_RATE_SHARE;
   const askable = isRoutedNet(world.cluster, net) ? [] : peers.askable(net);
-  const asked = askable.slice(0, limit === undefined ? ASKED_PEERS : 1);
+  // A peer that cannot reach this node at all knows nothing about what clients can reach.
+  const asked = askable.filter((node) => !peers.isCutOff(node, net)).slice(0, limit === undefined ? ASKED_PEERS : 1);
   if (asked.length === 0) {
     // No peer can be asked to probe, and none could hold the address by mistake, so stop verifying the addresses for
     // which no probe has been requested yet.

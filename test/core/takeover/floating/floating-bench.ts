@@ -227,6 +227,7 @@ export class FloatingBench {
     const { world, state, now, servingPermission } = this;
     const verdict = (nic: string): NicHealthVerdict => this.verdicts[nic]!;
     const peers = {
+      isCutOff: () => false,
       askable: () => this.peers,
       tell: (node: string, part: HeartbeatPart) => void this.sentToPeers.push({ node, part }),
       nodeOf: (mac: string) => (mac.endsWith(':bb') ? 'beta' : null),
