@@ -13,7 +13,7 @@ packages:
     nodes: [alpha, beta]
     checks:
       - process: haproxy
-      - { http: 'http://127.0.0.1:8404/health', every: 1s, timeout: 500ms, fall: 2 }
+      - { http: 'http://127.0.0.1:8404/health', timeout: 500ms }
       - { noFile: /etc/baton/maintenance, every: 500ms, fall: 1 }
     resources:
       - { address: 10.77.0.100, net: public }

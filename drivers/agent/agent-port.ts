@@ -4,22 +4,27 @@
  *
  *   engine ──run-agent, end-agent─▶ main      several at a time
  *          ◀──────agent-exited────            also agents-described, once, for the installed agents
- *          ──run-check─▶  ◀──check-answered──
+ *          ──run-check─▶  ◀──check-answered──      also services-vanished, for watched checks
  *          ──run-program, end-program, forget-program─▶  ◀──program-changed──      main forwards these to the keeper
  *          ──feed-watchdog, disarm-watchdog─▶  ◀──watchdog-changed──      same channel, so no start overtakes them
  */
 import type { Action, KeeperAction, WatchdogAction } from '../../src/core/action.js';
-import type { Input, KeeperInput } from '../../src/core/input.js';
+import type { Input, KeeperInput, Ms } from '../../src/core/input.js';
+
+/** The interval at which a driver looks for the listener or process behind a watched check. */
+export const SERVICE_WATCH_MS: Ms = 250;
 
 export type FenceAgentAction = Extract<Action, { kind: 'run-agent' | 'end-agent' }>;
 export type AgentAction = FenceAgentAction | RunHealthCheckAction | KeeperAction | WatchdogAction;
 export type RunFenceAgentAction = Extract<Action, { kind: 'run-agent' }>;
 export type RunHealthCheckAction = Extract<Action, { kind: 'run-check' }>;
 export type HealthCheckResultInput = Extract<Input, { kind: 'check-answered' }>;
+export type ServicesVanishedInput = Extract<Input, { kind: 'services-vanished' }>;
 export type AgentExitedInput = Extract<Input, { kind: 'agent-exited' }>;
 export type AgentChannelInput =
   | AgentExitedInput
   | HealthCheckResultInput
+  | ServicesVanishedInput
   | KeeperInput
   | Extract<Input, { kind: 'agents-described' | 'watchdog-changed' | 'equipment-seen' }>;
 

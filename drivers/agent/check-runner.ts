@@ -7,9 +7,10 @@ import { lastOutputLineAsErrorSuffix } from '../../src/core/journal.js';
 import { keeperExecutablePath } from '../keeper/unit.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.js';
+import { whyHttpCheckFails } from './http-check.js';
 import { whyInterfaceCheckFails } from './interface-check.js';
 import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
-import { whyProcessCheckFails } from './process-check.js';
+import { meansProcessIsGone, whyProcessCheckFails } from './process-check.js';
 import { runConfiguredCommand } from './run-once.js';
 import { secretsInCommand } from '../../src/core/secret.js';
 
@@ -53,7 +54,7 @@ export class UnknownCheckResultTimeout {
 
 /** Runs one health check. Aborting `ending` cancels the check and kills its command. */
 export async function runCheck(
-  { id, check, withinMs }: RunHealthCheckAction,
+  { id, check, withinMs, watch }: RunHealthCheckAction,
   ending = new AbortController(),
   launcher: CommandLauncherClient | null = getCommandLauncher(),
 ): Promise<HealthCheckResultInput> {
@@ -79,18 +80,25 @@ export async function runCheck(
   if (text !== null) ending.abort();
   const isInconclusive = slot.isLost() || performance.now() - startedAt > withinMs + OWN_STALL_MS;
   const result = text === null ? 'passes' : isInconclusive ? 'unknown' : 'fails';
-  return { kind: 'check-answered', id, result, text: text ?? '' };
+  const isGone = watch && text !== null && (text === 'ECONNREFUSED' || meansProcessIsGone(text));
+  return { kind: 'check-answered', id, result, text: text ?? '', ...(isGone && { isGone }) };
 }
 
-const errorText = (error: unknown): string =>
-  (error as NodeJS.ErrnoException).code ?? (error instanceof Error ? error.message : String(error));
+function errorText(error: unknown): string {
+  // A name such as localhost has several addresses, and the first may be of a family that the host has disabled.
+  if (error instanceof AggregateError) {
+    const texts = error.errors.map(errorText);
+    return texts.find((text) => text !== 'EADDRNOTAVAIL' && text !== 'EAFNOSUPPORT') ?? texts.join(', ');
+  }
+  return (error as NodeJS.ErrnoException).code ?? (error instanceof Error ? error.message : String(error));
+}
 
 function probe(check: CheckTarget, withinMs: Ms, signal: AbortSignal, slot: CommandSpawnReservation): Promise<Result> {
   switch (check.kind) {
     case 'tcp':
       return checkTcp(check.host, check.port, signal);
     case 'http':
-      return checkHttp(check, signal);
+      return whyHttpCheckFails(check, signal);
     case 'interface':
       return Promise.resolve(whyInterfaceCheckFails(check.name));
     case 'command':
@@ -115,24 +123,6 @@ function checkTcp(host: string, port: number, signal: AbortSignal): Promise<Resu
       if (isItself) socket.resetAndDestroy();
       else end();
     });
-  });
-}
-
-/**
- * Checks an HTTP or HTTPS URL. The certificate is not verified, because the server's identity is irrelevant here and
- * many certificates cover only the name that clients use. Node takes the TLS server name from the Host header.
- */
-async function checkHttp({ url, host }: Extract<CheckTarget, { kind: 'http' }>, signal: AbortSignal): Promise<Result> {
-  const { get } = url.startsWith('https:') ? await import('node:https') : await import('node:http');
-  return new Promise((resolve, reject) => {
-    const headers = { 'user-agent': 'baton', ...(host !== undefined && { host }) };
-    const options = { agent: false, signal, rejectUnauthorized: false, headers };
-    const request = get(url, options, (response) => {
-      const { statusCode = 0 } = response;
-      response.destroy();
-      resolve(statusCode >= 200 && statusCode < 400 ? null : `HTTP status ${statusCode}`);
-    });
-    request.once('error', reject);
   });
 }
 

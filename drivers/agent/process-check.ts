@@ -27,29 +27,52 @@ export async function whyProcessCheckFails(name: string, signal: AbortSignal): P
       lastSeen.set(name, pid);
       return null;
     }
-    reason = `process ${pid} is ${state}`;
+    if (meansProcessIsGone(reason)) reason = `process ${pid} is ${state}`;
   }
   return reason;
 }
 
-/** Returns the process's state, or null if neither its name nor the file name in its first argument equals `name`. */
-async function stateOf(pid: string, name: string): Promise<'alive' | 'stopped' | 'a zombie' | null> {
+/** Returns whether a failure of the check is conclusive. A process that is only stopped may continue. */
+export function meansProcessIsGone(reason: string): boolean {
+  return reason === 'no such process' || reason.endsWith(' is a zombie');
+}
+
+/** Returns whether the process that last passed the check has not exited. */
+export function isLastMatchPresent(name: string): boolean {
+  const pid = lastSeen.get(name);
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const nameEnd = stat.lastIndexOf(')');
-    const ownName = stat.slice(stat.indexOf('(') + 1, nameEnd);
-    // Split /proc/PID/stat after the process name, which yields the third and later fields of proc_pid_stat(5).
-    const fields = stat.slice(nameEnd + 2).split(' ');
-    const [state, parent] = fields;
-    if (Number(pid) === process.pid || Number(parent) === process.pid) return null;
+    return pid !== undefined && readStat(pid).state !== 'a zombie';
+  } catch {
+    return false;
+  }
+}
+
+type ProcessState = 'alive' | 'stopped' | 'a zombie';
+
+/** Throws if the process does not exist. */
+function readStat(pid: string): { ownName: string; parent: number; state: ProcessState } {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const nameEnd = stat.lastIndexOf(')');
+  // Split /proc/PID/stat after the process name, which yields the third and later fields of proc_pid_stat(5).
+  const fields = stat.slice(nameEnd + 2).split(' ', 18);
+  const [letter, parent] = fields;
+  // A process whose first thread has exited is listed as a zombie while its other threads run.
+  const hasExited = letter === 'X' || (letter === 'Z' && Number(fields[17]) <= 1);
+  const state = hasExited ? 'a zombie' : letter === 'T' ? 'stopped' : 'alive';
+  return { ownName: stat.slice(stat.indexOf('(') + 1, nameEnd), parent: Number(parent), state };
+}
+
+/** Returns the process's state, or null if neither its name nor the file name in its first argument equals `name`. */
+async function stateOf(pid: string, name: string): Promise<ProcessState | null> {
+  try {
+    const { ownName, parent, state } = readStat(pid);
+    if (Number(pid) === process.pid || parent === process.pid) return null;
     if (ownName !== name || ownName === 'node') {
       const [program = '', ...args] = (await commandLineOf(pid)).split('\0');
       if (ownName !== name && basename(program) !== name) return null;
       if (BATON_SCRIPT.test(basename(args.find((it) => !it.startsWith('-')) ?? ''))) return null;
     }
-    if (state === 'T') return 'stopped';
-    // A process whose first thread has exited is listed as a zombie while its other threads run.
-    return state === 'X' || (state === 'Z' && Number(fields[17]) <= 1) ? 'a zombie' : 'alive';
+    return state;
   } catch {
     return null;
   }

@@ -28,7 +28,7 @@ import type { Timer } from './clock.js';
 import type { SimulatedStateDisk } from './disk.js';
 import { SimulatedGateWorker } from './gate-worker.js';
 import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
-import { checkedLinkState } from './services.js';
+import { runLocalCheck } from './local-check.js';
 import type { Host } from './host.js';
 import { observeSimulatedNic } from './observation.js';
 import { outsideEndpoint, performProbeAction, runOutsideCheck } from './probes.js';
@@ -44,8 +44,6 @@ const OBSERVE_MS = { from: 0.2, to: 1.5 };
 /** How late a timer fires. */
 const LATE_MS = { from: 0.02, to: 0.15 };
 const ECHO_MS: Ms = 0.1;
-/** The time that a health check of a service on the same host takes. */
-const CHECK_MS: Ms = 0.5;
 /** The number of frames that the sockets of a frozen process can buffer. Further frames are dropped. */
 const SOCKET_FRAMES_MAX = 1000;
 
@@ -534,22 +532,13 @@ export class SimulatorDriver implements Driver {
   }
 
   #check(action: RunHealthCheckAction): void {
-    const { id, package: name, check } = action;
+    const { package: name, check } = action;
     const { host, packages } = this.#options;
     const one = packages?.find((it) => it.name === name);
     const endpoint = one && outsideEndpoint(one, action);
     if (endpoint) return runOutsideCheck(host, { ...action, ...endpoint, one }, (input) => this.#results.add(input));
     const nth = (one?.checks ?? []).findIndex(({ target }) => target === check) + 1;
-    host.world.clock.after(CHECK_MS, () => {
-      const isOff = !host.services.stateForCheck(name, nth).isOn || !checkedLinkState(host.nics, check).isOn;
-      const problem = check.kind === 'interface' ? 'the interface has no carrier' : 'ECONNREFUSED';
-      this.#results.add({
-        kind: 'check-answered',
-        id,
-        result: isOff ? 'fails' : 'passes',
-        text: isOff ? problem : '',
-      });
-    });
+    runLocalCheck(host, action, nth, (input) => this.#results.add(input));
   }
 
   #runAgent(action: FenceAgentAction): void {

@@ -36,6 +36,8 @@ export class SimulatedCheckedServices {
   readonly #now: () => Ms;
   /** The key is the name of a package, followed by the number of a check if only that check is affected. */
   readonly #states = new Map<string, ServiceState>();
+  /** For each package, the callbacks of its watched checks by their number. */
+  readonly #watches = new Map<string, Map<number, () => void>>();
 
   constructor(now: () => Ms) {
     this.#now = now;
@@ -43,6 +45,13 @@ export class SimulatedCheckedServices {
 
   set(name: string, isOn: boolean, nth?: number): void {
     this.#states.set(nth === undefined ? name : `${name} ${nth}`, { isOn, since: this.#now() });
+    if (isOn) return;
+    for (const [watched, onStop] of this.#watches.get(name) ?? []) if ((nth ?? watched) === watched) onStop();
+  }
+
+  /** Calls `onStop` when the service behind the package's n-th check stops. It replaces an earlier watch of that check. */
+  watch(name: string, nth: number, onStop: () => void): void {
+    this.#watches.set(name, (this.#watches.get(name) ?? new Map<number, () => void>()).set(nth, onStop));
   }
 
   /** Returns the state of the service behind the package's n-th check (from 1). */

@@ -178,6 +178,11 @@ export interface HealthCheck {
   /** The check fails after `fall` consecutive failures, and passes again after `rise` consecutive successes. */
   fall: number;
   rise: number;
+  /**
+   * If set, the check also fails when its listener or process has been gone for a moment. It is set for a check of a local
+   * service that states neither `every` nor `fall`, and is not part of the digest.
+   */
+  detectsCrash?: true;
   /** If set, the check runs only on these nodes, and the package's other nodes ignore it. */
   nodes?: string[];
   /** If set, the package runs only on a node that passes this check, even if it then runs nowhere. */

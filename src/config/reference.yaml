@@ -274,8 +274,9 @@ packages:
       # nodes: The nodes on which the check runs. The other nodes ignore it. Default: all nodes of the package.
       # every: The interval between runs of the check. Default: `2s`, or `250ms` for an `interface` check.
       # timeout: A run of the check fails if it takes longer than this. Default: `1s`.
-      # fall: The number of consecutive failures after which the check counts as failed. Default: `3`, or `1` for an
-      #   `interface` check.
+      # fall: The number of consecutive failures after which the check counts as failed. If neither `every` nor `fall`
+      #   is set, a local `tcp`, `http` or `process` check also fails when its service has been gone for 600 ms.
+      #   Default: `3`, or `1` for an `interface` check.
       # rise: The number of consecutive successes after which a failed check counts as passing again. Default: `2`,
       #   or `1` for an `interface` check.
       - { http: 'http://127.0.0.1/health', host: www.example.com, every: 2s, timeout: 1s, fall: 3, rise: 2 }

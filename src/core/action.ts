@@ -214,9 +214,10 @@ export type Action =
   | ProbeAction
   /**
    * Runs a health check once. The check fails if there is no answer within `withinMs`. The result is `check-answered`.
-   * A negative ID marks a run on behalf of a reachability probe.
+   * A negative ID marks a run on behalf of a reachability probe. With `watch`, the driver watches the listener or process
+   * after a pass, and reports its end with `services-vanished`.
    */
-  | { kind: 'run-check'; id: number; package: string; check: CheckTarget; withinMs: Ms }
+  | { kind: 'run-check'; id: number; package: string; check: CheckTarget; withinMs: Ms; watch?: true }
   | KeeperAction
   | WatchdogAction
   | ConfigFileAction

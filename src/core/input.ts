@@ -366,8 +366,19 @@ export type Input =
   | ProbeInput
   /** The result of `run-agent`. `output` is the tail of the combined stdout and stderr, with secrets masked. */
   | { kind: 'agent-exited'; id: string; outcome: AgentOutcome; output: string; tookMs: Ms }
-  /** The result of `run-check`. `unknown` means that the checker itself was stalled. `text` explains a failure. */
-  | ({ kind: 'check-answered'; id: number; result: 'passes' | 'fails' | 'unknown'; text: string } & Batchable)
+  /** The listeners or processes behind these passed runs of `run-check` have disappeared. */
+  | { kind: 'services-vanished'; ids: number[] }
+  /**
+   * The result of `run-check`. `unknown` means that the checker itself was stalled. `text` explains a failure. A run with
+   * `watch` has `isGone` if the connection was refused or the process does not exist.
+   */
+  | ({
+      kind: 'check-answered';
+      id: number;
+      result: 'passes' | 'fails' | 'unknown';
+      text: string;
+      isGone?: true;
+    } & Batchable)
   | KeeperInput
   | MoveListenerInput
   /**

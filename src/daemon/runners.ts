@@ -14,6 +14,7 @@ import type { Cluster } from '../config/cluster.js';
 import type { JournalEntry } from '../core/status.js';
 import { isSystemdService } from './startup/systemd-notify.js';
 import { CheckQueue } from '../../drivers/agent/check-queue.js';
+import { ServiceWatch } from '../../drivers/agent/service-watch.js';
 
 interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'trouble'> {
   watchdog: Cluster['watchdog'];
@@ -26,10 +27,11 @@ export class MainThreadActionRunner {
   readonly keeper: KeeperClient;
   readonly #agents: AgentRunner;
   readonly #watchdog: Watchdog | undefined;
-  /** The abort controllers of the health checks in progress. */
-  readonly #checks = new CheckQueue((action, result) =>
-    this.#take(this.#unknownResults.limit(action, result, monotonicMs())),
-  );
+  readonly #checks = new CheckQueue((action, result) => {
+    if (result.result === 'passes') this.#services.renew(action);
+    this.#take(this.#unknownResults.limit(action, result, monotonicMs()));
+  });
+  readonly #services = new ServiceWatch((input) => this.#take(input));
   readonly #unknownResults = new UnknownCheckResultTimeout();
   #isKeeperOpen = false;
   readonly #take: RunnersOptions['take'];
@@ -78,6 +80,7 @@ export class MainThreadActionRunner {
   close(): void {
     this.#agents.close();
     this.#checks.close();
+    this.#services.close();
     this.keeper.close();
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { Action } from '../core/action.js';
 import type { Package } from '../config/cluster.js';
+import { reportedCheckOnset } from '../core/health/check-onset.js';
 import { describeCheck } from '../core/health/check-text.js';
 import { nicKey } from '../core/health/state.js';
 import { isPeerNetUp } from '../core/health/heartbeat-schedule.js';
@@ -103,7 +104,7 @@ export class HealthCheckAttemptHistory {
 
   /**
    * Returns the time of the first attempt with the result `passes`, after the check's verdict on that node has changed
-   * to that result. For another node the time is estimated from the configuration: a verdict changes after `fall`
+   * to that result. If another node has not reported the time, it is estimated: a verdict changes after `fall`
    * failed or `rise` passed attempts, at intervals of `every`.
    */
   firstAttempt(one: Package, index: number, where: string, passes: boolean, now: Ms): FaultOnset {
@@ -112,6 +113,9 @@ export class HealthCheckAttemptHistory {
       const own = this.#attempts.get(`${one.name} ${index}`);
       return own?.passes === passes ? { at: own.since, isKnown: true } : { at: now, isKnown: false };
     }
+    const reported = reportedCheckOnset(node.state.health, where, one.name, index);
+    if (reported?.passes === passes && now - reported.heardAt <= node.cluster.timing.nodeTimeoutMs)
+      return { at: reported.at, isKnown: true };
     const check = one.checks?.[index];
     if (check === undefined) return { at: now, isKnown: false };
     if (passes) return { at: now - (check.rise - 1) * check.everyMs, isKnown: true };

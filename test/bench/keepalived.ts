@@ -18,6 +18,12 @@ const MOVED_AWAY = -50;
  */
 const ADVERTISED_MAX = 20;
 
+/** A tracked script or process: its top-level block, and the block in the instance that refers to it. */
+export interface KeepalivedTracking {
+  definition: string;
+  reference: string;
+}
+
 export interface KeepalivedNodeOptions {
   node: string;
   namespace: string;
@@ -25,6 +31,7 @@ export interface KeepalivedNodeOptions {
   folder: string;
   /** The node's position in the order of preference, starting at 0. */
   rank: number;
+  tracking?: KeepalivedTracking | undefined;
 }
 
 /** Returns an installation hint if keepalived is missing, or null if it is installed. */
@@ -69,7 +76,11 @@ export class Keepalived {
     const file = (name: string): string => join(folder, name);
     const words = ['--dont-fork', '--log-console', '--vrrp', '--use-file', file('keepalived.conf')];
     const pids = ['--pid', file('pid'), '--vrrp_pid', file('vrrp_pid')];
-    const child = spawn('ip', ['netns', 'exec', namespace, 'keepalived', ...words, ...pids], {
+    // Process events exist only in the initial network namespace, so for tracking, keepalived must enter the node's itself.
+    const [program, ...enter] = this.#place.tracking
+      ? ['keepalived', '--namespace', namespace]
+      : ['ip', 'netns', 'exec', namespace, 'keepalived'];
+    const child = spawn(program, [...enter, ...words, ...pids], {
       stdio: 'ignore',
       detached: true,
     });
@@ -96,6 +107,7 @@ export class Keepalived {
       this.signal(signal);
     }
     await this.#ended;
+    rmSync(join('/run/keepalived', this.#place.namespace), { recursive: true, force: true });
   }
 
   /**
@@ -122,7 +134,9 @@ export class Keepalived {
 track_file weight {
   file ${this.#weight}
 }
+${this.#place.tracking?.definition ?? ''}
 vrrp_instance web {
+  ${this.#place.tracking?.reference ?? ''}
   state BACKUP
   interface eth0
   virtual_router_id 51
@@ -146,10 +160,17 @@ export async function withKeepalived<T>(
   intervalS: number,
   addresses: readonly string[],
   measure: () => Promise<T>,
+  trackingOf?: (node: string) => KeepalivedTracking,
 ): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
   const daemons = nodes.map((node, rank) => {
-    const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
+    const place = {
+      node,
+      namespace: lab.namespaceOf(node),
+      folder: join(folder, node),
+      rank,
+      tracking: trackingOf?.(node),
+    };
     return new Keepalived(place, intervalS, addresses);
   });
   try {

@@ -11,6 +11,8 @@ import { UsageError, type Bench } from './bench.js';
 import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
+import { crashBench } from './crash.js';
+import { idleGrowthBench } from './idle-growth.js';
 import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
 import { footprintBench } from './footprint.js';
@@ -35,12 +37,14 @@ const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
+  crash: crashBench,
   moves: movesBench,
   routed: routedBench,
   cutover: cutoverBench,
   connections: connectionsBench,
   change: configChangeBench,
   footprint: footprintBench,
+  'idle-growth': idleGrowthBench,
   console: webConsoleBench,
   programs: programsBench,
   storage: storageBench,

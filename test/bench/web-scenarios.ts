@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { signalAll } from '../../drivers/namespaces/power.js';
 import { packageRoot } from '../../src/config/version.js';
 import { processName, waitUpToAMinute } from '../daemon/systemd.js';
-import { SITE_RESOURCE, type OutagePhases, type WebSiteFixture } from './web-site.js';
+import { SITE_NODES, SITE_RESOURCE, type OutagePhases, type WebSiteFixture } from './web-site.js';
 
 const BACK_END = fileURLToPath(new URL('dist/drivers/namespaces/service-process.js', packageRoot()));
 
@@ -29,6 +29,30 @@ backend pages
   server one 127.0.0.1:9000 check inter 200ms fall 1 rise 1
   timeout check 5s
 `;
+
+/** A configuration with which HAProxy answers every request itself. */
+export const PLAIN_HAPROXY = `
+global
+  user nobody
+  maxconn 1000
+frontend web
+  mode http
+  timeout client 5s
+  bind :80
+  http-request return status 200
+`;
+
+export const README_CHECK = { http: 'http://127.0.0.1/health' };
+
+export const writePlainHaproxyConfig = (site: WebSiteFixture): string => site.write('haproxy.cfg', PLAIN_HAPROXY);
+
+/** Builds the cluster of the README's quick start. */
+export function buildReadmeCluster(site: WebSiteFixture): Promise<void> {
+  site.nodes = SITE_NODES;
+  site.pinged = [];
+  const nets = { public: { heartbeat: 'public', targets: ['10.77.0.254'] } };
+  return site.build({ checks: [README_CHECK], resources: [SITE_RESOURCE] }, 'default', { quorum: 'none', nets });
+}
 
 /** Runs HAProxy on both nodes and lets a health check decide which node has the address. */
 export async function runHaproxyScenario(site: WebSiteFixture): Promise<Record<string, OutagePhases>> {

@@ -21,7 +21,6 @@ import { activeLabs, destroyLab } from './outage.js';
 
 export const SITE_RESOURCE = { address: '10.77.0.100', net: 'public' };
 export const SITE_NODES = ['alpha', 'beta'];
-const NODES = [...SITE_NODES, 'gamma'];
 /** The parts of the npm package that batond needs. */
 const INSTALLED = [
   'bin',
@@ -69,12 +68,15 @@ export class WebSiteFixture {
   readonly machines = new Map<string, IsolatedSystemd>();
   /** The client's Node script, which prints the time of each request that was served. */
   client = CLIENT;
+  nodes = [...SITE_NODES, 'gamma'];
+  /** The addresses that the lab pings every millisecond. */
+  pinged = [SITE_RESOURCE.address];
   readonly #pages: number[] = [];
 
   async build(web: object, timing: unknown = 'default', file = {}): Promise<void> {
     activeLabs.add(this.lab);
     await this.lab.build(
-      plainNetwork(NODES, [SITE_RESOURCE.address], {
+      plainNetwork(this.nodes, this.pinged, {
         timing,
         packages: { web: { nodes: SITE_NODES, ...web } },
         ...file,
@@ -89,10 +91,14 @@ export class WebSiteFixture {
   async start(prepare?: string): Promise<void> {
     if (prepare !== undefined) this.install('0.1.0');
     await Promise.all(
-      NODES.map((node) =>
+      this.nodes.map((node) =>
         prepare !== undefined && node !== 'gamma' ? this.#boot(node, prepare) : this.lab.startDaemon(node),
       ),
     );
+    await this.startClient();
+  }
+
+  async startClient(): Promise<void> {
     this.lab.begin();
     const client = this.spawn('client', process.execPath, '-e', this.client);
     createInterface(client.stdout!).on('line', (line) => this.#pages.push(Number(line)));
@@ -151,7 +157,7 @@ export class WebSiteFixture {
 
   async journal(): Promise<JournalLine[]> {
     const lines: JournalLine[] = [];
-    for (const node of NODES)
+    for (const node of this.nodes)
       await this.ask(node, async (control) => {
         for await (const line of control.events({ follow: false })) lines.push(line);
       });

@@ -105,6 +105,18 @@ describe('a valid configuration file', () => {
     expect([open, fixed].map(({ fenceAgents }) => fenceAgents[0]!.mayTakeLonger)).toEqual([true, undefined]);
   });
 
+  test('stating every or fall turns crash detection off, and keeps the configuration digest', () => {
+    const path = fileURLToPath(new URL('../../docs/samples/checks.yaml', import.meta.url));
+    const head = readFileSync(path, 'utf8').split(/^packages:/m)[0]!;
+    const clusters = ['', ', every: 2s', ', fall: 3'].map((keys) =>
+      parseCluster(
+        `${head}packages: { web: { nodes: [alpha, beta], checks: [{ tcp: 80${keys} }], resources: [{ address: 10.77.0.100, net: public }] } }`,
+      ),
+    );
+    expect(new Set(clusters.map(({ digest }) => digest)).size).toBe(1);
+    expect(clusters.map(({ packages }) => packages[0]!.checks![0]!.detectsCrash)).toEqual([true, undefined, undefined]);
+  });
+
   test('the reference configuration parses without warnings and states the real defaults', () => {
     const path = fileURLToPath(new URL('../../src/config/reference.yaml', import.meta.url));
     const { cluster, warnings } = readClusterFile(path);

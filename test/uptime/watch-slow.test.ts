@@ -100,6 +100,18 @@ test('an outage after a failed health check is counted from the first failed att
   }
 });
 
+test('every node counts a crash from the moment at which it was noticed', async () => {
+  const cluster = await SimulatedCluster.start(makeDrillScenario({ checks: [{ tcp: 80 }] }));
+  await cluster.pass(6000, false);
+  await cluster.lab.injectFault(serviceOff('alpha'));
+  await cluster.pass(3000, false);
+  for (const node of NODES) {
+    const { outages } = cluster.report(node).packages[0]!;
+    expect(outages).toMatchObject([{ cause: 'check-failed' }]);
+    expect(Math.abs(outages[0]!.ms - 700)).toBeLessThanOrEqual(100);
+  }
+});
+
 test.each([
   ['failover is manual', { failover: 'manual' }, ['alpha']],
   ['the check fails everywhere', {}, NODES],
@@ -111,11 +123,9 @@ test.each([
   await cluster.pass(4000, false);
   for (const node of NODES) {
     const { outMs, outages } = cluster.report(node).packages[0]!;
-    const isPartial = node !== 'alpha' && failing.length > 1;
-    expect(outages.map(({ partial = false }) => partial)).toEqual([isPartial]);
-    // The checks run once per second, so each end of the outage is known to within a second. A partial outage may be
-    // missing two attempts.
-    expect(Math.abs(outMs - 8000)).toBeLessThan(isPartial ? 3100 : 1100);
+    expect(outages.map(({ partial = false }) => partial)).toEqual([false]);
+    // The checks run once per second, so each end of the outage is known to within a second.
+    expect(Math.abs(outMs - 8000)).toBeLessThan(1100);
   }
 });
 

@@ -1,6 +1,7 @@
 /** Defines the schema of a package's `checks`. */
 import { z } from 'zod';
-import type { HealthCheck, CheckTarget } from '../cluster.js';
+import type { HealthCheck, CheckTarget, Cluster } from '../cluster.js';
+import { endpointOfCheck, loopbackAddresses } from '../model/check-endpoint.js';
 import { joinWithOr } from '../problem.js';
 import * as field from './value-schemas.js';
 import { interval, mapping, program, parsedString, integerInRange } from './value-schemas.js';
@@ -120,4 +121,21 @@ export function buildHealthCheckFromConfig(check: HealthCheckInput): HealthCheck
     ...(leader && { leader }),
     ...(check.weight !== undefined && { weight: check.weight }),
   };
+}
+
+export function withCrashDetection(
+  check: HealthCheck,
+  { every, fall }: HealthCheckInput,
+  nodes: Cluster['nodes'],
+): HealthCheck {
+  return every === undefined && fall === undefined && isLocal(check, nodes) ? { ...check, detectsCrash: true } : check;
+}
+
+/** Returns whether the check tests a process or listener of the node that runs it. */
+function isLocal({ target, nodes: only }: HealthCheck, nodes: Cluster['nodes']): boolean {
+  const host = endpointOfCheck(target)?.host;
+  if (host === undefined) return target.kind === 'process';
+  if (loopbackAddresses(host) !== null) return true;
+  const owner = nodes.find(({ nets }) => nets.some(({ addresses }) => addresses.some((it) => it.address === host)));
+  return only?.every((name) => name === owner?.name) ?? false;
 }

@@ -37,6 +37,8 @@ import {
 } from './heartbeat-sender.js';
 import { handleClockReport } from './clock-rate.js';
 import { handleCheckReport } from './check.js';
+import { handleCheckOnsets } from './check-onset.js';
+import { CHECK_ONSET_PART_KIND } from '../wire/check-onset.js';
 import { recordClonedPeerDetected } from './cloned-node.js';
 import { updateHeartbeatDeadlineForPeer } from './heartbeat-schedule.js';
 import { handleKeyReport, acceptedKeys } from './keys.js';
@@ -262,6 +264,8 @@ function dispatchParts(
     else if (part.kind >= FIRST_NON_HEALTH_PART_KIND) parts.push(part);
     else if (part.kind === CHECK_REPORT_PART_KIND || part.kind === WEIGHTED_CHECK_REPORT_PART_KIND) {
       if (isNewest) handleCheckReport(context, peer.node, part.bytes, part.kind);
+    } else if (part.kind === CHECK_ONSET_PART_KIND) {
+      if (isNewest) handleCheckOnsets(context, peer.node, part.bytes);
     } else if (part.kind === CLOCK_PART_KIND) handleClockReport(state, peer, part, answersUs, now, out);
     else handleLinkReport(context, peer, part);
   world.heard.push({ node: peer.node, incarnation, sequence, parts });

@@ -19,6 +19,8 @@ import type { HeartbeatPart } from '../wire/part.js';
 import type { Input, Ms } from '../input.js';
 import { logEvent, recordDecision } from '../journal.js';
 import type { NodeContext } from '../world.js';
+import { confirmsCrash, retrySoonIfGone } from './check-crash.js';
+import { awaitPeerRecovery, beginRecovery } from './check-recovery.js';
 import { describeCheck } from './check-text.js';
 import { effectivePriority } from './priority.js';
 import {
@@ -70,22 +72,26 @@ export function initialChecksState({ cluster, self }: NodeContext, now: Ms): All
 }
 
 /** Starts all health checks that are due. A check that is still running is not started again. */
-export function runDueChecks({ world, state, now, out }: HealthContext): void {
+export function runDueChecks(context: HealthContext): void {
+  const { world, state, now, out } = context;
   const { checks: all } = state;
   if (now < all.dueAt) return;
   for (const { name, checks } of packagesWithChecks(world.cluster))
     for (const [i, one] of (all.own[name] ?? []).entries()) {
       if (one.asked !== null || now < one.dueAt) continue;
-      const { target, everyMs, timeoutMs } = checks[i]!;
+      const { target, everyMs, timeoutMs, detectsCrash } = checks[i]!;
       if (!checkRunsOn(checks[i]!, world.self.name)) {
         // A check of other nodes counts as a current pass, so that it never blocks a failover.
+        if (one.succeededWith !== all.failures[name]) reportAtOnce(context);
         Object.assign(one, { passes: true, succeededWith: all.failures[name]!, dueAt: now + everyMs });
         continue;
       }
       one.asked = ++all.asked;
       one.begunWith = all.failures[name]!;
       one.dueAt = now + everyMs;
-      out.push({ kind: 'run-check', id: one.asked, package: name, check: target, withinMs: timeoutMs });
+      one.startedAt = now;
+      const watch = detectsCrash && { watch: detectsCrash };
+      out.push({ kind: 'run-check', id: one.asked, package: name, check: target, withinMs: timeoutMs, ...watch });
     }
   scheduleChecks(all);
 }
@@ -96,15 +102,25 @@ function scheduleChecks(all: AllChecksState): void {
     for (const { asked, dueAt } of all.own[name]!) if (asked === null && dueAt < all.dueAt) all.dueAt = dueAt;
 }
 
-export function handleCheckResult(context: HealthContext, { id, result, text }: Answered): void {
-  const { world, state } = context;
-  const found = findRunningCheck(state.checks, id);
+export function runChecksOfVanishedServices({ state, now }: HealthContext, ids: readonly number[]): void {
+  const vanished = new Set<number | undefined>(ids);
+  for (const name in state.checks.own) runChecksNow(state.checks, name, now, ({ passedId }) => vanished.has(passedId));
+}
+
+export function handleCheckResult(context: HealthContext, answer: Answered): void {
+  const { world, state, now } = context;
+  const found = findRunningCheck(state.checks, answer.id);
   if (found === undefined) return countDroppedInput(state, 'check-unasked');
   const { name, index, one } = found;
   one.asked = null;
   delete one.discarded;
-  if (result !== 'unknown')
-    countResult(context, name, findPackage(world.cluster, name)!.checks![index]!, one, result === 'passes', text);
+  if (answer.result !== 'unknown') {
+    const check = findPackage(world.cluster, name)!.checks![index]!;
+    if (answer.result === 'passes') recordPass(context, name, check, one, answer.id);
+    else one.text = answer.text;
+    countResult(context, name, check, one, answer);
+    retrySoonIfGone(world.cluster, check, one, now);
+  }
   state.checks.dueAt = Math.min(state.checks.dueAt, one.dueAt);
 }
 
@@ -130,31 +146,60 @@ function findRunningCheck(all: AllChecksState, id: number): RunningCheck | undef
   return found?.one.asked === id ? found : undefined;
 }
 
+/** Records which failures of other nodes this pass is newer than. */
+function recordPass(context: HealthContext, name: string, check: HealthCheck, one: HealthCheckState, id: number): void {
+  const { world, state, now } = context;
+  one.passedId = id;
+  if (one.streak?.passes === false) beginRecovery(check, one, state.checks.failures[name]!, now);
+  if (one.succeededWith === one.begunWith) return;
+  if (world.cluster.nodes.some((node) => state.checks.told[nicKey(node.name, name)]?.passes === false)) {
+    if (awaitPeerRecovery(one, now)) return;
+    reportAtOnce(context);
+  }
+  one.succeededWith = one.begunWith;
+}
+
 function countResult(
   context: HealthContext,
   name: string,
   check: HealthCheck,
   one: HealthCheckState,
-  succeeds: boolean,
-  text: string,
+  { result, text, isGone }: Answered,
 ): void {
-  if (succeeds) one.succeededWith = one.begunWith;
-  else one.text = text;
-  if (succeeds === one.passes) {
-    one.row = 0;
-    return;
-  }
-  one.row++;
+  const { state, now } = context;
+  const { passes: before, startedAt = now } = one;
+  const succeeds = result === 'passes';
+  if (one.streak?.passes !== succeeds) one.streak = { passes: succeeds, since: startedAt };
+  // The quick attempts after a crash do not count toward `fall`, or a service that restarts would have no time to get ready.
+  const changes = isGone && before === true ? confirmsCrash(one, startedAt) : completesRow(check, one, succeeds);
+  if (changes) one.passes = succeeds;
+  if (one.passes === true && !isGone) delete one.goneSince;
+  if (!changes) return;
+  one.row = 0;
+  if (!succeeds && check.weight === undefined) one.failure = ++state.checks.failures[name]!;
+  if (before === null && succeeds) return;
+  one.change = { at: now, onsetAt: one.streak.since };
+  state.checks.changedAt = now;
+  logResultChange(context, name, check, text, before, succeeds);
+  reportAtOnce(context);
+}
+
+/** Counts a result toward `fall` or `rise`, and returns whether it changes the verdict. */
+function completesRow(check: HealthCheck, one: HealthCheckState, succeeds: boolean): boolean {
+  one.row = succeeds === one.passes ? 0 : one.row + 1;
   // A check with no result yet passes on its first success, so that a restarted daemon recognizes a running service
   // immediately. A weighted check also takes its first failure at once, because the node has no priority until then.
   const isDecisive = one.passes === null && (succeeds || check.weight !== undefined);
-  const needed = isDecisive ? 1 : succeeds ? check.rise : check.fall;
-  if (one.row < needed) return;
-  const before = one.passes;
-  one.passes = succeeds;
-  one.row = 0;
-  if (!succeeds && check.weight === undefined) one.failure = ++context.state.checks.failures[name]!;
-  if (before !== null || !succeeds) logResultChange(context, name, check, text, before, succeeds);
+  return one.row >= (isDecisive ? 1 : succeeds ? check.rise : check.fall);
+}
+
+/** Brings the next heartbeats forward. A failover needs a report from each of two nodes, and would wait for both. */
+function reportAtOnce({ state, now }: HealthContext): void {
+  for (const peer of Object.values(state.peers)) {
+    peer.dueAt = Math.min(peer.dueAt, now);
+    delete peer.checksSentAt;
+  }
+  state.beatDueAt = Math.min(state.beatDueAt, now);
 }
 
 const resultLabel = (passes: boolean): string => (passes ? 'passes' : 'fails');
@@ -285,12 +330,15 @@ export function handleCheckReport(
   if (report === null || report.first + report.packages.length > packages.length)
     return countDroppedInput(state, 'heartbeat-malformed');
   for (const [i, verdict] of report.packages.entries()) {
-    const { name } = packages[report.first + i]!;
+    const { name, checks } = packages[report.first + i]!;
     const key = nicKey(node, name);
     const before = state.checks.told[key];
     state.checks.told[key] = verdict;
     recordPeerFailure(state.checks, name, verdict.failure, before === undefined);
     if (verdict.passes === false && before?.passes !== false) runChecksNow(state.checks, name, now);
+    // The peer may have recovered from a fault that this node shares.
+    if (verdict.passes === true && before?.passes === false)
+      runChecksNow(state.checks, name, now, ({ passes }, k) => passes === false && !checks[k]!.required);
   }
 }
 
@@ -304,8 +352,14 @@ function recordPeerFailure(all: AllChecksState, name: string, failure: number, i
   if (isFirst) for (const one of all.own[name] ?? []) if (one.passes === false) one.failure = ++all.failures[name];
 }
 
-function runChecksNow(all: AllChecksState, name: string, now: Ms): void {
-  for (const one of all.own[name] ?? []) {
+function runChecksNow(
+  all: AllChecksState,
+  name: string,
+  now: Ms,
+  isSelected: (one: HealthCheckState, index: number) => boolean = () => true,
+): void {
+  for (const [index, one] of (all.own[name] ?? []).entries()) {
+    if (!isSelected(one, index)) continue;
     one.dueAt = now;
     if (one.asked === null) all.dueAt = Math.min(all.dueAt, now);
   }

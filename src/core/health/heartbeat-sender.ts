@@ -28,6 +28,7 @@ import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import { buildLinkReports } from './link-report.js';
 import { batchIntervalMs } from '../batching.js';
 import { buildCheckReports } from './check.js';
+import { buildCheckOnsets } from './check-onset.js';
 
 /**
  * Selects the paths on which a heartbeat is sent. `carrying` means the paths that currently carry all heartbeats, and
@@ -145,7 +146,8 @@ function batches(
   const isReportDue = !isReply && sinceMs >= 0.75 * world.cluster.timing.heartbeatMs;
   if (isReportDue) peer.checksSentAt = now;
   if (isReportDue || sinceMs >= 3 * batchIntervalMs(world.cluster))
-    for (const part of buildCheckReports(context)) if (isReportDue || encodedPartLength(part) <= left) add(part);
+    for (const part of [...buildCheckOnsets(context), ...buildCheckReports(context)])
+      if (isReportDue || encodedPartLength(part) <= left) add(part);
   return all;
 }
 

@@ -26,7 +26,12 @@ import type { Input, Ms } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { handleDatagram, handleSerialFrame } from './admission.js';
 import { recordPollFromOtherNetwork } from './cabling.js';
-import { discardChecksAfterDaemonStall, runDueChecks, handleCheckResult } from './check.js';
+import {
+  discardChecksAfterDaemonStall,
+  runChecksOfVanishedServices,
+  runDueChecks,
+  handleCheckResult,
+} from './check.js';
 import { handlePollWithOwnName, recordClonedPeerDetected } from './cloned-node.js';
 import { updateCounters } from './counter.js';
 import { setNextPollFrameDeadline, postponeExpectedPolls } from './expectation.js';
@@ -178,6 +183,9 @@ export function handleInput(context: HealthContext, input: Input): void {
     }
     case 'check-answered':
       handleCheckResult(context, input);
+      return;
+    case 'services-vanished':
+      runChecksOfVanishedServices(context, input.ids);
       return;
     case 'keys-read':
       handleKeysRead(context, input);

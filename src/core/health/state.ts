@@ -33,6 +33,28 @@ export interface HealthCheckState {
   failure: number;
   /** The error message of the last failed attempt. */
   text: string;
+  /** The start time of the newest attempt. */
+  startedAt?: Ms;
+  /** The result that the most recent attempts share, and the start time of the first of them. */
+  streak?: { passes: boolean; since: Ms };
+  /** When `passes` last changed, and when the first attempt with the new result began. */
+  change?: { at: Ms; onsetAt: Ms };
+  /** The ID of the last passed attempt, by which the driver reports that the service has vanished. */
+  passedId?: number;
+  /** The start time of the first attempt that found the service gone (`check-crash.ts`). */
+  goneSince?: Ms;
+  /**
+   * The last recovery (`check-recovery.ts`). Failures up to the number `failure`, and those learned before `sharedUntil`,
+   * may have had the same cause. Their nodes have time to recover until `until`.
+   */
+  recovery?: { failure: number; sharedUntil: Ms; until: Ms; hasWaited: boolean };
+}
+
+/** The time at which a peer's check began to pass or to fail, on this node's clock. */
+export interface ReportedCheckOnset {
+  passes: boolean;
+  at: Ms;
+  heardAt: Ms;
 }
 
 export interface AllChecksState {
@@ -42,6 +64,10 @@ export interface AllChecksState {
   told: Record<string, PackageCheckResult>;
   /** For each package, the highest sequence number that any node is known to have given to a failure of its checks. */
   failures: Record<string, number>;
+  /** When the result of any check last changed on this node. */
+  changedAt?: Ms;
+  /** The onsets that peers reported, keyed like `beta/web/0`. */
+  onsets?: Record<string, ReportedCheckOnset>;
   asked: number;
   dueAt: Ms;
 }

@@ -156,6 +156,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
     case 'agent-exited':
     case 'agents-described':
     case 'check-answered':
+    case 'services-vanished':
     case 'program-changed':
     case 'program-unsent':
     case 'watchdog-changed':

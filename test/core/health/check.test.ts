@@ -47,15 +47,25 @@ class Host {
     return this.out.slice(from).flatMap((action) => (action.kind === 'run-check' ? [action.id] : []));
   }
 
-  answer(id: number, result: 'passes' | 'fails' | 'unknown'): void {
+  answer(id: number, result: 'passes' | 'fails' | 'unknown', more = {}): void {
     this.now += 1;
-    handleCheckResult(this.#context, { kind: 'check-answered', id, result, text: 'ECONNREFUSED' });
+    handleCheckResult(this.#context, { kind: 'check-answered', id, result, text: 'ECONNREFUSED', ...more });
   }
 
   /** Runs one round of checks with the given result: `+` passes, `-` fails and `?` is unknown. */
   round(sign: string): void {
     for (const id of this.wake()) this.answer(id, sign === '+' ? 'passes' : sign === '-' ? 'fails' : 'unknown');
     this.now += EVERY_MS;
+  }
+
+  /** Answers each attempt when it is due, and returns the time from the first to the last. `x` finds the service gone. */
+  attempts(signs: string): number {
+    const from = Math.max(this.now, this.state.checks.dueAt);
+    for (const sign of signs) {
+      this.now = Math.max(this.now, this.state.checks.dueAt);
+      this.answer(this.wake()[0]!, sign === '+' ? 'passes' : 'fails', sign === 'x' ? { isGone: true } : {});
+    }
+    return Math.round((this.now - from) / 100) * 100;
   }
 
   receivePeerReport(passes: boolean, failure = 0): void {
@@ -108,6 +118,38 @@ describe('a health check with fall 3 and rise 2', () => {
       ['check', 'fails', 'passes', { check: 'tcp 80' }],
     ]);
   });
+});
+
+test.each([
+  ['a crash is confirmed quickly', 'xxxx', 600, false],
+  ['timeouts and error statuses take whole intervals', '---', 4000, false],
+  ['a restart is tolerated', 'xxx+', 600, true],
+  ['two restarts do not add up', 'xxx+xxx', 3000, true],
+  ['a restarted service has whole intervals to get ready', 'xxx--', 2600, true],
+  ['a service that keeps crashing before it is ready fails', 'x-x-x-', 4600, false],
+  ['a slow restart passes again quickly', 'xxxxx++', 1200, true],
+])('%s', (_, signs, tookMs, passes) => {
+  const host = new Host();
+  host.attempts('+');
+  expect(host.attempts(signs)).toBe(tookMs);
+  expect(host.verdict().passes).toBe(passes);
+});
+
+test('a service that has not started yet, or has long been gone, is checked at the normal interval', () => {
+  const host = new Host();
+  expect(host.attempts('xxx')).toBe(4000);
+  host.attempts(`++${'x'.repeat(40)}`);
+  expect(host.attempts('xx')).toBe(2000);
+});
+
+test('a standby that fails every other attempt still becomes a destination', () => {
+  const host = new Host();
+  host.attempts('+');
+  host.receivePeerReport(false, 1);
+  host.attempts('-+-+');
+  expect(host.verdict()).toMatchObject({ passes: true, failure: 0 });
+  host.attempts('-+');
+  expect(host.verdict()).toMatchObject({ passes: true, failure: 1 });
 });
 
 describe('several health checks for one package', () => {

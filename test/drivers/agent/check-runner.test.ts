@@ -51,6 +51,27 @@ describe('sockets', () => {
     expect(await probe({ kind: 'http', url: `http://127.0.0.1:${portOf(web)}/${status}` })).toBe(expected);
   });
 
+  test.each([
+    ['arrives in pieces', ['HT', 'TP/1.1 20', '0 OK\r\n\r', '\n'], 'passes'],
+    ['has no reason phrase and bare line feeds', ['HTTP/1.0 204\n\n'], 'passes'],
+    ['follows an interim one', ['HTTP/1.1 103 Hints\r\n\r\n', 'HTTP/1.1 500 No\r\n\r\n'], 'fails: HTTP status 500'],
+    ['ends within the header', ['HTTP/1.1 200 OK\r\nServer:'], 'fails: ECONNRESET'],
+    ['is empty', [], 'fails: ECONNRESET'],
+    ['is of another protocol', ['SSH-2.0-server\r\n'], 'fails: the response is not HTTP'],
+    ['has an endless header', ['HTTP/1.1 200 OK\r\n', 'x'.repeat(70_000)], 'fails: the response header is too long'],
+  ])('an HTTP check judges a response that %s', async (_, pieces, expected) => {
+    const server = createTcp({ noDelay: true }, (socket) => {
+      socket.on('error', () => undefined).resume();
+      const send = ([piece, ...rest]: string[]): unknown =>
+        piece === undefined ? socket.end() : socket.write(piece, () => setTimeout(send, 5, rest));
+      send(pieces);
+    });
+    await listen(server);
+    const result = await probe({ kind: 'http', url: `http://127.0.0.1:${portOf(server)}/` });
+    server.close();
+    expect(result).toBe(expected);
+  });
+
   test('the host of an HTTP check is sent as the Host header', async () => {
     const hosts: unknown[] = [];
     web.once('request', ({ headers }: IncomingMessage) => hosts.push(headers.host));

@@ -24,7 +24,9 @@ function servicesDie(random: Random): GeneratedClusterAndSchedule {
     fall: pick(random, [1, 2, 3]),
     rise: pick(random, [1, 2]),
   };
-  const packages = { web: { addresses: ['10.77.0.100'], checks: [check] } };
+  // Only a check with the default timing detects crashes.
+  const checks = [chance(random.stream('default timing'), 0.4) ? { tcp: 80 } : check];
+  const packages = { web: { addresses: ['10.77.0.100'], checks } };
   const drawn = buildClusterFromSpec('services-die', { nodes: 3, packages });
   const apartMs = pick(random, [20, 300, 1500]);
   const injections = shuffled(random, PLACEHOLDERS).map((part, n) =>

@@ -1,0 +1,88 @@
+/**
+ * Watches the listeners and processes behind passing health checks, and reports when one disappears. A report only makes
+ * the check run early, so a wrong or missing report cannot fail a check.
+ *
+ * The watch polls. batond's sandbox hides which process owns a socket, and subscribing to the kernel's events for closed
+ * sockets would add work to every connection of a busy server.
+ */
+import { isIP } from 'node:net';
+import type { CheckTarget } from '../../src/config/cluster.js';
+import { endpointOfCheck, loopbackAddresses } from '../../src/config/model/check-endpoint.js';
+import { encodeListenerRequest, ListenerLookup } from '../linux/netlink/listener-lookup.js';
+import { SERVICE_WATCH_MS, type RunHealthCheckAction, type ServicesVanishedInput } from './agent-port.js';
+import { isLastMatchPresent } from './process-check.js';
+
+/** A watch that no pass has renewed for this many polls ends, because its check may have left the configuration. */
+const POLLS_PER_RENEWAL = 40;
+
+interface Watch {
+  isPresent: () => boolean;
+  /** The ID of the last passed run of each package that checks this service. */
+  runs: Map<string, number>;
+  pollsLeft: number;
+}
+
+export class ServiceWatch {
+  readonly #report: (input: ServicesVanishedInput) => void;
+  /** The key is the check's target, so that packages with the same check share a watch. */
+  readonly #watches = new Map<string, Watch>();
+  #listeners: ListenerLookup | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(report: (input: ServicesVanishedInput) => void) {
+    this.#report = report;
+  }
+
+  /** Starts or renews the watch after a run has passed, if the action asks for one. */
+  renew({ id, package: name, check, watch: isWanted }: RunHealthCheckAction): void {
+    if (!isWanted || this.#isClosed) return;
+    const key = JSON.stringify(check);
+    let watch = this.#watches.get(key);
+    if (watch === undefined) {
+      const isPresent = this.#presenceTest(check);
+      // A port that is forwarded to a container passes its check without any listener on the host.
+      if (!isPresent()) return;
+      watch = { isPresent, runs: new Map(), pollsLeft: 0 };
+      this.#watches.set(key, watch);
+    }
+    watch.runs.set(name, id);
+    watch.pollsLeft = POLLS_PER_RENEWAL;
+    this.#timer ??= setInterval(() => this.#poll(), SERVICE_WATCH_MS).unref();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    this.#listeners?.close();
+  }
+
+  #presenceTest(check: CheckTarget): () => boolean {
+    if (check.kind === 'process') return () => isLastMatchPresent(check.name);
+    const endpoint = endpointOfCheck(check);
+    if (endpoint === null) return () => false;
+    const addresses = (loopbackAddresses(endpoint.host) ?? [endpoint.host]).filter((it) => isIP(it) !== 0);
+    const requests = addresses.map((address) => encodeListenerRequest(address, endpoint.port));
+    try {
+      const listeners = (this.#listeners ??= new ListenerLookup());
+      return () => requests.some((request) => listeners.finds(request));
+    } catch {
+      // The check's next regular attempt still notices a crash.
+      return () => false;
+    }
+  }
+
+  #poll(): void {
+    const ids: number[] = [];
+    this.#watches.forEach((watch, key) => {
+      const isPresent = watch.isPresent();
+      if (!isPresent) ids.push(...watch.runs.values());
+      if (!isPresent || --watch.pollsLeft === 0) this.#watches.delete(key);
+    });
+    if (this.#watches.size === 0) {
+      clearInterval(this.#timer);
+      this.#timer = undefined;
+    }
+    if (ids.length > 0) this.#report({ kind: 'services-vanished', ids });
+  }
+}

@@ -1,0 +1,30 @@
+/**
+ * Decides quickly that a local service has crashed. A refused connection or a missing process is conclusive, unlike a
+ * timeout, so the only reason to wait is that the service may be restarting.
+ */
+import type { Cluster, HealthCheck } from '../../config/cluster.js';
+import { batchIntervalMs } from '../batching.js';
+import type { Ms } from '../input.js';
+import type { HealthCheckState } from './state.js';
+
+/** A service that is back within this time has only restarted. With `SERVICE_WATCH_MS`, a failover still fits in a second. */
+const RESTART_GRACE_MS: Ms = 600;
+const RETRY_MS: Ms = 200;
+
+/** Records that the attempt which began at `startedAt` found no service, and returns whether that confirms a crash. */
+export function confirmsCrash(one: HealthCheckState, startedAt: Ms): boolean {
+  one.goneSince ??= startedAt;
+  return startedAt >= one.goneSince + RESTART_GRACE_MS;
+}
+
+/**
+ * Brings the next attempt forward while the service is gone. This continues after the verdict for as long as `fall`
+ * attempts would have taken, so that a slow restart does not also cost `rise` whole intervals.
+ */
+export function retrySoonIfGone(cluster: Cluster, check: HealthCheck, one: HealthCheckState, now: Ms): void {
+  if (one.goneSince === undefined || now >= one.goneSince + check.fall * check.everyMs) return;
+  // One crash can affect the checks of hundreds of packages.
+  const retryAt = now + RETRY_MS + 10 * batchIntervalMs(cluster);
+  const verdictAt = one.passes ? Math.max(now, one.goneSince + RESTART_GRACE_MS) : Infinity;
+  one.dueAt = Math.min(one.dueAt, retryAt, verdictAt);
+}
