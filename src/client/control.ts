@@ -259,7 +259,7 @@ function connectFailureMessage(path: string, error: unknown): string {
     return `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups. For read-only access, set "readGroup: NAME".`;
   const advice = isOnlyTieBreaker()
     ? 'This host is a tie-breaker, which does not run batond. Run this command on a node, or check the service with: systemctl status baton-tie-breaker'
-    : 'To start batond, run: systemctl start batond (or, in the foreground: baton daemon)';
+    : 'To start batond, run: systemctl start batond';
   return `cannot connect to batond: the control socket ${path} ${reasonOf(error)}\n${advice}`;
 }
 

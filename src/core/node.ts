@@ -284,7 +284,10 @@ export class Node {
     const { state } = this;
     const healthStatus = health.status(this.#world, state.health, now);
     const membershipStatus = membership.status(this.#world, state.membership, now);
-    const run = packages.status(this.#context(state.packages, now, []));
+    const strandedNets = Object.values(state.takeover.nets).flatMap(({ net, active, refused }) =>
+      refused !== null && healthStatus.nics.some(({ name, health }) => name === active && health === 'down') ? net : [],
+    );
+    const run = packages.status(this.#context(state.packages, now, []), strandedNets);
     const moved = takeover.status(this.#world, state.takeover, now, membership.clusterState(state.membership));
     const changed = change.status(this.#world, state.change, state.membership);
     const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];

@@ -194,6 +194,24 @@ export interface ReachabilityStatus {
   since: Ms;
 }
 
+/** What keeps a package from serving its clients at this moment, and what would end that. */
+export interface PackageObstacle {
+  /** The cause code and the reasons of the placement decision that would be made now. */
+  cause: string;
+  why: string[];
+  /** The commands that restore the package, in order. It is empty if none is needed, and null if none helps. */
+  commands: string[] | null;
+  /** The offline nodes that an operator must first confirm to be powered off. */
+  unconfirmed: string[];
+  /** The nodes that may run the package. */
+  nodes: string[];
+  dependsOn: string[];
+  /** The interfaces of the package's networks that are down on those nodes. */
+  nics: { node: string; nic: string }[];
+  /** The systemd units that its failing health checks test. */
+  units: { node: string; unit: string; isGuess: boolean }[];
+}
+
 export interface PackageStatus {
   name: string;
   /**
@@ -248,6 +266,8 @@ export interface PackageStatus {
    * or if no other node is available. It is absent if there are none.
    */
   barred?: string[];
+  /** It is absent if the package is served, if many other packages have one, and in an older batond. */
+  obstacle?: PackageObstacle;
   /** The state of the package's provider addresses. It is absent if it has none. */
   provider?: ProviderStatus;
   /** The result of the reachability probes. It is absent if they are turned off, and in an older batond. */

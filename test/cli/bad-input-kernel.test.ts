@@ -187,8 +187,7 @@ const plainCases: Case[] = [
     what: 'no daemon',
     args: ['status'],
     code: 3,
-    stderr:
-      /^baton: cannot connect to batond: .*\nbaton: To start batond, run: systemctl start batond \(or, in the foreground: baton daemon\)\n$/,
+    stderr: /^baton: cannot connect to batond: .*\nbaton: To start batond, run: systemctl start batond\n$/,
   },
   {
     what: 'a missing package argument',
@@ -213,8 +212,7 @@ const plainCases: Case[] = [
       what: `"${command}" without a running daemon`,
       args: command.split(' '),
       code: 3,
-      stderr:
-        /^baton: cannot connect to batond: .*\nbaton: To start batond, run: systemctl start batond \(or, in the foreground: baton daemon\)\n$/,
+      stderr: /^baton: cannot connect to batond: .*\nbaton: To start batond, run: systemctl start batond\n$/,
     }),
   ),
   {

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { describeAlarms } from '../../src/core/alarm/describe.js';
 import { arbiterText, packageDetailText } from '../../src/render/text/cluster-text.js';
 import { decisionText } from '../../src/render/text/events-text.js';
-import { nextNodeFailureWarnings } from '../../src/render/text/findings.js';
 import { noColors } from '../../src/render/text/colors.js';
 import { statusText } from '../../src/cli/output/status-text.js';
 import { resolveVirtualIpToPackageName } from '../../src/render/text/subject.js';
@@ -62,9 +61,7 @@ test('`baton why arbiter` shows the state of the arbiter and its alarm', () => {
 test('without the arbiter, status says that losing the standby node also stops the package', () => {
   expect(shown(withoutArbiter)).toContain('web would also stop if beta failed now');
   const arbiter = { ...membership.arbiter!, reachable: true };
-  expect(nextNodeFailureWarnings({ ...withoutArbiter, membership: { ...membership, arbiter } }).join()).not.toContain(
-    'also',
-  );
+  expect(shown({ ...withoutArbiter, membership: { ...membership, arbiter } })).not.toContain('also');
 });
 
 test('without a quorum, the status shows nothing from before the outage as current', () => {
@@ -91,8 +88,10 @@ test.each(['heartbeats-blocked', 'other-key'])(
     const [first, ...rest] = describeAlarms({ ...withoutQuorum, alarms });
     expect(first!.code).toBe(what);
     for (const { action } of rest) expect(action).toContain(`\`${what}\` first`);
-    expect(shown({ ...withoutQuorum, alarms })).not.toMatch(/--force|Check the power/);
-    expect(shown(withoutQuorum)).toMatch(/Check the power[^]*--force/);
+    expect(shown({ ...withoutQuorum, alarms })).not.toMatch(/--force|check the power/i);
+    expect(shown(withoutQuorum)).toMatch(
+      /Only if you are certain that beta is powered off, .*--force\n.*check the power/,
+    );
   },
 );
 

@@ -3,7 +3,7 @@ import { packageDetailText, heartbeatPathTable, peerDetailText } from '../../src
 import { eventText, evidenceText } from '../../src/render/text/events-text.js';
 import { linksText, connectivityByNetwork, connectivityMatrixText } from '../../src/render/text/links-text.js';
 import { ansiColors, colorizerFor, noColors } from '../../src/render/text/colors.js';
-import { statusProblemTexts } from '../../src/render/text/findings.js';
+import { problemTexts } from '../../src/render/diagnosis/diagnose.js';
 import { buildStatusDocument } from '../../src/cli/output/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
 import { formatTable, visibleWidth } from '../../src/render/text/table.js';
@@ -75,15 +75,16 @@ const daemon: DaemonStatus = {
 
 test('the output of baton status matches its snapshot', () => {
   expect(statusText(daemon, noColors).join('\n')).toMatchInlineSnapshot(`
-    "cluster shop, node alpha
-    batond 0.1.0, up 1 h 2 min; scheduling delay 0.3 ms (p99), 2.0 ms (max)
-
-    WARNING   Interface eth0 on alpha is down (no carrier). Network public is using eth1.
-
-    1 ALARM
-    WARNING   eth2 has MTU 1400, eth0 has 1500. [standby-unfit, for 12 s]
+    "WARNING   Interface eth0 on alpha is down (no carrier). Network public is using eth1.
               Effect: No network of alpha is down.
-              What to do: Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run \`baton links\`.
+              What to do: Check the cable and the switch port of eth0. For details, run \`baton why eth0\` on alpha.
+              Related: alarm standby-unfit (add --check for details)
+
+    WARNING   Interface eth1 on alpha is locked by ann (cable work), so network public does not fail over to or from it.
+              What to do: When the work is done, run on alpha: baton link unlock eth1
+
+    cluster shop, node alpha
+    batond 0.1.0, up 1 h 2 min; scheduling delay 0.3 ms (p99), 2.0 ms (max)
 
     NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES                NOTES
     public   eth0  primary  down (no carrier)    2 s  1 234 567     89  -                        ping target 10.77.0.254 does not answer
@@ -98,11 +99,8 @@ test('on a narrow terminal, baton status prints notes below each NIC and reports
   const narrow = structuredClone(daemon);
   narrow.status.dropped = { 'poll-seal': 1200, 'poll-foreign-incarnation': 3, 'poll-stale': 9 };
   const lines = statusText(narrow, noColors, 80);
-  expect(lines.slice(7).join('\n')).toMatchInlineSnapshot(`
-    "          Effect: No network of alpha is down.
-              What to do: Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run \`baton links\`.
-
-    NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES
+  expect(lines.slice(lines.findIndex((line) => line.startsWith('NETWORK'))).join('\n')).toMatchInlineSnapshot(`
+    "NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES
     public   eth0  primary  down (no carrier)    2 s  1 234 567     89  -
                ping target 10.77.0.254 does not answer
              eth1  standby  up                 1 min      1 000  1 000  10.77.0.1/24 fd77::1/64
@@ -237,11 +235,10 @@ test('the JSON status document keeps every released field', () => {
 });
 
 test('the status counts alarms, NICs that are not up and addresses on a standby NIC as degradations', () => {
-  expect(statusProblemTexts(daemon)).toEqual([
-    'eth2 has MTU 1400, eth0 has 1500.',
+  expect(problemTexts(daemon.status)).toEqual([
     'Interface eth0 on alpha is down (no carrier). Network public is using eth1.',
-    'Interface eth1 is locked by ann (cable work), so network public does not fail over to or from it.',
-    'Network public is using its standby interface eth1 instead of eth0.',
+    'eth2 has MTU 1400, eth0 has 1500.',
+    'Interface eth1 on alpha is locked by ann (cable work), so network public does not fail over to or from it.',
   ]);
 });
 
@@ -254,10 +251,10 @@ test('a package without a standby node that is ready to take over is shown as a 
   };
   alone.status = { ...emptyNodeStatus, packages: [{ ...web, ready: { ok: false, why: ['beta is out of service'] } }] };
   const text = 'web would stay down if alpha failed now: beta is out of service';
-  expect(statusProblemTexts(alone)).toEqual([text]);
-  expect(statusText(alone, noColors)).toContain(text);
+  expect(problemTexts(alone.status)).toEqual([text]);
+  expect(statusText(alone, noColors)).toContain(`WARNING   ${text}`);
   alone.status.packages[0]!.ready = { ok: true, why: [] };
-  expect(statusProblemTexts(alone)).toEqual([]);
+  expect(problemTexts(alone.status)).toEqual([]);
 });
 
 test('an event is formatted as a single line', () => {

@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { Control, NoDaemon, Unresponsive } from '../../client/control.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { readClusterFile } from '../../config/parse.js';
+import { serviceStates, servicesSummary } from '../../core/alarm/service-state.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
 import { BatonCommand, EXIT } from '../command.js';
@@ -15,7 +16,7 @@ import { checkFilePermissions } from '../../host/trust/unsafe-files.js';
 
 export default class Doctor extends BatonCommand {
   static override summary = 'Diagnose problems on this host and suggest fixes';
-  static override description = `Checks the required tools, the kernel, the cluster key, the interfaces and their settings, and programs that conflict with baton, such as network managers. If batond is running, its status is checked too. Nothing is changed. Each finding is an error, a warning or an informational note, and the exit code is ${EXIT.refused} if there is an error.`;
+  static override description = `Checks the required tools, the kernel, the cluster key, the interfaces and their settings, and programs that conflict with baton, such as network managers. If batond is running, its status is checked too, and a package that is down is an error. Nothing is changed. Each finding is an error, a warning or an informational note, and the exit code is ${EXIT.refused} if there is an error.`;
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --node alpha --json',
@@ -46,11 +47,11 @@ export default class Doctor extends BatonCommand {
       this.log(`${colors[severity](severity.padEnd(7))} ${text}`);
       this.log(`        ${paint.dim('fix:')} ${fix}`);
     }
-    if (found.length === 0) this.log(paint.good('No problems were found on this host.'));
-    if (found.length === 0 && daemon !== null)
-      this.log(
-        'baton doctor checks how this host is set up. For failed interfaces, nodes and packages, run: baton status',
-      );
+    const isSound = found.every(({ what }) => what === 'not-verified');
+    if (isSound) this.log(paint.good('No problems were found on this host.'));
+    const served = daemon === null ? [] : serviceStates(daemon.status).filter(({ state }) => state === 'up');
+    if (served.length > 0) this.log(servicesSummary(served));
+    if (isSound && daemon !== null) this.log('For failed interfaces and nodes, run: baton status');
     if (daemon === null)
       this.log(
         paint.dim(

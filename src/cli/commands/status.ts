@@ -5,7 +5,8 @@ import { NoDaemon } from '../../client/control.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { exitWhenStdoutCloses } from '../interruption.js';
 import { colorizerFor } from '../../render/text/colors.js';
-import { statusFindings } from '../../render/text/findings.js';
+import { diagnose } from '../../render/diagnosis/diagnose.js';
+import { checkText } from '../output/problem-text.js';
 import { buildStatusDocument, type StatusDocument } from '../output/status-document.js';
 import { statusText } from '../output/status-text.js';
 import { redrawScreen } from '../terminal.js';
@@ -13,7 +14,7 @@ import { redrawScreen } from '../terminal.js';
 export default class Status extends BatonCommand {
   static override summary = "Show alarms and the state of the nodes, the packages and this node's interfaces";
   static override description = [
-    'Problems are listed first. CRITICAL means that clients cannot reach a service, or that split brain is possible. WARNING means that baton has absorbed a fault, or that redundancy is reduced.',
+    'Problems are listed first, each with its cause, its effect on clients and what to do. CRITICAL means that clients cannot reach a service, or that split brain is possible. WARNING means that baton has absorbed a fault, or that redundancy is reduced.',
     'The SINCE column counts from the moment when batond on this node saw the change, so it never exceeds the uptime of batond. For the history of a package, use "baton report".',
   ].join('\n\n');
   static override examples = [
@@ -39,13 +40,8 @@ export default class Status extends BatonCommand {
     const paint = colorizerFor(process.stdout);
     for (const line of statusText(daemon, paint, process.stdout.columns)) this.log(line);
     if (flags.check) {
-      const problems = statusFindings(daemon.status);
-      for (const { severity, text, advice } of problems) {
-        this.logToStderr(`baton: ${severity}: ${text}`);
-        if (advice === undefined) continue;
-        this.logToStderr(`  Effect: ${advice.effect}`);
-        this.logToStderr(`  What to do: ${advice.action}`);
-      }
+      const problems = diagnose(daemon.status);
+      for (const line of checkText(problems)) this.logToStderr(line);
       if (problems.length > 0)
         process.exitCode = daemon.status.membership?.quorum === false ? EXIT.noQuorum : EXIT.degraded;
     }

@@ -8,6 +8,7 @@ import type { Diagnosis } from './diagnosis.js';
 import { REQUIRED_TOOLS, type HostFacts } from './host-facts.js';
 import { diagnoseSavedGateTables } from './firewall.js';
 import { diagnoseMasquerade } from './masquerade.js';
+import { diagnosePackages } from './packages.js';
 import { diagnosePeers } from './peers.js';
 import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } from './competing-software.js';
 import { diagnoseKeepalived, diagnoseLeftoverGate } from './keepalived.js';
@@ -317,6 +318,7 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     fabric,
     diagnosePeers,
     diagnoseVoters,
+    diagnosePackages,
     settings,
     notMoved,
   ].flatMap((check) => check(evidence));

@@ -3,8 +3,8 @@ export interface Diagnosis {
   /** A stable code that identifies the problem in `--json` output. */
   what: string;
   /**
-   * `error` means that baton cannot work or would harm the host. `warning` means that something will interfere with
-   * baton. `note` describes something that baton does not handle, or handles automatically.
+   * `error` means that baton cannot work or would harm the host, or that a package is down. `warning` means that
+   * something will interfere with baton. `note` describes something that baton does not handle, or handles automatically.
    */
   severity: 'error' | 'warning' | 'note';
   text: string;

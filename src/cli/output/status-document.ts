@@ -1,6 +1,6 @@
 /** Builds the stable JSON output of `baton status --json`. Fields may be added, but never renamed or removed. */
 import { describeAlarm, type AlarmDescription } from '../../core/alarm/describe.js';
-import { serviceStates, type Availability, type Severity } from '../../core/alarm/service-state.js';
+import { serviceStates, type Availability, type ServiceState, type Severity } from '../../core/alarm/service-state.js';
 import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../../client/document.js';
 import { keyRotationPhase, type KeyRotationPhase } from './keys-text.js';
 import type {
@@ -11,18 +11,19 @@ import type {
   NicStatus,
   NodeStatus,
   PackageStatus,
+  ReachabilityStatus,
   HeartbeatPathStatus,
 } from '../../core/status.js';
 import { nodeStates } from '../../render/text/cluster-text.js';
-import { statusFindings } from '../../render/text/findings.js';
-
-export { noHealthyStandbyWarnings, lockAndMaintenanceTexts } from '../../render/text/findings.js';
+import { adviceLines, diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
 
 export interface StatusDocument {
   cluster: string;
   node: string;
   /** The worst severity among the findings of `status --check`. */
   severity: Severity | 'ok';
+  /** The problem with which `baton status` begins, or null if there is none. */
+  diagnosis: DiagnosisJson | null;
   /** The name of the coordinator, or null if the cluster has none. */
   coordinator: string | null;
   term: number | null;
@@ -50,6 +51,17 @@ export interface StatusDocument {
   keys: KeysJson;
   /** The membership status, or null if the configuration has no packages. */
   membership: MembershipJson | null;
+}
+
+export interface DiagnosisJson {
+  severity: Severity;
+  cause: string;
+  effect: string;
+  /** What to do, including `fix`, as one or two lines of text. */
+  action: string;
+  /** It is null if no command helps. Only a person can tell whether `condition` holds. */
+  fix: { command: string; node: string | null; condition: string | null } | null;
+  related: string[];
 }
 
 export type KeysJson = ClusterKeysStatus & { rotation: KeyRotationPhase };
@@ -85,10 +97,13 @@ export interface NicJson extends Omit<NicStatus, 'since' | 'reason' | 'ready' | 
   locked: { owner: string; reason: string; until: string | null } | null;
 }
 
-export interface PackageJson extends Omit<PackageStatus, 'since' | 'ready' | 'checks'> {
+export interface PackageJson extends Omit<PackageStatus, 'since' | 'ready' | 'checks' | 'reachability' | 'obstacle'> {
   since: string;
   /** The state as clients see it. A running package is `down` if, for example, its health check fails. */
   availability: Availability;
+  /** What `availability` rests on. */
+  evidence: string;
+  reachability?: Omit<ReachabilityStatus, 'since'> & { since: string };
   /**
    * Whether a standby node is ready to take over. It is null if the package is not running, or has no other node
    * configured.
@@ -147,10 +162,12 @@ export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): Statu
   const { status } = daemon;
   const toIsoTime = isoTimeConverter(daemon, wallMs);
   const services = serviceStates(status);
+  const [problem] = diagnose(status);
   return {
     cluster: status.cluster,
     node: status.node,
-    severity: statusFindings(status)[0]?.severity ?? 'ok',
+    severity: problem?.severity ?? 'ok',
+    diagnosis: problem ? diagnosisToJson(problem) : null,
     coordinator: status.membership?.coordinator ?? null,
     term: status.membership?.term ?? null,
     quorum: status.membership?.quorum ?? null,
@@ -162,13 +179,7 @@ export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): Statu
     gate: status.gate,
     lateness: { p99Ms: roundToTenths(daemon.lateness.p99Ms), maxMs: roundToTenths(daemon.lateness.maxMs) },
     nodes: nodesToJson(daemon, wallMs),
-    packages: status.packages.map((one, i) => ({
-      ...one,
-      availability: services[i]!.state,
-      since: toIsoTime(one.since),
-      ready: one.ready ?? null,
-      checks: one.checks ?? null,
-    })),
+    packages: status.packages.map((one, i) => packageToJson(one, services[i]!, toIsoTime)),
     ...(status.locks && {
       locks: status.locks.map((it) => ({ ...it, until: it.until === undefined ? null : toIsoTime(it.until) })),
     }),
@@ -192,6 +203,36 @@ export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): Statu
     dropped: status.dropped,
     keys: { rotation: keyRotationPhase(status.keys), ...status.keys },
     membership: membershipToJson(status.membership),
+  };
+}
+
+function diagnosisToJson(problem: Problem): DiagnosisJson {
+  const { severity, text, effect, fix, related } = problem;
+  return {
+    severity,
+    cause: text,
+    effect,
+    action: adviceLines(problem).join('\n'),
+    fix: fix ? { command: fix.command, node: fix.node ?? null, condition: fix.condition ?? null } : null,
+    related: related.map((it) => it.text),
+  };
+}
+
+function packageToJson(
+  { reachability, ...one }: PackageStatus,
+  { state, evidence }: ServiceState,
+  toIsoTime: (at: number) => string,
+): PackageJson {
+  // The obstacle's commands lack their conditions, so they are published only through `diagnosis`.
+  delete one.obstacle;
+  return {
+    ...one,
+    availability: state,
+    evidence,
+    since: toIsoTime(one.since),
+    ready: one.ready ?? null,
+    checks: one.checks ?? null,
+    ...(reachability && { reachability: { ...reachability, since: toIsoTime(reachability.since) } }),
   };
 }
 

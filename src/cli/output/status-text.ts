@@ -1,20 +1,19 @@
 /**
- * Formats the text output of `baton status`: first the alarms, then the cluster, then the NICs and networks of this
+ * Formats the text output of `baton status`: first the problems, then the cluster, then the NICs and networks of this
  * node.
  */
-import { describeAlarms } from '../../core/alarm/describe.js';
-import type { Severity } from '../../core/alarm/service-state.js';
 import type { DaemonStatus } from '../../client/document.js';
-import type { NicStatus, NodeStatus } from '../../core/status.js';
+import type { NicStatus } from '../../core/status.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { clusterText } from '../../render/text/cluster-text.js';
 import { configStatusText } from './config-status-text.js';
-import { downInterfaces, serviceFindings } from '../../render/text/findings.js';
+import { diagnose } from '../../render/diagnosis/diagnose.js';
+import { problemsText } from './problem-text.js';
 import { keyRotationText } from './keys-text.js';
 import { nicHealthText } from '../../render/text/links-text.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import { formatTable, visibleWidth } from '../../render/text/table.js';
-import { formatCount, pluralize, formatTimeSpan } from '../../render/text/words.js';
+import { formatCount, formatTimeSpan } from '../../render/text/words.js';
 
 function notes(nic: NicStatus, now: number, paint: Colorizer): string {
   const parts: string[] = [];
@@ -101,42 +100,16 @@ function netTable({ status }: DaemonStatus, paint: Colorizer): string[] {
   return formatTable(columns, rows, paint.dim);
 }
 
-function severityText(severity: Severity, paint: Colorizer): string {
-  return severity === 'critical' ? paint.bad('CRITICAL') : paint.warn('WARNING ');
-}
-
-/**
- * Lists the packages and NICs that are down, for the top of the status output. They would be easy to miss otherwise,
- * because neither a NIC whose standby has taken over nor every down package raises an alarm.
- */
-function downText(status: NodeStatus, paint: Colorizer): string[] {
-  const lines = [...serviceFindings(status), ...downInterfaces(status)].map(
-    ({ severity, text }) => `${severityText(severity, paint)}  ${text}`,
-  );
-  return lines.length === 0 ? [] : ['', ...lines];
-}
-
-function alarmsText(status: NodeStatus, paint: Colorizer): string[] {
-  const indent = ' '.repeat('CRITICAL  '.length);
-  const lines = describeAlarms(status).flatMap(({ severity, code, since, problem, effect, action }) => [
-    `${severityText(severity, paint)}  ${problem} ${paint.dim(`[${code}, for ${formatTimeSpan(status.now - since)}]`)}`,
-    `${indent}Effect: ${effect}`,
-    `${indent}What to do: ${action}`,
-  ]);
-  return lines.length === 0 ? [] : ['', paint.bold(pluralize(status.alarms.length, 'ALARM', 'ALARMS')), ...lines];
-}
-
 /** Formats the whole status. `width` is the number of columns of the terminal. */
 export function statusText(daemon: DaemonStatus, paint: Colorizer, width = Infinity): string[] {
   const { status, lateness } = daemon;
   const lines = [
+    ...problemsText(diagnose(status), paint),
     `${paint.bold(`cluster ${status.cluster}, node ${status.node}`)}${daemon.shadow ? paint.warn(' (shadow mode: monitors only, changes nothing)') : ''}`,
     paint.dim(
       `batond ${daemon.version}, up ${formatTimeSpan(daemon.uptimeMs)}; scheduling delay ${lateness.p99Ms.toFixed(1)} ms (p99), ${lateness.maxMs.toFixed(1)} ms (max)`,
     ),
     ...configStatusText(daemon, paint),
-    ...downText(status, paint),
-    ...alarmsText(status, paint),
   ];
   const cluster = clusterText(daemon, paint);
   if (status.membership !== null) lines.push('');

@@ -8,7 +8,7 @@ import type { NodeLogEntry } from '../../simulation/pages/absence.js';
 import { eventTraits } from '../../core/event-catalog.js';
 import type { NodeStatus } from '../../core/status.js';
 import type { PeerRoute } from './peer-rpc.js';
-import { isClusterWideAlarm } from './snapshot.js';
+import { isClusterWideAlarm } from '../../render/diagnosis/alarm-findings.js';
 
 /**
  * Marks how far a node's events have been sent to another node. Event IDs restart whenever the sending process

@@ -5,6 +5,7 @@
 import type { NetworkConnectivity } from '../../render/text/links-text.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { isNodeOnline } from '../../core/alarm/heard.js';
+import type { Severity } from '../../core/alarm/service-state.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { InferredWiring } from '../../simulation/what-if/wiring.js';
 import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
@@ -91,9 +92,8 @@ export function whyPeerStatusIsMissing({ accounts }: ConsoleSnapshot, node: stri
   return report && 'trouble' in report ? report.trouble : undefined;
 }
 
-/** Returns whether every node raises this alarm in the same way, so that it is shown once and without a node name. */
-export function isClusterWideAlarm(alarm: string): boolean {
-  return /^(?:node-lost|package-down|too-many-moves|adoptive-not-ready|.*-nowhere-to-go)$/.test(alarm);
+export function colorForSeverity(severity: Severity): DisplayState['tone'] {
+  return severity === 'critical' ? 'bad' : 'warn';
 }
 
 export function healthDisplayState(health: string): DisplayState {

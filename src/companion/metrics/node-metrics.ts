@@ -1,6 +1,6 @@
 /** The metrics of the daemon itself, its peers and its role in the cluster. */
 import { describeAlarms } from '../../core/alarm/describe.js';
-import { statusProblemTexts } from '../../render/text/findings.js';
+import { problemTexts } from '../../render/diagnosis/diagnose.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { stateSetSamples, msToSeconds, type StatusMetric, type MetricSample } from './status-metric.js';
 
@@ -18,7 +18,7 @@ const DAEMON: readonly StatusMetric[] = [
   single(
     'baton_degradations',
     'Number of problems that `baton status --check` reports on this node.',
-    (daemon) => statusProblemTexts(daemon).length,
+    ({ status }) => problemTexts(status).length,
   ),
   {
     name: 'baton_alarms',

@@ -3,6 +3,7 @@ import { findPeerKeyOrConfigMismatchAlarm } from '../health/foreign-heartbeats.j
 import type { Alarm, NodeStatus } from '../status.js';
 import { catalogEntry } from './catalog.js';
 import type { AlarmEntry } from './entry.js';
+import { fixSentence, placementFix } from './fix.js';
 import { networksDown, serviceStates, servicesSummary, type ServiceState, type Severity } from './service-state.js';
 import { packageNamedInAlarm, alarmSubject, splitWords } from './subject.js';
 
@@ -57,7 +58,8 @@ export function describeAlarm(
     effect: sentences.length > 0 ? sentences.join(' ') : effectWithoutPackages(status),
     action:
       actionForCause(alarm.what, subject, status) ??
-      entry.action.replaceAll('PACKAGE', name ?? 'PACKAGE').replaceAll('NODE', nodeIn(subject, status)),
+      actionForPlacement(alarm.what, name, status) ??
+      withRealNames(entry.action, alarm.text, name, status),
     subject,
     services,
   };
@@ -91,14 +93,6 @@ export function describeAlarms(status: NodeStatus): (AlarmDescription & Pick<Ala
   return described.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
 }
 
-/** Returns the worst severity among the packages, the alarms and the node's own networks, or null if none of them has one. */
-export function worstSeverity(status: NodeStatus): Severity | null {
-  const found = [...serviceStates(status), ...describeAlarms(status)].map(({ severity }) => severity);
-  if (found.includes('critical') || (status.packages.length === 0 && networksDown(status).length > 0))
-    return 'critical';
-  return found.includes('warning') ? 'warning' : null;
-}
-
 function isExplainedBy({ explains = [] }: AlarmEntry, { cause }: ServiceState): boolean {
   return cause !== null && explains.includes(cause);
 }
@@ -111,11 +105,27 @@ function endsWithCommand(text: string): boolean {
   return /: (?:baton|etcdctl|systemctl) [^:;]*$/.test(text);
 }
 
-function nodeIn(subject: string, { peers }: NodeStatus): string {
-  return peers.some(({ node }) => node === subject) ? subject : 'NODE';
+/** Returns the commands that end an alarm about the placement of a package, if the current state offers any. */
+function actionForPlacement(code: string, name: string | undefined, status: NodeStatus): string | undefined {
+  if (code !== 'package-down' && !code.endsWith('-nowhere-to-go')) return undefined;
+  if (findPeerKeyOrConfigMismatchAlarm(status.alarms) !== undefined) return undefined;
+  const one = status.packages.find((it) => it.name === name);
+  const fix = one && placementFix(status, one);
+  return fix && `${fixSentence({ ...fix, command: `\`${fix.command}\`` })}.`;
 }
 
-function effectWithoutPackages(status: NodeStatus): string {
+/** Replaces the placeholders of the catalog with the names that the alarm's text mentions. */
+function withRealNames(action: string, text: string, name: string | undefined, status: NodeStatus): string {
+  const words = splitWords(text);
+  const names: Record<string, string | undefined> = {
+    PACKAGE: name,
+    NODE: words.find((word) => status.peers.some(({ node }) => node === word)),
+    NIC: status.nics.find((nic) => nic.locked !== undefined && words.includes(nic.name))?.name,
+  };
+  return action.replace(/\b(?:PACKAGE|NODE|NIC)\b/g, (placeholder) => names[placeholder] ?? placeholder);
+}
+
+export function effectWithoutPackages(status: NodeStatus): string {
   const down = networksDown(status);
   if (down.length > 0) return `Clients cannot reach ${status.node} on network ${down.join(', ')}.`;
   return `No network of ${status.node} is down.`;

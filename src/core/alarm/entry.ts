@@ -4,7 +4,7 @@ import type { PackageNotUpReason } from './service-state.js';
 
 /**
  * An entry in the alarm catalog. Its texts are full sentences. Commands are in backquotes, and may contain the
- * placeholders PACKAGE and NODE.
+ * placeholders PACKAGE, NODE and NIC.
  */
 export interface AlarmEntry {
   /** A short title for the alarm, without a final period. */

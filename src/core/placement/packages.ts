@@ -29,6 +29,7 @@ import { finishNodeStopAfterHandovers, beginGracefulNodeStop } from './departure
 import { exchangePackagePrerequisites } from './prerequisites.js';
 import { handleMoveListenerInput } from './listeners.js';
 import { lockStatuses, withLockTimeRemainingUpdated } from './locks.js';
+import { withObstacles } from './obstacle.js';
 import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
 import { decidePlacements } from './placement.js';
 import { trackPackageChanges, buildPackageStatuses, updatePackageAlarms, nodeRoles } from './report.js';
@@ -182,7 +183,7 @@ export function deadline(_world: NodeContext, state: PackagesState): Ms {
   return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
 }
 
-export function status(context: PlacementStageContext): PackageStageStatus {
+export function status(context: PlacementStageContext, strandedNets: readonly string[] = []): PackageStageStatus {
   const { world, state, membership: membershipState } = context;
   const { dropped, decisions } = state;
   const alarms = Object.values(state.alarms);
@@ -199,6 +200,9 @@ export function status(context: PlacementStageContext): PackageStageStatus {
     digest: '',
   };
   const snapshot = buildClusterSnapshot(context, document ?? blank, { since: {}, dueAt: FAR_FUTURE });
+  // A network counts as up while any of its interfaces is, but clients are cut off if a lock keeps it on a failed one.
+  const own = snapshot.nodes[world.self.name]!;
+  own.nets = { ...own.nets, ...Object.fromEntries(strandedNets.map((net) => [net, false])) };
   const { orders } = snapshot.document;
   const names = world.cluster.nodes.map(({ name }) => name);
   const halted = names.filter(
@@ -209,7 +213,7 @@ export function status(context: PlacementStageContext): PackageStageStatus {
     ...(orders.kept && { maintenance: true }),
   };
   return {
-    packages: buildPackageStatuses(context, snapshot),
+    packages: withObstacles(world.cluster, snapshot, buildPackageStatuses(context, snapshot)),
     roles: nodeRoles(snapshot),
     halted,
     ordered,

@@ -16,7 +16,8 @@ import type {
 import type { Colorizer } from './colors.js';
 import { failbackText, prioritiesText, priorityNotes } from './priority-text.js';
 import { drainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
-import { nextNodeFailureWarnings, lockAndMaintenanceTexts } from './findings.js';
+import { unverifiedNotes } from '../diagnosis/package-findings.js';
+import { standbyFindings } from '../diagnosis/standby-findings.js';
 import { alarmMentionsNode } from './subject.js';
 import { providerAddressText } from './provider-text.js';
 import { formatTable } from './table.js';
@@ -46,7 +47,6 @@ export function clusterText(daemon: DaemonStatus, paint: Colorizer): string[] {
   if (status.membership !== null) lines.push(...membershipText(status, status.membership, paint));
   if (status.peers.length > 0) lines.push('', ...nodeTable(status, paint));
   if (status.packages.length > 0) lines.push('', ...packageTable(status, paint));
-  lines.push(...lockAndMaintenanceTexts(status).map((text) => paint.warn(text)));
   return lines;
 }
 
@@ -223,7 +223,7 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
     ...packages.flatMap(({ name, drain }) => (drain ? `${name} is draining: ${drainText(drain)}` : [])),
     ...priorityNotes(packages),
     ...moveFallbackNotes(packages),
-    ...nextNodeFailureWarnings(status).map((text) => paint.warn(text)),
+    ...unverifiedNotes(status).map((text) => paint.dim(text)),
   ];
 }
 
@@ -252,6 +252,7 @@ export function packageDetailText(one: PackageStatus, status: NodeStatus, paint:
     ...(service.state === 'up' ? [] : [`  ${serviceSentence(service)}`]),
     `  addresses ${one.addresses.join(' ') || 'none'}`,
     `  placement ${one.epoch === null ? 'none yet' : `decided in cluster state version ${one.epoch}`}`,
+    ...(service.state === 'up' ? [`  evidence  ${service.evidence}`] : []),
     ...(one.provider?.addresses ?? []).map((address) => `  provider  ${providerAddressText(address)}`),
     ...(one.drain === undefined ? [] : [`  draining  ${drainText(one.drain)}`]),
     ...(one.moveFallback === undefined ? [] : [`  moves     ${moveFallbackText(one.moveFallback)}`]),
@@ -267,7 +268,7 @@ export function packageDetailText(one: PackageStatus, status: NodeStatus, paint:
     ...(one.reasons ?? []).map(
       (reason, i) => `  ${i === 0 ? 'reason    at the time of the decision:' : 'earlier  '} ${reasonText(reason)}`,
     ),
-    ...nextNodeFailureWarnings({ ...status, packages: [one] }).map((text) => `  ${paint.warn(text)}`),
+    ...standbyFindings({ ...status, packages: [one] }, [service]).map(({ text }) => `  ${paint.warn(text)}`),
     ...(membership?.quorum === false
       ? [`  ${paint.bad(`no quorum: ${membership.waiting ?? 'waiting for other voters'}`)}`]
       : []),

@@ -103,7 +103,9 @@ describe('a series of faults observed from gamma', () => {
     const packages = daemon.status.packages.map((one) => ({ ...one, checks }));
     const { title, regions } = liveView(consoleSnapshot(cluster, { ...daemon.status, packages }), false, []);
     expect(title).toBe('Package web is down · shop');
-    expect(regions.verdict).toMatch(/banner bad.*is DOWN.*tcp 80.*Critical.*<code>baton why web<\/code>/);
+    expect(regions.verdict).toMatch(
+      /banner bad.*Clients cannot reach web.*Critical.*is DOWN.*tcp 80.*<code>baton why web<\/code>/,
+    );
     expect(regions.facts).toMatch(/Services up.*?sign bad.*?0 of 1.*?down: web/);
     expect(regions.packages).toContain('is-bad');
   });

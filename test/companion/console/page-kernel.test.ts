@@ -164,7 +164,7 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await waitForText(ann, '#nodes [data-key=beta]', /10\.77\.0\.2.*valid.*virtual IPs allowed/s);
     await lab.injectFault(parseFault('cut beta.eth1'));
     await lab.runCommand('beta', ['link', 'lock', 'eth1', '--reason', 'new cable']);
-    await waitForText(ann, '#verdict', /Warning on beta.*Standby interface eth1/s);
+    await waitForText(ann, '#verdict', /eth1 on beta is down.*related finding/s);
     await waitForText(ann, '#nodes [data-key=beta]', /Standby interface not ready.*eth1.*locked by .*new cable/s);
     await waitForText(ann, '#events', /Alarm on beta: standby.*eth1/);
     await waitForText(ann, '#events', 'On beta: Interface eth1 was locked');
@@ -228,7 +228,7 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await saveScreenshot(bob, 'split');
     await lab.clearFault(parseFault('trunk left-right'));
     await bob.locator('.wide .topology .trunk.whole').waitFor({ state: 'attached' });
-    await verdict(bob, /Healthy|\d warning/);
+    await verdict(bob, /Healthy|standby interface|impaired/);
   });
 
   test('when a node loses power, other consoles show the failover and its own console shows a lost connection', async () => {

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { colorizerFor } from '../../../src/render/text/colors.js';
 import { formatWhatIfPrediction } from '../../../src/cli/output/prediction-text.js';
-import { noHealthyStandbyWarnings } from '../../../src/cli/output/status-document.js';
+import { noHealthyStandbyWarnings } from '../../../src/render/diagnosis/standby-findings.js';
 import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
 import { findSinglePointsOfFailure } from '../../../src/simulation/what-if/finding.js';
 import { listComponents } from '../../../src/simulation/what-if/components.js';

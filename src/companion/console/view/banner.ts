@@ -1,44 +1,31 @@
-/** The banner at the top of the page: the worst problem, its effect on clients, and what to do about each problem. */
-import { networksDown, servicesSummary, type ServiceState } from '../../../core/alarm/service-state.js';
+/** The banner at the top of the page: one cause, its effect on clients and its fix. Everything else is folded. */
+import { fixSentence } from '../../../core/alarm/fix.js';
+import { servicesSummary, type ServiceState } from '../../../core/alarm/service-state.js';
 import { pluralize } from '../../../render/text/words.js';
 import { isNodeOnline } from '../../../core/alarm/heard.js';
+import type { Problem } from '../../../render/diagnosis/diagnose.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
-import { collectConsoleProblems, type ConsoleProblem } from '../problems.js';
-import { packageAvailabilityForConsole, colorForSeverity } from '../services.js';
-import {
-  nicHealthAndReason,
-  statusReportedBy,
-  whyPeerStatusIsMissing,
-  type ConsoleSnapshot,
-  type DisplayState,
-} from '../snapshot.js';
+import { consoleProblems, consoleServiceStates } from '../problems.js';
+import { colorForSeverity, statusReportedBy, type ConsoleSnapshot, type DisplayState } from '../snapshot.js';
 import { timeOfDay, statusIcon, renderBackquotesAsCode } from './widgets.js';
-import { topologyNics } from './topology-model.js';
 
 export interface HealthBanner extends DisplayState {
   /** Full sentences that say what clients experience now. */
   summary: string;
-  troubles: ConsoleProblem[];
+  troubles: Problem[];
 }
-
-/** The number of problems that are shown at first. The rest appear after a click. */
-const MAX_PROBLEMS_SHOWN = 3;
 
 export function computeHealthBanner(
   snapshot: ConsoleSnapshot,
-  services: readonly ServiceState[] = packageAvailabilityForConsole(snapshot),
+  services: readonly ServiceState[] = consoleServiceStates(snapshot),
 ): HealthBanner {
-  const troubles = collectConsoleProblems(snapshot, services);
-  if (troubles.length === 0) return healthyBanner(snapshot, services);
-  const isCritical = [...troubles, ...services].some(({ severity }) => severity === 'critical');
+  const troubles = consoleProblems(snapshot);
+  const [first] = troubles;
+  if (first === undefined) return healthyBanner(snapshot, services);
   const isServed = services.length > 0 && services.every(({ state }) => state === 'up' || state === 'stopped');
-  const summary = [isServed && !isCritical && 'Clients are not affected.', servicesSummary(services)];
-  return {
-    tone: isCritical ? 'bad' : 'warn',
-    text: chooseHeadline(snapshot, services, troubles),
-    summary: summary.filter(Boolean).join(' '),
-    troubles,
-  };
+  const isHarmless = isServed && first.severity === 'warning' && first.packages === undefined;
+  const summary = `${isHarmless ? 'Clients are not affected. ' : ''}${first.effect || servicesSummary(services)}`;
+  return { tone: colorForSeverity(first.severity), text: first.title, summary, troubles };
 }
 
 function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceState[]): HealthBanner {
@@ -58,72 +45,30 @@ function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceStat
   return { tone: 'good', text: 'Healthy', summary, troubles: [] };
 }
 
-function chooseHeadline(
-  snapshot: ConsoleSnapshot,
-  services: readonly ServiceState[],
-  troubles: readonly ConsoleProblem[],
-): string {
-  const { status } = snapshot.daemon;
-  const describe = (names: string[], one: string, many: string, state: string): string | false =>
-    names.length > 0 &&
-    (names.length === 1 ? `${one} ${names[0]} is ${state}` : `${names.length} ${many} are ${state}`);
-  const packages = (state: ServiceState['state']): string[] =>
-    services.filter((one) => one.state === state && one.severity !== null).map(({ name }) => name);
-  const nodes = (health: string): string[] =>
-    status.peers
-      .filter((peer) => peer.health === health && !peer.isRestarting && !status.halted.includes(peer.node))
-      .map(({ node }) => node);
-  const split = snapshot.matrices.filter(({ suspicions }) => suspicions.some(({ what }) => what === 'trunk'));
-  const downNics = snapshot.cluster.nodes.flatMap((node) =>
-    topologyNics(snapshot, node)
-      .filter(({ name }) => nicHealthAndReason(status, node.name, name).startsWith('down'))
-      .map(({ name }) => `${name} on ${node.name}`),
-  );
-  const alarms = troubles.filter(({ alarm }) => alarm !== undefined);
-  const critical = alarms.filter(({ severity }) => severity === 'critical');
-  const withoutDetails = status.peers
-    .map(({ node }) => node)
-    .filter((node) => whyPeerStatusIsMissing(snapshot, node) !== undefined);
-  const candidates = [
-    status.membership?.quorum === false && `Node ${status.node} has no quorum`,
-    describe(packages('down'), 'Package', 'packages', 'down'),
-    describe(services.length === 0 ? networksDown(status) : [], 'Network', 'networks', 'down'),
-    describe(packages('degraded'), 'Package', 'packages', 'degraded'),
-    critical.length > 0 && pluralize(critical.length, 'critical alarm'),
-    describe(nodes('lost'), 'Node', 'nodes', 'offline'),
-    describe(nodes('left'), 'Node', 'nodes', 'stopped'),
-    describe(
-      split.map(({ net }) => net),
-      'Network',
-      'networks',
-      'partitioned',
-    ),
-    describe(downNics, 'Interface', 'interfaces', 'down'),
-    alarms.length > 0 && pluralize(alarms.length, 'alarm'),
-    withoutDetails.length > 0 &&
-      `No details from ${withoutDetails.length === 1 ? withoutDetails[0] : `${withoutDetails.length} nodes`}`,
-    status.maintenance === true && 'Maintenance mode',
-  ];
-  return candidates.find((text) => text !== false) ?? pluralize(troubles.length, 'warning');
-}
-
 export function healthBannerView({ tone, text, summary, troubles }: HealthBanner): Markup {
-  const list = (some: ConsoleProblem[]): Markup => markup`<ul>${some.map((one) => problemItem(one, summary))}</ul>`;
-  const more = troubles.slice(MAX_PROBLEMS_SHOWN);
-  const folded =
-    more.length === 0 ? null : markup`<details><summary>Show ${more.length} more</summary>${list(more)}</details>`;
-  const problems =
-    troubles.length === 0
-      ? null
-      : markup`<div class="problems">${list(troubles.slice(0, MAX_PROBLEMS_SHOWN))}${folded}</div>`;
+  const [first, ...others] = troubles.map((one) => problemItem(one, summary));
+  const problems = first
+    ? markup`<div class="problems"><ul>${first}</ul>${foldedList('other problem', others)}</div>`
+    : null;
   return markup`<div class="banner ${tone}">${statusIcon(tone)}<div><h2>${text}</h2>${summary === '' ? null : markup`<p>${summary}</p>`}</div>${problems}</div>`;
 }
 
+function foldedList(noun: string, items: Markup[]): Markup | null {
+  if (items.length === 0) return null;
+  return markup`<details><summary>${pluralize(items.length, noun)}</summary><ul>${items}</ul></details>`;
+}
+
 /** Renders one problem. Its effect on clients is omitted if the summary above the list already contains that text. */
-function problemItem({ severity, text, effect, action, alarm }: ConsoleProblem, summary: string): Markup {
-  const where = alarm?.nodes.length ? ` on ${alarm.nodes.toSorted().join(', ')}` : '';
-  const label = `${severity === 'critical' ? 'Critical' : 'Warning'}${where}`;
-  return markup`<li><span class="chip ${colorForSeverity(severity)}">${label}</span><div><b>${capitalized(text)}</b> ${effect === undefined || summary.includes(effect) ? null : `${effect} `}<span class="action">${renderBackquotesAsCode(action)}</span></div></li>`;
+function problemItem({ severity, text, effect, fix, action, alarm, related }: Problem, summary: string): Markup {
+  const label = `${severity === 'critical' ? 'Critical' : 'Warning'}${alarm?.node ? ` on ${alarm.node}` : ''}`;
+  const command = fix
+    ? markup`<p class="fix">${fixSentence({ ...fix, command: '' })}<code>${fix.command}</code></p>`
+    : null;
+  const advice = action === undefined ? null : markup`<p>${renderBackquotesAsCode(action)}</p>`;
+  const consequences = related.map(
+    (it) => markup`<li>${it.alarm?.node ? `On ${it.alarm.node}: ` : ''}${capitalized(it.text)}</li>`,
+  );
+  return markup`<li><span class="chip ${colorForSeverity(severity)}">${label}</span><div><b>${capitalized(text)}</b> ${summary.includes(effect) ? null : effect}${command}${advice}${foldedList('related finding', consequences)}</div></li>`;
 }
 
 /**

@@ -4,7 +4,8 @@ import { catalogEntry } from '../../../core/alarm/catalog.js';
 import type { NodeLogEntry } from '../../../simulation/pages/absence.js';
 import { eventSentence } from '../../../render/events/sentence.js';
 import { nicStateLabel } from '../../../render/events/states.js';
-import { isClusterWideAlarm, UNKNOWN_STATE, type DisplayState } from '../snapshot.js';
+import { isClusterWideAlarm } from '../../../render/diagnosis/alarm-findings.js';
+import { UNKNOWN_STATE, type DisplayState } from '../snapshot.js';
 
 export interface EventSummary extends DisplayState {
   /** Whether the event is an intermediate step, which is shown only on request. */

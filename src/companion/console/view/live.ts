@@ -2,7 +2,7 @@
 import { pluralize } from '../../../render/text/words.js';
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import { markup } from '../../../render/html/markup.js';
-import { packageAvailabilityForConsole } from '../services.js';
+import { consoleServiceStates } from '../problems.js';
 import type { ConsoleSnapshot } from '../snapshot.js';
 import type { PageRegionId } from '../protocol.js';
 import { topologyView } from './topology.js';
@@ -21,7 +21,7 @@ export interface LiveView {
 /** Renders the live regions. `viewers` lists the viewers' names, with an empty string for a viewer who has given none. */
 export function liveView(snapshot: ConsoleSnapshot, isSilent: boolean, viewers: readonly string[]): LiveView {
   const { cluster, daemon } = snapshot;
-  const services = packageAvailabilityForConsole(snapshot);
+  const services = consoleServiceStates(snapshot);
   const verdict = computeHealthBanner(snapshot, services);
   const names = [...new Set(viewers)].filter((name) => name !== '');
   return {

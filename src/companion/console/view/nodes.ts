@@ -8,11 +8,11 @@ import type { ClusterNode } from '../../../config/cluster.js';
 import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
 import type { ScenarioLayoutNic } from '../../../../drivers/scenario/scenario-layout.js';
 import type { MembershipStatus, NicStatus, NodeStatus } from '../../../core/status.js';
-import { colorForSeverity } from '../services.js';
+import { isClusterWideAlarm } from '../../../render/diagnosis/alarm-findings.js';
 import {
   hasFewNodes,
   healthDisplayState,
-  isClusterWideAlarm,
+  colorForSeverity,
   nicDisplayState,
   nicHealthAndReason,
   nodeDisplayState,

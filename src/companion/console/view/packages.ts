@@ -10,8 +10,14 @@ import { isNodeOnline } from '../../../core/alarm/heard.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { explainCause } from '../../../render/events/causes.js';
 import type { PackageStatus, ProgramStatus } from '../../../core/status.js';
-import { colorForSeverity } from '../services.js';
-import { isLargeCluster, stateLabel, statusReportedBy, type ConsoleSnapshot, type DisplayState } from '../snapshot.js';
+import {
+  colorForSeverity,
+  isLargeCluster,
+  stateLabel,
+  statusReportedBy,
+  type ConsoleSnapshot,
+  type DisplayState,
+} from '../snapshot.js';
 import {
   statusChip,
   actionButton,
@@ -99,7 +105,7 @@ ${detailRow(
   'Banned from',
   barred.map((where) => statusChip({ tone: 'warn', text: where })),
 )}${renderLockStatusRow(snapshot, 'package', name)}
-${detailRow('Reason', reasons.slice(0, 1).map(reasonText))}</dl>
+${detailRow('Evidence', isUp ? [service.evidence] : [])}${detailRow('Reason', reasons.slice(0, 1).map(reasonText))}</dl>
 <div class="buttons">${moves}${lockButton('package', name, one.locked)}</div></details>`;
 }
 

@@ -7,7 +7,8 @@ export const PACKAGE_ALARMS = {
     meaning:
       'A package that should be running has not run on any node for more than twice `nodeTimeout`. The alarm text says why it cannot start.',
     effect: 'Clients cannot reach the package.',
-    action: 'Fix the cause that the alarm names. For details, run `baton why PACKAGE`.',
+    action:
+      'Run `baton status`, which begins with the cause and what to do about it. For the history, run `baton why PACKAGE`.',
     page: 'docs/configuring/failover.md',
     isAboutPackage: true,
   },
@@ -59,7 +60,7 @@ export const PACKAGE_ALARMS = {
     effect:
       'Clients are interrupted until another node has started the package. If it fails on every node, the package is down.',
     action:
-      'Read the output of the program with `journalctl -u UNIT` if it is a systemd unit, or otherwise with `baton events --package PACKAGE`. Fix the program, and then lift the ban with `baton package reset-failed PACKAGE`.',
+      'Read the output of the program with `baton events --package PACKAGE`, or in the journal if it is a systemd unit. Fix the program, and then lift the ban with `baton package reset-failed PACKAGE`.',
     page: 'docs/configuring/services.md',
     isAboutPackage: true,
   },

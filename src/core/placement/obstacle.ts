@@ -1,0 +1,91 @@
+/** Reports what keeps a package from serving its clients. It is computed only for the status, and decides nothing. */
+import type { Cluster, Package } from '../../config/cluster.js';
+import { checkedUnit } from '../health/checked-unit.js';
+import { findPackage } from '../lookup.js';
+import type { PackageObstacle, PackageStatus } from '../status.js';
+import { excludeEachOther, packageNetsDownOrUnknown } from './eligibility.js';
+import { dependencyGroup } from './group.js';
+import { decidePlacements } from './placement.js';
+import { findRemedy, nodesAwaitingConfirmation } from './remedy.js';
+import { isNodePresent } from './request-planning.js';
+import type { ClusterSnapshot } from './state.js';
+
+/**
+ * The search runs in the engine, so it ends once it has looked at this many packages. The others get their turn when
+ * these are restored.
+ */
+const PACKAGES_EXAMINED_MAX = 16;
+
+export function withObstacles(cluster: Cluster, snapshot: ClusterSnapshot, statuses: PackageStatus[]): PackageStatus[] {
+  const isIdle = ({ isStopped, enabled, state }: PackageStatus): number =>
+    Number(isStopped === true || (!enabled && state === 'halted'));
+  const found = new Map<string, PackageObstacle>();
+  let examined = 0;
+  for (const status of statuses.filter(isInTrouble).sort((a, b) => isIdle(a) - isIdle(b))) {
+    if (examined >= PACKAGES_EXAMINED_MAX) break;
+    const one = findPackage(snapshot, status.name)!;
+    const packages = packagesThatMatter(snapshot, one);
+    examined += packages.length;
+    found.set(one.name, findObstacle(cluster, { ...snapshot, packages }, one, status));
+  }
+  return statuses.map((status) => {
+    const obstacle = found.get(status.name);
+    return obstacle ? { ...status, obstacle } : status;
+  });
+}
+
+function isInTrouble(status: PackageStatus): boolean {
+  const { state, node, netsDown, checks, priorities, reachability } = status;
+  if (state !== 'running' || node === null || netsDown !== undefined) return true;
+  if (reachability?.state === 'unreachable' || reachability?.state === 'partial') return true;
+  return checks?.[node]?.passes === false || Object.values(priorities ?? {}).some(({ failing }) => failing.length > 0);
+}
+
+/** Returns the package and those that can influence its placement. */
+function packagesThatMatter({ packages, capacities }: ClusterSnapshot, one: Package): ClusterSnapshot['packages'] {
+  const group = dependencyGroup(packages, one);
+  const competes = group.some(
+    (member) =>
+      (member.weight > 0 && Object.keys(capacities).length > 0) || packages.some((it) => excludeEachOther(it, member)),
+  );
+  return competes ? packages : [...group];
+}
+
+function nodesWithSameFault(
+  { reachability }: ClusterSnapshot,
+  { name, node, priorities = {} }: PackageStatus,
+): string[] {
+  const failing = (where: string): number[] => priorities[where]?.failing.map(({ number }) => number) ?? [];
+  const here = failing(node!);
+  const alike = Object.keys(priorities).filter((it) => here.length > 0 && here.every((n) => failing(it).includes(n)));
+  return [node!, ...alike, ...(reachability?.[name]?.facts.failedOn ?? [])];
+}
+
+function findObstacle(
+  cluster: Cluster,
+  snapshot: ClusterSnapshot,
+  one: Package,
+  status: PackageStatus,
+): PackageObstacle {
+  const { cause, why, delay } = decidePlacements(snapshot, snapshot.document.orders).verdicts[one.name]!;
+  const online = cluster.nodes.filter(({ name }) => one.nodes.includes(name) && isNodePresent(snapshot, name));
+  return {
+    cause,
+    why: [...why, delay, snapshot.awaited?.[one.name]].flatMap((text) => text ?? []),
+    commands: findRemedy(snapshot, one, status.state === 'running' ? nodesWithSameFault(snapshot, status) : null),
+    unconfirmed: nodesAwaitingConfirmation(snapshot, one.name),
+    nodes: [...one.nodes],
+    dependsOn: [...one.dependsOn],
+    nics: online.flatMap(({ name: node, nets }) => {
+      const down = packageNetsDownOrUnknown(snapshot, one, node, false);
+      const nics = nets.flatMap(({ net, primary, standby }) => (down.includes(net) ? [primary, ...standby] : []));
+      return nics.map((nic) => ({ node, nic }));
+    }),
+    units: online.flatMap(({ name: node }) => {
+      const weighted = status.priorities?.[node]?.failing[0]?.number ?? 0;
+      const check = one.checks?.[snapshot.nodes[node]!.checks[one.name]?.failing ?? weighted - 1];
+      const unit = check === undefined || check.leader ? null : checkedUnit(check.target);
+      return unit === null ? [] : [{ node, ...unit }];
+    }),
+  };
+}

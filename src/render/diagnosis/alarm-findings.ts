@@ -1,0 +1,86 @@
+/** Turns alarms into findings, and knows which faults raise which other alarms. */
+import { catalogEntry } from '../../core/alarm/catalog.js';
+import { describeAlarms, type AlarmDescription } from '../../core/alarm/describe.js';
+import { networksDown } from '../../core/alarm/service-state.js';
+import { splitWords } from '../../core/alarm/subject.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
+import type { NodeStatus } from '../../core/status.js';
+import type { Finding, Topic } from './finding.js';
+
+/** Returns whether every node raises this alarm in the same way, so that it is shown once and without a node name. */
+export function isClusterWideAlarm(alarm: string): boolean {
+  return /^(?:node-lost|package-down|too-many-moves|adoptive-not-ready|unreachable|.*-nowhere-to-go)$/.test(alarm);
+}
+
+export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
+  const found = new Map<string, Finding>();
+  for (const status of reports)
+    for (const alarm of describeAlarms(status)) {
+      const { code, subject, severity, title, problem, effect, action, since } = alarm;
+      const isShared = isClusterWideAlarm(code);
+      const key = isShared ? `${code} ${subject}` : `${status.node} ${problem}`;
+      if (found.has(key)) continue;
+      found.set(key, {
+        ...{ severity, effect, action, text: problem },
+        title: code === 'node-lost' ? `Node ${subject} is offline` : title,
+        alarm: { code, ageMs: status.now - since, ...(!isShared && { node: status.node }) },
+        topic: code === 'node-lost' ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`,
+        causedBy: causesOfAlarm(status, alarm),
+      });
+    }
+  return [...found.values()];
+}
+
+/** Returns whether all networks of the node are down, in which case the silence of other nodes says nothing about them. */
+export function isCutOff(status: NodeStatus): boolean {
+  return status.nets.length > 0 && networksDown(status).length === status.nets.length;
+}
+
+/** Returns what can make a running peer seem offline. */
+export function causesOfSilence(status: NodeStatus, peer: string): Topic[] {
+  if (isCutOff(status)) return [`nics ${status.node}`];
+  const mismatch = findPeerKeyOrConfigMismatchAlarm(
+    status.alarms.filter(({ text }) => splitWords(text).includes(peer)),
+  );
+  return [mismatch ? `alarm ${mismatch.what}` : 'alarm port-taken'];
+}
+
+export function causesOfPathFailure(status: NodeStatus, peer: string, net: string): Topic[] {
+  if (networksDown(status).includes(net)) return [`nics ${status.node}`];
+  // Heartbeats do not say to which network a peer's interface belongs, but nodes normally use the same names.
+  const theirs = Object.entries(status.peers.find(({ node }) => node === peer)?.nics ?? {});
+  const isElsewhere = (nic: string): boolean => status.nics.some((own) => own.name === nic && own.net !== net);
+  const isTheirs = theirs.some(([nic, state]) => state.startsWith('down') && !isElsewhere(nic));
+  return isTheirs ? [`node ${peer}`, `nics ${peer}`] : [`node ${peer}`];
+}
+
+function causesOfAlarm(status: NodeStatus, { code, subject, problem, services }: AlarmDescription): Topic[] {
+  const words = splitWords(problem);
+  const ownNics: Topic[] = [`nics ${status.node}`];
+  const peer = status.peers.find(({ node }) => words.includes(node))?.node ?? '';
+  const down = networksDown(status);
+  switch (code) {
+    case 'standby-unfit':
+    case 'locked':
+    case 'flapping':
+      return status.nics.some(({ name, health }) => health === 'down' && words.includes(name)) ? ownNics : [];
+    case 'no-way-out':
+    case 'arbiter-unreachable':
+      return down.some((net) => !status.paths.some((it) => it.net === net && it.kind === 'private')) ? ownNics : [];
+    case 'node-lost':
+      return causesOfSilence(status, subject);
+    case 'path-down':
+      return causesOfPathFailure(status, peer, subject);
+    case 'rerouted': {
+      const paths = status.paths.filter((it) => it.peer === peer && it.kind === 'private');
+      return [...paths.flatMap(({ net }) => causesOfPathFailure(status, peer, net)), 'alarm path-down'];
+    }
+    default: {
+      // An alarm that warns of a danger keeps its own advice, unless it is the very cause of an outage.
+      const { isAboutPackage, danger } = catalogEntry(code);
+      const [service, second] = services;
+      if (!isAboutPackage || danger !== undefined || service === undefined || second !== undefined) return [];
+      return service.severity === 'critical' || code === 'unreachable' ? [`package ${service.name}`] : [];
+    }
+  }
+}

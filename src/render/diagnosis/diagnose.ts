@@ -1,0 +1,82 @@
+/**
+ * Reduces a status to its independent problems, each with its cause, its effect on clients and its fix. `baton status`,
+ * `baton doctor` and the web console all show this list.
+ */
+import { effectWithoutPackages } from '../../core/alarm/describe.js';
+import { fixSentence } from '../../core/alarm/fix.js';
+import { servicesSummary } from '../../core/alarm/service-state.js';
+import type { NodeStatus } from '../../core/status.js';
+import { alarmFindings } from './alarm-findings.js';
+import { clusterFindings } from './cluster-findings.js';
+import { withoutAdvice, type Advice, type Finding, type Topic } from './finding.js';
+import { interfaceFindings } from './interface-findings.js';
+import { bestKnownServiceStates, packageFindings } from './package-findings.js';
+import { standbyFindings } from './standby-findings.js';
+
+export interface Problem extends Omit<Finding, 'topic' | 'causedBy' | 'covers'> {
+  effect: string;
+  /** The findings that belong to the same cause. They have no advice of their own, which could contradict the fix. */
+  related: Pick<Finding, 'text' | 'alarm'>[];
+}
+
+/**
+ * Returns the problems, beginning with the one to deal with first. The list is empty if the cluster is healthy.
+ * `peerReports` holds the statuses of the other online nodes, as far as they are known.
+ */
+export function diagnose(status: NodeStatus, peerReports: readonly NodeStatus[] = []): Problem[] {
+  const reports = [status, ...peerReports];
+  const services = bestKnownServiceStates(status, peerReports);
+  const findings = [
+    ...packageFindings(status, reports, services),
+    ...alarmFindings(reports),
+    ...clusterFindings(status),
+    ...interfaceFindings(status, reports),
+    ...standbyFindings(status, services),
+  ];
+  const summary = servicesSummary(services) || effectWithoutPackages(status);
+  const groups = [...groupByCause(findings)].sort(([a], [b]) => rank(a) - rank(b));
+  const problems = groups.map(([cause, related]): Problem => ({
+    ...cause,
+    severity: related.some(({ severity }) => severity === 'critical') ? 'critical' : cause.severity,
+    effect: cause.effect ?? summary,
+    related: related.map(({ text, alarm }) => ({ text: `${withoutAdvice(text)}.`, ...(alarm && { alarm }) })),
+  }));
+  return problems.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+}
+
+/** Within one severity, packages come first, then failed nodes and interfaces, and then everything else. */
+function rank({ packages, topic }: Finding): number {
+  if (packages !== undefined) return 0;
+  return topic?.startsWith('node ') ? 1 : topic?.startsWith('nics ') ? 2 : 3;
+}
+
+/** Maps each finding that has no known cause to the findings that follow from it, directly or indirectly. */
+function groupByCause(findings: readonly Finding[]): Map<Finding, Finding[]> {
+  const about = new Map<Topic | undefined, Finding>();
+  const covering = new Map<Topic | undefined, Finding>();
+  for (const finding of findings.toReversed()) {
+    about.set(finding.topic, finding);
+    for (const name of finding.packages ?? []) about.set(`package ${name}`, finding);
+    for (const topic of finding.covers ?? []) covering.set(topic, finding);
+  }
+  const causes = new Map<Finding, Finding>();
+  const rootOf = (finding: Finding): Finding => (causes.has(finding) ? rootOf(causes.get(finding)!) : finding);
+  for (const finding of findings) {
+    const candidates = [...(finding.causedBy ?? []).map((topic) => about.get(topic)), covering.get(finding.topic)];
+    const cause = candidates.find((it) => it !== undefined && rootOf(it) !== finding);
+    if (cause !== undefined) causes.set(finding, cause);
+  }
+  const groups = new Map(findings.filter((it) => !causes.has(it)).map((it): [Finding, Finding[]] => [it, []]));
+  for (const finding of causes.keys()) groups.get(rootOf(finding))!.push(finding);
+  return groups;
+}
+
+/** Returns what to do, with the fix first. */
+export function adviceLines({ fix, action }: Advice): string[] {
+  return [...(fix ? [fixSentence(fix)] : []), ...(action === undefined ? [] : [action])];
+}
+
+/** Returns the text of everything that `baton status --check` reports, including what it folds under a cause. */
+export function problemTexts(status: NodeStatus): string[] {
+  return diagnose(status).flatMap((problem) => [problem, ...problem.related].map(({ text }) => text));
+}

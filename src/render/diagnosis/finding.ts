@@ -1,0 +1,40 @@
+/** Defines a single problem of the cluster, before it is connected to its causes and consequences. */
+import type { Fix } from '../../core/alarm/fix.js';
+import type { Severity } from '../../core/alarm/service-state.js';
+import type { Ms } from '../../core/input.js';
+
+/** At least one of the two is present. */
+export interface Advice {
+  fix?: Fix | undefined;
+  /** Full sentences that say what to do apart from `fix`. Commands are in backquotes. */
+  action?: string | undefined;
+}
+
+/** Identifies what a finding is about, such as `node beta`, `nics alpha` or `alarm no-quorum`. It need not be unique. */
+export type Topic =
+  `${'alarm' | 'node' | 'nics' | 'nic-lock' | 'lock' | 'package'} ${string}` | 'quorum' | 'maintenance';
+
+export interface Finding extends Advice {
+  severity: Severity;
+  /** A few words for a heading. */
+  title: string;
+  text: string;
+  /** The effect on clients. If it is absent, the summary of all packages applies. */
+  effect?: string;
+  /** The packages whose verdict this finding reports. */
+  packages?: string[];
+  /** `node` is absent if every node raises the alarm. */
+  alarm?: { code: string; node?: string; ageMs: Ms };
+  topic?: Topic;
+  /** The possible causes, the most likely first. The finding folds under the first that exists. */
+  causedBy?: Topic[];
+  /** The findings that `text` already accounts for, which fold under this one. */
+  covers?: Topic[];
+}
+
+/** Removes the advice that ends some messages of the daemon, because it may not fit the state as a whole. */
+export function withoutAdvice(text: string): string {
+  return text
+    .replace(/\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Stop (?:it|what)|Check) .*$/s, '')
+    .replace(/\.$/, '');
+}

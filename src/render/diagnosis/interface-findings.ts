@@ -1,0 +1,148 @@
+/** Finds the interfaces that are down or that have less redundancy than configured. */
+import type { Fix } from '../../core/alarm/fix.js';
+import { onlineNodeNames } from '../../core/alarm/heard.js';
+import { networksDown } from '../../core/alarm/service-state.js';
+import type { NicStatus, NodeStatus } from '../../core/status.js';
+import { nicStateLabel } from '../events/states.js';
+import { joinWithAnd } from '../text/words.js';
+import type { Advice, Finding } from './finding.js';
+
+export interface KnownNic {
+  node: string;
+  nic: string;
+  /** The health and its reason, such as `down carrier`. */
+  state: string;
+  /** It is undefined if only the node's heartbeats are known, which do not report locks. */
+  isLocked: boolean | undefined;
+}
+
+const isDown = ({ state }: KnownNic): boolean => state.startsWith('down');
+const stateOf = ({ health, reason }: NicStatus): string => (reason === undefined ? health : `${health} ${reason}`);
+
+/** Returns the interfaces of the online nodes, this node's first. The last report of an offline node is out of date. */
+export function knownNics(status: NodeStatus, reports: readonly NodeStatus[]): KnownNic[] {
+  return onlineNodeNames(status).flatMap((node) => {
+    const states =
+      node === status.node
+        ? status.nics.map((nic) => [nic.name, stateOf(nic)] as const)
+        : Object.entries(status.peers.find((peer) => peer.node === node)?.nics ?? {});
+    const details = reports.find((report) => report.node === node)?.nics;
+    return states.map(([nic, state]) => {
+      return { node, nic, state, isLocked: details?.some(({ name, locked }) => name === nic && locked !== undefined) };
+    });
+  });
+}
+
+/** Returns one clause for each node and reason, such as "interfaces eth0 and eth1 on alpha are down (no carrier)". */
+export function describeDownNics(nics: readonly KnownNic[]): string[] {
+  const down = nics.filter(isDown);
+  const clauses = down.map(({ node, state }) => {
+    const names = down.filter((it) => it.node === node && it.state === state).map(({ nic }) => nic);
+    const [noun, verb] = names.length === 1 ? ['interface', 'is'] : ['interfaces', 'are'];
+    return `${noun} ${joinWithAnd(names)} on ${node} ${verb} ${nicStateLabel(state)}`;
+  });
+  return [...new Set(clauses)];
+}
+
+/** Says how to repair the interfaces that are down. Any other interface in `nics` is a standby that should have taken over. */
+export function adviseOnNics(nics: readonly KnownNic[]): Advice {
+  const disabled = nics.find(({ state }) => state === 'down admin');
+  if (disabled) return { fix: { command: `ip link set ${disabled.nic} up`, node: disabled.node } };
+  const down = nics.filter(isDown);
+  const [first] = down;
+  if (first === undefined) return { action: 'To see which links work, run `baton links`.' };
+  const names = joinWithAnd([...new Set(down.map(({ nic }) => nic))]);
+  const parts = first.state === 'down missing' ? 'the device and the driver' : 'the cable and the switch port';
+  return {
+    fix: unlockFix(nics),
+    action: `Check ${parts} of ${names}. For details, run \`baton why ${first.nic}\` on ${first.node}.`,
+  };
+}
+
+function unlockFix(nics: readonly KnownNic[]): Fix | undefined {
+  const spare = nics.find(({ state }) => state.startsWith('up'));
+  if (spare === undefined) return undefined;
+  const { node, nic, isLocked } = spare;
+  if (isLocked === undefined) return { command: `baton link unlock ${nic}`, node, condition: `If ${nic} is locked` };
+  const locked = nics.filter((it) => it.node === node && it.isLocked && (it === spare || isDown(it)));
+  const command = locked.map((it) => `baton link unlock ${it.nic}`).join(' && ');
+  return locked.length === 0 ? undefined : { command, node, condition: 'If the maintenance work allows it' };
+}
+
+export function interfaceFindings(status: NodeStatus, reports: readonly NodeStatus[]): Finding[] {
+  const nics = knownNics(status, reports);
+  const failures = onlineNodeNames(status).flatMap((node) => {
+    const own = nics.filter((it) => it.node === node);
+    return own.some(isDown)
+      ? failureFinding(
+          node,
+          own,
+          reports.find((it) => it.node === node),
+        )
+      : [];
+  });
+  return [...failures, ...reports.flatMap(redundancyFindings)];
+}
+
+function failureFinding(node: string, nics: readonly KnownNic[], report: NodeStatus | undefined): Finding {
+  const down = nics.filter(isDown);
+  const lost = report === undefined ? [] : networksDown(report);
+  const netOf = ({ nic }: KnownNic): string => report?.nics.find(({ name }) => name === nic)?.net ?? '';
+  const absorbed = (report?.nets ?? [])
+    .filter(({ name, carrier }) => carrier !== undefined && !lost.includes(name) && down.map(netOf).includes(name))
+    .map(({ name, carrier }) => ` Network ${name} is using ${carrier}.`);
+  // In a cluster without packages, clients use the node's own addresses.
+  const isOutage = report?.packages.length === 0 && lost.length > 0;
+  return {
+    severity: isOutage ? 'critical' : 'warning',
+    title:
+      down.length === 1
+        ? `Interface ${down[0]!.nic} on ${node} is down`
+        : `${down.length} interfaces on ${node} are down`,
+    text: `${describeDownNics(down).join('; ').replace(/^i/, 'I')}.${absorbed.join('')}`,
+    ...(isOutage && { effect: `Clients cannot reach ${node} on network ${lost.join(', ')}.` }),
+    ...adviseOnNics(lost.length > 0 ? nics.filter((it) => lost.includes(netOf(it))) : down),
+    topic: `nics ${node}`,
+  };
+}
+
+function redundancyFindings({ node, nics, nets, alarms }: NodeStatus): Finding[] {
+  const found: Finding[] = [];
+  const warn = (title: string, detail: string, more: Partial<Finding>): void =>
+    void found.push({ severity: 'warning', title, text: `${title}${detail}.`, ...more });
+  for (const nic of nics) {
+    const { name, net, health, ready, ports = [], locked } = nic;
+    if (health === 'suspect')
+      warn(`Interface ${name} on ${node} is ${nicStateLabel(stateOf(nic))}`, '', {
+        action: 'baton is testing the interface. No action is needed yet.',
+      });
+    const hasAlarm = alarms.some(({ what, text }) => what === 'standby-unfit' && text.includes(`interface ${name} `));
+    if (health === 'up' && ready?.ok === false && !hasAlarm)
+      warn(`Standby interface ${name} on ${node} is not ready`, `: ${ready.why.join(', ')}`, {
+        action: `For details, run \`baton why ${name}\` on ${node}.`,
+      });
+    for (const port of health === 'up' ? ports.filter(({ state }) => state === 'down') : [])
+      warn(`Port ${port.nic} of ${name} on ${node} is down`, '', { action: 'Check its cable and its switch port.' });
+    if (locked !== undefined)
+      warn(
+        `Interface ${name} on ${node} is locked`,
+        ` by ${locked.owner} (${locked.reason}), so network ${net} does not fail over to or from it`,
+        {
+          fix: { command: `baton link unlock ${name}`, node, condition: 'When the work is done' },
+          topic: `nic-lock ${node} ${name}`,
+        },
+      );
+  }
+  for (const { name, carrier } of nets) {
+    const primary = nics.find(({ net, role }) => net === name && role === 'primary');
+    // The finding about a primary that is down already names the interface in use.
+    if (carrier === undefined || primary === undefined || carrier === primary.name || primary.health === 'down')
+      continue;
+    const command = `baton link switch --net ${name} --to ${primary.name}`;
+    warn(`Network ${name} on ${node} is using its standby interface`, ` ${carrier} instead of ${primary.name}`, {
+      fix: { command, node, condition: primary.health === 'up' ? 'To move it back' : `When ${primary.name} is up` },
+      causedBy: [`nic-lock ${node} ${primary.name}`, `nic-lock ${node} ${carrier}`],
+    });
+  }
+  return found;
+}

@@ -1,0 +1,223 @@
+/** Explains the verdict on a package that is not fully served: what the cause is, and what ends it. */
+import { catalogEntry } from '../../core/alarm/catalog.js';
+import { describeAlarm } from '../../core/alarm/describe.js';
+import { hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../../core/alarm/fix.js';
+import { isNodeOnline } from '../../core/alarm/heard.js';
+import type { PackageNotUpReason, ServiceState } from '../../core/alarm/service-state.js';
+import { splitWords } from '../../core/alarm/subject.js';
+import type { AlarmName } from '../../core/cause.js';
+import { nodeHealthText } from '../../core/placement/wording.js';
+import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
+import { isCutOff } from './alarm-findings.js';
+import { withoutAdvice, type Advice, type Topic } from './finding.js';
+import { adviseOnNics, describeDownNics, type KnownNic } from './interface-findings.js';
+
+export interface PackageContext {
+  status: NodeStatus;
+  one: PackageStatus;
+  service: ServiceState;
+  nics: readonly KnownNic[];
+  /** The known alarms of all nodes that are about this package or about no package, this node's first. */
+  alarms: readonly (Alarm & { report: NodeStatus })[];
+}
+
+export interface PackageCause extends Advice {
+  /** Clauses without a capital or a period, beginning with the first cause. */
+  why: string[];
+  covers?: Topic[];
+}
+
+/** These alarms show that a silent node may be running, so that nobody must be told to go on without it. */
+const HIDES_PEERS: AlarmName[] = ['other-key', 'other-file', 'heartbeats-blocked', 'port-taken', 'file-not-taken'];
+
+/** For each kind of verdict, the alarms that name its cause more exactly than the verdict does. */
+const CAUSAL_ALARMS: Readonly<Record<PackageNotUpReason, readonly string[]>> = {
+  quorum: ['node-removed', ...HIDES_PEERS, 'state-not-stored', 'arbiter-foreign', 'arbiter-restored'],
+  node: HIDES_PEERS,
+  maintenance: HIDES_PEERS,
+  network: ['cabling', 'switch-failed'],
+  route: ['no-way-out'],
+  address: ['gate-refused', 'address-in-use', 'unsuitable', 'address-conflict', 'announce-unconfirmed'],
+  provider: ['provider-failing', 'provider-unconfirmed'],
+  unreachable: ['address-conflict', 'no-way-out'],
+  program: ['stale-storage', 'keeper', 'program-degraded'],
+  other: ['stale-storage', 'keeper', 'watchdog', 'switch-failed'],
+  check: [],
+  changing: [],
+  operator: [],
+};
+
+export function findPackageCause(context: PackageContext): PackageCause {
+  const { status, one, service } = context;
+  if (status.membership?.quorum === false && one.state !== 'running' && service.cause !== 'address')
+    return explainLostQuorum(context);
+  const found = explainByAlarm(context, service.cause) ?? explainUncleanStop(context);
+  if (found !== undefined) return found;
+  if (service.cause === 'unreachable') return explainUnreachable(context);
+  return explainPlacement(context);
+}
+
+function explainByAlarm(
+  { alarms, service }: PackageContext,
+  kind: PackageNotUpReason | null,
+): PackageCause | undefined {
+  const codes = kind === null ? [] : CAUSAL_ALARMS[kind];
+  const applies = ({ text }: Alarm): boolean => codes !== HIDES_PEERS || splitWords(text).includes(service.node ?? '');
+  const alarm = codes.flatMap((code) => alarms.filter(({ what }) => what === code)).find(applies);
+  if (alarm === undefined) return undefined;
+  const why = [
+    ...(service.state === 'down' || kind === 'quorum' ? [] : [service.reason]),
+    alarm.text.replace(/\.$/, ''),
+  ];
+  return { why, action: describeAlarm(alarm, alarm.report, [service]).action, covers: [`alarm ${alarm.what}`] };
+}
+
+function explainLostQuorum(context: PackageContext): PackageCause {
+  const { status, nics } = context;
+  const { node: self, membership } = status;
+  const missing = status.peers.filter(({ node }) => !isNodeOnline(status, node));
+  const names = missing.map(({ node }) => node);
+  const covers: Topic[] = ['quorum', 'alarm arbiter-unreachable', ...names.map((node): Topic => `node ${node}`)];
+  const noQuorum = `${self} has no quorum`;
+  if (isCutOff(status)) {
+    const own = nics.filter(({ node }) => node === self);
+    const why = [`${describeDownNics(own).join('; ')}, so ${noQuorum}`];
+    return { why, ...adviseOnNics(own), covers: [...covers, `nics ${self}`] };
+  }
+  const alarm = explainByAlarm(context, 'quorum');
+  if (alarm) return { ...alarm, why: [noQuorum, ...alarm.why], covers: [...covers, ...(alarm.covers ?? [])] };
+  const waiting = membership?.waiting ?? 'waiting for other voters';
+  const isArbiterLost = membership?.arbiter?.reachable === false;
+  const isBrief = /election|up to \d+ s/.test(waiting) || missing.some(({ isRestarting }) => isRestarting);
+  if (isBrief || missing.length === 0) {
+    const action = isArbiterLost ? catalogEntry('arbiter-unreachable').action : 'If this lasts, run `baton doctor`.';
+    return { why: [`${noQuorum} and is ${waiting}`], action, covers };
+  }
+  const absent = missing.map(({ node, health }) => nodeHealthText(node, health));
+  const why = [
+    `${noQuorum}, because ${[...absent, ...(isArbiterLost ? ['the arbiter is unreachable'] : [])].join(' and ')}`,
+  ];
+  const start = startDaemonFix(status, names);
+  if (start) return { why, covers, fix: start };
+  // A cluster that has never formed is still being set up.
+  if (membership?.voters.length === 0 && missing.every(({ health }) => health === 'unheard')) {
+    const action = 'If batond is already running there, run `baton doctor` on this node.';
+    return { why, covers, fix: { command: 'systemctl start batond', node: names[0]! }, action };
+  }
+  return {
+    ...{ why, covers },
+    fix: { command: 'baton cluster run --force', node: self, condition: poweredOffCondition(names) },
+    action: `Otherwise, check the power, the network and batond on ${names.join(' and ')}${isArbiterLost ? ', and the arbiter' : ''}. \`baton doctor\` helps to find the cause.`,
+  };
+}
+
+function explainUncleanStop({ one, service, alarms }: PackageContext): PackageCause | undefined {
+  const { name, state, node, enabled } = one;
+  if (state !== 'unclean' || node === null) return undefined;
+  const alarm = alarms.find(({ what, report }) => what === 'unclean' && report.node === node);
+  const why = [alarm ? withoutLabel(alarm) : service.reason];
+  const covers: Topic[] = alarm ? ['alarm unclean'] : [];
+  const stop = `what is left of ${name} on ${node}, or reboot ${node}.`;
+  // The command is refused while baton can see the program, and is not needed once baton sees that it has gone.
+  if (/ is (?:still active|active|stuck)/.test(alarm?.text ?? '')) return { why, covers, action: `Stop ${stop}` };
+  const command = `baton package clear ${name}${enabled ? '' : ` && baton package reset-failed ${name}`}`;
+  const condition = `Only if you are certain that the programs of ${name} have stopped and its storage is released`;
+  return { why, covers, fix: { command, node, condition }, action: `Otherwise, stop ${stop}` };
+}
+
+function explainUnreachable({ status, one, service }: PackageContext): PackageCause {
+  return {
+    why: [service.reason],
+    fix: service.severity === 'critical' && one.obstacle?.commands ? placementFix(status, one) : undefined,
+    action: `Check the firewall of ${one.node}, and the router's route and neighbor entry for the virtual IP. If the probe was blocked on purpose, set "reachability: false" for the package.`,
+  };
+}
+
+/** Explains a package that is not running, or that cannot leave a node on which it does not work. */
+function explainPlacement(context: PackageContext): PackageCause {
+  const { status, one, service } = context;
+  const nics = context.nics.filter(({ node, nic }) =>
+    one.obstacle?.nics.some((it) => it.node === node && it.nic === nic),
+  );
+  const why = placementReasons(context, nics);
+  const words = splitWords(why.join(' '));
+  const offline = status.peers
+    .map(({ node }) => node)
+    .filter((node) => words.includes(node) && !isNodeOnline(status, node));
+  // A package that is still served is not worth a move.
+  const fix = service.state === 'degraded' ? undefined : placementFix(status, one);
+  const repair = adviseOnRepair(context, nics, offline);
+  const locks = (status.locks ?? []).filter(({ what, name }) => fix?.command.includes(`${what} unlock ${name}`));
+  const covers: Topic[] = [
+    ...offline.map((node): Topic => `node ${node}`),
+    ...nics.flatMap(({ node, nic }): Topic[] => [`nics ${node}`, `nic-lock ${node} ${nic}`]),
+    ...locks.map(({ what, name }): Topic => `lock ${what} ${name}`),
+    ...(words.includes('maintenance') ? (['maintenance'] as const) : []),
+    ...(words.includes('fenced') ? (['alarm fencing-failed'] as const) : []),
+  ];
+  const hasBetterFix = repair?.fix !== undefined && one.obstacle?.commands === null;
+  if (fix !== undefined && !hasBetterFix) return { why, covers, fix, action: repair?.action };
+  const details = `run \`baton why ${one.name}\`.`;
+  const isRecovering = service.state === 'down' && one.obstacle?.commands?.length === 0;
+  if (isRecovering) return { why, covers, action: `baton is restoring the package. If this lasts, ${details}` };
+  return { why, covers, ...(repair ?? { action: `For details, ${details}` }) };
+}
+
+function placementReasons({ one, service, alarms }: PackageContext, nics: readonly KnownNic[]): string[] {
+  const { obstacle, barred = [] } = one;
+  if (obstacle === undefined || (service.state !== 'down' && service.state !== 'stopped'))
+    return [withoutAdvice(service.reason)];
+  let why = obstacle.why.map(withoutAdvice);
+  // These decisions say why the package stays, but not what is wrong with it.
+  const isHeld = one.state === 'running' && ['locked', 'kept', 'operator'].includes(obstacle.cause);
+  if (why.length === 0 || isHeld || obstacle.cause === 'operator') why = [withoutAdvice(service.reason), ...why];
+  if (hasFailingPrograms(one) && barred.length > 0)
+    why = [`its program has failed on ${barred.join(' and ')}`, ...why.filter((it) => !it.startsWith('a program of '))];
+  const failure = hasFailingPrograms(one) ? alarms.find(({ what }) => what === 'program-failed') : undefined;
+  if (failure) why[0] += ` (${failure.text.replace(/^.*? on [^:]*: /, '')})`;
+  const down = describeDownNics(nics);
+  if (down.length === 0) return [...new Set(why)];
+  const locked = nics.filter(({ isLocked }) => isLocked).map(({ node, nic }) => `${nic} on ${node} is locked`);
+  const faults = [...down, ...locked];
+  return [...new Set([...why.flatMap((it) => (/^network .* is down on /.test(it) ? faults : it)), ...faults])];
+}
+
+/** Says how to repair the fault itself, as opposed to placing the package elsewhere. */
+function adviseOnRepair(
+  { status, one, service }: PackageContext,
+  nics: readonly KnownNic[],
+  offline: readonly string[],
+): Advice | undefined {
+  const { name, obstacle, programs = [] } = one;
+  if (service.state === 'stopped') return undefined;
+  if (hasFailingPrograms(one) || service.cause === 'program') {
+    const units = programs.filter(({ kind }) => kind === 'systemd').map((unit) => `-u ${unit.name}`);
+    const log =
+      units.length === programs.length && units.length > 0
+        ? `journalctl ${units.join(' ')}`
+        : `baton events --package ${name}`;
+    const node = one.barred?.includes(status.node) ? status.node : (one.barred?.[0] ?? one.node ?? status.node);
+    return { action: `To see why the program fails, run \`${log}\` on ${node}.` };
+  }
+  const failsCheck = service.cause === 'check' || obstacle?.why.some((it) => it.includes('health check')) === true;
+  if (nics.length > 0 && service.cause !== 'check') return adviseOnNics(nics);
+  if (failsCheck) {
+    const details = `To see the result of the check on each node, run \`baton why ${name}\`.`;
+    const found = obstacle?.units.find(({ node }) => node === one.node) ?? obstacle?.units[0];
+    if (found === undefined) return { action: `Start or repair the service that the check tests. ${details}` };
+    const { node, unit, isGuess } = found;
+    const condition = `If ${unit} is the name of the service's systemd unit`;
+    return { fix: { command: `systemctl restart ${unit}`, node, ...(isGuess && { condition }) }, action: details };
+  }
+  const lost = status.peers
+    .filter(({ node, health }) => offline.includes(node) && health !== 'left')
+    .map(({ node }) => node);
+  return lost.length === 0
+    ? undefined
+    : { action: `Check the power, the network and batond on ${lost.join(' and ')}.` };
+}
+
+/** Replaces the label of the package at the beginning of an alarm with "it". */
+function withoutLabel({ text }: Alarm): string {
+  return withoutAdvice(text).replace(/^\S+ \(.*?\) (?=did not stop)/, 'it ');
+}

@@ -1,0 +1,105 @@
+/** Reports the verdict on each package that is not fully served. Packages with the same cause and fix share one finding. */
+import { catalogEntry } from '../../core/alarm/catalog.js';
+import {
+  serviceLabel,
+  serviceSentence,
+  serviceStates,
+  type Availability,
+  type ServiceState,
+} from '../../core/alarm/service-state.js';
+import { packageNamedInAlarm, splitWords } from '../../core/alarm/subject.js';
+import type { NodeStatus } from '../../core/status.js';
+import { abbreviateList } from '../text/words.js';
+import type { Finding, Topic } from './finding.js';
+import { knownNics } from './interface-findings.js';
+import { findPackageCause, type PackageCause } from './package-cause.js';
+
+/** Returns the verdicts. Only the active node knows a package's programs, so its report is used if it shows a fault. */
+export function bestKnownServiceStates(status: NodeStatus, peerReports: readonly NodeStatus[]): ServiceState[] {
+  const faults = peerReports.flatMap((report) =>
+    // A report can be a second old, so a start or stop that it shows may have finished since.
+    serviceStates(report).filter(
+      ({ node, severity, cause }) => node === report.node && severity && cause !== 'changing',
+    ),
+  );
+  return serviceStates(status).map((own) =>
+    own.state === 'up' ? (faults.find(({ name, node }) => name === own.name && node === own.node) ?? own) : own,
+  );
+}
+
+/** An enabled package that is not running is reported even if an operator stopped it, so that exit code 0 means "serving". */
+export function packageFindings(
+  status: NodeStatus,
+  reports: readonly NodeStatus[],
+  services: readonly ServiceState[],
+): Finding[] {
+  const nics = knownNics(status, reports);
+  const allAlarms = reports.flatMap((report) =>
+    report.alarms.map((alarm) => {
+      const about = catalogEntry(alarm.what).isAboutPackage ? packageNamedInAlarm(alarm, report) : undefined;
+      return { ...alarm, report, about };
+    }),
+  );
+  const groups = new Map<string, { cause: PackageCause; members: ServiceState[]; dependsOn: string[] }>();
+  const examined = new Map<string, string>();
+  for (const [i, one] of status.packages.entries()) {
+    const service = services[i]!;
+    if (service.severity === null && (!one.enabled || one.state === 'running')) continue;
+    const alarms = allAlarms.filter(({ about }) => about === undefined || about === one.name);
+    const cause = findPackageCause({ status, one, service, nics, alarms });
+    const dependsOn = one.obstacle?.dependsOn ?? [];
+    const verdict = [service.state, service.severity, ...cause.why].join('; ');
+    // The daemon examines only the first few packages. The others join the one that has the same cause.
+    const key =
+      (one.obstacle ? undefined : examined.get(service.reason)) ?? JSON.stringify([verdict, cause.fix, dependsOn]);
+    if (one.obstacle && !splitWords(cause.fix?.command ?? '').includes(one.name)) examined.set(service.reason, key);
+    if (!groups.has(key)) groups.set(key, { cause, members: [], dependsOn });
+    groups.get(key)!.members.push(service);
+  }
+  const running = new Set(status.packages.flatMap(({ name, state }) => (state === 'running' ? name : [])));
+  const ordered = [...groups.values()].sort(
+    (a, b) => Number(b.members[0]!.state === 'down') - Number(a.members[0]!.state === 'down'),
+  );
+  return ordered.map(({ cause: { why, ...advice }, members, dependsOn }) => ({
+    ...describeGroup(status, members, why.join('; ')),
+    ...advice,
+    causedBy: dependsOn.filter((name) => !running.has(name)).map((name): Topic => `package ${name}`),
+  }));
+}
+
+const EFFECTS: Readonly<Record<Availability, (labels: string) => string>> = {
+  up: (labels) => `No outage of ${labels} is known.`,
+  degraded: (labels) => `Some clients cannot reach ${labels}.`,
+  down: (labels) => `Clients cannot reach ${labels}.`,
+  stopped: (labels) => `Clients cannot reach ${labels}.`,
+  unknown: (labels) => `This node cannot tell whether clients can reach ${labels}.`,
+};
+
+function describeGroup(status: NodeStatus, members: readonly ServiceState[], reason: string): Finding {
+  const first = members[0]!;
+  const subject = members.length === 1 ? `Package ${first.name} is` : `${members.length} packages are`;
+  const state = first.state === 'unknown' ? 'in an unknown state' : first.state;
+  return {
+    severity: first.severity ?? 'warning',
+    title: first.cause === 'quorum' ? `Node ${status.node} has no quorum` : `${subject} ${state}`,
+    text:
+      members.length === 1
+        ? serviceSentence({ ...first, reason })
+        : `${subject} ${state.replace('down', 'DOWN')}: ${reason}.`,
+    effect: EFFECTS[first.state === 'degraded' && first.severity === 'warning' ? 'up' : first.state](
+      abbreviateList(members.map(serviceLabel)),
+    ),
+    packages: members.map(({ name }) => name),
+  };
+}
+
+/** Returns one sentence for each reason why the probes cannot confirm that clients reach a running package. */
+export function unverifiedNotes({ packages }: NodeStatus): string[] {
+  const byReason = new Map<string, string[]>();
+  for (const { name, state, reachability } of packages)
+    if (state === 'running' && reachability?.state === 'unverified')
+      byReason.set(reachability.text, [...(byReason.get(reachability.text) ?? []), name]);
+  return [...byReason].map(
+    ([reason, names]) => `The reachability of ${abbreviateList(names)} is not verified: ${reason}.`,
+  );
+}

@@ -1,0 +1,81 @@
+/** Tests the diagnosis on simulated clusters. advice-kernel.test.ts repeats the outages with real daemons. */
+import { expect, test } from 'vitest';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { problemsText } from '../../../src/cli/output/problem-text.js';
+import { describeAlarms } from '../../../src/core/alarm/describe.js';
+import { diagnose, type Problem } from '../../../src/render/diagnosis/diagnose.js';
+import { noColors } from '../../../src/render/text/colors.js';
+import { numberedPackageConfig } from '../../companion/console/network.js';
+import { startSimulatedCluster } from '../../companion/console/simulated-page.js';
+import { expectAdvice, firstCommand, NODES, OUTAGES, outageScenario, takeSteps } from './outages.js';
+
+async function labAfter(steps: string[], web?: object, others?: object): Promise<SimulatorLab> {
+  const lab = await startSimulatedCluster(outageScenario(web, others));
+  await takeSteps(lab, ['wait 4', ...steps, 'wait 6']);
+  return lab;
+}
+
+async function problemsOn(lab: SimulatorLab, node: string): Promise<Problem[]> {
+  return diagnose((await lab.status(node))!);
+}
+
+async function isServed(lab: SimulatorLab): Promise<boolean> {
+  const before = lab.probes()[0]!.answered;
+  await takeSteps(lab, ['wait 0.2']);
+  return lab.probes()[0]!.answered > before;
+}
+
+test.each(OUTAGES)('there is one problem, whose fix works, if $title', async (outage) => {
+  const { steps, web, on = 'beta', repair } = outage;
+  const lab = await labAfter(steps, web);
+  const problems = await problemsOn(lab, on);
+  const output = problemsText(problems, noColors).join('\n');
+  expectAdvice(output, outage);
+  expect(problems, output).toHaveLength(1);
+  await takeSteps(lab, repair);
+  expect(await isServed(lab)).toBe(false);
+  // The simulator runs only baton's own commands.
+  if (!outage.command?.startsWith('baton ')) return;
+  const { command, node = on } = firstCommand(output);
+  await takeSteps(lab, [...command.split(' && ').map((it) => it.replace('baton', `${node}:`)), 'wait 3']);
+  expect(await isServed(lab)).toBe(true);
+});
+
+test.each([
+  [['cut alpha.eth0', 'cut alpha.eth1'], '2 interfaces on alpha are down'],
+  [['cut alpha.eth0', 'cut alpha.hb0'], '2 interfaces on alpha are down'],
+  [['beta: node lock beta'], 'Node beta is locked'],
+])('every node folds the consequences of %j under one warning', async (steps, title) => {
+  const lab = await labAfter(steps);
+  for (const node of NODES) {
+    const problems = await problemsOn(lab, node);
+    expect(problems).toMatchObject([{ severity: 'warning', title }]);
+    expect(problems[0]!.related).not.toEqual([]);
+  }
+});
+
+test('independent faults are not folded', async () => {
+  const problems = await problemsOn(await labAfter(['cut alpha.eth1', 'power-off gamma']), 'alpha');
+  expect(problems.map(({ title }) => title)).toEqual(['Node gamma is offline', 'Interface eth1 on alpha is down']);
+});
+
+test('no move is suggested while the health check fails on every node', async () => {
+  const lab = await labAfter(['service-off beta web', 'service-off alpha web', 'wait 4'], { checks: [{ tcp: 80 }] });
+  const [problem] = await problemsOn(lab, 'beta');
+  expect(problem!.text).toMatch(/DOWN: .*tcp 80 fails on alpha.*beta/);
+  expect(problem!.fix).toBeUndefined();
+});
+
+test('stopped daemons are started, and never declared powered off', async () => {
+  const [problem] = await problemsOn(await labAfter(['stop gamma', 'wait 2', 'stop alpha']), 'beta');
+  expect(problem!.fix).toEqual({ command: 'systemctl start batond', node: 'alpha' });
+});
+
+test('many packages and their dependents fold under one cause, and the alarm gives the same command', async () => {
+  const numbered = (i: number): object => numberedPackageConfig(['alpha', 'beta'], i);
+  const many = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`p${i}`, numbered(i + 2)]));
+  const lab = await labAfter(OUTAGES[0]!.steps, {}, { app: { ...numbered(1), dependsOn: ['web'] }, ...many });
+  expect(await problemsOn(lab, 'beta')).toMatchObject([{ fix: { command: 'baton node run beta' } }]);
+  const alarm = describeAlarms((await lab.status('beta'))!).find(({ subject }) => subject === 'web');
+  expect(alarm?.action).toContain('`baton node run beta`');
+});
