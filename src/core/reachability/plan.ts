@@ -78,9 +78,9 @@ function configuredCheck(check: OutsideCheck, ips: readonly VirtualIp[]): CheckP
 /** Returns the IP address and port to which a check connects, or null if it names no address. */
 function endpointOf(target: CheckTarget): { address: string; port: number } | null {
   if (target.kind === 'http') {
-    const { hostname, port, protocol } = new URL(target.url);
+    const [, scheme, hostname = '', port] = /^(https?):\/\/(\[.*?\]|[^:/?#]*)(?::(\d+))?/.exec(target.url) ?? [];
     const host = hostname.replace(/^\[|\]$/g, '');
-    return endpointOf({ kind: 'tcp', host, port: Number(port) || (protocol === 'https:' ? 443 : 80) });
+    return endpointOf({ kind: 'tcp', host, port: Number(port) || (scheme === 'https' ? 443 : 80) });
   }
   if (target.kind !== 'tcp') return null;
   const ip = parseIp(target.host);
