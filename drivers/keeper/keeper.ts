@@ -23,7 +23,7 @@ import {
   writeProgramRunRecord,
   type ProgramRecord,
 } from './records.js';
-import { wrapSystemctlCommandInScript } from './systemd-unit.js';
+import { takeInactivePeriod, wrapSystemctlCommandInScript } from './systemd-unit.js';
 
 const RETRY_MS: Ms = 10_000;
 const COMMANDS_PER_TURN = 100;
@@ -245,6 +245,7 @@ export class KeeperClient {
     const refusal = record.user && whyRunAsUserWasRefused(parseOutcomeFromKeeperReport(report), record.saidLast);
     if (refusal) run.outcome ??= { how: 'refused', text: refusal };
     if (said !== undefined) {
+      if (takeInactivePeriod(run, said)) return;
       run.lastLine = redactSecrets(
         said,
         [...secretValues(record.ocf ?? {}), ...(record.secrets ?? [])],

@@ -21,6 +21,7 @@ STATE=/run/baton/units
 DROP_IN=zz-baton-blocked.conf
 PROPERTIES=Id,Type,ActiveState,SubState,Job,NRestarts,ControlGroup,ConditionResult,ConditionTimestampMonotonic
 PROPERTIES=$PROPERTIES,ConsistsOf,Wants,Requires,BindsTo,Upholds,TriggeredBy,UpheldBy,RefuseManualStop
+PROPERTIES=$PROPERTIES,ActiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic
 CGROUPS=/sys/fs/cgroup
 [ ! -d $CGROUPS/systemd ] || CGROUPS=$CGROUPS/systemd
 
@@ -67,6 +68,7 @@ inspect() {
   # In lists, systemctl quotes names that contain a backslash.
   case $answer in *\"*) answer=$(say "$answer" | sed '/"/ { s/"//g; s/\\\\/\\/g; }') ;; esac
   id= type= active= sub= job= restarts=0 group= condition= condition_at=0 parts= pulls= triggers= upholders= refuses_stop=
+  left_at=0 entered_at=0
   while IFS='=' read -r key value; do
     case $key in
       Id) id=$value ;;
@@ -83,6 +85,8 @@ inspect() {
       TriggeredBy) triggers=$value ;;
       UpheldBy) upholders=$value ;;
       RefuseManualStop) refuses_stop=$value ;;
+      ActiveExitTimestampMonotonic) left_at=$value ;;
+      ActiveEnterTimestampMonotonic) entered_at=$value ;;
     esac
   done <<END
 $answer
@@ -246,6 +250,8 @@ do_halt() {
 judge() {
   contains "$required" "$name" || return 0
   all_restarts=$((all_restarts + restarts))
+  # The keeper takes this line out of the output, and the uptime log gets the exact times of an outage from it.
+  if [ "$action" = monitor ] && [ "$left_at" != 0 ]; then say "inactive-period $left_at $entered_at"; fi
   if [ -n "$group" ] && [ "$sub" = running ]; then running_groups="$running_groups $group"; fi
   case $active in active | reloading | refreshing) return 0 ;; esac
   subject=

@@ -41,6 +41,19 @@ export function wrapSystemctlCommandInScript(
   ];
 }
 
+/**
+ * Stores the period in the run if the line is a monitor's `inactive-period`, and returns whether it is. The line gives
+ * the microseconds of CLOCK_MONOTONIC at which the unit last left and last entered the active state.
+ */
+export function takeInactivePeriod(run: ProgramRun, line: string): boolean {
+  const match = run.kind === 'systemd' && /^inactive-period (\d+) (\d+)$/.exec(line);
+  if (!match) return false;
+  const [since, until] = [Number(match[1]) / 1000, Number(match[2]) / 1000];
+  // An umbrella unit has a line for each member.
+  if (since > (run.inactive?.since ?? 0)) run.inactive = { since, ...(until > since && { until }) };
+  return true;
+}
+
 let cachedUnit: string | undefined;
 
 /** Returns the name of the service that this process belongs to. */

@@ -197,6 +197,8 @@ export interface HealthCheck {
    * negative one while it fails.
    */
   weight?: number;
+  /** Set on a weighted check whose failure is not a fault. */
+  preference?: true;
 }
 
 /** A check that the package's other nodes run against the active node. */

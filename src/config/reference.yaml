@@ -291,7 +291,9 @@ packages:
       - { command: [/usr/local/bin/check-web, --quick], required: true, leader: false, user: www-data }
       # weight: Makes the check change the node's priority in `nodePriorities` instead of its eligibility. A positive
       #   weight is added while the check passes, and a negative weight while it fails. It cannot be 0.
-      - { process: varnishd, weight: -20 }
+      # preference: Marks a weighted check whose failure is not a fault, and causes no warning. baton 0.3.0 does not
+      #   accept this key. Default: `false`.
+      - { process: varnishd, weight: -20, preference: true }
     # hooks: Commands that run on a node when the package changes its state there. They run one at a time, and never
     #   delay or fail a move. See docs/configuring/hooks.md. baton 0.2.0 does not accept this key.
     hooks:

@@ -101,6 +101,7 @@ export const CHECK_FIELDS = {
   command: 'program',
   ...publicFields('tcp', 'process', 'file', 'noFile', 'every', 'timeout', 'fall', 'rise', 'required', 'leader', 'user'),
   weight: 'public',
+  preference: 'public',
 } satisfies SecrecyRulesByField;
 
 export const COPY_FIELDS: SecrecyRulesByField = {

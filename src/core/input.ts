@@ -262,6 +262,8 @@ export interface ProgramRun {
   /** Whether a process has survived SIGKILL and hangs in the kernel. This is reported only for runs with `awaitsStuck`. */
   isStuck?: true;
   lastLine?: string;
+  /** For the monitor of a systemd unit, the latest period in which the unit was not active. Only the uptime log uses it. */
+  inactive?: { since: Ms; until?: Ms };
   /**
    * For a start command, the block device that the program has mounted. For a probe, the device that must be free,
    * which is checked instead of running a monitor command. `number` is `MAJOR:MINOR`. `diskseq` distinguishes disks

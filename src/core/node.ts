@@ -14,6 +14,7 @@
  * missed an event (after a restart or a snapshot) still makes the same decision. The state is plain data.
  */
 import type { Action } from './action.js';
+import type { ServiceFacts } from './alarm/service-fault.js';
 import * as change from './reconfig/change.js';
 import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
 import * as health from './health/monitor.js';
@@ -23,6 +24,9 @@ import { nextRandom } from './random.js';
 import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
 import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
+import { packageChecksStatus } from './placement/check-results.js';
+import { clientNetsByPackage } from './client-nets.js';
+import { packagePrioritiesStatus } from './placement/priorities.js';
 import * as packages from './placement/packages.js';
 import * as reachability from './reachability/reachability.js';
 import * as takeover from './takeover/takeover.js';
@@ -127,6 +131,30 @@ export class Node {
   /** Returns this node's health as it concerns the package. */
   healthFor(one: Package): OwnPackageHealth {
     return ownPackageHealth(this.#world, this.state.health, one);
+  }
+
+  /** Returns the part of the status that decides whether clients are served, for one package that runs on `node`. */
+  serviceFacts(now: Ms, one: Package, node: string): ServiceFacts {
+    const { state } = this;
+    const world = this.#world;
+    const isHere = node === world.self.name;
+    const result = health.checkResultOnNode(world, state.health, node, one.name);
+    const hasFailure = result !== null && (result.passes === false || Boolean(result.failingWeighted));
+    const failures = hasFailure
+      ? { nodes: { [node]: { health: 'alive' as const, checks: { [one.name]: result } } } }
+      : undefined;
+    return {
+      node,
+      netsDown: (clientNetsByPackage(world.cluster)[one.name] ?? []).filter(
+        (net) => health.isNetUp(world, state.health, node, net) === false,
+      ),
+      checks: failures && packageChecksStatus(failures, one),
+      priorities: failures && packagePrioritiesStatus(failures, one),
+      provider: (isHere ? state.jobs : state.membership.peers[node]?.standing?.jobs)?.[one.name]?.provider,
+      reachability: state.reachability.packages[one.name]?.finding,
+      hasAlarm: (what) => `${what} ${one.name}` in state.packages.alarms,
+      local: isHere ? takeover.localServiceFacts(world, state.takeover, now, one) : null,
+    };
   }
 
   step(now: Ms, input: Input): Action[] {

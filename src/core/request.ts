@@ -123,3 +123,6 @@ export type PlannedMoveNotice =
    * runs there; if it is null, the status shows where the package is.
    */
   | { is: 'over'; warning: number; done: boolean; to: string | null };
+
+/** The owner of the node locks that `baton cutover` sets. */
+export const CUTOVER_LOCK_OWNER = 'baton cutover';

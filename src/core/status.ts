@@ -228,6 +228,8 @@ export interface PackageStatus {
   addresses: string[];
   /** An operator has stopped the package or the whole cluster. A daemon of version 0.2.0 never reports this. */
   isStopped?: true;
+  /** The package is not running because its addresses are left to other software, such as keepalived. */
+  isServedByOther?: true;
   /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
   netsDown?: string[];
   /**
@@ -246,10 +248,16 @@ export interface PackageStatus {
   /**
    * Each node's base and effective priority, and the weighted checks that fail there, numbered from 1 among all checks.
    * `effective` is null if the node is offline or has not run its checks yet. Absent without `nodePriorities`.
+   * `serviceFails` names a weighted check if all checks of the service on that node are weighted, and all of them fail.
    */
   priorities?: Record<
     string,
-    { base: number; effective: number | null; failing: { check: string; number: number; weight: number }[] }
+    {
+      base: number;
+      effective: number | null;
+      failing: { check: string; number: number; weight: number; isPreference?: true }[];
+      serviceFails?: string;
+    }
   >;
   /**
    * The automatic failback that is pending: its target, the rest of the delay and, if it is due but suspended, the

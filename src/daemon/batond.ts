@@ -225,6 +225,7 @@ class Daemon {
     this.#journal.follow(() => pace.noteActivity());
     // The event log is flushed before each reply, so that a client can find the events that led to the reply.
     engine.beforeAnswer = () => this.#journal.flush();
+    engine.onPeerService = (entry) => this.#journal.addToUptimeLog(entry);
     engine.onArbiter = (action) => void this.#services.askArbiter(action);
     engine.onAgent = (action) => this.#runners.perform(action);
     engine.onHook = (transition) => this.#hooks.add(transition);

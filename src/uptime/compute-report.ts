@@ -11,7 +11,8 @@ import {
   type PackageHistoryPoint,
   type PackageAvailabilityInterval,
 } from './intervals.js';
-import { splitIntoDaemonRuns } from './timeline.js';
+import { mergeViews, type MergedInterval, type NodeView, type Observation } from './merge.js';
+import { daemonRunsOfPeers, splitIntoDaemonRuns } from './timeline.js';
 import type { UptimeLogEntry } from './uptime-file.js';
 
 /** The period to report on, in milliseconds since 1970. */
@@ -22,7 +23,7 @@ export interface ReportPeriod {
 }
 
 /** The causes of faults that existed for some time before a health check, monitor or poll detected them. */
-const FOUND_LATE = /^(?:net-down|check-failed|program-failed|local-switch|restart)/;
+const FOUND_LATE = /^(?:net-down|check-failed|program-failed|unreachable|local-switch|restart)/;
 
 const iso = (at: Ms): string => new Date(at).toISOString();
 
@@ -40,18 +41,27 @@ export function computeReport(
   const period = { from: Math.min(Math.max(asked.from, runs[0]!.from), to), to, now: asked.now };
   const all = runs.flatMap((run) => run.lines);
   const histories = collectPackageHistories(runs, period.now);
+  const { node } = lines.at(-1)!;
+  const peers = [...daemonRunsOfPeers(runs)].map(([peer, it]) => ({
+    peer,
+    of: collectPackageHistories(it, period.now),
+  }));
   const drills = drillEventsByPackage(all);
   const configured = new Set(names);
   const packages = [...new Set([...names, ...histories.keys()])].flatMap((name) => {
     const intervals = packageAvailabilityIntervals(histories.get(name) ?? [], period.now);
     const last = intervals.at(-1)?.marks.at(-1);
     if (isPackageRemoval(last) && last!.at <= period.from && !configured.has(name)) return [];
-    return packageReport(name, intervals, drills.get(name) ?? [], period);
+    const others = peers.map(({ peer, of }) => ({
+      node: peer,
+      intervals: packageAvailabilityIntervals(of.get(name) ?? [], period.now),
+    }));
+    return packageReport(name, { node, intervals }, others, drills.get(name) ?? [], period);
   });
   const switches = all
     .filter(({ event, at }) => event === 'switch-done' && isWithin(at, period))
     .map(({ at, net = '', from = '', to = '', cause }) => ({ time: iso(at), net, from, to, cause }));
-  return { format: 1, node: lines.at(-1)!.node, from: iso(period.from), to: iso(to), packages, switches };
+  return { format: 1, node, from: iso(period.from), to: iso(to), packages, switches };
 }
 
 function drillEventsByPackage(lines: readonly JournalLine[]): Map<string, JournalLine[]> {
@@ -81,7 +91,8 @@ function isWithin(at: Ms, { from, to }: ReportPeriod): boolean {
 
 function packageReport(
   name: string,
-  intervals: PackageAvailabilityInterval[],
+  { node: self, intervals }: NodeView,
+  others: readonly NodeView[],
   drills: JournalLine[],
   period: ReportPeriod,
 ): PackageReport {
@@ -92,10 +103,10 @@ function packageReport(
     to: intervals[0]?.from ?? period.now,
     marks: [first],
   };
-  const all = [unseen, ...intervals];
-  const lengthOf = ({ from, to }: PackageAvailabilityInterval): Ms =>
+  const all = mergeViews([{ node: self, intervals: [unseen, ...intervals] }, ...others]);
+  const lengthOf = ({ from, to }: MergedInterval): Ms =>
     Math.max(0, Math.min(to, period.to) - Math.max(from, period.from));
-  const timeOf = ({ from }: PackageAvailabilityInterval): string => iso(Math.max(from, period.from));
+  const timeOf = ({ from }: MergedInterval): string => iso(Math.max(from, period.from));
   const total = (kind: PackageAvailabilityInterval['kind']): Ms =>
     roundToTenthMs(all.reduce((sum, interval) => sum + (interval.kind === kind ? lengthOf(interval) : 0), 0));
   const duringDrills = timesDuringDrills(intervals, drills);
@@ -112,15 +123,20 @@ function packageReport(
     if (lostAt !== null) blindSince.set(marks[0]!, lostAt);
     lostAt = null;
   }
-  const served = all.filter(({ kind }) => kind === 'served').map(({ marks }) => marks[0]!);
+  const served = intervals.filter(({ kind }) => kind === 'served').map(({ marks }) => marks[0]!);
   return {
     name,
     uptime: servedMs + outMs === 0 ? null : servedMs / (servedMs + outMs),
     ...{ servedMs, outMs, haltedMs: total('halted'), unknownMs: total('unknown') },
-    outages: all.flatMap((interval, i): Outage[] => {
+    outages: all.flatMap((interval): Outage[] => {
       if (interval.kind !== 'out' || (lengthOf(interval) === 0 && !isWithin(interval.from, period))) return [];
-      const outage = outageOf(all[i - 1]!, interval, all[i + 1]);
-      const ofDrill = named(outage.cause, interval.from) === 'drill' && { cause: 'drill', text: '' };
+      const seen = interval.sources.map(outageOf);
+      const outage =
+        seen.find(({ lasts }) => lasts && interval === all.at(-1)) ?? seen.find(({ partial }) => !partial) ?? seen[0]!;
+      const ofDrill = interval.sources.some(({ from }) => named(outage.cause, from) === 'drill') && {
+        cause: 'drill',
+        text: '',
+      };
       return [{ time: timeOf(interval), ms: roundToTenthMs(lengthOf(interval)), ...outage, ...ofDrill }];
     }),
     moves: served.flatMap((mark, i): ReportedMove[] => {
@@ -141,29 +157,27 @@ function packageReport(
       .map((interval) => ({
         time: timeOf(interval),
         ms: roundToTenthMs(lengthOf(interval)),
-        cause: unknownCause(interval),
+        cause: unknownCause(interval.sources[0]!),
       })),
   };
 }
 
-function outageOf(
-  before: PackageAvailabilityInterval,
-  { marks }: PackageAvailabilityInterval,
-  after: PackageAvailabilityInterval | undefined,
-): Omit<Outage, 'time' | 'ms'> {
+function outageOf({ before, marks, after }: Observation): Omit<Outage, 'time' | 'ms'> {
   const [first, end] = [marks[0]!, after?.kind === 'served' ? after.marks[0] : undefined];
   // If the package was placed on a node again, prefer the coordinator's reason for that, which is more informative than
   // the first observed symptom.
-  const hasNewPlacement = end !== undefined && before.kind === 'served' && end.epoch !== before.marks[0]!.epoch;
-  const { cause, text = '' } = hasNewPlacement ? end : (marks.findLast((mark) => mark.text && !mark.unheard) ?? first);
-  const isSeenInPart = before.kind !== 'served' || after === undefined || after.kind === 'unknown';
+  const hasNewPlacement = end !== undefined && before?.kind === 'served' && end.epoch !== before.marks[0]!.epoch;
+  const isRepaired = end !== undefined && IN_PLACE_REPAIR_CAUSES.includes(end.cause);
+  const { cause, text = '' } =
+    hasNewPlacement || isRepaired ? end : (marks.findLast((mark) => mark.text && !mark.unheard) ?? first);
+  const isSeenInPart = before?.kind !== 'served' || after === undefined || after.kind === 'unknown';
   const isOverstated = first.unheard === true || end?.byBeat === true;
   const isFoundLate = FOUND_LATE.test(cause) || first.fromOnset === true;
   const bound = isSeenInPart || isFoundLate ? 'at-least' : isOverstated ? 'at-most' : 'about';
   // If the log does not say when the fault began, the measured outage covers only the failover. Version 0.2.0 recorded
   // that time only for faults that were repaired without a move.
   const lacksOnset = isFoundLate && first.fromOnset !== true && !IN_PLACE_REPAIR_CAUSES.includes(cause);
-  const isPartial = lacksOnset || before.kind === 'unknown' || after?.kind === 'unknown';
+  const isPartial = lacksOnset || (before?.kind ?? 'unknown') === 'unknown' || after?.kind === 'unknown';
   return { bound, cause, text, ...(after === undefined && { lasts: true }), ...(isPartial && { partial: true }) };
 }
 

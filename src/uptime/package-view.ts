@@ -8,7 +8,8 @@ import { compareVersions, type Placement, type StateVersion } from '../core/memb
 import type { Node } from '../core/node.js';
 import type { Alarm } from '../core/status.js';
 import type { LocalPackageState } from '../core/world.js';
-import { serviceFaultOn, type ServiceFault } from './faults.js';
+import type { ServiceFault } from '../core/alarm/service-fault.js';
+import { isLeftToOtherSoftware } from '../core/placement/other-software.js';
 import type { PackageAvailabilityPhase } from './service.js';
 
 /** A node that serves a package, and the epoch, which numbers that assignment of the package to a node. */
@@ -43,34 +44,30 @@ function packageAlarm({ state }: Node, what: AlarmName, name: string): Alarm | u
   return state.packages.alarms[`${what} ${name}`];
 }
 
-/**
- * Returns the alarm, if any, that says that the package runs but is unusable for clients, and that no other node can
- * take it.
- */
-export function findNoFailoverTargetAlarm(node: Node, name: string): Alarm | undefined {
-  return packageAlarm(node, 'net-down-nowhere-to-go', name) ?? packageAlarm(node, 'check-failed-nowhere-to-go', name);
-}
-
 /** Returns the alarm, if any, that says that clients cannot use the package. */
 export function findPackageDownAlarm(node: Node, name: string): Alarm | undefined {
-  return findNoFailoverTargetAlarm(node, name) ?? packageAlarm(node, 'package-down', name);
+  return (
+    packageAlarm(node, 'net-down-nowhere-to-go', name) ??
+    packageAlarm(node, 'check-failed-nowhere-to-go', name) ??
+    packageAlarm(node, 'package-down', name)
+  );
 }
 
-/** Returns why clients cannot use the package although a node runs it, and which node that is. */
-export function currentFault(node: Node, one: Package): (ServiceFault & { node: string }) | null {
-  const runner = runningNode(node, one.name);
-  const fault = runner && serviceFaultOn(node, one, runner.node);
-  return fault && { ...fault, node: runner.node };
+export function isServedByOther(node: Node, name: string): boolean {
+  const orders = node.state.membership.record.document?.orders;
+  return (
+    orders !== undefined && isLeftToOtherSoftware([node.state.jobs[name]], orders) && runningNode(node, name) === null
+  );
 }
 
-export function servingNode(node: Node, one: Package): ServingNode | null {
-  if (findNoFailoverTargetAlarm(node, one.name)) return null;
-  const runner = runningNode(node, one.name);
-  return runner === null || serviceFaultOn(node, one, runner.node) !== null ? null : runner;
+/** Returns the interfaces that this node has on the network. */
+export function ownNics({ cluster, options }: Node, net: string): string[] {
+  const own = cluster.nodes.find(({ name }) => name === options.node)?.nets.find((part) => part.net === net);
+  return own === undefined ? [] : [own.primary, ...own.standby];
 }
 
 /** Returns the node that runs the package, whether or not clients can use it there. */
-function runningNode(node: Node, name: string): ServingNode | null {
+export function runningNode(node: Node, name: string): ServingNode | null {
   const own = node.state.jobs[name];
   if (own?.state === 'running' && own.epoch !== null) return { node: node.options.node, epoch: own.epoch };
   const placement = currentPlacement(node, name);
@@ -87,9 +84,14 @@ function runningNode(node: Node, name: string): ServingNode | null {
 
 /**
  * Returns the availability state, such as `starting` or `down`, of a package that no node serves. `former` is the node
- * that served it last.
+ * that served it last, and `fault` says why it is not served if it is running.
  */
-export function phaseOfUnservedPackage(node: Node, one: Package, former: ServingNode | null): PackageAvailabilityPhase {
+export function phaseOfUnservedPackage(
+  node: Node,
+  one: Package,
+  former: ServingNode | null,
+  fault: ServiceFault | null,
+): PackageAvailabilityPhase {
   const { name, enabled } = one;
   const orders = node.state.membership.record.document?.orders;
   const order = orders?.packages[name];
@@ -98,10 +100,10 @@ export function phaseOfUnservedPackage(node: Node, one: Package, former: Serving
   // their daemons.
   if (orders === undefined || orders.kept !== undefined) return 'unknown';
   if (orders.clusterHalted || order?.halted || (!placement && !(order?.enabled ?? enabled))) return 'halted';
+  if (isServedByOther(node, name)) return 'unknown';
   if (placement?.node == null || findPackageDownAlarm(node, name)) return 'down';
   const hasNewPlacement = placement.state === 'run' && !isSameEpoch(placement.epoch, former?.epoch);
-  const fault = currentFault(node, one);
-  if (fault !== null) return hasNewPlacement && fault.cause === 'provider-unconfirmed' ? 'starting' : 'down';
+  if (fault !== null) return hasNewPlacement && fault.cause === 'provider' ? 'starting' : 'down';
   const job = packageStateOnNode(node, placement.node, name);
   if (hasNewPlacement && job?.state === 'starting') return 'starting';
   if (former !== null && packageStateOnNode(node, former.node, name)?.state === 'halting') return 'halting';

@@ -1,11 +1,13 @@
 /** Tracks faults that this node repairs without moving the package, by an interface failover or a program restart. */
-import type { Ms } from '../core/input.js';
+import type { Ms, ProgramRun } from '../core/input.js';
 import type { JournalEntry } from '../core/status.js';
 
 export interface RecoveryWithoutFailover {
   cause: 'local-switch' | 'restart';
   /** The time at which the fault was first noticed. */
   since: Ms;
+  /** The time of the repair, if it was noticed only later. */
+  until?: Ms;
   text: string;
   /** The package whose program was restarted. */
   package?: string;
@@ -18,6 +20,8 @@ export class RecoveryWithoutFailoverTracker {
   readonly #failedSince = new Map<string, Ms>();
   /** The failure time of each failed program, by package and program name. */
   readonly #failedPrograms = new Map<string, Map<string, Ms>>();
+  /** The time at which each systemd unit that its monitor found inactive had stopped, by package and program name. */
+  readonly #inactiveSince = new Map<string, Ms>();
 
   /** Returns when that interface of this node last stopped being up, if it is still not up. */
   nicFailedAt(nic: string): Ms | undefined {
@@ -27,6 +31,17 @@ export class RecoveryWithoutFailoverTracker {
   /** Returns when each program of the package failed on this node, if it has not run since. */
   programsFailedAt(name: string): Ms[] {
     return [...(this.#failedPrograms.get(name)?.values() ?? [])];
+  }
+
+  /** Processes a program run. Returns the latest restart of a systemd unit, which may have occurred between two monitors. */
+  readMonitor({ package: name, name: program, inactive }: ProgramRun, now: Ms): RecoveryWithoutFailover | null {
+    const key = `${name} ${program}`;
+    this.#inactiveSince.delete(key);
+    if (inactive === undefined || (inactive.until ?? inactive.since) > now) return null;
+    if (inactive.until !== undefined)
+      return { cause: 'restart', ...inactive, text: `${program} was restarted`, package: name };
+    this.#inactiveSince.set(key, inactive.since);
+    return null;
   }
 
   /** Processes one event log entry. Returns the repair that the entry completes, or null. */
@@ -42,7 +57,8 @@ export class RecoveryWithoutFailoverTracker {
       const program = String(evidence?.['program']);
       const failed = this.#failedPrograms.get(name) ?? new Map<string, Ms>();
       const since = failed.get(program);
-      if (to === 'failed' && since === undefined) this.#failedPrograms.set(name, failed.set(program, at));
+      if (to === 'failed' && since === undefined)
+        this.#failedPrograms.set(name, failed.set(program, this.#inactiveSince.get(`${name} ${program}`) ?? at));
       if (to !== 'running' || since === undefined) return null;
       failed.delete(program);
       return { cause: 'restart', since, text: `${program} was restarted`, package: name };

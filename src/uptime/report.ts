@@ -5,7 +5,7 @@ export interface AvailabilityReport {
   format: 1;
   /** The cluster's name. It is absent if no daemon answered. */
   cluster?: string;
-  /** The node whose view the report shows. */
+  /** The node whose uptime log the report was computed from. */
   node: string;
   /** The start of the reported period, which is never before the node's first log entry. */
   from: string;
@@ -53,7 +53,7 @@ export interface Outage {
   /** This is set if the outage has not ended yet. */
   lasts?: true;
   /**
-   * This is set if this node did not see the outage begin or end. `ms` is then only the part that it saw, and the real
+   * This is set if no node saw the outage both begin and end. `ms` is then only the part that was seen, and the real
    * length is unknown.
    */
   partial?: true;

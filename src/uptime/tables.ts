@@ -16,6 +16,7 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
   'own-stall': 'batond was paused or starved of CPU time on this node',
   unheard: 'the active node sent no heartbeats, but may have kept serving clients',
   kept: 'the cluster was in maintenance mode',
+  'address-in-use': 'the virtual IPs were left to other software, such as keepalived',
 };
 const BOUNDS: Readonly<Record<Outage['bound'], string>> = { about: '', 'at-most': '≤ ', 'at-least': '≥ ' };
 
@@ -115,7 +116,7 @@ export function reportCaveats({ packages, unreadLines, node }: AvailabilityRepor
   return [
     packages.length > 0 &&
       'Uptime excludes periods without data and periods in which an operator had stopped the package.',
-    packages.length > 0 && `Interface failovers and program restarts on other nodes are not visible to ${node}.`,
+    packages.length > 0 && `Repairs and drills are listed only if they happened on ${node}.`,
     packages.some(({ unknown, outages }) => unknown.some(isGap) || outages.some(({ partial }) => partial)) &&
       `${node} did not see all of this period. To fill the gaps, run baton report on the other nodes.`,
     has('at-most') && 'A duration marked ≤ was measured between heartbeats, so the real outage may have been shorter.',

@@ -5,7 +5,7 @@
  */
 import type { JournalLine } from '../client/document.js';
 import type { Ms } from '../core/input.js';
-import type { UptimeLogEntry } from './uptime-file.js';
+import type { PeerBatchLine, UptimeLogEntry } from './uptime-file.js';
 
 /**
  * Entries from two threads may be slightly out of order. A clock that goes back by more than this belongs to another
@@ -18,6 +18,8 @@ export interface DaemonRun {
   from: Ms;
   to: Ms;
   lines: JournalLine[];
+  /** The entries that other nodes sent during this run. */
+  received: PeerBatchLine[];
 }
 
 /** Returns the daemon runs, with the oldest first. No run overlaps the next one or ends after `now`. */
@@ -30,9 +32,34 @@ export function splitIntoDaemonRuns(lines: readonly UptimeLogEntry[], now: Ms): 
     const placed = (at: Ms): Ms => to - Math.max(0, last.at - at);
     latest = placed(run[0]!.at);
     const entries = run.flatMap((line) => (line.event === 'alive' ? [] : [{ ...line, at: placed(line.at) }]));
-    runs.push({ from: latest, to, lines: entries });
+    const received = entries.filter((line) => line.event === 'peer-service');
+    runs.push({ from: latest, to, lines: entries.filter((line) => line.event !== 'peer-service'), received });
   }
   return runs.reverse();
+}
+
+/**
+ * Reconstructs the daemon runs of each other node from the entries that it sent. Such a run ends with the last complete
+ * batch, because nothing is known about the time after it. Missing entries also end it.
+ */
+export function daemonRunsOfPeers(own: readonly DaemonRun[]): Map<string, DaemonRun[]> {
+  const peers = new Map<string, (DaemonRun & { incarnation: string; count: number })[]>();
+  for (const { peer, incarnation, first, entries, isComplete, at, time } of own.flatMap((run) => run.received)) {
+    const runs = peers.get(peer) ?? [];
+    peers.set(peer, runs);
+    let run = runs.at(-1);
+    if (run?.incarnation !== incarnation || first > run.count) {
+      const from = run?.to ?? 0;
+      runs.push((run = { from, to: from, lines: [], received: [], incarnation, count: first }));
+    }
+    // A batch is repeated if its acknowledgment was lost.
+    for (const entry of entries.slice(run.count - first)) {
+      run.lines.push({ ...entry, event: 'service', node: peer, at, time });
+      run.count++;
+    }
+    if (isComplete) run.to = at;
+  }
+  return peers;
 }
 
 function splitAtStarts(lines: readonly UptimeLogEntry[]): UptimeLogEntry[][] {

@@ -7,6 +7,7 @@ import type { DaemonStatus, JournalLine } from '../client/document.js';
 import { isEventUsedFor } from '../core/event-catalog.js';
 import type { JournalEntry } from '../core/status.js';
 import { readRegularFile } from '../config/reading/bounded-file.js';
+import { isEntryBatch, type PeerBatchEntry } from './exchange.js';
 
 export const UPTIME_FILE_NAME = 'uptime.jsonl';
 /** The number of rotated files, named `uptime.jsonl.1` and so on. The highest number is the oldest. */
@@ -15,7 +16,8 @@ export const UPTIME_LOG_FORMAT = 1;
 
 /** A log entry that records only that the daemon was running at that time. */
 export type DaemonAliveLogEntry = Pick<JournalLine, 'time' | 'node' | 'at'> & { event: 'alive' };
-export type UptimeLogEntry = JournalLine | DaemonAliveLogEntry;
+export type PeerBatchLine = Pick<JournalLine, 'time' | 'node'> & PeerBatchEntry;
+export type UptimeLogEntry = JournalLine | DaemonAliveLogEntry | PeerBatchLine;
 
 export function belongsInUptimeLog({ event }: JournalEntry): boolean {
   return isEventUsedFor(event, 'uptime');
@@ -61,6 +63,7 @@ export async function readUptimeLog(stateDir: string): Promise<{ lines: UptimeLo
 function parseLine(written: string): UptimeLogEntry | null {
   try {
     const line = JSON.parse(written) as UptimeLogEntry & { format: unknown };
+    if (line.event === 'peer-service' && !isEntryBatch(line)) return null;
     return line.format === UPTIME_LOG_FORMAT && Number.isFinite(line.at) && Number.isFinite(Date.parse(line.time))
       ? line
       : null;

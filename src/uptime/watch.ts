@@ -4,6 +4,7 @@
  * module therefore observes the state machine after each step, without influencing it.
  */
 import type { Action } from '../core/action.js';
+import { findServiceFault, type ServiceFacts, type ServiceFault } from '../core/alarm/service-fault.js';
 import type { Package } from '../config/cluster.js';
 import { nodeOfMac } from '../core/health/monitor.js';
 import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';
@@ -11,7 +12,7 @@ import { formatStateVersion, type StateVersion } from '../core/membership/cluste
 import { knownCoordinator, placementReasons } from '../core/membership/member.js';
 import type { Node } from '../core/node.js';
 import { ChangedPackageTracker } from './changed-packages.js';
-import { HealthCheckAttemptHistory, serviceFaultOn, describeServiceFault, ownNics, type FaultOnset } from './faults.js';
+import { HealthCheckAttemptHistory } from './check-attempts.js';
 import { RecoveryWithoutFailoverTracker, type RecoveryWithoutFailover } from './repairs.js';
 import {
   isOutagePhase,
@@ -23,6 +24,16 @@ import * as sight from './package-view.js';
 
 /** An election finishes within this many node timeouts. A node that has no coordinator for longer may itself be cut off. */
 const ELECTION_TIMEOUTS = 5;
+
+/** The cause under which each kind of fault is logged. */
+const LOGGED_CAUSES = {
+  network: 'net-down',
+  check: 'check-failed',
+  address: 'unsuitable',
+  program: 'program-failed',
+  provider: 'provider-unconfirmed',
+  unreachable: 'unreachable',
+} as const satisfies Record<ServiceFault['cause'], string>;
 
 interface PackageTrack {
   one: Package;
@@ -44,8 +55,12 @@ interface PackageTrack {
    * `server`.
    */
   announced: { node: string; at: Ms } | null;
-  /** The index of the health check whose failure began the present outage. */
-  failedCheck: number | null;
+  /** Why the package was running but not served when it was last examined. */
+  fault: ServiceFault | null;
+  /** The indexes of this node's health checks that were failing at that time. */
+  failedChecks: readonly number[];
+  /** The restart of a program that is about to end the present outage. */
+  repair: RecoveryWithoutFailover | null;
 }
 
 const isMoving = (track: PackageTrack): boolean =>
@@ -83,6 +98,8 @@ export class PackageAvailabilityLogger {
     if (input.kind === 'stalled' && input.forMs >= cluster.timing.nodeTimeoutMs / 2)
       for (const track of this.#tracks.values()) this.#logPhase(track, 'unknown', 'own-stall', now - input.forMs);
     if (input.kind === 'frame-received') this.#noteAnnouncement(input.bytes);
+    const restart = input.kind === 'program-changed' ? this.#repairs.readMonitor(input.run, now) : null;
+    if (restart !== null) this.#logRepair(restart);
     for (const action of actions) {
       const repair = action.kind === 'journal' ? this.#repairs.read(action.entry) : null;
       if (repair !== null) this.#logRepair(repair);
@@ -113,7 +130,16 @@ export class PackageAvailabilityLogger {
 
   #applyConfig(packages: readonly Package[]): void {
     const before = this.#tracks;
-    const blank = { server: null, sureAt: 0, isLeaving: false, isUnheard: false, announced: null, failedCheck: null };
+    const blank = {
+      server: null,
+      sureAt: 0,
+      isLeaving: false,
+      isUnheard: false,
+      announced: null,
+      fault: null,
+      failedChecks: [],
+      repair: null,
+    };
     this.#packages = packages;
     this.#tracks = new Map();
     this.#tracksByAddress.clear();
@@ -145,14 +171,21 @@ export class PackageAvailabilityLogger {
   }
 
   #updateTrack(track: PackageTrack): void {
-    const server = sight.servingNode(this.#node, track.one);
+    const runner = sight.runningNode(this.#node, track.one.name);
+    const earlierFault = track.fault;
+    track.fault = runner && findServiceFault(this.#node.serviceFacts(this.#now, track.one, runner.node));
+    const server = track.fault === null ? runner : null;
+    // An announcement brings no client back while the package has a fault on the node that sent it.
+    if (server === null && track.announced?.node === runner?.node) track.announced = null;
+    if (track.fault?.cause === 'check')
+      track.failedChecks = runner?.node === this.#node.options.node ? this.#attempts.failingChecks(track.one) : [];
     if (track.phase === 'served' && server?.node !== track.server?.node) {
       if (!this.#isServedThroughRelay(track)) this.#endService(track);
       else if (server === null) return;
     }
     if (server === null) return this.#updateUnserved(track);
     if (track.phase !== 'served' || !sight.isSameEpoch(server.epoch, track.server?.epoch))
-      this.#beginService(track, server);
+      this.#beginService(track, server, earlierFault);
     const placement = sight.currentPlacement(this.#node, track.one.name);
     const isLeaving = placement?.node !== server.node || placement.state === 'halt';
     const heard = this.#node.state.health.peers[server.node];
@@ -166,19 +199,20 @@ export class PackageAvailabilityLogger {
    * Returns whether a relayed move covers the time since the source node last served the package. The destination node
    * answers forwarded packets before it reports that it runs the package. If that report is late, the relay has failed.
    */
-  #isServedThroughRelay({ one, relayEpoch, sureAt }: PackageTrack): boolean {
+  #isServedThroughRelay({ one, relayEpoch, sureAt, fault }: PackageTrack): boolean {
     const placement = sight.currentPlacement(this.#node, one.name);
-    if (one.providerAddresses !== undefined) return false;
+    if (one.providerAddresses !== undefined || fault !== null) return false;
     if (placement?.state !== 'run' || this.#now - sureAt > this.#node.cluster.timing.nodeTimeoutMs / 2) return false;
     return placement.giver?.relay === 'run' || sight.isSameEpoch(placement.epoch, relayEpoch);
   }
 
-  #beginService(track: PackageTrack, server: sight.ServingNode): void {
+  #beginService(track: PackageTrack, server: sight.ServingNode, fault: ServiceFault | null): void {
     const announcedAt = track.announced?.node === server.node ? track.announced.at : null;
     const isExact = announcedAt !== null || server.node === this.#node.options.node;
-    const { cause, text } = this.#reason(track, server.node !== track.server?.node);
-    const recoveredAt = this.#recoveredInPlaceAt(track, server);
-    Object.assign(track, { server, sureAt: this.#now, isLeaving: false, isUnheard: false, failedCheck: null });
+    const repair = sight.isSameEpoch(server.epoch, track.server?.epoch) ? track.repair : null;
+    const { cause, text } = repair ?? this.#reason(track, server.node !== track.server?.node);
+    const recoveredAt = fault && this.#recoveredAt(track, server.node, fault);
+    Object.assign(track, { server, sureAt: this.#now, isLeaving: false, isUnheard: false, repair: null });
     this.#logPhase(track, 'served', cause, recoveredAt ?? announcedAt ?? this.#now, {
       epoch: formatStateVersion(server.epoch),
       ...(!isExact && { byBeat: true }),
@@ -186,37 +220,30 @@ export class PackageAvailabilityLogger {
     });
   }
 
-  /** If the outage ends because the health check passes again on the same node, returns the time of its first passed attempt. */
-  #recoveredInPlaceAt(
-    { one, failedCheck, server: former, phase, since }: PackageTrack,
-    server: sight.ServingNode,
-  ): Ms | null {
-    if (failedCheck === null || phase !== 'down' || !sight.isSameEpoch(server.epoch, former?.epoch)) return null;
-    return Math.max(since, this.#attempts.firstAttempt(one, failedCheck, server.node, true, this.#now).at);
+  /** Returns the first sign that the fault had ended, if that preceded the verdict. */
+  #recoveredAt({ one, failedChecks, since }: PackageTrack, where: string, { cause }: ServiceFault): Ms | null {
+    let at: Ms | null | undefined;
+    if (cause === 'unreachable') at = this.#node.serviceFacts(this.#now, one, where).reachability?.since;
+    else if (cause === 'check') at = this.#attempts.firstAttempt(one, failedChecks, true);
+    return at == null ? null : Math.max(since, at);
   }
 
-  /** Returns the first sign of the fault that has just ended the service, or null if this node saw none. */
-  #findOnset(track: PackageTrack): FaultOnset | null {
-    const { one, server, since } = track;
-    const where = server!.node;
-    const fault = serviceFaultOn(this.#node, one, where);
-    const ofCheck = (index: number): FaultOnset => this.#attempts.firstAttempt(one, index, where, false, this.#now);
-    if (fault?.cause === 'check-failed') return ofCheck(fault.check);
-    if (fault?.cause === 'provider-unconfirmed') return null;
-    if (where !== this.#node.options.node) {
-      // The coordinator's decision can arrive before the heartbeat that names the failing check.
-      const isDecided =
-        !sight.isSameEpoch(sight.currentPlacement(this.#node, one.name)?.epoch, server!.epoch) || track.isLeaving;
-      if (fault !== null || !isDecided || this.#reason(track, false).cause !== 'check-failed') return null;
-      const [latest] = (one.checks ?? []).map((_, index) => ofCheck(index)).sort((a, b) => b.at - a.at);
-      return latest === undefined ? null : { at: latest.at, isKnown: latest.isKnown && one.checks?.length === 1 };
-    }
-    // For a network fault, use the latest failure time of its interfaces, because the network was usable until the last
-    // one failed.
-    const signs = fault
-      ? [Math.max(...ownNics(this.#node, fault.net).map((nic) => this.#repairs.nicFailedAt(nic) ?? this.#now))]
-      : this.#repairs.programsFailedAt(one.name).filter((at) => at >= since);
-    return signs.length > 0 ? { at: Math.min(...signs), isKnown: true } : null;
+  /**
+   * Returns the first sign of the fault that has just ended the service, or null if this node saw none. Except for the
+   * probes, only the active node sees one, and the reports of the other nodes take the time from its entries.
+   */
+  #findOnset({ one, since }: PackageTrack, facts: ServiceFacts, fault: ServiceFault | null): Ms | null {
+    if (fault?.cause === 'unreachable') return facts.reachability!.since;
+    if (facts.local === null) return null;
+    if (fault?.cause === 'check') return this.#attempts.firstAttempt(one, this.#attempts.failingChecks(one), false);
+    // A network was usable until the last of its interfaces failed.
+    const signs = [
+      ...facts.netsDown.map((net) =>
+        Math.max(...sight.ownNics(this.#node, net).map((nic) => this.#repairs.nicFailedAt(nic) ?? this.#now)),
+      ),
+      ...this.#repairs.programsFailedAt(one.name).filter((at) => at >= since),
+    ];
+    return signs.length > 0 ? Math.min(...signs) : null;
   }
 
   #endService(track: PackageTrack): void {
@@ -224,17 +251,16 @@ export class PackageAvailabilityLogger {
     const { node } = track.server!;
     const jobState = sight.packageStateOnNode(this.#node, node, name)?.state;
     const peer = this.#node.state.membership.peers[node];
-    const fault = serviceFaultOn(this.#node, track.one, node);
-    const isUseless = fault !== null || sight.findNoFailoverTargetAlarm(this.#node, name) !== undefined;
-    const hasReportedStop = jobState === 'halting' || jobState === 'suspended' || isUseless;
+    const facts = this.#node.serviceFacts(this.#now, track.one, node);
+    const fault = findServiceFault(facts);
+    const hasReportedStop = jobState === 'halting' || jobState === 'suspended' || fault !== null;
     const isAsked = track.isLeaving || sight.currentPlacement(this.#node, name)?.node !== node;
     track.isUnheard = peer !== undefined && (peer.health !== 'alive' || !(hasReportedStop || isAsked));
     const at = peer !== undefined && (track.isUnheard || track.isLeaving) ? track.sureAt : this.#now;
-    const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server);
-    const onset = isOutagePhase(phase) && !track.isUnheard ? this.#findOnset(track) : null;
-    track.failedCheck = onset !== null && fault?.cause === 'check-failed' ? fault.check : null;
-    const evidence: AvailabilityChangeEvidence = onset?.isKnown ? { fromOnset: true } : {};
-    const beganAt = onset === null ? at : Math.min(at, Math.max(track.since, onset.at));
+    const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server, track.fault);
+    const onset = isOutagePhase(phase) && !track.isUnheard ? this.#findOnset(track, facts, fault) : null;
+    const evidence: AvailabilityChangeEvidence = onset !== null ? { fromOnset: true } : {};
+    const beganAt = onset === null ? at : Math.min(at, Math.max(track.since, onset));
     this.#logUnserved(track, phase === 'starting' ? 'halting' : phase, beganAt, evidence);
   }
 
@@ -245,11 +271,10 @@ export class PackageAvailabilityLogger {
         this.#logPhase(track, 'unknown', 'no-quorum', Math.max(this.#aloneSince!, track.since));
       return;
     }
-    const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server);
+    const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server, track.fault);
     const placement = sight.currentPlacement(this.#node, name);
     const isRestarting = this.#node.state.membership.record.document?.restarts?.[placement?.node ?? ''] !== undefined;
-    const isReported =
-      sight.findPackageDownAlarm(this.#node, name) !== undefined || sight.currentFault(this.#node, track.one) !== null;
+    const isReported = sight.findPackageDownAlarm(this.#node, name) !== undefined || track.fault !== null;
     const isSurelyDown = isReported && !isRestarting;
     // A package that starts after a stop, or that a newly started daemon adopts, has no outage unless an alarm reports
     // one.
@@ -260,7 +285,9 @@ export class PackageAvailabilityLogger {
     const isUnheard = track.isUnheard && !isGone && sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (phase === track.phase && isUnheard === track.isUnheard) return;
     track.isUnheard = isUnheard;
-    this.#logUnserved(track, phase, this.#now);
+    // Other software is found only some time after the package's first start was due, but has been serving all along.
+    const wasMistaken = track.server === null && isOutagePhase(track.phase) && sight.isServedByOther(this.#node, name);
+    this.#logUnserved(track, phase, wasMistaken ? track.since : this.#now);
   }
 
   #logUnserved(
@@ -278,14 +305,14 @@ export class PackageAvailabilityLogger {
   }
 
   #whyUnserved(track: PackageTrack, phase: PackageAvailabilityPhase): { cause: string; text?: string } {
-    if (phase === 'unknown') return { cause: 'kept' };
+    if (phase === 'unknown')
+      return { cause: sight.isServedByOther(this.#node, track.one.name) ? 'address-in-use' : 'kept' };
     if (phase === 'halted') return { cause: 'operator' };
     if (track.isUnheard) return { cause: 'unheard', text: `no heartbeats arrived from ${track.server?.node}` };
     const { name } = track.one;
     const alarm = sight.findPackageDownAlarm(this.#node, name);
     if (alarm !== undefined) return { cause: alarm.what, text: alarm.text };
-    const fault = sight.currentFault(this.#node, track.one);
-    if (fault !== null) return { cause: fault.cause, text: describeServiceFault(fault, track.one, fault.node) };
+    if (track.fault !== null) return { cause: LOGGED_CAUSES[track.fault.cause], text: track.fault.reason };
     const placement = sight.currentPlacement(this.#node, name);
     const isDecided = placement?.state === 'halt' || !sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (isDecided) return this.#reason(track, false);
@@ -302,16 +329,18 @@ export class PackageAvailabilityLogger {
     return (document && placementReasons(document, one.name).at(hasMoved ? -1 : 0)) ?? { cause: 'placed' };
   }
 
-  #logRepair({ cause, since, text, package: name, net }: RecoveryWithoutFailover): void {
+  #logRepair(repair: RecoveryWithoutFailover): void {
+    const { cause, since, until = this.#now, text, package: name, net } = repair;
     for (const track of this.#selectTracks(name === undefined ? 'all' : [name])) {
       const { phase, server } = track;
+      if (cause === 'restart' && track.fault?.cause === 'program') track.repair = repair;
       if (phase !== 'served' || server?.node !== this.#node.options.node) continue;
       if (name === undefined && !track.one.resources.some((it) => it.kind === 'address' && it.net === net)) continue;
       // A fault that occurred before the package arrived, or that was repaired during its start, did not interrupt
       // service.
       if (since < track.since) continue;
       this.#logPhase(track, 'down', cause, since, { text, fromOnset: true });
-      this.#logPhase(track, 'served', cause, this.#now, { epoch: formatStateVersion(server.epoch), text });
+      this.#logPhase(track, 'served', cause, until, { epoch: formatStateVersion(server.epoch), text });
     }
   }
 

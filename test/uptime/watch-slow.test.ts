@@ -1,6 +1,7 @@
 /** Compares what each node reports about a simulated fault with what the client measured. */
 import { expect, test } from 'vitest';
 import type { Fault } from '../../drivers/scenario/scenario.js';
+import { serviceStates } from '../../src/core/alarm/service-state.js';
 import { packageWithProgram, makeDrillScenario, NODES } from '../companion/drill/network.js';
 import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
 
@@ -31,10 +32,10 @@ const stop = once({ fault: 'stop', node: 'alpha' });
 const die = once({ fault: 'program-die', node: 'alpha', package: 'web', nth: 1 });
 
 // The last two columns are the expected reports of alpha (the active node) and gamma: the outages, then the unknown
-// periods prefixed with a question mark.
-test.each<[string, object, FaultScript, string, string]>([
-  ['the active node loses power', {}, healed(off('alpha')), '?no-daemon', 'at-most node-lost'],
-  ['the daemon on the active node hangs', {}, hang, '?own-stall', 'at-most node-lost'],
+// periods prefixed with a question mark. The second is omitted if they are the same.
+test.each<[string, object, FaultScript, string, string?]>([
+  ['the active node loses power', {}, healed(off('alpha')), 'at-most node-lost'],
+  ['the daemon on the active node hangs', {}, hang, 'at-most node-lost'],
   ['the daemon on the active node restarts slowly', {}, restart, '?no-daemon', '?unheard'],
   ['the daemon on the active node is stopped', {}, stop, '?no-daemon', ''],
   [
@@ -44,24 +45,12 @@ test.each<[string, object, FaultScript, string, string]>([
     'about node-leaving, ?no-daemon',
     'about node-leaving',
   ],
-  ['a cable is pulled', {}, healed(cut('eth0')), 'at-least local-switch', ''],
-  [
-    'the active node is cut off from the network',
-    {},
-    healed(cut('eth0'), cut('eth1')),
-    'at-least net-down, ?no-quorum',
-    'at-most node-lost',
-  ],
-  ['the quorum is lost', {}, healed(off('gamma'), off('beta')), 'about lease-over', '?no-daemon'],
-  [
-    'the active node dies and failover is manual',
-    { failover: 'manual' },
-    healed(off('alpha')),
-    '?no-daemon',
-    'at-most package-down',
-  ],
-  ['a program dies', SERVICE, die, 'at-least restart', ''],
-  ['an operator stops the package', {}, halt, 'halted', 'halted'],
+  ['a cable is pulled', {}, healed(cut('eth0')), 'at-least local-switch'],
+  ['the active node is cut off from the network', {}, healed(cut('eth0'), cut('eth1')), 'at-most node-lost'],
+  ['the quorum is lost', {}, healed(off('gamma'), off('beta')), 'about lease-over'],
+  ['the active node dies and failover is manual', { failover: 'manual' }, healed(off('alpha')), 'at-most package-down'],
+  ['a program dies', SERVICE, die, 'at-least restart'],
+  ['an operator stops the package', {}, halt, 'halted'],
 ])('the uptime reports match the downtime that the client measured when %s', async (_, web, script, ...expected) => {
   const cluster = await SimulatedCluster.start(makeDrillScenario(web));
   await script(cluster);
@@ -74,7 +63,8 @@ test.each<[string, object, FaultScript, string, string]>([
       ...(haltedMs > 0 ? ['halted'] : []),
     ].join(', '),
   );
-  expect(reported).toEqual(expected);
+  expect(reported).toEqual([expected[0], expected.at(-1)]);
+  expect(Math.abs(reports[0]!.outMs - reports[1]!.outMs)).toBeLessThan(15);
   const measuredMs = Math.max(0, ...cluster.gaps());
   // The gate closes slightly before its lease expires.
   for (const { bound, ms } of reports.flatMap(({ outages }) => outages)) {
@@ -129,14 +119,16 @@ test.each([
   }
 });
 
-test('a node that was powered off reports no outage or move time that it did not observe', async () => {
+test('a node that was powered off learns of the outage from the others, whatever their clocks say', async () => {
   const cluster = await SimulatedCluster.start(makeDrillScenario());
+  cluster.skewMs['beta'] = 3_600_000;
   await cluster.injectFor(off('gamma'), 4000);
   expect(cluster.report('gamma').packages[0]).toMatchObject({ outages: [], moves: [] });
   await cluster.injectFor(off('alpha'), 8000);
-  const { outages, moves, unknown } = cluster.report('alpha').packages[0]!;
-  expect(outages).toEqual([]);
-  expect(moves).toMatchObject([{ from: 'alpha', to: 'beta', after: unknown.at(-1)!.time }]);
+  const { outages, moves, uptime } = cluster.report('alpha').packages[0]!;
+  expect(outages).toHaveLength(1);
+  for (const node of NODES) expect(cluster.report(node).packages[0]!.uptime).toBeCloseTo(uptime!, 3);
+  expect(moves).toMatchObject([{ from: 'alpha', to: 'beta', after: expect.any(String) as string }]);
   expect(cluster.report('gamma').packages[0]!.moves[0]).not.toHaveProperty('after');
 });
 
@@ -146,3 +138,38 @@ test.each(NODES)('a restart of batond on %s adds no outage to the report of any 
   await cluster.pass(8000, false);
   for (const node of NODES) expect(cluster.report(node).packages[0]).toMatchObject({ outages: [], moves: [] });
 });
+
+test('unreachability counts as downtime from the first failed probe', async () => {
+  const web = { checks: [{ http: 'http://127.0.0.1/' }], reachability: { failover: false } };
+  const cluster = await SimulatedCluster.start(makeDrillScenario(web));
+  await cluster.pass(6000, false);
+  await cluster.injectFor({ fault: 'block-service', node: 'alpha' }, 16_000);
+  for (const node of NODES) {
+    const { outages, outMs } = cluster.report(node).packages[0]!;
+    expect(outages).toMatchObject([{ cause: 'unreachable' }]);
+    expect(Math.abs(outMs - 16_000)).toBeLessThan(4100);
+  }
+});
+
+test.each([
+  ['the only check of the service', { tcp: 80 }, 'degraded', 'down'],
+  ['a check of a file', { file: '/lab/ready' }, 'degraded', 'degraded'],
+  ['a preference', { tcp: 80, preference: true }, 'up', 'up'],
+])(
+  'the verdict and the report agree about a failing weighted check that is %s',
+  async (_, check, onStandby, onActive) => {
+    const web = { nodePriorities: { alpha: 150, beta: 100, gamma: 50 }, checks: [{ ...check, weight: 2, fall: 1 }] };
+    const cluster = await SimulatedCluster.start(makeDrillScenario(web));
+    for (const [failing, state] of [
+      ['beta', onStandby],
+      ['alpha', onActive],
+    ] as const) {
+      await cluster.lab.injectFault(serviceOff(failing));
+      await cluster.pass(3500, false);
+      for (const node of NODES) {
+        expect(serviceStates((await cluster.lab.status(node))!)).toMatchObject([{ state }]);
+        expect(cluster.report(node).packages[0]!.outMs > 0).toBe(state === 'down');
+      }
+    }
+  },
+);

@@ -17,7 +17,7 @@ const ROWS_SHOWN = 10;
 export default class Report extends BatonCommand {
   static override summary = 'Show the uptime, outages, moves and drills of each package';
   static override description =
-    "The report is computed from this node's uptime log, so batond does not have to be running. Periods that this node did not see, for example while it was off, are listed as unknown and count as neither uptime nor downtime. Run the command on another node to see those periods.";
+    "The report is computed from this node's uptime log, so batond does not have to be running. The log includes what the other nodes observed. Periods without any data are listed as unknown and count as neither uptime nor downtime.";
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> web --since 365d --json',

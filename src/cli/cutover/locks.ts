@@ -2,10 +2,9 @@
  * Defines the two node locks through which the cutover commands of different nodes cooperate. A master that is ready to
  * cut over locks itself for a limited time. A node that hands back locks the others indefinitely.
  */
-import type { OperatorRequest } from '../../core/request.js';
+import { CUTOVER_LOCK_OWNER as owner, type OperatorRequest } from '../../core/request.js';
 import type { LockStatus, NodeStatus } from '../../core/status.js';
 
-const owner = 'baton cutover';
 /** Version 0.3 drops the field `adopts`. It writes and expects the packages in the reason, after this prefix. */
 const READY_PREFIX_0_3 = 'baton cutover is ready to adopt ';
 

@@ -2,7 +2,7 @@
  * The metrics of packages, their health checks and their programs. Every node reports all packages, but only its own
  * programs.
  */
-import { serviceStates } from '../../core/alarm/service-state.js';
+import { failingWeightedCheck, serviceStates } from '../../core/alarm/service-state.js';
 import type { PlacementCause } from '../../core/cause.js';
 import type { PackageStatus, ProgramStatus } from '../../core/status.js';
 import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSample } from './status-metric.js';
@@ -10,6 +10,8 @@ import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSampl
 const PACKAGE_STATES = ['running', 'starting', 'halting', 'halted', 'failed', 'unclean'] as const;
 const PROGRAM_STATES = [...PACKAGE_STATES, 'degraded'] as const;
 const PROVIDER_STATES = ['confirmed', 'waiting', 'unverified', 'inactive'] as const;
+const VERDICTS = ['up', 'degraded', 'down', 'stopped', 'unknown'] as const;
+const REACHABILITY_STATES = ['reachable', 'unverified', 'doubtful', 'partial', 'unreachable'] as const;
 const DELIBERATE_STOP_CAUSES: readonly string[] = [
   'package-halted',
   'cluster-halted',
@@ -50,6 +52,19 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
       ]),
   },
   {
+    name: 'baton_package_verdict',
+    help: 'The state of the package as its clients see it: 1 for the current state, 0 for the others.',
+    samples: ({ status }) =>
+      serviceStates(status).flatMap(({ name, state }) => stateSetSamples({ package: name }, 'state', VERDICTS, state)),
+  },
+  {
+    name: 'baton_package_reachability',
+    help: 'The result of the reachability probes: 1 for the current state, 0 for the others. Absent if they are turned off.',
+    samples: samplesPerPackage(({ reachability }, labels) =>
+      reachability ? stateSetSamples(labels, 'state', REACHABILITY_STATES, reachability.state) : [],
+    ),
+  },
+  {
     name: 'baton_package_state',
     help: 'The state of the package in the cluster: 1 for the current state, 0 for the others.',
     samples: samplesPerPackage(({ state }, labels) => stateSetSamples(labels, 'state', PACKAGE_STATES, state)),
@@ -86,9 +101,10 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
     name: 'baton_package_checks_pass',
     help: '1 if all health checks of the package pass on this node.',
     samples: ({ status }) =>
-      status.packages.map(({ name, checks }) => {
-        const own = checks?.[status.node];
-        return [{ package: name }, own?.isReplica ? undefined : own?.passes];
+      status.packages.map((one) => {
+        const own = one.checks?.[status.node];
+        if (failingWeightedCheck(one, status.node) !== undefined) return [{ package: one.name }, false];
+        return [{ package: one.name }, own?.isReplica ? undefined : own?.passes];
       }),
   },
   {

@@ -3,36 +3,25 @@
  * because the status is complete after a restart, whereas an alarm that ends with its daemon leaves no entry.
  */
 import { describeAlarm } from '../../core/alarm/describe.js';
-import { networksDown, serviceStates, type ServiceState } from '../../core/alarm/service-state.js';
+import {
+  failingWeightedCheck,
+  hasNodeAlarm,
+  networksDown,
+  serviceStates,
+  type ServiceState,
+} from '../../core/alarm/service-state.js';
 import type { AlarmName } from '../../core/cause.js';
 import { nicStateClause } from '../../render/events/states.js';
-import type { Ms } from '../../core/input.js';
 import type { Alarm, NodeStatus } from '../../core/status.js';
 import { clientImpactText, severityForPackages } from './impact.js';
-import type { NotificationContent } from './message.js';
-
-export interface FaultCondition extends NotificationContent {
-  /** The condition's key, which is stable while it lasts. A shared condition has the same key on all nodes. */
-  key: string;
-  /**
-   * Whether several nodes see the condition. If so, only one node (normally the coordinator) sends the notification.
-   * Otherwise the node that sees it does.
-   */
-  isShared: boolean;
-  since: Ms;
-  /**
-   * The recovery text, for cases where the generic text would read badly. If it is null, the end is reported in another
-   * way.
-   */
-  over?: string | null;
-  /** A clause in the past tense that can be followed by a duration, such as "alpha was offline". */
-  past: string;
-}
+import type { FaultCondition } from './fault-condition.js';
+import { FAILOVER_TAKES_MS, isAboutToBeOutranked, isCriticalFor, outageCondition } from './outage.js';
 
 /** The alarms that several nodes raise for the same cause. */
 const SHARED: readonly AlarmName[] = [
   'no-quorum',
   'package-down',
+  'unreachable',
   'net-down-nowhere-to-go',
   'check-failed-nowhere-to-go',
   'too-many-moves',
@@ -69,13 +58,20 @@ const BOOT_GRACE_MS = 60_000;
 
 /** Returns the current fault conditions. `open` lists the keys of the conditions that are already being tracked. */
 export function currentFaultConditions(status: NodeStatus, open: readonly string[]): FaultCondition[] {
+  // Nothing that happens to a removed node concerns the cluster, and nobody would report its end.
+  if (hasNodeAlarm(status, 'node-removed')) return [];
   const services = serviceStates(status);
-  return [
+  const faults = [
     ...absentNodeConditions(status, services, open),
     ...downNicConditions(status, services),
     ...failedCheckConditions(status, services, status.node),
     ...alarmFaultConditions(status, services),
   ];
+  // Most outages have an alarm. This reports the others, and leaves an alarm the time to appear first.
+  const outages = services
+    .filter(({ name, severity }) => severity === 'critical' && !faults.some((it) => isCriticalFor(it, name)))
+    .map((service) => ({ countsAfterMs: FAILOVER_TAKES_MS, ...outageCondition(status, service) }));
+  return [...faults, ...outages];
 }
 
 export function absentNodeConditions(
@@ -91,7 +87,9 @@ export function absentNodeConditions(
     const about = { key, isShared: true, since, node, impact: clientImpactText(status, services) };
     if (health === 'left' || halted.includes(node)) {
       const text = `${node} was stopped and cannot run packages`;
-      return [{ ...about, event: 'node-stopped', text, over: null, past: `${node} was stopped` }];
+      return [
+        { ...about, event: 'node-stopped', text, over: `${node} is no longer stopped`, past: `${node} was stopped` },
+      ];
     }
     return [
       {
@@ -151,20 +149,23 @@ export function downNicCondition(
 }
 
 export function failedCheckConditions(status: NodeStatus, services: ServiceState[], node: string): FaultCondition[] {
-  return status.packages
-    .filter(({ checks }) => checks?.[node]?.passes === false && !checks[node].isReplica)
-    .map(({ name, checks }) => ({
+  return status.packages.flatMap((one, i): FaultCondition | [] => {
+    const { name } = one;
+    const result = one.checks?.[node];
+    const check = result?.passes === false && !result.isReplica ? result.fails : failingWeightedCheck(one, node);
+    if (check === undefined) return [];
+    const isOutage = one.node === node && services[i]!.cause === 'check' && !isAboutToBeOutranked(one);
+    return {
       ...{ key: `check ${name}`, isShared: false, since: status.now, node, package: name },
       event: 'check-failed',
-      severity: severityForPackages(
-        services.filter((one) => one.name === name && one.node === node && one.cause === 'check'),
-      ),
-      text: `The health check of ${name} (${checks![node]!.fails}) is failing on ${node}`,
+      severity: severityForPackages(isOutage ? [services[i]!] : []),
+      text: `The health check of ${name} (${check}) is failing on ${node}`,
       impact: clientImpactText(status, services, name),
       action: `Check the service on ${node}. To see the check's error, run \`baton why ${name}\` on ${node}.`,
       over: `The health checks of ${name} pass on ${node} again`,
       past: `The health check of ${name} failed on ${node}`,
-    }));
+    };
+  });
 }
 
 export function alarmFaultConditions(status: NodeStatus, services: ServiceState[]): FaultCondition[] {

@@ -61,6 +61,8 @@ function describeEvent(
   const { event, node, cause, to } = line;
   if (event === 'node-started') return describeNodeStart(line, memory);
   if (event === 'node-stopping') return describeNodeStop(line, status, memory);
+  if (event === 'alarm-raised' && cause === 'node-removed')
+    return { event: cause, text: `${node} reports: ${evidenceField(line, 'text')}` };
   if (event === 'package' && to === 'running') return describePackageStart(line, status, memory);
   if (event === 'program' && to === 'failed') return describeProgramFailure(line, status);
   if (event === 'switch-done' && cause !== 'stop') return describeNicFailover(line);

@@ -4,7 +4,7 @@
  * node (normally the coordinator), and the others track it in case that node dies. This file has no clock and does no
  * I/O.
  */
-import { serviceStates } from '../../core/alarm/service-state.js';
+import { hasNodeAlarm, serviceStates } from '../../core/alarm/service-state.js';
 import { formatTimeSpan } from '../../render/text/words.js';
 import type { JournalLine } from '../../client/document.js';
 import { onlineNodeNames } from '../../core/alarm/heard.js';
@@ -20,7 +20,9 @@ import {
   type NotificationContent,
   type MessageOrigin,
 } from './message.js';
-import { currentFaultConditions, type FaultCondition } from './conditions.js';
+import { currentFaultConditions } from './conditions.js';
+import type { FaultCondition } from './fault-condition.js';
+import { isCriticalFor, LAST_NODE_KEY, lastNodeOutage, packagesNotYetServed } from './outage.js';
 
 interface TrackedCondition {
   id: string;
@@ -28,7 +30,11 @@ interface TrackedCondition {
   beganAt: number;
   news: NotificationContent;
   isShared: boolean;
+  /** The recovery text. Version 0.3.0 stored null for a stopped node. */
   over?: string | null;
+  countsAfterMs?: Ms;
+  /** The packages that were down when the problem was reported. It is not over until they are served again. */
+  awaits?: string[];
   /** The node that reported the problem or is responsible for doing so. It is null if there is none yet. */
   teller: string | null;
 }
@@ -102,6 +108,7 @@ export class EventReporter {
   #reporter = { name: '', isLed: false, since: 0 };
   #firstUpdateAt: Ms | null = null;
   readonly #alertIds = new WeakMap<NotificationMessage, string>();
+  readonly #aboutLastNode = new WeakSet<NotificationMessage>();
 
   /** The reporter modifies `book` in place. Each run of the daemon has one reporter. */
   constructor(book: ReporterState, origin: MessageOrigin, nodeTimeoutMs: Ms) {
@@ -124,11 +131,32 @@ export class EventReporter {
   /** Returns the messages for one event log entry. It must be called with each new entry, in order. */
   read(line: JournalLine, status: NodeStatus): NotificationMessage[] {
     const news = notificationForEvent(line, status, this.#state);
-    if (news === null) return [];
+    const outage = this.#raiseLastNodeOutage(line, status);
+    if (news === null) return outage;
     const id = hashId(this.#origin.cluster, JSON.stringify(line));
     const message = createMessage(this.#origin, news, { id, time: line.time, state: 'happened' });
     if (COPY_PROBLEM_EVENTS.includes(news.event)) this.#lastCopyFailure = { id, at: line.at, event: news.event };
-    return [message];
+    return [...outage, message];
+  }
+
+  #raiseLastNodeOutage(line: JournalLine, status: NodeStatus): NotificationMessage[] {
+    const outage = lastNodeOutage(line, status);
+    if (outage === null || LAST_NODE_KEY in this.#state.troubles) return [];
+    this.#track(outage.condition, Date.parse(line.time) - line.at, outage.packages);
+    const entry = this.#state.troubles[LAST_NODE_KEY]!;
+    entry.teller = status.node;
+    return [this.#register(this.#raisedMessage(entry), LAST_NODE_KEY, entry)];
+  }
+
+  /** Returns whether the message begins or ends the outage after the stop of the last node, which no incident covers. */
+  isAboutLastNode(message: NotificationMessage): boolean {
+    return this.#aboutLastNode.has(message);
+  }
+
+  #register(message: NotificationMessage, key: string, entry: TrackedCondition): NotificationMessage {
+    this.#alertIds.set(message, this.#alertId(key, entry));
+    if (key === LAST_NODE_KEY) this.#aboutLastNode.add(message);
+    return message;
   }
 
   /**
@@ -145,16 +173,25 @@ export class EventReporter {
       this.#reporter = { ...reporter, since: now };
     const present = currentFaultConditions(status, Object.keys(troubles));
     present.push(...this.#worsened(present).map((it) => ({ ...it, since: now })));
-    for (const trouble of present) this.#track(trouble, wall - now);
+    const unserved = hasNodeAlarm(status, 'node-removed') ? new Set<string>() : packagesNotYetServed(status);
+    for (const trouble of present) this.#track(trouble, wall - now, [...unserved]);
     return Object.entries(troubles).flatMap(([key, entry]) => {
       const timers = this.#timers.get(key) ?? { seenAt: now, goneAt: null, leftAt: -Infinity };
       this.#timers.set(key, timers);
-      timers.goneAt = present.some((it) => it.key === key) ? null : (timers.goneAt ?? now);
+      const lasts = present.some((it) => it.key === key) || this.#awaitsService(key, entry, unserved);
+      timers.goneAt = lasts ? null : (timers.goneAt ?? now);
       const messages =
         timers.goneAt === null ? this.#raise(entry, timers, status) : this.#end(key, timers.goneAt, status, wall);
-      if (entry.over !== null) for (const message of messages) this.#alertIds.set(message, this.#alertId(key, entry));
-      return messages;
+      return messages.map((message) => this.#register(message, key, entry));
     });
+  }
+
+  /** Returns whether a reported problem stays open without its cause, because the outage that it reported continues. */
+  #awaitsService(key: string, { teller, news, awaits = [] }: TrackedCondition, unserved: Set<string>): boolean {
+    if (teller === null) return false;
+    if (key === LAST_NODE_KEY && this.#state.daemon === 'stopped') return true;
+    const hasOwnReport = (name: string): boolean => this.#state.troubles[`package-down ${name}`]?.teller != null;
+    return awaits.some((name) => unserved.has(name) && (news.package === name || !hasOwnReport(name)));
   }
 
   /** Returns one of this reporter's messages in the form for a receiver that tracks alerts. */
@@ -166,15 +203,18 @@ export class EventReporter {
   firingAlerts(status: NodeStatus): NotificationMessage[] {
     return Object.entries(this.#state.troubles)
       .filter(
-        ([key, it]) => it.over !== null && this.#timers.get(key)?.goneAt === null && this.#isResponsible(it, status),
+        ([key, it]) =>
+          it.news.event !== 'node-stopped' && this.#timers.get(key)?.goneAt === null && this.#isResponsible(it, status),
       )
       .map(([key, it]) => ({ ...this.#raisedMessage(it), alert: this.#alertId(key, it) }));
   }
 
   #alertId(key: string, { id, isShared, news }: TrackedCondition): string {
     const { cluster, sender } = this.#origin;
-    // A failed file copy was first reported as an event, under that event's ID.
-    return COPY_PROBLEM_EVENTS.includes(news.event) ? id : hashId(cluster, isShared ? '' : sender, key);
+    // A failed file copy was first reported as an event, under that event's ID. A stopped node is not kept firing.
+    return COPY_PROBLEM_EVENTS.includes(news.event) || news.event === 'node-stopped'
+      ? id
+      : hashId(cluster, isShared ? '' : sender, key);
   }
 
   /**
@@ -207,13 +247,19 @@ export class EventReporter {
       .map(({ over: _over, ...trouble }) => trouble);
   }
 
-  #track({ key, isShared, over, since, past: _past, ...news }: FaultCondition, wallAtZero: number): void {
+  #track(
+    { key, isShared, over, since, countsAfterMs, past: _past, ...news }: FaultCondition,
+    wallAtZero: number,
+    unserved: readonly string[],
+  ): void {
     const known = this.#state.troubles[key];
     // A reported problem is no longer updated, because its recovery message must refer to what was reported.
     if (known !== undefined && known.teller !== null) return;
     const beganAt = known?.beganAt ?? Math.round(wallAtZero + since);
     const id = known?.id ?? this.#newId(key, isShared, beganAt);
     const entry: TrackedCondition = { id, beganAt, news, isShared, teller: null, ...(over !== undefined && { over }) };
+    if (countsAfterMs !== undefined) entry.countsAfterMs = countsAfterMs;
+    if (news.severity === 'critical') entry.awaits = unserved.filter((name) => isCriticalFor(news, name));
     // A failed file copy both logs an event and raises an alarm. If the event has already been reported, the alarm's
     // recovery message goes to the receivers of that event.
     const noted = news.event === 'copy' ? this.#lastCopyFailure : null;
@@ -240,7 +286,10 @@ export class EventReporter {
     // left to that node in the meantime may never have been sent.
     if (entry.teller !== reporter && now - timers.leftAt < this.#nodeTimeoutMs + SEND_DEADLINE_MS) entry.teller = null;
     const lastedMs = now - timers.seenAt;
-    const isDue = entry.teller === null && lastedMs >= this.#settlesMs && this.#isDecidable(entry, now);
+    const isDue =
+      entry.teller === null &&
+      lastedMs >= Math.max(this.#settlesMs, entry.countsAfterMs ?? 0) &&
+      this.#isDecidable(entry, now);
     const reminds =
       entry.teller !== node && lastedMs >= ARBITER_PROBLEM_SELF_REPORT_MS && entry.news.event.startsWith('arbiter-');
     if (!isDue && !reminds) return [];
@@ -256,18 +305,19 @@ export class EventReporter {
   #end(key: string, goneAt: Ms, status: NodeStatus, wall: number): NotificationMessage[] {
     const { now } = status;
     const entry = this.#state.troubles[key]!;
-    const { id, news, over, teller, beganAt } = entry;
+    const { id, news, teller, beganAt } = entry;
     const isInherited = this.#timers.get(key)!.seenAt === this.#firstUpdateAt;
     const isStartupOver = !isInherited || now - this.#firstUpdateAt! >= STARTUP_SETTLE_PERIODS * this.#settlesMs;
     const isOver = now - goneAt >= this.#settlesMs && isStartupOver && this.#isDecidable(entry, now);
     if (teller !== null && !isOver) return [];
     delete this.#state.troubles[key];
     this.#timers.delete(key);
-    if (!this.#isResponsible(entry, status) || over === null) return [];
+    if (!this.#isResponsible(entry, status)) return [];
     const endedAt = wall - (now - goneAt);
     const lasted = formatTimeSpan(endedAt - beganAt);
-    const text =
-      over === undefined ? `Resolved after ${lasted}. The problem was: ${news.text}` : `${over} after ${lasted}`;
+    const isRemoved = news.node !== undefined && ![status, ...status.peers].some(({ node }) => node === news.node);
+    const over = isRemoved ? `${news.node} was removed from the cluster` : entry.over;
+    const text = over == null ? `Resolved after ${lasted}. The problem was: ${news.text}` : `${over} after ${lasted}`;
     const { action: _action, ...about } = news;
     const impact = clientImpactText(status, serviceStates(status), news.package);
     const time = new Date(endedAt).toISOString();

@@ -168,7 +168,7 @@ export class Notifier {
       // that this node is back.
       return event === 'node-started' && peers.length === 0;
     }
-    if (topic === 'drills' || topic === 'copies') return true;
+    if (topic === 'drills' || topic === 'copies' || this.#reporter.isAboutLastNode(message)) return true;
     if (state !== 'happened' || event === 'package-failed-over') return false;
     if (!MAY_BE_EXPLAINED.includes(event)) return true;
     grouping.held.push({ message, at: now });

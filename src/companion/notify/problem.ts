@@ -2,8 +2,7 @@
  * Derives the problems that make up incidents. Unlike the conditions in `conditions.ts`, they include other nodes'
  * interfaces and health checks, so that a single node can report a whole incident.
  */
-import { catalogEntry } from '../../core/alarm/catalog.js';
-import { serviceLabel, serviceSentence, serviceStates, type ServiceState } from '../../core/alarm/service-state.js';
+import { hasNodeAlarm, isOutageOver, serviceStates, type ServiceState } from '../../core/alarm/service-state.js';
 import { moveKindOf } from '../../core/cause.js';
 import { onlineNodeNames } from '../../core/alarm/heard.js';
 import { NOTIFY_EVENTS, type NotifyEvent, type Severity } from '../../config/model/notify-events.js';
@@ -16,8 +15,9 @@ import {
   downNicCondition,
   downNicConditions,
   failedCheckConditions,
-  type FaultCondition,
 } from './conditions.js';
+import type { FaultCondition } from './fault-condition.js';
+import { outageCondition } from './outage.js';
 
 export interface Problem {
   key: string;
@@ -41,10 +41,6 @@ export interface Problem {
 /** Maps each package to the node and epoch with which it was last seen running. */
 export type LastKnownPlacements = Record<string, { node: string; epoch: string }>;
 
-/** How long a package may take to start after a failure, and to move or start on request, before that counts as an outage. */
-const FAILOVER_TAKES_MS = 15_000;
-const PLANNED_TAKES_MS = 120_000;
-
 /**
  * These alarms are skipped. The package's state already covers the first three, and drills and file copies have their
  * own messages.
@@ -59,6 +55,7 @@ const COVERED: readonly NotifyEvent[] = [
 
 /** Returns the current problems. `open` lists the keys of the problems that are already known. */
 export function currentProblems(status: NodeStatus, open: readonly string[]): Problem[] {
+  if (hasNodeAlarm(status, 'node-removed')) return [];
   const services = serviceStates(status);
   const { name: reporter, isLed } = nodeThatSendsNotifications(status);
   const hasPackages = status.membership !== null;
@@ -78,6 +75,8 @@ export function currentProblems(status: NodeStatus, open: readonly string[]): Pr
   const reminders = raised
     .filter(({ event }) => event.startsWith('arbiter-') && reporter !== status.node)
     .map((it) => ({ ...toProblem(it, false, `own ${it.key}`), countsAfterMs: ARBITER_PROBLEM_SELF_REPORT_MS }));
+  const isOutage = (one: ServiceState, i: number): boolean =>
+    one.severity === 'critical' || (!isOutageOver(one, status.packages[i]!) && open.includes(`down ${one.name}`));
   return [
     ...absentNodeConditions(status, services, open).map(toProblemUnchanged),
     ...own,
@@ -88,7 +87,7 @@ export function currentProblems(status: NodeStatus, open: readonly string[]): Pr
     ...bans(status),
     ...raised.filter((it) => !isExplained(it)).map(toProblemUnchanged),
     ...reminders,
-    ...services.filter(({ severity }) => severity === 'critical').map((one) => outage(status, one)),
+    ...services.filter(isOutage).map((one) => outage(status, one)),
   ];
 }
 
@@ -145,21 +144,9 @@ function bans({ packages }: NodeStatus): Problem[] {
   );
 }
 
-function outage({ packages }: NodeStatus, service: ServiceState): Problem {
-  const { name, cause, node } = service;
-  const { state, reasons } = packages.find((one) => one.name === name)!;
-  const isPlanned = moveKindOf(reasons?.[0]?.cause ?? 'operator') === 'planned';
-  // Only the active node knows the state of the programs and addresses of a running package.
-  const isShared = state !== 'running' || (cause !== 'program' && cause !== 'address');
-  const isStarting = cause === 'changing' || (cause === 'program' && !isShared);
-  return {
-    ...{ key: `${isShared ? '' : 'own '}down ${name}`, event: 'package-down', severity: 'critical', isShared },
-    ...{ node: node ?? undefined, package: name },
-    text: serviceSentence(service),
-    past: `${serviceLabel(service)} was ${service.state}`,
-    action: catalogEntry('package-down').action.replaceAll('PACKAGE', name),
-    // The provider's delay is part of every move, including planned ones.
-    ...(cause === 'provider' && { countsAfterMs: FAILOVER_TAKES_MS }),
-    ...(isStarting && { countsAfterMs: isPlanned && isShared ? PLANNED_TAKES_MS : FAILOVER_TAKES_MS }),
-  };
+function outage(status: NodeStatus, service: ServiceState): Problem {
+  const condition = outageCondition(status, service);
+  const { isShared, countsAfterMs } = condition;
+  const problem = toProblem(condition, isShared, `${isShared ? '' : 'own '}down ${service.name}`);
+  return { ...problem, ...(countsAfterMs !== undefined && { countsAfterMs }) };
 }

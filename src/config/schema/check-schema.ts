@@ -48,6 +48,7 @@ export const check = mapping(
     required: field.booleanValue.optional(),
     leader: field.booleanValue.optional(),
     weight: integerInRange(-253, 253).optional(),
+    preference: field.booleanValue.optional(),
     user: field.userName.optional(),
   },
   `a health check: a mapping with one of the keys ${joinWithOr(kinds)}`,
@@ -65,6 +66,10 @@ export const check = mapping(
     field.multiKeyValidationOptions(
       'a health check with a weight only changes the priority of a node, so it cannot be a required or leader check; remove one of the keys',
     ),
+  )
+  .refine(
+    (it) => it.preference !== true || it.weight !== undefined,
+    field.multiKeyValidationOptions('the key preference applies only to a weighted check; add a weight, or remove it'),
   )
   .refine(
     (it) => it.weight !== 0,
@@ -120,6 +125,7 @@ export function buildHealthCheckFromConfig(check: HealthCheckInput): HealthCheck
     ...(required && { required }),
     ...(leader && { leader }),
     ...(check.weight !== undefined && { weight: check.weight }),
+    ...(check.preference && { preference: true }),
   };
 }
 

@@ -2,6 +2,7 @@
 import type { AlarmName } from '../cause.js';
 import { isNodeOnline } from './heard.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../status.js';
+import { findServiceFault } from './service-fault.js';
 import { packageNamedInAlarm } from './subject.js';
 import { formatPackageLabel } from '../placement/wording.js';
 
@@ -62,6 +63,14 @@ const down = (cause: PackageNotUpReason, reason: string): Finding => ({
   reason,
 });
 
+/** A node that is not a member knows nothing about the packages, and its lack of quorum does not affect them. */
+const outsideCluster = (reason: string): Finding => ({
+  state: 'unknown',
+  severity: 'warning',
+  cause: 'quorum',
+  reason,
+});
+
 /** The causes that mean that an operator deliberately took the package out of service. */
 const STOP_CAUSES: readonly string[] = ['package-halted', 'cluster-halted', 'disabled'];
 
@@ -107,12 +116,22 @@ export function isPackagePossiblyDown({ state, severity }: ServiceState): boolea
   return severity === 'critical' && state !== 'degraded';
 }
 
+/**
+ * Returns whether an outage of the package has ended, because it is served again or an operator has stopped it. An
+ * unknown state does not end it, and neither does a restart of batond, which forgets the results of the health checks.
+ */
+export function isOutageOver({ state, severity, cause }: ServiceState, { checks, node }: PackageStatus): boolean {
+  if (state === 'unknown') return cause === 'address';
+  return state === 'stopped' || (severity !== 'critical' && checks?.[node ?? '']?.passes !== null);
+}
+
 /** Returns the package's alarm with that code, if it is raised. */
 type AlarmLookup = (what: AlarmName) => Alarm | undefined;
 
 function assessPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLookup): Finding {
   const { state, node } = one;
   const isOnline = node !== null && isNodeOnline(status, node);
+  if (hasNodeAlarm(status, 'node-removed')) return outsideCluster(`${status.node} has been removed from the cluster`);
   if (state === 'running' && isOnline) return assessRunningPackage(status, one, alarm);
   if (isStoppedByOperator(status, one, alarm)) {
     const reason = one.enabled ? 'an operator stopped it' : 'it is disabled';
@@ -126,11 +145,11 @@ function assessPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLooku
     const reason = `batond on ${node} is restarting, which normally does not interrupt the service`;
     return { state: 'unknown', severity: null, cause: 'maintenance', reason };
   }
-  if (status.membership?.quorum === false) return assessWithoutQuorum(status);
-  if (alarm('address-in-use')) {
+  if (one.isServedByOther || alarm('address-in-use')) {
     const reason = 'other software is serving its virtual IP, so baton has not started it';
     return { state: 'unknown', severity: 'warning', cause: 'address', reason };
   }
+  if (status.membership?.quorum === false) return assessWithoutQuorum(status);
   if (state === 'unclean') return down('program', `it could not be stopped completely on ${node}`);
   if (state === 'failed') return down('program', `one of its programs failed on ${node}`);
   const detail = /^.*? is down: (.*?)\.?$/s.exec(alarm('package-down')?.text ?? '')?.[1];
@@ -160,7 +179,8 @@ function isStoppedByOperator(status: NodeStatus, one: PackageStatus, alarm: Alar
  * Assesses a package while this node has no quorum. The nodes that it cannot reach may have a quorum of their own, and
  * may be serving the package.
  */
-function assessWithoutQuorum({ node, peers, membership }: NodeStatus): Finding {
+function assessWithoutQuorum(status: NodeStatus): Finding {
+  const { node, peers, membership } = status;
   const silent = peers.filter(({ health }) => health === 'lost' || health === 'unheard').map((peer) => peer.node);
   const voters = membership?.voters ?? [];
   const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
@@ -168,6 +188,8 @@ function assessWithoutQuorum({ node, peers, membership }: NodeStatus): Finding {
   // Otherwise the unreachable nodes need a majority.
   const mayServe = silent.length > 0 && (voters.length <= 2 || 2 * votes > voters.length);
   if (!mayServe) return down('quorum', 'the cluster has no quorum');
+  if (membership?.voters?.length === 0 && !hasNodeAlarm(status, 'state-lost'))
+    return outsideCluster(`${node} has not joined the cluster yet, and cannot reach ${silent.join(', ')}`);
   const reason = `${node} has no quorum and cannot reach ${silent.join(', ')}`;
   return { state: 'unknown', severity: 'critical', cause: 'quorum', reason };
 }
@@ -175,24 +197,18 @@ function assessWithoutQuorum({ node, peers, membership }: NodeStatus): Finding {
 function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLookup): Finding {
   const node = one.node!;
   const isHere = node === status.node;
-  if (one.netsDown !== undefined) return down('network', `network ${one.netsDown.join(', ')} is down on ${node}`);
-  if (alarm('net-down-nowhere-to-go')) return down('network', `its network is down on ${node}`);
-  const check = one.checks?.[node];
-  if (check?.passes === false || alarm('check-failed-nowhere-to-go'))
-    return down('check', `its health check ${check?.fails === undefined ? '' : `(${check.fails}) `}fails on ${node}`);
-  if (isHere && one.addresses.length > 0) {
-    if (status.gate === 'closed' && status.alarms.some(({ what }) => what === 'gate-refused'))
-      return down('address', `the gate on ${node} blocks its virtual IPs`);
-    if (alarm('unsuitable')) return down('address', `${node} cannot answer on its virtual IP`);
-  }
+  const { netsDown = [], checks, priorities, reachability } = one;
   // The status contains only this node's program states, so use them only if the package is on this node.
   const programs = isHere ? (one.programs ?? []) : [];
-  const broken = programs.find(({ state }) => state === 'failed' || state === 'starting');
-  if (broken) return down('program', `its program ${broken.name} is not running on ${node}`);
-  if (one.provider?.state === 'waiting')
-    return down('provider', `it is waiting for the provider to direct its address to ${node}`);
-  const { reachability } = one;
-  if (reachability?.state === 'unreachable') return down('unreachable', reachability.text);
+  const hasAddresses = one.addresses.length > 0;
+  const isGateBlocked = hasAddresses && status.gate === 'closed' && hasNodeAlarm(status, 'gate-refused');
+  const fault = findServiceFault({
+    ...{ node, netsDown, checks, priorities, reachability },
+    provider: one.provider?.state,
+    hasAlarm: (what) => alarm(what) !== undefined,
+    local: isHere ? { isGateBlocked, cannotAnswer: hasAddresses && alarm('unsuitable') !== undefined, programs } : null,
+  });
+  if (fault !== null) return down(fault.cause, fault.reason);
   if (alarm('address-conflict')) {
     const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
     return { state: 'degraded', severity: 'critical', cause: 'address', reason };
@@ -218,7 +234,22 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
     const reason = 'the other nodes have not confirmed that its virtual IP can be reached';
     return { state: 'degraded', severity: 'warning', cause: 'address', reason };
   }
+  for (const where of [node, ...Object.keys(priorities ?? {})]) {
+    const check = failingWeightedCheck(one, where);
+    if (check === undefined) continue;
+    const reason = `its weighted health check (${check}) fails on ${where}`;
+    return { state: 'degraded', severity: 'warning', cause: 'check', reason };
+  }
   return { state: 'up', severity: null, cause: null, reason: '' };
+}
+
+/** Describes the first weighted check that fails on that node and is more than a preference. */
+export function failingWeightedCheck({ priorities }: PackageStatus, node: string): string | undefined {
+  return priorities?.[node]?.failing.find(({ isPreference }) => !isPreference)?.check;
+}
+
+export function hasNodeAlarm({ alarms }: NodeStatus, code: AlarmName): boolean {
+  return alarms.some(({ what }) => what === code);
 }
 
 /** Only the default route of an address family that the package uses matters. */

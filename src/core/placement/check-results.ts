@@ -2,9 +2,9 @@
 import type { Package } from '../../config/cluster.js';
 import { describeCheck, passesRequiredChecks, type PackageCheckResult } from '../health/monitor.js';
 import type { PackageStatus } from '../status.js';
-import type { ClusterSnapshot } from './state.js';
+import type { NodeSnapshot } from './state.js';
 
-type Nodes = Pick<ClusterSnapshot, 'nodes'>;
+type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>> };
 
 const verdictOf = ({ nodes }: Nodes, { name }: Package, node: string): PackageCheckResult | undefined =>
   nodes[node]?.checks[name];

@@ -40,7 +40,11 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
   const { jobs } = context.world;
   const kept = Object.keys(jobs).filter((name) => jobs[name]!.held);
   if (kept.length === 0) return;
-  logEvent(context, { event: 'node-stopping', cause: late ? 'too-late' : 'nobody-can-receive', evidence: { kept } });
+  const isLast = Object.values(context.membership.peers).every(
+    ({ health, standing }) => health !== 'alive' || standing?.leaving === true,
+  );
+  const evidence = { kept, ...(isLast && { isLast }) };
+  logEvent(context, { event: 'node-stopping', cause: late ? 'too-late' : 'nobody-can-receive', evidence });
 }
 
 /**

@@ -2,9 +2,9 @@
 import type { HealthCheck, Package } from '../../config/cluster.js';
 import { describeCheck, effectivePriority, weightedChecks } from '../health/monitor.js';
 import type { PackageStatus } from '../status.js';
-import type { ClusterSnapshot } from './state.js';
+import type { NodeSnapshot } from './state.js';
 
-type Nodes = Pick<ClusterSnapshot, 'nodes'>;
+type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>> };
 
 /** Returns the weighted checks that fail on the node, or null if the node has not reported a result for each. */
 export function failingWeightedChecks({ nodes }: Nodes, one: Package, node: string): HealthCheck[] | null {
@@ -65,6 +65,11 @@ export function describePriorityLead(snapshot: Nodes, one: Package, higher: stri
   return `${lead}, where the weighted health ${failing.length === 1 ? `check ${failing[0]!} fails` : `checks ${failing.join(', ')} fail`}`;
 }
 
+/** A check of a file or an interface says nothing about the service itself. */
+function testsService({ target, preference, nodes }: HealthCheck, node: string): boolean {
+  return !preference && target.kind !== 'file' && target.kind !== 'interface' && (nodes?.includes(node) ?? true);
+}
+
 export function packagePrioritiesStatus(snapshot: Nodes, one: Package): PackageStatus['priorities'] {
   const { nodePriorities, checks = [] } = one;
   if (nodePriorities === undefined) return undefined;
@@ -73,6 +78,7 @@ export function packagePrioritiesStatus(snapshot: Nodes, one: Package): PackageS
     const health = snapshot.nodes[node]?.health;
     const isOnline = health === 'alive' || health === 'suspect';
     const failing = (isOnline && failingWeightedChecks(snapshot, one, node)) || [];
+    const ofService = checks.filter((it) => testsService(it, node));
     status[node] = {
       base: nodePriorities[node]!,
       effective: isOnline ? knownPriority(snapshot, one, node) : null,
@@ -80,7 +86,10 @@ export function packagePrioritiesStatus(snapshot: Nodes, one: Package): PackageS
         check: describeCheck(it.target),
         number: checks.indexOf(it) + 1,
         weight: it.weight!,
+        ...(it.preference && { isPreference: true as const }),
       })),
+      ...(ofService.length > 0 &&
+        ofService.every((it) => failing.includes(it)) && { serviceFails: describeCheck(ofService[0]!.target) }),
     };
   }
   return status;

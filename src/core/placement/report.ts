@@ -17,7 +17,7 @@ import {
   describeIncompletePackageStop,
 } from './failed-programs.js';
 import { describeLock } from './locks.js';
-import { isServedByOtherSoftware } from './placement.js';
+import { isLeftToOtherSoftware } from './other-software.js';
 import { packagesWithPrograms, maxMoveDelayFromProgramsMs } from './programs.js';
 import { predictFailoverReadiness } from './failover-readiness.js';
 import { decidePlacements, type PlacementDecision } from './placement.js';
@@ -65,6 +65,11 @@ function isServedThroughRelay({ nodes, document }: Pick<ClusterSnapshot, 'nodes'
   if (!isRelayed(placement) || placement.state !== 'run') return false;
   const stateOn = (node: string): unknown => nodes[node]?.health === 'alive' && nodes[node].jobs[name]?.state;
   return stateOn(placement.giver.node) === 'halting' && stateOn(placement.node) === 'starting';
+}
+
+function isServedByOther({ nodes, document }: ClusterSnapshot, name: string): boolean {
+  const jobs = Object.values(nodes).map((node) => node.jobs[name]);
+  return isLeftToOtherSoftware(jobs, document.orders);
 }
 
 /** Records the changes since the last evaluation, for the `since` field and for `baton why`. */
@@ -151,7 +156,7 @@ function dueAlarms(snapshot: ClusterSnapshot, { verdicts }: PlacementDecision): 
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
     const { state } = observedPackageState(snapshot, name);
     const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
-    if (state !== 'running' && isServedByOtherSoftware(snapshot, name)) return due;
+    if (state !== 'running' && isServedByOther(snapshot, name)) return due;
     const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(one)));
     if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
       const awaited = snapshot.awaited?.[name] ?? null;
@@ -239,6 +244,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       locked: describeLock(orders, `package ${name}`) !== null,
       addresses,
       ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
+      ...(state !== 'running' && isServedByOther(snapshot, name) && { isServedByOther: true as const }),
       ...(netsDown.length > 0 && { netsDown }),
       ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
       ...(checks !== undefined && { checks }),

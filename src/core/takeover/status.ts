@@ -19,9 +19,10 @@ import { floatingAddressesOnNic } from './floating/floating.js';
 import { gateStatus } from './floating/gate-request.js';
 import { addressKey } from './identity.js';
 import { primaryAndStandbyNics } from './own-nets.js';
-import { buildProgramStatuses } from './program/status.js';
+import { buildProgramStatuses, programStatuses } from './program/status.js';
 import { drainStatuses } from './relay/drain.js';
 import type { TakeoverState } from './state.js';
+import type { Package } from '../../config/cluster.js';
 
 type MovedNic = Pick<NicStatus, 'carrying' | 'locked' | 'macs'>;
 
@@ -87,4 +88,21 @@ function macsOn(world: NodeContext, state: TakeoverState, nic: string): NonNulla
     observed ? ({ mac: observed.mac, of: 'net', net: name, use: 'mac' } as const) : [],
   );
   return [...floating, ...moved];
+}
+
+/** Returns what only the active node knows about a package's service. It is much cheaper than `status`. */
+export function localServiceFacts(
+  world: NodeContext,
+  state: TakeoverState,
+  now: Ms,
+  one: Package,
+): { isGateBlocked: boolean; cannotAnswer: boolean; programs: ProgramStatus[] | undefined } {
+  const addresses = one.resources.filter((it) => it.kind === 'address');
+  const programState = state.programs[one.name];
+  return {
+    isGateBlocked:
+      addresses.length > 0 && 'gate refused' in state.alarms && gateStatus({ world, state }, now) === 'closed',
+    cannotAnswer: addresses.some(({ address }) => `unanswerable ${address.address}` in state.alarms),
+    programs: programState && programStatuses(world.cluster, one, programState, now),
+  };
 }

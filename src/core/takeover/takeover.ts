@@ -39,7 +39,7 @@ import { initialProviderState, providerTargets } from './provider/state.js';
 
 export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
 export { providerStatus } from './provider/status.js';
-export { status } from './status.js';
+export { localServiceFacts, status } from './status.js';
 export type { TakeoverState } from './state.js';
 
 export function initialState(world: NodeContext, now: Ms): TakeoverState {

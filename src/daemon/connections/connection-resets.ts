@@ -17,7 +17,8 @@ import type { JournalEntry } from '../../core/status.js';
 import { mayTickle, mustShareList, peerThatRuns, resetPackages, type ResetPackage } from './reset-conditions.js';
 import type { ListPage } from './list-datagram.js';
 import { ListPublisher } from './list-publisher.js';
-import { ListTransport, type ListTransportOptions } from './list-transport.js';
+import { ListTransport } from './list-transport.js';
+import type { PeerChannelOptions } from './peer-channel.js';
 import { ReceivedLists } from './received-lists.js';
 import { StaleSockets } from './stale-sockets.js';
 import { Tickler } from './tickler.js';
@@ -29,7 +30,7 @@ const OBSOLETE_AFTER_MS: Ms = 3000;
 /** How long an exiting daemon waits for its final lists to be sent and its stale sockets to be destroyed. */
 const FINISH_WITHIN_MS: Ms = 500;
 
-export interface ConnectionResetsOptions extends Omit<ListTransportOptions, 'drop'> {
+export interface ConnectionResetsOptions extends Omit<PeerChannelOptions, 'drop'> {
   /** Adds an entry to the event log. */
   log: (entry: JournalEntry) => void;
   /** Writes a line to the daemon's log. */
@@ -91,7 +92,7 @@ export class ConnectionResets {
     this.#document = document;
   }
 
-  /** Handles a datagram for which `isListDatagram` is true. */
+  /** Handles a datagram of the format `LIST_DATAGRAM`. */
   receive(from: string, bytes: Uint8Array): void {
     const received = this.#transport.receive(from, bytes);
     if (received === null) return;

@@ -13,12 +13,14 @@ import type { EngineSettings, MessageFromEngine, MessageToEngine } from './engin
 import { notifySystemd } from '../startup/systemd-notify.js';
 import type { DaemonThreads } from './threads.js';
 import { pacedQuery } from './paced-query.js';
+import type { PeerBatchEntry } from '../../uptime/exchange.js';
 
 export class EngineHandle {
   readonly exited: Promise<number>;
   wasReady = false;
   onReady: () => void = () => {};
   beforeAnswer: () => void = () => {};
+  onPeerService: (entry: PeerBatchEntry) => void = () => {};
   onRecording: (start: string) => void = () => {};
   onRecorded: (lines: string) => void = () => {};
   onAgent: (action: AgentAction) => void = () => {};
@@ -100,6 +102,9 @@ export class EngineHandle {
         this.beforeAnswer();
         this.#waiting.get(message.id)?.(message);
         this.#waiting.delete(message.id);
+        break;
+      case 'peer-service':
+        this.onPeerService(message.entry);
         break;
       case 'recording':
         this.onRecording(message.start);

@@ -11,6 +11,7 @@ import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../c
 import type { RunningConfig } from '../../core/revision.js';
 import type { HookState } from '../../config/model/hook.js';
 import type { HookTransition } from '../hooks/hook-observer.js';
+import type { PeerBatchEntry } from '../../uptime/exchange.js';
 
 /** The keys of the key file by ID, with the newest last. */
 export type ClusterKeysById = ReadonlyMap<KeyId, Uint8Array>;
@@ -71,6 +72,7 @@ export type MessageFromEngine =
   | { say: 'arbiter'; action: ArbiterAction }
   | { say: 'file'; action: ConfigFileAction }
   | { say: 'journal'; entries: JournalEntry[] }
+  | { say: 'peer-service'; entry: PeerBatchEntry }
   /** Delivers the first line of a new recording file. */
   | { say: 'recording'; start: string }
   | { say: 'recorded'; lines: string }

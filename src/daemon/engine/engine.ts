@@ -29,7 +29,9 @@ import { suppressActionsInShadowMode, type ReplyToSuppressedAction } from './sha
 import { ResultBatcher } from '../../../drivers/agent/result-batcher.js';
 import { batchIntervalMs } from '../../core/batching.js';
 import { ConnectionResets } from '../connections/connection-resets.js';
-import { isListDatagram } from '../connections/list-datagram.js';
+import { LIST_DATAGRAM } from '../connections/list-datagram.js';
+import { hasDatagramFormat } from '../connections/peer-datagram.js';
+import { UPTIME_DATAGRAM, UptimeSharing } from '../logging/uptime-sharing.js';
 import { HookObserver } from '../hooks/hook-observer.js';
 import { ProbePorts } from '../probe/probe-ports.js';
 
@@ -40,6 +42,7 @@ class Engine {
   readonly #node: Node;
   /** Records whether each package is being served. It is null in shadow mode, in which baton only observes. */
   readonly #watch: PackageAvailabilityLogger | null;
+  readonly #sharing: UptimeSharing;
   /** Resets the TCP connections of packages that have moved. It is null in shadow mode. */
   readonly #resets: ConnectionResets | null;
   /** Reports the state changes that run hooks. It is null in shadow mode. */
@@ -94,6 +97,11 @@ class Engine {
     const { seal, cipher } = this.#calls.whileRecording(this.#keyring, () => this.#recording);
     this.#node = new Node({ cluster, file, version, node, incarnation, seed, seal, cipher, keys }, this.#startedAt);
     this.#watch = settings.shadow ? null : new PackageAvailabilityLogger(this.#node);
+    this.#sharing = new UptimeSharing(this.#node, {
+      cipher: this.#keyring.cipher,
+      send: (datagrams) => this.#driver.sendDatagrams(datagrams),
+      store: (entry) => say({ say: 'peer-service', entry }),
+    });
     this.#hooks = settings.shadow
       ? null
       : new HookObserver(this.#node, settings.hookStates, (transition) => say({ say: 'hook', transition }));
@@ -159,7 +167,12 @@ class Engine {
     switch (message.ask) {
       case 'status': {
         const status = this.#node.status(this.#driver.now());
-        const dropped = { ...status.dropped, ...this.#driver.dropped(), ...this.#resets?.dropped };
+        const dropped = {
+          ...status.dropped,
+          ...this.#driver.dropped(),
+          ...this.#resets?.dropped,
+          ...this.#sharing.dropped,
+        };
         this.#sendToMain({
           say: 'status',
           id: message.id,
@@ -202,9 +215,11 @@ class Engine {
   }
 
   #handleInput(input: Input): void {
-    // Connection lists share the heartbeat port, but reach neither the state machine nor the flight recorder.
-    if (input.kind === 'datagram-received' && isListDatagram(input.bytes))
+    // These datagrams share the heartbeat port, but reach neither the state machine nor the flight recorder.
+    if (input.kind === 'datagram-received' && hasDatagramFormat(LIST_DATAGRAM, input.bytes))
       return this.#resets?.receive(input.from, input.bytes);
+    if (input.kind === 'datagram-received' && hasDatagramFormat(UPTIME_DATAGRAM, input.bytes))
+      return this.#sharing.receive(this.#driver.now(), input.from, input.bytes);
     this.#inputs++;
     const now = this.#driver.now();
     this.#perform(now, input, this.#node.step(now, input));
@@ -229,7 +244,9 @@ class Engine {
         }),
       });
     }
-    if (this.#watch) this.#journal.push(...this.#watch.observeStep(now, input, actions));
+    const changes = this.#watch?.observeStep(now, input, actions) ?? [];
+    this.#journal.push(...changes);
+    this.#sharing.observeStep(now, changes);
     this.#resets?.observeStep(now, actions);
     if (this.#journal.length > 0) this.#sendToMain({ say: 'journal', entries: this.#journal.splice(0) });
     this.#hooks?.observeStep(now, actions);

@@ -12,6 +12,7 @@ import type { JournalEntry } from '../../core/status.js';
 import { ResilientLogFile } from './resilient-log-file.js';
 import { UptimeLog } from './uptime-log.js';
 import { DATA_FILE_MAX_BYTES, READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
+import type { PeerBatchEntry } from '../../uptime/exchange.js';
 
 const KEPT_IN_MEMORY = 5000;
 const FILE_NAME = 'journal.jsonl';
@@ -56,6 +57,12 @@ export class Journal {
     const leftMs = this.#bufferedSince + HELD_MAX_MS - now;
     if (leftMs > 0) this.#flushTimer = setTimeout(() => this.flush(), Math.min(QUIET_MS, leftMs));
     else this.flush();
+  }
+
+  /** Stores what another node observed. It is not an event of this node, so only the uptime log gets it. */
+  addToUptimeLog(entry: PeerBatchEntry): void {
+    this.flush();
+    this.#uptime.write({ time: new Date().toISOString(), node: this.#node, ...entry });
   }
 
   /** Writes the buffered entries to the file and delivers them to subscribers now. */

@@ -9,6 +9,7 @@ import {
   UPTIME_FILES_KEPT,
   UPTIME_LOG_FORMAT,
   belongsInUptimeLog,
+  type UptimeLogEntry,
 } from '../../uptime/uptime-file.js';
 import { ResilientLogFile } from './resilient-log-file.js';
 
@@ -39,7 +40,7 @@ export class UptimeLog {
   add(line: JournalLine): void {
     if (!belongsInUptimeLog(line)) return;
     this.#newest = { line, seenAt: monotonicMs() };
-    this.#write(line);
+    this.write(line);
   }
 
   async close(): Promise<void> {
@@ -52,10 +53,10 @@ export class UptimeLog {
     if (this.#newest === null) return;
     const { line, seenAt } = this.#newest;
     const at = Math.round(line.at + monotonicMs() - seenAt);
-    this.#write({ time: new Date().toISOString(), node: line.node, at, event: 'alive' });
+    this.write({ time: new Date().toISOString(), node: line.node, at, event: 'alive' });
   }
 
-  #write(line: object): void {
+  write(line: UptimeLogEntry): void {
     this.#file.write(JSON.stringify({ format: UPTIME_LOG_FORMAT, ...line }) + '\n');
   }
 }

@@ -15,6 +15,7 @@ import { computeReport } from '../../../src/uptime/compute-report.js';
 import { belongsInUptimeLog, type UptimeLogEntry } from '../../../src/uptime/uptime-file.js';
 import { PackageAvailabilityLogger } from '../../../src/uptime/watch.js';
 import type { JournalEntry } from '../../../src/core/status.js';
+import { UptimeExchange } from '../../../src/uptime/exchange.js';
 
 /** The wall-clock time at which the simulation starts, a Monday at noon. */
 export const SIMULATION_START = Date.parse('2026-06-01T12:00:00Z');
@@ -28,6 +29,7 @@ export class SimulatedCluster {
   readonly skewMs: Record<string, number> = {};
   readonly #logs: Record<string, UptimeLogEntry[]> = {};
   readonly #watches = new WeakMap<Node, PackageAvailabilityLogger>();
+  readonly #exchanges = new Map<string, UptimeExchange>();
   readonly #companions = new Map<string, AbortController>();
   readonly #sleepers = new Set<{ until: number; wake: () => void }>();
   #skippedMs = 0;
@@ -38,11 +40,30 @@ export class SimulatedCluster {
   constructor() {
     this.lab = new SimulatorLab({
       stepped: (name, input, actions, node) => {
-        if (!this.#watches.has(node)) this.#watches.set(node, new PackageAvailabilityLogger(node));
+        if (!this.#watches.has(node)) {
+          this.#watches.set(node, new PackageAvailabilityLogger(node));
+          this.#exchanges.set(name, this.#createExchange(name, node));
+        }
         for (const action of actions) if (action.kind === 'journal') this.#add(name, action.entry);
-        for (const entry of this.#watches.get(node)!.observeStep(this.#daemon(name).now(), input, actions))
-          this.#add(name, entry);
+        const now = this.#daemon(name).now();
+        const entries = this.#watches.get(node)!.observeStep(now, input, actions);
+        for (const entry of entries) this.#add(name, entry);
+        const shifted = entries.map((entry) => ({ ...entry, at: entry.at + this.#skippedMs }));
+        this.#exchanges.get(name)!.observeStep(now + this.#skippedMs, shifted);
       },
+    });
+  }
+
+  /** The messages bypass the simulated network, and arrive at once if the sender hears the receiver. */
+  #createExchange(name: string, { state, options }: Node): UptimeExchange {
+    return new UptimeExchange({
+      peers: () =>
+        Object.values(state.health.peers)
+          .filter(({ node, health }) => health === 'alive' && this.#daemon(node).runs)
+          .map(({ node, since }) => ({ node, session: String(since) })),
+      send: (to, message) =>
+        this.#exchanges.get(to)!.receive(this.#daemon(to).now() + this.#skippedMs, name, options.incarnation, message),
+      store: (entry) => this.#logs[name]!.push({ ...entry, ...this.#stamp(name, this.#daemon(name).now()) }),
     });
   }
 

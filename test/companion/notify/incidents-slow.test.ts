@@ -169,3 +169,64 @@ test('an unrelated fault is not hidden by an open incident', { timeout: 120_000 
   ]);
   expect(person.map(({ event, node }) => `${event} ${node}`)).toEqual(['nic-down gamma', 'nic-down beta']);
 });
+
+const critical = (messages: NotificationMessage[]): NotificationMessage[] =>
+  messages.filter(({ severity }) => severity === 'critical');
+const unresolved = (messages: NotificationMessage[]): NotificationMessage[] =>
+  messages.filter(({ id, state }) => state === 'raised' && !messages.some(({ ends }) => ends === id));
+
+test.each([
+  ['one after the other', 8],
+  ['together', 14],
+])('stopping all nodes %s is an outage', { timeout: 120_000 }, async (_, at) => {
+  const { person, program } = await messagesFor(PAIR, [
+    ['stop beta', at, 22],
+    ['stop alpha', 14, 22],
+  ]);
+  for (const messages of [person, program]) {
+    expect(critical(messages).map(({ event, state }) => `${event} ${state}`)).toEqual([
+      'package-down raised',
+      'package-down over',
+    ]);
+    expect(unresolved(messages)).toEqual([]);
+  }
+});
+
+test(
+  'the outage after the last node stopped is not over while the service stays dead',
+  { timeout: 120_000 },
+  async () => {
+    const { program } = await messagesFor({ ...PAIR, web: { checks: CHECKS } }, [
+      ['stop beta', 4, 12],
+      ['stop alpha', 8, 12],
+      ['service-off alpha web', 10],
+      ['service-off beta web', 10],
+    ]);
+    expect(new Set(critical(program).map(({ state }) => state))).toEqual(new Set(['raised']));
+  },
+);
+
+test('stopping the last node is no outage if the package is disabled', { timeout: 120_000 }, async () => {
+  const { program } = await messagesFor({ ...PAIR, web: { enabled: false } }, [
+    ['stop beta', 4],
+    ['stop alpha', 8],
+  ]);
+  expect(program.at(-1)).toMatchObject({ event: 'node-stopped', node: 'alpha' });
+  expect(critical(program)).toEqual([]);
+});
+
+test.each([
+  ['a warning if the package fails over', ['alpha'], false],
+  ['critical if it fails on every node', ['alpha', 'beta'], true],
+])('a failing weighted check is %s', { timeout: 120_000 }, async (_, nodes, isCritical) => {
+  const web = { nodePriorities: { alpha: 101, beta: 100 }, failback: 'automatic', checks: [{ tcp: 80, weight: 2 }] };
+  const { person, program } = await messagesFor(
+    { ...PAIR, web },
+    nodes.map((node) => [`service-off ${node} web`, 8, 25]),
+  );
+  for (const messages of [person, program]) {
+    expect(messages.flatMap(({ event, events }) => events ?? event)).toContain('check-failed');
+    expect(critical(messages).length > 0).toBe(isCritical);
+    expect(unresolved(messages)).toEqual([]);
+  }
+});

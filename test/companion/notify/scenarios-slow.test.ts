@@ -9,7 +9,15 @@ test.each<[string, string[]]>([
   ['node-off', FAILOVER],
   ['split-two-one', [...FAILOVER, 'alpha: no-quorum', 'alpha: no-quorum over', 'beta: node-lost alpha over']],
   ['holder-restarted', ['alpha: node-crashed alpha']],
-  ['holder-stopped', ['beta: package-moved beta', 'beta: node-stopped alpha', 'alpha: node-started alpha']],
+  [
+    'holder-stopped',
+    [
+      'beta: package-moved beta',
+      'beta: node-stopped alpha',
+      'alpha: node-started alpha',
+      'beta: node-stopped alpha over',
+    ],
+  ],
   ['heartbeat-cut-one', ['alpha: nic-down alpha', 'alpha: nic-down alpha over']],
   // This scenario uses `quorum: none`.
   ['solo-net-back', [...FAILOVER, 'beta: no-quorum', 'beta: no-quorum over']],

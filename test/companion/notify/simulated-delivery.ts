@@ -1,6 +1,7 @@
 /** Runs a scenario on the simulator with a notifier on each node, which gets the same input as in the companion process. */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { networksDown } from '../../../src/core/alarm/service-state.js';
+import type { NodeStatus } from '../../../src/core/status.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { openScenarioBackend } from '../../../src/simulation/labs.js';
 import { loadScenario } from '../../../src/simulation/load.js';
@@ -51,13 +52,17 @@ export async function deliveriesInScenario(
     ...{ node, read: 0, boots: 0, offlineAt: -Infinity },
     state: emptyState(),
     notifier: null as Notifier | null,
+    status: null as NodeStatus | null,
   }));
   const delivered = { person: [] as TimedMessage[], program: [] as TimedMessage[] };
   let epoch = EPOCH;
   const poll = async (): Promise<void> => {
     const [journal, at] = [lab.journal(), lab.now()];
     for (const one of nodes) {
-      const status = await lab.status(one.node);
+      // The companion process reports the last events of a stopping daemon with the last status that it got.
+      const fresh = await lab.status(one.node);
+      const status = fresh ?? one.status;
+      one.status = fresh;
       if (status === null) continue;
       const lines = journal.filter(({ node }) => node === one.node).slice(one.read);
       one.read += lines.length;
@@ -68,7 +73,7 @@ export async function deliveriesInScenario(
         one.notifier = new Notifier(one.state, { origin, receivers: RECEIVERS, nodeTimeoutMs, boot: `${one.boots}` });
       }
       const timed = lines.map((line) => ({ ...line, time: new Date(epoch + line.at).toISOString() }));
-      const { person = [], program = [] } = one.notifier.update(timed, status, epoch + at);
+      const { person = [], program = [] } = one.notifier.update(timed, status, epoch + at, fresh !== null);
       const { waiting } = one.state.outboxes['person']!;
       waiting.push(...person);
       if (networksDown(status).includes('public')) one.offlineAt = at;

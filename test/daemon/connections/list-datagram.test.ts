@@ -7,14 +7,17 @@ import { HEARTBEAT_LENGTH_MAX } from '../../../src/core/wire/heartbeat.js';
 import {
   decodeEntries,
   encodeEntries,
-  isListDatagram,
-  listChannel,
-  openListPage,
   PAGE_BYTES_MAX,
   PAGES_MAX,
-  sealListPage,
   type ListPage,
+  LIST_DATAGRAM,
 } from '../../../src/daemon/connections/list-datagram.js';
+import {
+  channelName,
+  hasDatagramFormat,
+  openDatagram,
+  sealDatagram,
+} from '../../../src/daemon/connections/peer-datagram.js';
 import { manyKeys, nthKey } from './keys.js';
 
 /** The IDs begin with the same byte, so the key hint does not tell them apart. */
@@ -26,10 +29,11 @@ const { cipher } = keyring;
 
 const alpha = { node: 'alpha', incarnation: '1' };
 const beta = { node: 'beta', incarnation: '2' };
-const CHANNEL = listChannel('shop', alpha, beta);
+const CHANNEL = channelName(LIST_DATAGRAM, 'shop', alpha, beta);
 const PAGE: ListPage = { package: 'web', isFinal: true, index: 1, count: 2, entries: encodeEntries([nthKey(258)]) };
-const seal = (page: ListPage): Buffer => sealListPage(page, CHANNEL, 7, cipher, NEW);
-const open = (bytes: Uint8Array, channel = CHANNEL, keys = [OLD, NEW]) => openListPage(bytes, channel, cipher, keys);
+const seal = (page: ListPage): Buffer => sealDatagram(LIST_DATAGRAM, page, CHANNEL, 7, cipher, NEW);
+const open = (bytes: Uint8Array, channel = CHANNEL, keys = [OLD, NEW]) =>
+  openDatagram(LIST_DATAGRAM, bytes, channel, cipher, keys);
 
 const anyKey = fc
   .constantFrom(12, 36)
@@ -42,7 +46,10 @@ describe('the datagram of a connection list', () => {
     const plain = cipher.open(CHANNEL, 7, bytes.subarray(10), bytes.subarray(0, 10), NEW)!;
     expect(bytes.toString('hex', 0, 10)).toBe('626301aa000000000007');
     expect(Buffer.from(plain).toString('hex')).toBe('010001000203776562' + '0c0a4d00640a58000000500102');
-    expect([isListDatagram(bytes), isListDatagram(Buffer.from('bt'))]).toEqual([true, false]);
+    expect([hasDatagramFormat(LIST_DATAGRAM, bytes), hasDatagramFormat(LIST_DATAGRAM, Buffer.from('bt'))]).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it('carries any page unchanged', () => {
@@ -50,7 +57,7 @@ describe('the datagram of a connection list', () => {
     fc.assert(
       fc.property(place, fc.array(anyKey, { maxLength: 29 }), ({ isFinal, index }, keys) => {
         const page = { package: 'web', isFinal, index, count: index + 1, entries: encodeEntries(keys) };
-        expect(open(seal(page))).toEqual({ page, sequence: 7 });
+        expect(open(seal(page))).toEqual({ message: page, sequence: 7 });
         expect(decodeEntries(page.entries)).toEqual(keys);
       }),
     );
@@ -62,10 +69,10 @@ describe('the datagram of a connection list', () => {
   });
 
   it.each([
-    ['another cluster', listChannel('other', alpha, beta), [NEW]],
-    ['the opposite direction', listChannel('shop', beta, alpha), [NEW]],
-    ['a restarted sender', listChannel('shop', { ...alpha, incarnation: '3' }, beta), [NEW]],
-    ['a restarted receiver', listChannel('shop', alpha, { ...beta, incarnation: '3' }), [NEW]],
+    ['another cluster', channelName(LIST_DATAGRAM, 'other', alpha, beta), [NEW]],
+    ['the opposite direction', channelName(LIST_DATAGRAM, 'shop', beta, alpha), [NEW]],
+    ['a restarted sender', channelName(LIST_DATAGRAM, 'shop', { ...alpha, incarnation: '3' }, beta), [NEW]],
+    ['a restarted receiver', channelName(LIST_DATAGRAM, 'shop', alpha, { ...beta, incarnation: '3' }), [NEW]],
     ['another key', CHANNEL, [OLD]],
   ])('is refused for %s', (_, channel, keys) => {
     expect(open(seal(PAGE), channel, keys)).toBe('connections-unauthentic');
@@ -99,7 +106,7 @@ describe('the datagram of a connection list', () => {
         const plain = Uint8Array.from([...first, ...rest]);
         const opened = open(Buffer.concat([header, cipher.seal(CHANNEL, 7, plain, header, NEW)]));
         if (typeof opened === 'string') expect(opened).toBe('connections-malformed');
-        else for (const key of decodeEntries(opened.page.entries)) expect(key).toHaveLength(12);
+        else for (const key of decodeEntries(opened.message.entries)) expect(key).toHaveLength(12);
       }),
       { numRuns: 1000 },
     );

@@ -14,6 +14,7 @@ export interface ImportedCheck {
   fall: string;
   rise: string;
   weight?: string;
+  preference?: 'true';
   required?: 'true';
 }
 
@@ -105,5 +106,7 @@ function fileCheck(file: NodeFile, { definition, entry, weight, isReversed }: Tr
     entry,
     `the check for ${path} treats every number other than 0 as 1, whereas keepalived multiplies the number by the weight; if the file holds other numbers, write one weighted check for each`,
   );
-  return withWeight(check(change > 0 ? isSet : `! ${isSet}`), change === -254 ? 0 : Math.min(change, 253));
+  if (change === -254) return withWeight(check(`! ${isSet}`), 0);
+  // An operator writes such a file to steer the addresses, so neither of its values is a fault.
+  return { ...withWeight(check(change > 0 ? isSet : `! ${isSet}`), Math.min(change, 253)), preference: 'true' };
 }

@@ -10,7 +10,7 @@ import {
 } from '../message.js';
 import { submitMail } from './smtp.js';
 
-const SUBJECT_MAX = 160;
+const SUBJECT_MAX = 80;
 
 /** `recipients` restricts the envelope to some of the configured addresses, without changing the mail. */
 export async function send(
@@ -24,7 +24,7 @@ export async function send(
   const composed = new MailComposer({
     from: mail.from,
     to: mail.to,
-    subject: truncateText(messageHeadline(message, summaryAndImpact(message).join(' ')), SUBJECT_MAX),
+    subject: mailSubject(message),
     text: mailBody(message),
     messageId: mailId(message.id),
     // A recovery or escalation appears in the same mail thread as the first message.
@@ -34,6 +34,14 @@ export async function send(
   }).compile();
   const { from, to } = composed.getEnvelope();
   await submitMail(mail, { from, to: recipients ?? to }, await composed.build(), signal);
+}
+
+/** Returns as many whole sentences as fit. If the first does not, the details in parentheses are dropped before its end is. */
+export function mailSubject(message: NotificationMessage): string {
+  const sentences = messageHeadline(message, summaryAndImpact(message).join(' ')).split(/(?<=\.) /);
+  while (sentences.length > 1 && sentences.join(' ').length > SUBJECT_MAX) sentences.pop();
+  const subject = sentences.join(' ');
+  return subject.length <= SUBJECT_MAX ? subject : truncateText(subject.replace(/ \([^()]*\)/g, ''), SUBJECT_MAX);
 }
 
 export function mailBody(message: NotificationMessage): string {

@@ -1,4 +1,5 @@
 /** Builds the status of this node's programs for `baton status` and `baton why`. */
+import type { Cluster, Package } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
@@ -14,17 +15,26 @@ export function buildProgramStatuses(
   programStates: ProgramStatesByPackage,
   now: Ms,
 ): Record<string, ProgramStatus[]> {
-  const status: Record<string, ProgramStatus[]> = {};
-  for (const one of packagesWithPrograms(cluster)) {
-    const programState = programStates[one.name]!;
-    const leftover = findLeftoverProgram(cluster, one.name, programState);
-    status[one.name] = programsInStartOrder(one).map(({ id, name, kind, restartWindowMs }) => {
-      const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
-      const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
-      return { name, kind, state: leftover?.program === id ? 'unclean' : stateOf(programState, start), restarts };
-    });
-  }
-  return status;
+  return Object.fromEntries(
+    packagesWithPrograms(cluster).map((one) => [
+      one.name,
+      programStatuses(cluster, one, programStates[one.name]!, now),
+    ]),
+  );
+}
+
+export function programStatuses(
+  cluster: Cluster,
+  one: Package,
+  programState: PackageProgramState,
+  now: Ms,
+): ProgramStatus[] {
+  const leftover = findLeftoverProgram(cluster, one.name, programState);
+  return programsInStartOrder(one).map(({ id, name, kind, restartWindowMs }) => {
+    const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
+    const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
+    return { name, kind, state: leftover?.program === id ? 'unclean' : stateOf(programState, start), restarts };
+  });
 }
 
 function stateOf(programState: PackageProgramState, start: TrackedProgramRun | undefined): ProgramStatus['state'] {

@@ -1,0 +1,69 @@
+/** Combines what several nodes recorded about a package into one history, by rules that give each node the same result. */
+import type { Ms } from '../core/input.js';
+import type { PackageAvailabilityInterval } from './intervals.js';
+
+/** The history of a package as one node saw it. */
+export interface NodeView {
+  node: string;
+  intervals: readonly PackageAvailabilityInterval[];
+}
+
+/** An interval of one node's view, with its neighbors. */
+export interface Observation extends PackageAvailabilityInterval {
+  observer: string;
+  before: PackageAvailabilityInterval | undefined;
+  after: PackageAvailabilityInterval | undefined;
+}
+
+export interface MergedInterval extends Omit<PackageAvailabilityInterval, 'marks'> {
+  /** The observations behind this interval, the earliest first. There is always at least one. */
+  sources: Observation[];
+}
+
+/**
+ * Returns contiguous intervals. The first view is this node's own, and must cover the whole time. The package is down
+ * while any node saw it down, unless another node knew better.
+ */
+export function mergeViews(views: readonly NodeView[]): MergedInterval[] {
+  const pending = views.map(({ node: observer, intervals }) =>
+    intervals
+      .map((it, i): Observation => ({ ...it, observer, before: intervals[i - 1], after: intervals[i + 1] }))
+      .reverse(),
+  );
+  const merged: MergedInterval[] = [];
+  const end = views[0]!.intervals.at(-1)!.to;
+  for (let from: Ms = views[0]!.intervals[0]!.from; from < end;) {
+    for (const stack of pending) while ((stack.at(-1)?.to ?? Infinity) <= from) stack.pop();
+    const next = pending.flatMap((stack) => stack.at(-1) ?? []);
+    const to = Math.min(...next.map((it) => (it.from > from ? it.from : it.to)));
+    const sources = decide(next.filter((it) => it.from <= from));
+    const { kind } = sources[0]!;
+    const last = merged.at(-1);
+    if (last?.kind === kind && (kind === 'out' || last.sources[0] === sources[0]))
+      Object.assign(last, { to, sources: [...new Set([...last.sources, ...sources])] });
+    else merged.push({ kind, from, to, sources });
+    from = to;
+  }
+  return merged;
+}
+
+/** Returns the observations that count, out of several simultaneous ones. */
+function decide(current: readonly Observation[]): Observation[] {
+  const outages = current.filter((it) => it.kind === 'out' && !current.some((other) => refutes(other, it)));
+  if (outages.length > 0) return outages;
+  return [current.find(({ kind }) => kind === 'served' || kind === 'halted') ?? current[0]!];
+}
+
+function refutes(other: Observation, outage: Observation): boolean {
+  if (other.kind !== 'served') return false;
+  // The node that resumes the service knows best when the outage ended.
+  if (other.from > outage.from) return isServedBy(other, other.observer);
+  // A node that had no part in the outage, and is alone in seeing it, has only lost contact with the active node.
+  const { before, after, observer } = outage;
+  const isFirstHand = isServedBy(before, observer) || (before?.kind === 'served' && isServedBy(after, observer));
+  return !isFirstHand && other.to >= outage.to;
+}
+
+function isServedBy(interval: PackageAvailabilityInterval | undefined, node: string): boolean {
+  return interval?.kind === 'served' && interval.marks[0]!.node === node;
+}

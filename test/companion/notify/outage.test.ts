@@ -1,0 +1,54 @@
+/** Tests which situations are reported as outages, and the subjects of their mails. */
+import { expect, test } from 'vitest';
+import { emptyReporterState, EventReporter } from '../../../src/companion/notify/event-reporter.js';
+import type { NotificationMessage } from '../../../src/companion/notify/message.js';
+import { mailSubject } from '../../../src/companion/notify/transport/mail.js';
+import type { NodeStatus } from '../../../src/core/status.js';
+import { statusOf } from './observation.js';
+
+/** Returns the messages of alpha for each status, which lasts 20 seconds. */
+function messagesFor(...statuses: NodeStatus[]): NotificationMessage[][] {
+  const reporter = new EventReporter(emptyReporterState(), { cluster: 'shop', sender: 'alpha' }, 1000);
+  let now = 0;
+  return statuses.map((status) =>
+    Array.from({ length: 20 }, () => reporter.update({ ...status, now: (now += 1000) }, now)).flat(),
+  );
+}
+
+function withoutQuorum(voters: string[], web: object = {}, ...alarms: [string, string][]): NodeStatus {
+  const status = statusOf('alpha', 0, 0, {
+    coordinator: null,
+    unheard: ['beta', 'gamma'],
+    alarms: [['no-quorum', 'no quorum'], ...alarms],
+  });
+  status.membership!.voters = voters;
+  return { ...status, packages: [{ ...status.packages[0]!, enabled: true, state: 'halted', ...web }] };
+}
+
+const VOTERS = ['alpha', 'beta', 'gamma'];
+
+test.each([
+  ['is a member', withoutQuorum(VOTERS), ['critical']],
+  ['has not joined yet', withoutQuorum([]), ['warning']],
+  ['leaves the address to keepalived', withoutQuorum(VOTERS, { isServedByOther: true }), ['warning']],
+  ['was removed', withoutQuorum(VOTERS, {}, ['node-removed', 'removed']), []],
+])('the severity of a missing quorum on a node that %s', (_, status, expected) => {
+  expect(messagesFor(status)[0]!.map(({ severity }) => severity)).toEqual(expected);
+});
+
+test('an outage without an alarm is reported, and is not over while the state is unknown', () => {
+  const web = (state: 'unreachable' | 'doubtful' | 'reachable'): NodeStatus => {
+    const status = statusOf('alpha', 0, 0, { coordinator: 'alpha' });
+    Object.assign(status.packages[0]!, {
+      addresses: ['10.77.0.100'],
+      reachability: { state, text: 'no reply '.repeat(20), since: 0 },
+    });
+    return status;
+  };
+  const messages = messagesFor(web('unreachable'), web('doubtful'), web('reachable'));
+  expect(messages).toMatchObject([[{ event: 'package-down', state: 'raised' }], [], [{ state: 'over' }]]);
+  const [raised, over] = messages.flat().map(mailSubject);
+  expect(raised).toMatch(/^\[shop\] CRITICAL web is DOWN: no reply .*\.\.\.$/);
+  expect(raised).toHaveLength(80);
+  expect(over).toBe('[shop] OK web is no longer down after 40 s.');
+});
