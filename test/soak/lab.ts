@@ -6,10 +6,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { StatusDocument } from '../../src/cli/output/status-document.js';
+import { Control } from '../../src/client/control.js';
+import { serviceStates } from '../../src/core/alarm/service-state.js';
+import type { AvailabilityReport } from '../../src/uptime/report.js';
 import type { DebianMachine } from '../deb/machine.js';
 import { DebianTestSite } from '../deb/site.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
-import type { WriterSample } from './judge.js';
+import { SERVICE_PACKAGES, unresolvedNotifications, type ReceivedNotification } from './agreement.js';
+import { SERVICES, type WriterSample } from './judge.js';
 import { PowerSupply, serveFenceRequests } from './power.js';
 import type { ProbeResult } from './probe-process.js';
 import { SoakRecorder } from './recorder.js';
@@ -19,6 +23,9 @@ import type { WatchedMachine } from './writer-process.js';
 const DISK_BYTES = { shared: 1 << 29, arbiter: 1 << 23 };
 /** The time allowed for recovery, which is twice the longest outage that `judgeSoakRun` can accept. */
 const RECOVERY_MS = 150_000;
+const VERDICT_EVERY_MS = 1000;
+/** The time in which every monitor runs once more, and the nodes exchange their last uptime entries. */
+const SETTLE_MS = 12_000;
 
 const script = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
@@ -31,6 +38,8 @@ export class SoakLab {
   readonly #observers: ChildProcess[] = [];
   readonly #zero = monotonicMs();
   #fenceServer: Server | undefined;
+  #sampler: NodeJS.Timeout | undefined;
+  #comparedSince = new Date();
 
   /** `folder/shared` is /srv/shared on both servers. */
   constructor(base: string, folder: string) {
@@ -71,9 +80,50 @@ export class SoakLab {
     this.#observe<WriterSample>([process.execPath, script('writer-process.js'), JSON.stringify(watched)], (writers) =>
       history.writers.push(writers),
     );
-    const client = ['ip', 'netns', 'exec', this.site.lan.name, process.execPath, script('probe-process.js')];
-    this.#observe<ProbeResult>(client, (result) => this.recorder.addProbe(result));
+    const client = ['ip', 'netns', 'exec', this.site.lan.name, process.execPath];
+    this.#observe<ProbeResult>([...client, script('probe-process.js')], (result) => this.recorder.addProbe(result));
+    this.#observe<ReceivedNotification>([...client, script('pager-process.js')], (message) =>
+      this.recorder.statements.notifications.push(message),
+    );
     await Promise.all(this.machines.map((machine) => machine.tryAsync('reboot')));
+  }
+
+  /** Starts the period in which baton's statements are compared with the client. It excludes the cluster's first start. */
+  async beginComparison(): Promise<void> {
+    await sleep(SETTLE_MS);
+    const { statements, failedRequests } = this.recorder;
+    statements.notifications = statements.notifications.filter(({ severity }) => severity !== 'critical');
+    for (const service of SERVICES) failedRequests[service] = 0;
+    this.#comparedSince = new Date();
+    this.#sampler = setInterval(() => {
+      // A node that is off or restarting has no verdict.
+      for (const machine of this.machines) this.#sampleVerdicts(machine).catch(() => undefined);
+    }, VERDICT_EVERY_MS);
+  }
+
+  async #sampleVerdicts({ name: node, init }: DebianMachine): Promise<void> {
+    if (init === null) return;
+    const control = await Control.connect(`/proc/${init}/root/run/baton`);
+    const { status } = await control.status().finally(() => control.close());
+    for (const { name, state } of serviceStates(status))
+      this.recorder.statements.verdicts.push({ at: status.now - this.#zero, node, package: name, state });
+  }
+
+  /** Clears the failures as an operator would, waits for the recovery notifications, and reads each node's report. */
+  async endComparison(): Promise<void> {
+    const { statements } = this.recorder;
+    for (const name of Object.values(SERVICE_PACKAGES))
+      await this.site.alpha.tryAsync(`baton package reset-failed ${name}`);
+    const deadline = this.now() + RECOVERY_MS;
+    do await sleep(SETTLE_MS);
+    while (unresolvedNotifications(statements).length > 0 && this.now() < deadline);
+    for (const machine of this.machines) {
+      const text = await machine.runAsync(
+        `baton report --json --since ${this.#comparedSince.toISOString().slice(0, 19)}`,
+      );
+      const { packages } = JSON.parse(text) as AvailabilityReport;
+      statements.reportedMs[machine.name] = Object.fromEntries(packages.map(({ name, outMs }) => [name, outMs]));
+    }
   }
 
   #observe<Report extends { at: number }>([program, ...args]: string[], record: (report: Report) => unknown): void {
@@ -109,6 +159,7 @@ export class SoakLab {
 
   /** Stops the observers, and completes the history with the rows that the database holds. */
   async finish(): Promise<void> {
+    clearInterval(this.#sampler);
     for (const child of this.#observers) child.removeAllListeners('message').kill('SIGKILL');
     this.recorder.finish(this.now());
     const query = `PGCONNECT_TIMEOUT=5 psql -h ${SERVICE_ADDRESSES.postgresql} -U postgres -Atc 'SELECT id FROM soak'`;
@@ -130,7 +181,7 @@ export class SoakLab {
         join(out, `${machine.name}-journal.log`),
       ]);
       const { text } = await machine.tryAsync(
-        'set +e -x; baton status; baton events; ip address; ip route; tail -n 300 /var/log/postgresql/*.log',
+        'set +e -x; baton status; baton report --all; baton events; cat /var/lib/baton/uptime.jsonl; ip address; ip route; tail -n 300 /var/log/postgresql/*.log',
       );
       writeFileSync(join(out, `${machine.name}-state.log`), `${text}\n`);
     }

@@ -69,12 +69,14 @@ function request(service: Service, id: number): Promise<string | null> {
   });
 }
 
+/** Sends requests at a fixed rate, even while earlier ones hang, and reports the results in that order. */
 async function probe(service: Service): Promise<void> {
+  const start = monotonicMs();
+  let reported: Promise<unknown> = Promise.resolve();
   for (let id = 1; ; id++) {
-    const pause = sleep(PROBE_EVERY_MS);
-    const node = await request(service, id);
-    process.send!({ service, id, at: monotonicMs(), node } satisfies ProbeResult);
-    await pause;
+    const result = request(service, id).then((node): ProbeResult => ({ service, id, at: monotonicMs(), node }));
+    reported = reported.then(async () => process.send!(await result));
+    await sleep(Math.max(0, start + id * PROBE_EVERY_MS - monotonicMs()));
   }
 }
 

@@ -1,4 +1,5 @@
 /** Collects the observations of a soak run into the history that `judgeSoakRun` evaluates. */
+import type { SoakStatements } from './agreement.js';
 import { SERVICES, type SoakHistory, type Service } from './judge.js';
 import type { ProbeResult } from './probe-process.js';
 
@@ -10,13 +11,17 @@ interface LastSuccess {
 
 export class SoakRecorder {
   readonly history: SoakHistory = { faults: [], outages: [], fences: [], writers: [], acknowledged: [], stored: null };
+  readonly statements: SoakStatements = { verdicts: [], notifications: [], reportedMs: {} };
+  readonly failedRequests: Record<Service, number> = { haproxy: 0, redis: 0, postgresql: 0 };
   readonly #last = new Map<Service, LastSuccess>();
 
   /** Records a probe result. Failures before a service's first answer are ignored. */
   addProbe({ service, id, at, node }: ProbeResult): void {
     const last = this.#last.get(service);
     if (node === null) {
-      if (last) last.hasFailedSince = true;
+      if (last === undefined) return;
+      last.hasFailedSince = true;
+      this.failedRequests[service]++;
       return;
     }
     if (last && (last.hasFailedSince || last.node !== node))

@@ -1,5 +1,14 @@
 /** Formats the result of a soak run. */
-import { outageLimitMs, seconds, SERVICES, type SoakHistory, type JudgedOutage, type SoakVerdict } from './judge.js';
+import { downtimeMs, SERVICE_PACKAGES, type SoakStatements } from './agreement.js';
+import {
+  outageLimitMs,
+  seconds,
+  SERVICES,
+  type Service,
+  type SoakHistory,
+  type JudgedOutage,
+  type SoakVerdict,
+} from './judge.js';
 
 export function outageText({ from, to, nodeBefore, nodeAfter, bound }: JudgedOutage): string {
   const move = nodeAfter === null ? ', still down' : nodeAfter === nodeBefore ? '' : `, to ${nodeAfter}`;
@@ -14,6 +23,15 @@ function table(rows: readonly string[][]): string[] {
       .join('  ')
       .trimEnd(),
   );
+}
+
+export function formatDowntime(failedRequests: Record<Service, number>, { reportedMs }: SoakStatements): string {
+  const reports = Object.entries(reportedMs).map(([node, it]) => [
+    node,
+    ...SERVICES.map((service) => seconds(it[SERVICE_PACKAGES[service]] ?? NaN)),
+  ]);
+  const client = ['client', ...SERVICES.map((service) => seconds(downtimeMs(failedRequests[service])))];
+  return ['Total downtime in seconds:', ...table([['seen by', ...SERVICES], client, ...reports])].join('\n');
 }
 
 export function formatSoakReport(

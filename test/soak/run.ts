@@ -10,11 +10,12 @@ import { pick, shuffled } from '../../src/simulation/explorer/sampling.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { buildDeb, debianRoot } from '../deb/root.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { judgeAgreement } from './agreement.js';
 import { SOAK_FAULTS } from './faults.js';
 import { judgeSoakRun, seconds } from './judge.js';
 import { SoakLab } from './lab.js';
 import { parseOptions, type SoakOptions } from './options.js';
-import { outageText, formatSoakReport } from './report.js';
+import { outageText, formatDowntime, formatSoakReport } from './report.js';
 import { DEBIAN_PACKAGES, setUpSoakServers } from './setup.js';
 
 const printed: string[] = [];
@@ -64,22 +65,25 @@ async function soak(lab: SoakLab, options: SoakOptions): Promise<boolean> {
     log('Rebooting both servers to start the cluster.');
     await lab.start((node) => log(`  baton fences ${node}`));
     await lab.recover();
+    await lab.beginComparison();
     log(`Injecting faults for ${options.minutes} minutes with --seed ${options.seed}.`);
     await injectFaults(lab, options);
+    await lab.endComparison();
   } catch (error) {
     errors.push(`the run was aborted: ${(error as Error).message}`);
   }
   await lab.finish();
-  const { history } = lab.recorder;
+  const { history, failedRequests, statements } = lab.recorder;
   const verdict = judgeSoakRun(history);
   verdict.violations.unshift(...errors);
-  log(`Finished.\n\n${formatSoakReport(history, verdict)}`);
+  verdict.violations.push(...judgeAgreement(history.outages, failedRequests, statements));
+  log(`Finished.\n\n${formatDowntime(failedRequests, statements)}\n\n${formatSoakReport(history, verdict)}`);
   const hasPassed = verdict.violations.length === 0;
   if (!hasPassed || options.logs) {
     const out = options.logs ?? mkdtempSync(join(tmpdir(), 'baton-soak-logs-'));
     mkdirSync(out, { recursive: true });
     writeFileSync(join(out, 'run.log'), `${printed.join('\n')}\n`);
-    writeFileSync(join(out, 'history.json'), JSON.stringify(history));
+    writeFileSync(join(out, 'history.json'), JSON.stringify({ ...history, ...statements }));
     await lab.saveLogs(out);
     console.log(`The logs are in ${out}.`);
   }

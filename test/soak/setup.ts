@@ -1,4 +1,4 @@
-/** Configures the two servers as an administrator would. The configuration file sets nothing that has a default. */
+/** Configures the two servers as an administrator would. The file overrides no default but the rate of notifications. */
 import type { DebianMachine } from '../deb/machine.js';
 import type { DebianTestSite } from '../deb/site.js';
 import type { Service } from './judge.js';
@@ -21,6 +21,7 @@ export const SERVICE_UNITS: Record<Service, string> = {
 };
 
 export const MOUNT_POINT = '/srv/db';
+export const PAGER_PORT = 8080;
 
 const CLUSTER_FILE = `cluster: soak
 key: /etc/baton/cluster.key
@@ -32,6 +33,8 @@ nodes:
   beta: { public: { primary: eth0, standby: [eth1], address: 10.77.0.2/24 } }
 fenceAgents:
   - { command: [/usr/local/sbin/fence-power], action: reboot, cuts: power }
+notify:
+  - { webhook: 'http://10.77.0.254:${PAGER_PORT}/', limit: { messages: 1000, per: 1m } }
 packages:
   web:
     nodes: [alpha, beta]

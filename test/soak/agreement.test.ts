@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { judgeAgreement, type ReceivedNotification, type SoakStatements } from './agreement.js';
+import type { Outage } from './judge.js';
+
+const OUTAGE: Outage = { service: 'haproxy', from: 10_000, to: 50_000, nodeBefore: 'alpha', nodeAfter: 'beta' };
+const PAGE: ReceivedNotification = {
+  at: 15_000,
+  id: 'a',
+  event: 'package-down',
+  state: 'raised',
+  severity: 'critical',
+  package: 'web',
+  text: '',
+};
+const OVER: ReceivedNotification = { ...PAGE, at: 53_000, id: 'b', ends: 'a', state: 'over' };
+const SAMPLE = { at: 30_000, node: 'alpha', package: 'web', state: 'down' } as const;
+
+const judge = (changes: Partial<SoakStatements>): string[] =>
+  judgeAgreement(
+    [OUTAGE],
+    { haproxy: 200, redis: 0, postgresql: 0 },
+    {
+      verdicts: [SAMPLE],
+      notifications: [PAGE, OVER],
+      reportedMs: { alpha: { web: 36_000, cache: 1000, db: 0 } },
+      ...changes,
+    },
+  );
+
+test('statements within the tolerances pass', () => expect(judge({})).toEqual([]));
+
+test.each<[string, Partial<SoakStatements>]>([
+  ['although it was down', { verdicts: [{ ...SAMPLE, state: 'up' }] }],
+  ['although it was served', { verdicts: [{ ...SAMPLE, package: 'db' }] }],
+  ['without an outage', { notifications: [PAGE, { ...PAGE, package: 'db' }, OVER] }],
+  ['no critical notification was open', { notifications: [PAGE, { ...OVER, at: 30_000 }] }],
+  ['never resolved', { notifications: [PAGE] }],
+  ['35.9 s of downtime', { reportedMs: { alpha: { web: 35_900, cache: 0, db: 0 } } }],
+  ['1.1 s of downtime', { reportedMs: { alpha: { web: 40_000, cache: 1100, db: 0 } } }],
+])('the violation "%s" is found', (text, changes) => expect(judge(changes)).toEqual([expect.stringContaining(text)]));

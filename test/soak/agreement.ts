@@ -1,0 +1,95 @@
+/** Compares what baton said during a soak run with what the client experienced. */
+import type { NotificationMessage } from '../../src/companion/notify/message.js';
+import type { Availability } from '../../src/core/alarm/service-state.js';
+import { PROBE_EVERY_MS, seconds, SERVICES, type Outage, type Service } from './judge.js';
+
+export const SERVICE_PACKAGES: Record<Service, string> = { haproxy: 'web', redis: 'cache', postgresql: 'db' };
+
+export type ReceivedNotification = { at: number } & Pick<
+  NotificationMessage,
+  'id' | 'ends' | 'event' | 'state' | 'severity' | 'package' | 'text'
+>;
+
+export interface SoakStatements {
+  verdicts: { at: number; node: string; package: string; state: Availability }[];
+  notifications: ReceivedNotification[];
+  /** The downtime according to `baton report`, by node and package. */
+  reportedMs: Record<string, Record<string, number>>;
+}
+
+/** The slowest monitor runs every 10 s. */
+const NOTICED_WITHIN_MS = 12_000;
+/** A health check passes again after two attempts, 2 s apart, and a probe from another node runs every 4 s. */
+const RECOVERY_NOTICED_WITHIN_MS = 6000;
+/** A package counts as down once it begins to stop, which is a little before it ceases to answer. */
+const STOP_MS = 2000;
+/** A failover may take 15 s after its detection before it counts as an outage. */
+const PAGED_WITHIN_MS = 30_000;
+
+/** The client sends requests at a fixed rate, so each failed one stands for one interval. */
+export const downtimeMs = (failedRequests: number): number => failedRequests * PROBE_EVERY_MS;
+
+const outagesOf = (outages: readonly Outage[], name: string | undefined): Outage[] =>
+  outages.filter(({ service }) => name === undefined || SERVICE_PACKAGES[service] === name);
+
+const isNearOutage = (outages: readonly Outage[], at: number): boolean =>
+  outages.some(({ from, to }) => at > from - STOP_MS && at < to + RECOVERY_NOTICED_WITHIN_MS);
+
+function verdictViolations(outages: readonly Outage[], { verdicts }: SoakStatements): string[] {
+  if (verdicts.length === 0) return ['no verdict was sampled'];
+  return verdicts.flatMap(({ at, node, package: name, state }) => {
+    const own = outagesOf(outages, name);
+    const claim = `${node} called ${name} ${state} at ${seconds(at)} s`;
+    if (state === 'down' && !isNearOutage(own, at)) return `${claim}, although it was served`;
+    const isOverdue = own.some(({ from, to }) => at > from + NOTICED_WITHIN_MS && at < to - STOP_MS);
+    return isOverdue && (state === 'up' || state === 'degraded') ? `${claim}, although it was down` : [];
+  });
+}
+
+export function unresolvedNotifications({ notifications }: SoakStatements): ReceivedNotification[] {
+  return notifications.filter(({ id, state }) => state === 'raised' && !notifications.some(({ ends }) => ends === id));
+}
+
+function notificationViolations(outages: readonly Outage[], statements: SoakStatements): string[] {
+  const { notifications } = statements;
+  if (notifications.length === 0) return ['no notification arrived'];
+  const pages = notifications.filter(({ severity, state }) => severity === 'critical' && state === 'raised');
+  const isOpenAt = ({ id, at }: ReceivedNotification, time: number): boolean =>
+    at < time && !notifications.some((it) => it.ends === id && it.at < time);
+  const isPagedToItsEnd = (outage: Outage): boolean =>
+    pages.some((page) => outagesOf([outage], page.package).length > 0 && isOpenAt(page, outage.to - STOP_MS));
+  return [
+    ...pages
+      .filter((page) => !isNearOutage(outagesOf(outages, page.package), page.at))
+      .map(({ at, text }) => `a critical notification arrived at ${seconds(at)} s without an outage: ${text}`),
+    ...outages
+      .filter((outage) => outage.to - outage.from > PAGED_WITHIN_MS && !isPagedToItsEnd(outage))
+      .map(({ service, to }) => `no critical notification was open until ${service} returned at ${seconds(to)} s`),
+    ...unresolvedNotifications(statements).map(
+      ({ at, text }) => `the notification at ${seconds(at)} s was never resolved: ${text}`,
+    ),
+  ];
+}
+
+function reportViolations(failedRequests: Record<Service, number>, { reportedMs }: SoakStatements): string[] {
+  return Object.entries(reportedMs).flatMap(([node, packages]) =>
+    SERVICES.flatMap((service) => {
+      const [measured, reported] = [downtimeMs(failedRequests[service]), packages[SERVICE_PACKAGES[service]]];
+      if (reported === undefined) return `${node} has no report on ${service}`;
+      if (Math.abs(reported - measured) <= Math.max(measured / 10, 1000)) return [];
+      return `${node} reports ${seconds(reported)} s of downtime for ${service}, but the client measured ${seconds(measured)} s`;
+    }),
+  );
+}
+
+export function judgeAgreement(
+  outages: readonly Outage[],
+  failedRequests: Record<Service, number>,
+  statements: SoakStatements,
+): string[] {
+  return [
+    ...verdictViolations(outages, statements),
+    ...notificationViolations(outages, statements),
+    ...reportViolations(failedRequests, statements),
+  ];
+}
