@@ -3,7 +3,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import { checkedUnit } from '../health/checked-unit.js';
 import { findPackage } from '../lookup.js';
 import type { PackageObstacle, PackageStatus } from '../status.js';
-import { excludeEachOther, packageNetsDownOrUnknown } from './eligibility.js';
+import { exclusionMap, packageNetsDownOrUnknown } from './eligibility.js';
 import { dependencyGroup } from './group.js';
 import { decidePlacements } from './placement.js';
 import { findRemedy, nodesAwaitingConfirmation } from './remedy.js';
@@ -26,7 +26,7 @@ export function withObstacles(cluster: Cluster, snapshot: ClusterSnapshot, statu
     const one = findPackage(snapshot, status.name)!;
     const packages = packagesThatMatter(snapshot, one);
     examined += packages.length;
-    found.set(one.name, findObstacle(cluster, { ...snapshot, packages }, one, status));
+    found.set(one.name, findObstacle(cluster, narrowedTo(snapshot, packages), one, status));
   }
   return statuses.map((status) => {
     const obstacle = found.get(status.name);
@@ -34,28 +34,41 @@ export function withObstacles(cluster: Cluster, snapshot: ClusterSnapshot, statu
   });
 }
 
+const isFault = ({ isPreference }: { isPreference?: true }): boolean => !isPreference;
+
 function isInTrouble(status: PackageStatus): boolean {
   const { state, node, netsDown, checks, priorities, reachability } = status;
   if (state !== 'running' || node === null || netsDown !== undefined) return true;
   if (reachability?.state === 'unreachable' || reachability?.state === 'partial') return true;
-  return checks?.[node]?.passes === false || Object.values(priorities ?? {}).some(({ failing }) => failing.length > 0);
+  return (
+    checks?.[node]?.passes === false || Object.values(priorities ?? {}).some(({ failing }) => failing.some(isFault))
+  );
 }
 
 /** Returns the package and those that can influence its placement. */
 function packagesThatMatter({ packages, capacities }: ClusterSnapshot, one: Package): ClusterSnapshot['packages'] {
   const group = dependencyGroup(packages, one);
   const competes = group.some(
-    (member) =>
-      (member.weight > 0 && Object.keys(capacities).length > 0) || packages.some((it) => excludeEachOther(it, member)),
+    (member) => (member.weight > 0 && Object.keys(capacities).length > 0) || exclusionMap(packages).has(member.name),
   );
   return competes ? packages : [...group];
+}
+
+/** Leaves out the other packages, because each trial copies the placements and the orders. */
+function narrowedTo(snapshot: ClusterSnapshot, packages: ClusterSnapshot['packages']): ClusterSnapshot {
+  const pick = <T>(all: Record<string, T>): Record<string, T> =>
+    Object.fromEntries(packages.flatMap(({ name }) => (all[name] === undefined ? [] : [[name, all[name]]])));
+  const { document } = snapshot;
+  const orders = { ...document.orders, packages: pick(document.orders.packages) };
+  return { ...snapshot, packages, document: { ...document, orders, placements: pick(document.placements) } };
 }
 
 function nodesWithSameFault(
   { reachability }: ClusterSnapshot,
   { name, node, priorities = {} }: PackageStatus,
 ): string[] {
-  const failing = (where: string): number[] => priorities[where]?.failing.map(({ number }) => number) ?? [];
+  const failing = (where: string): number[] =>
+    priorities[where]?.failing.filter(isFault).map(({ number }) => number) ?? [];
   const here = failing(node!);
   const alike = Object.keys(priorities).filter((it) => here.length > 0 && here.every((n) => failing(it).includes(n)));
   return [node!, ...alike, ...(reachability?.[name]?.facts.failedOn ?? [])];
@@ -82,7 +95,7 @@ function findObstacle(
       return nics.map((nic) => ({ node, nic }));
     }),
     units: online.flatMap(({ name: node }) => {
-      const weighted = status.priorities?.[node]?.failing[0]?.number ?? 0;
+      const weighted = status.priorities?.[node]?.failing.find(isFault)?.number ?? 0;
       const check = one.checks?.[snapshot.nodes[node]!.checks[one.name]?.failing ?? weighted - 1];
       const unit = check === undefined || check.leader ? null : checkedUnit(check.target);
       return unit === null ? [] : [{ node, ...unit }];

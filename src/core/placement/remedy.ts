@@ -22,19 +22,30 @@ export function findRemedy(
   one: Package,
   failsOn: readonly string[] | null,
 ): string[] | null {
-  const helps = (requests: readonly ClusterRequest[]): boolean => {
-    const node = destinationAfter(snapshot, one, requests);
-    if (node === null || failsOn?.includes(node) || whyNodeIsUnavailable(snapshot, node) !== null) return false;
-    if (packageNetsDownOrUnknown(snapshot, one, node, false).length > 0) return false;
-    return failsOn === null || describeCheckFailure(snapshot, one, node) === null;
-  };
+  const isUsable = (node: string): boolean =>
+    whyNodeIsUnavailable(snapshot, node) === null && packageNetsDownOrUnknown(snapshot, one, node, false).length === 0;
+  const usable = one.nodes.filter((node) => !failsOn?.includes(node) && isUsable(node));
+  const healthy = usable.filter((node) => describeCheckFailure(snapshot, one, node) === null);
+  if (failsOn !== null) return commandsToReach(snapshot, one, healthy, 'package-move');
+  const start = (nodes: string[]): string[] | null => commandsToReach(snapshot, one, nodes, 'package-start');
+  return start(healthy) ?? start(usable.filter((node) => !healthy.includes(node)));
+}
+
+function commandsToReach(
+  snapshot: ClusterSnapshot,
+  one: Package,
+  nodes: readonly string[],
+  ask: 'package-start' | 'package-move',
+): string[] | null {
+  if (nodes.length === 0) return null;
+  const helps = (requests: readonly ClusterRequest[]): boolean =>
+    nodes.includes(destinationAfter(snapshot, one, requests) ?? '');
   if (helps([])) return [];
   const lifts = requestsThatLiftRestrictions(snapshot, one);
-  const ask = failsOn === null ? 'package-start' : 'package-move';
   const endings: ClusterRequest[][] = [
     [],
     [{ ask, package: one.name }],
-    ...one.nodes.map((to): ClusterRequest[] => [{ ask, package: one.name, to }]),
+    ...nodes.map((to): ClusterRequest[] => [{ ask, package: one.name, to }]),
   ];
   let requests = endings.map((ending) => [...lifts, ...ending]).find(helps);
   if (requests === undefined) return null;

@@ -66,6 +66,19 @@ test('no move is suggested while the health check fails on every node', async ()
   expect(problem!.fix).toBeUndefined();
 });
 
+test('a stopped package is started on a node that passes its health check', async () => {
+  const steps = ['beta: package halt web', 'beta: node halt beta', 'service-off alpha web', 'wait 4'];
+  const [problem] = await problemsOn(await labAfter(steps, { checks: [{ tcp: 80 }] }), 'beta');
+  expect(problem!.fix?.command).toBe('baton node run beta && baton package start web --to beta');
+});
+
+test('a service that fails its weighted check on both nodes is restarted instead of moved', async () => {
+  const web = { nodePriorities: { alpha: 101, beta: 100 }, checks: [{ process: 'haproxy', weight: 2 }] };
+  const lab = await labAfter(['service-off beta web', 'service-off alpha web', 'wait 4'], web);
+  const [problem] = await problemsOn(lab, 'beta');
+  expect(problem!.fix).toMatchObject({ command: 'systemctl restart haproxy' });
+});
+
 test('stopped daemons are started, and never declared powered off', async () => {
   const [problem] = await problemsOn(await labAfter(['stop gamma', 'wait 2', 'stop alpha']), 'beta');
   expect(problem!.fix).toEqual({ command: 'systemctl start batond', node: 'alpha' });
