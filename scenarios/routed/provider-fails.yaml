@@ -1,4 +1,5 @@
-# A failing API raises an alarm and moves nothing. A package that moves meanwhile is down until the API works again.
+# A failing API raises an alarm and moves nothing. A move is refused, and after a forced one the package is down until
+# the API works again.
 #
 #      client, arbiter ── outside ── router ─┬─ left ─── alpha
 #                                            └─ right ── beta
@@ -52,7 +53,10 @@ steps:
       answers: [192.0.2.100]
       alarms: { alpha: [provider-failing] }
   - at: 12s
-    ask: 'alpha: package move web --to beta'
+    do: 'alpha: package move web --to beta'
+    exit: 1
+  - at: 12s
+    ask: 'alpha: package move web --to beta --force'
     expect:
       within: 3s
       holder: { web: beta }

@@ -40,9 +40,10 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
         expect((await lab.status(viewer))?.packages[0]).toMatchObject({ node, state: 'running', provider: { state } });
       if (state !== 'waiting') expect(api.servers[ADDRESS]).toBe(IDS[node]);
     }, PATIENCE);
-  const move = async (to: Active) => {
+  /** The command returns only when the provider has confirmed the address, or the move has failed. */
+  const forceMove = (to: Active) => {
     wanted.push(to);
-    expect(await baton('gamma', `package move web --to ${to}`)).toMatchObject({ code: 0 });
+    return baton('gamma', `package move web --to ${to} --force`);
   };
 
   beforeAll(async () => {
@@ -104,13 +105,16 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
 
   it('a rate limit delays the claim after a move for as long as the command says', async () => {
     api.failure = 'rate_limit_exceeded';
-    await move('beta');
+    expect(await baton('gamma', 'package move web')).toMatchObject({ code: 1, stderr: matching(/API.*--force/) });
+    const moved = forceMove('beta');
     await vi.waitUntil(() => causes('beta').includes('rate-limited'), PATIENCE);
     api.failure = null;
-    const refusedAt = api.requests.at(-1)!.at;
+    const refusedAt = events('provider').findLast(({ node, cause }) => node === 'beta' && cause === 'rate-limited')!.at;
     expect(await alarms('beta')).toContain('provider-failing');
     await expectState('beta', 'confirmed');
-    expect(api.requests.find(({ at }) => at > refusedAt)!.at - refusedAt).toBeGreaterThan(5900);
+    expect(events('provider').findLast(({ node }) => node === 'beta')!.at - refusedAt).toBeGreaterThan(5900);
+    expect(await moved).toMatchObject({ code: 0 });
+    await expect.poll(async () => (await lab.status('beta'))!.packages[0]!.ready?.why, PATIENCE).toEqual([]);
     for (const node of NODES) expect(await alarms(node)).toEqual([]);
     expect((await report('gamma')).outages.at(-1)!.ms).toBeGreaterThan(5900);
   });
@@ -134,11 +138,12 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
         await vi.waitUntil(async () => (await lab.status('gamma'))!.packages[0]!.ready?.ok, PATIENCE);
       }
       api.holdsFor = IDS.alpha;
-      await move('alpha');
+      const moved = forceMove('alpha');
       await vi.waitUntil(() => api.held.length > 0, PATIENCE);
       wanted.push('beta');
       await lab.injectFault(fault);
       await expectState('beta', 'confirmed', ['beta', 'gamma']);
+      await moved;
       api.applyHeld();
       expect(api.servers[ADDRESS]).toBe(IDS.alpha);
       await vi.waitUntil(() => causes('beta').filter((cause) => cause === 'taken-away').length === round, PATIENCE);

@@ -157,7 +157,13 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'ban-keeps-package-down',
     plants: 'a package is never retried on a node where one of its programs has failed',
-    edits: [{ file: 'src/core/placement/eligibility.ts', find: ' && !there.isPardoned', replace: '' }],
+    edits: [
+      {
+        file: 'src/core/placement/eligibility.ts',
+        find: ' && !there.isPardoned && isBannedOnNode',
+        replace: ' && isBannedOnNode',
+      },
+    ],
     caughtBy: ['L1'],
     aim: 'crash-loop',
     seed: 1,
