@@ -61,6 +61,8 @@ export function handleInput(context: TakeoverStageContext, input: Input): void {
     announceUnreachablePackages(buildStepContext(context, currentPermission(context, false)), context.reachability);
   handleInputForHost(context, input);
   handleInputForProviders(context, input);
+  // The report comes last, or the peers would take an address that awaits its provider for a confirmed one.
+  if (context.state.floating.hasUnreportedStart) reportStartToPeers(context);
 }
 
 function handleInputForHost(context: TakeoverStageContext, input: Input): void {
@@ -79,7 +81,6 @@ function handleInputForHost(context: TakeoverStageContext, input: Input): void {
     return noteLeaseEnd(state, servingPermission);
   const { lastEvaluation } = state.floating;
   runTakeoverStep(buildStepContext(context, servingPermission), input);
-  if (state.floating.hasUnreportedStart) reportStartToPeers(context);
   const dueAt = nextTakeoverStepAt(world, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
   // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
