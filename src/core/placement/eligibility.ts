@@ -111,7 +111,7 @@ function whyTestsForbidMove(
 ): string | null {
   const from = snapshot.document.placements[candidate.name]?.node ?? null;
   if (from === null || from === node || snapshot.nodes[from]?.leaving) return null;
-  // The active node asks the provider more often than a standby does, so it is the first to notice an API outage.
+  // The active node may notice an outage of the provider's API long before the standby's next test.
   const isApiFailing = snapshot.nodes[from]?.jobs[candidate.name]?.provider === 'unverified';
   const why =
     describeFailedTest(snapshot, candidate, node) ??

@@ -38,7 +38,7 @@ export function describeWeightedFault(
   other: string,
 ): string | null {
   const fault = failingWeightedChecks(snapshot, one, node)?.find(
-    (check) => !('preference' in check) && !failingWeightedChecks(snapshot, one, other)?.includes(check),
+    (check) => !check.preference && !failingWeightedChecks(snapshot, one, other)?.includes(check),
   );
   return fault ? `the weighted health check ${describeCheck(fault.target)} fails on ${node}` : null;
 }
