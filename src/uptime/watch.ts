@@ -12,7 +12,7 @@ import { formatStateVersion, type StateVersion } from '../core/membership/cluste
 import { knownCoordinator, placementReasons } from '../core/membership/member.js';
 import type { Node } from '../core/node.js';
 import { ChangedPackageTracker } from './changed-packages.js';
-import { HealthCheckAttemptHistory } from './check-attempts.js';
+import { findCheckOnset } from './check-onset.js';
 import { RecoveryWithoutFailoverTracker, type RecoveryWithoutFailover } from './repairs.js';
 import {
   isOutagePhase,
@@ -57,8 +57,6 @@ interface PackageTrack {
   announced: { node: string; at: Ms } | null;
   /** Why the package was running but not served when it was last examined. */
   fault: ServiceFault | null;
-  /** The indexes of this node's health checks that were failing at that time. */
-  failedChecks: readonly number[];
   /** The restart of a program that is about to end the present outage. */
   repair: RecoveryWithoutFailover | null;
 }
@@ -69,7 +67,6 @@ const isMoving = (track: PackageTrack): boolean =>
 export class PackageAvailabilityLogger {
   readonly #node: Node;
   readonly #repairs = new RecoveryWithoutFailoverTracker();
-  readonly #attempts: HealthCheckAttemptHistory;
   readonly #pendingEntries: AvailabilityChangeEntry[] = [];
   #packages: readonly Package[] = [];
   readonly #changed: ChangedPackageTracker;
@@ -80,7 +77,6 @@ export class PackageAvailabilityLogger {
 
   constructor(node: Node) {
     this.#node = node;
-    this.#attempts = new HealthCheckAttemptHistory(node);
     this.#changed = new ChangedPackageTracker(node);
   }
 
@@ -92,7 +88,6 @@ export class PackageAvailabilityLogger {
     const { cluster, state } = this.#node;
     this.#now = now;
     if (cluster.packages !== this.#packages) this.#applyConfig(cluster.packages);
-    this.#attempts.read(now, input, actions);
     this.#changed.read(actions);
     // A node that was stalled for this long has missed what the other nodes did.
     if (input.kind === 'stalled' && input.forMs >= cluster.timing.nodeTimeoutMs / 2)
@@ -137,7 +132,7 @@ export class PackageAvailabilityLogger {
       isUnheard: false,
       announced: null,
       fault: null,
-      failedChecks: [],
+
       repair: null,
     };
     this.#packages = packages;
@@ -177,8 +172,6 @@ export class PackageAvailabilityLogger {
     const server = track.fault === null ? runner : null;
     // An announcement brings no client back while the package has a fault on the node that sent it.
     if (server === null && track.announced?.node === runner?.node) track.announced = null;
-    if (track.fault?.cause === 'check')
-      track.failedChecks = runner?.node === this.#node.options.node ? this.#attempts.failingChecks(track.one) : [];
     if (track.phase === 'served' && server?.node !== track.server?.node) {
       if (!this.#isServedThroughRelay(track)) this.#endService(track);
       else if (server === null) return;
@@ -221,21 +214,21 @@ export class PackageAvailabilityLogger {
   }
 
   /** Returns the first sign that the fault had ended, if that preceded the verdict. */
-  #recoveredAt({ one, failedChecks, since }: PackageTrack, where: string, { cause }: ServiceFault): Ms | null {
+  #recoveredAt({ one, since }: PackageTrack, where: string, { cause }: ServiceFault): Ms | null {
     let at: Ms | null | undefined;
     if (cause === 'unreachable') at = this.#node.serviceFacts(this.#now, one, where).reachability?.since;
-    else if (cause === 'check') at = this.#attempts.firstAttempt(one, failedChecks, true);
+    else if (cause === 'check') at = findCheckOnset(this.#node, one, where, true, this.#now);
     return at == null ? null : Math.max(since, at);
   }
 
   /**
-   * Returns the first sign of the fault that has just ended the service, or null if this node saw none. Except for the
-   * probes, only the active node sees one, and the reports of the other nodes take the time from its entries.
+   * Returns the first sign of the fault that has just ended the service, or null if this node saw none. Except for
+   * checks and probes, only the active node sees one, and the reports of the other nodes take the time from its entries.
    */
   #findOnset({ one, since }: PackageTrack, facts: ServiceFacts, fault: ServiceFault | null): Ms | null {
     if (fault?.cause === 'unreachable') return facts.reachability!.since;
+    if (fault?.cause === 'check') return findCheckOnset(this.#node, one, facts.node, false, this.#now);
     if (facts.local === null) return null;
-    if (fault?.cause === 'check') return this.#attempts.firstAttempt(one, this.#attempts.failingChecks(one), false);
     // A network was usable until the last of its interfaces failed.
     const signs = [
       ...facts.netsDown.map((net) =>
