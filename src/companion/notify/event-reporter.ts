@@ -189,7 +189,7 @@ export class EventReporter {
   /** Returns whether a reported problem stays open without its cause, because the outage that it reported continues. */
   #awaitsService(key: string, { teller, news, awaits = [] }: TrackedCondition, unserved: Set<string>): boolean {
     if (teller === null) return false;
-    if (key === LAST_NODE_KEY && this.#state.daemon === 'stopped') return true;
+    if (key === LAST_NODE_KEY) return this.#state.daemon === 'stopped' || awaits.some((name) => unserved.has(name));
     const hasOwnReport = (name: string): boolean => this.#state.troubles[`package-down ${name}`]?.teller != null;
     return awaits.some((name) => unserved.has(name) && (news.package === name || !hasOwnReport(name)));
   }

@@ -4,13 +4,9 @@ import { CUTOVER_LOCK_OWNER } from '../request.js';
 import type { LocalPackageState } from '../world.js';
 
 /**
- * `jobs` has the package's state on each node. The locks of `baton cutover` cover the times at which no node probes the
- * addresses: during their adoption, and after a hand-back.
+ * `job` is the package's state on this node, which is named `self`. After `baton cutover --back`, the remaining nodes
+ * do not probe the addresses, and know of the hand-back only from their locks.
  */
-export function isLeftToOtherSoftware(
-  jobs: readonly (Pick<LocalPackageState, 'state' | 'servedByOther'> | undefined)[],
-  { locks = {} }: OperatorOverrides,
-): boolean {
-  if (jobs.some((job) => job?.servedByOther !== undefined)) return true;
-  return Object.values(locks).some(({ owner }) => owner === CUTOVER_LOCK_OWNER);
+export function isLeftToOtherSoftware(self: string, job: LocalPackageState | undefined, { locks }: OperatorOverrides): boolean {
+  return job?.servedByOther !== undefined || locks?.[`node ${self}`]?.owner === CUTOVER_LOCK_OWNER;
 }

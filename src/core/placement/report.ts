@@ -67,9 +67,8 @@ function isServedThroughRelay({ nodes, document }: Pick<ClusterSnapshot, 'nodes'
   return stateOn(placement.giver.node) === 'halting' && stateOn(placement.node) === 'starting';
 }
 
-function isServedByOther({ nodes, document }: ClusterSnapshot, name: string): boolean {
-  const jobs = Object.values(nodes).map((node) => node.jobs[name]);
-  return isLeftToOtherSoftware(jobs, document.orders);
+function isServedByOther({ world }: PlacementStageContext, { document }: ClusterSnapshot, name: string): boolean {
+  return isLeftToOtherSoftware(world.self.name, world.jobs[name], document.orders);
 }
 
 /** Records the changes since the last evaluation, for the `since` field and for `baton why`. */
@@ -119,7 +118,7 @@ export function updatePackageAlarms(
 ): void {
   const keys = new Set<string>();
   for (const { what, package: name, text } of [
-    ...dueAlarms(snapshot, decided),
+    ...dueAlarms(context, snapshot, decided),
     ...prerequisiteAlarms(context, snapshot),
   ]) {
     const key = `${what} ${name}`;
@@ -131,7 +130,7 @@ export function updatePackageAlarms(
 }
 
 /** Returns the placement alarms that apply now. A planned move raises none. */
-function dueAlarms(snapshot: ClusterSnapshot, { verdicts }: PlacementDecision): DueAlarm[] {
+function dueAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot, { verdicts }: PlacementDecision): DueAlarm[] {
   const { orders } = snapshot.document;
   return snapshot.packages.flatMap((one): DueAlarm[] => {
     const { name, enabled } = one;
@@ -156,7 +155,7 @@ function dueAlarms(snapshot: ClusterSnapshot, { verdicts }: PlacementDecision): 
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
     const { state } = observedPackageState(snapshot, name);
     const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
-    if (state !== 'running' && isServedByOther(snapshot, name)) return due;
+    if (state !== 'running' && isServedByOther(context, snapshot, name)) return due;
     const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(one)));
     if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
       const awaited = snapshot.awaited?.[name] ?? null;
@@ -244,7 +243,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       locked: describeLock(orders, `package ${name}`) !== null,
       addresses,
       ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
-      ...(state !== 'running' && isServedByOther(snapshot, name) && { isServedByOther: true as const }),
+      ...(state !== 'running' && isServedByOther(context, snapshot, name) && { isServedByOther: true as const }),
       ...(netsDown.length > 0 && { netsDown }),
       ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
       ...(checks !== undefined && { checks }),
