@@ -21,7 +21,7 @@ STATE=/run/baton/units
 DROP_IN=zz-baton-blocked.conf
 PROPERTIES=Id,Type,ActiveState,SubState,Job,NRestarts,ControlGroup,ConditionResult,ConditionTimestampMonotonic
 PROPERTIES=$PROPERTIES,ConsistsOf,Wants,Requires,BindsTo,Upholds,TriggeredBy,UpheldBy,RefuseManualStop
-PROPERTIES=$PROPERTIES,ActiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic
+PROPERTIES=$PROPERTIES,ActiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
 CGROUPS=/sys/fs/cgroup
 [ ! -d $CGROUPS/systemd ] || CGROUPS=$CGROUPS/systemd
 
@@ -68,7 +68,7 @@ inspect() {
   # In lists, systemctl quotes names that contain a backslash.
   case $answer in *\"*) answer=$(say "$answer" | sed '/"/ { s/"//g; s/\\\\/\\/g; }') ;; esac
   id= type= active= sub= job= restarts=0 group= condition= condition_at=0 parts= pulls= triggers= upholders= refuses_stop=
-  left_at=0 entered_at=0
+  left_at=0 entered_at=0 launched_at=0
   while IFS='=' read -r key value; do
     case $key in
       Id) id=$value ;;
@@ -87,6 +87,7 @@ inspect() {
       RefuseManualStop) refuses_stop=$value ;;
       ActiveExitTimestampMonotonic) left_at=$value ;;
       ActiveEnterTimestampMonotonic) entered_at=$value ;;
+      InactiveExitTimestampMonotonic) launched_at=$value ;;
     esac
   done <<END
 $answer
@@ -246,12 +247,18 @@ do_halt() {
   while find_processes $groups; do sleep 0.1; done
 }
 
+# Prints when the unit was last down, for the uptime log. The keeper takes this line out of the output.
+report_inactive_period() {
+  # A forking daemon may answer long before its start command returns, as Debian's PostgreSQL does by two seconds.
+  if [ "$type:$active" = forking:active ]; then entered_at=$launched_at; fi
+  [ "$left_at" = 0 ] || say "inactive-period $left_at $entered_at"
+}
+
 # Sets $fault if the unit has failed, and $transition if somebody is restarting it.
 judge() {
   contains "$required" "$name" || return 0
   all_restarts=$((all_restarts + restarts))
-  # The keeper takes this line out of the output, and the uptime log gets the exact times of an outage from it.
-  if [ "$action" = monitor ] && [ "$left_at" != 0 ]; then say "inactive-period $left_at $entered_at"; fi
+  [ "$action" != monitor ] || report_inactive_period
   if [ -n "$group" ] && [ "$sub" = running ]; then running_groups="$running_groups $group"; fi
   case $active in active | reloading | refreshing) return 0 ;; esac
   subject=

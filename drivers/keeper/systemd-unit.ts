@@ -43,7 +43,7 @@ export function wrapSystemctlCommandInScript(
 
 /**
  * Stores the period in the run if the line is a monitor's `inactive-period`, and returns whether it is. The line gives
- * the microseconds of CLOCK_MONOTONIC at which the unit last left and last entered the active state.
+ * the microseconds of CLOCK_MONOTONIC at which the unit last stopped and last started.
  */
 export function takeInactivePeriod(run: ProgramRun, line: string): boolean {
   const match = run.kind === 'systemd' && /^inactive-period (\d+) (\d+)$/.exec(line);

@@ -56,7 +56,9 @@ export function findPackageDownAlarm(node: Node, name: string): Alarm | undefine
 export function isServedByOther(node: Node, name: string): boolean {
   const orders = node.state.membership.record.document?.orders;
   return (
-    orders !== undefined && isLeftToOtherSoftware(node.options.node, node.state.jobs[name], orders) && runningNode(node, name) === null
+    orders !== undefined &&
+    isLeftToOtherSoftware(node.options.node, node.state.jobs[name], orders) &&
+    runningNode(node, name) === null
   );
 }
 

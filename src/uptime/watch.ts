@@ -13,6 +13,7 @@ import { knownCoordinator, placementReasons } from '../core/membership/member.js
 import type { Node } from '../core/node.js';
 import { ChangedPackageTracker } from './changed-packages.js';
 import { findCheckOnset } from './check-onset.js';
+import { QuickRestartTracker } from './quick-restarts.js';
 import { RecoveryWithoutFailoverTracker, type RecoveryWithoutFailover } from './repairs.js';
 import {
   isOutagePhase,
@@ -67,6 +68,7 @@ const isMoving = (track: PackageTrack): boolean =>
 export class PackageAvailabilityLogger {
   readonly #node: Node;
   readonly #repairs = new RecoveryWithoutFailoverTracker();
+  readonly #quickRestarts = new QuickRestartTracker();
   readonly #pendingEntries: AvailabilityChangeEntry[] = [];
   #packages: readonly Package[] = [];
   readonly #changed: ChangedPackageTracker;
@@ -93,7 +95,9 @@ export class PackageAvailabilityLogger {
     if (input.kind === 'stalled' && input.forMs >= cluster.timing.nodeTimeoutMs / 2)
       for (const track of this.#tracks.values()) this.#logPhase(track, 'unknown', 'own-stall', now - input.forMs);
     if (input.kind === 'frame-received') this.#noteAnnouncement(input.bytes);
-    const restart = input.kind === 'program-changed' ? this.#repairs.readMonitor(input.run, now) : null;
+    const restart =
+      this.#quickRestarts.read(this.#node, now, input, actions) ??
+      (input.kind === 'program-changed' ? this.#repairs.readMonitor(input.run, now) : null);
     if (restart !== null) this.#logRepair(restart);
     for (const action of actions) {
       const repair = action.kind === 'journal' ? this.#repairs.read(action.entry) : null;

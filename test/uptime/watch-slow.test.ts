@@ -173,3 +173,15 @@ test.each([
     }
   },
 );
+
+test.each([
+  ['alpha', 1],
+  ['beta', 0],
+])('a quick restart of the checked service on %s adds %i outages, and no move', async (node, count) => {
+  const cluster = await SimulatedCluster.start(makeDrillScenario({ checks: [{ tcp: 80 }] }));
+  await cluster.injectFor(serviceOff(node), 400);
+  expect(cluster.report('gamma').packages[0]).toMatchObject({
+    outages: Array(count).fill({ cause: 'restart' }),
+    moves: [],
+  });
+});

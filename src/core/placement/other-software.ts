@@ -7,6 +7,10 @@ import type { LocalPackageState } from '../world.js';
  * `job` is the package's state on this node, which is named `self`. After `baton cutover --back`, the remaining nodes
  * do not probe the addresses, and know of the hand-back only from their locks.
  */
-export function isLeftToOtherSoftware(self: string, job: LocalPackageState | undefined, { locks }: OperatorOverrides): boolean {
+export function isLeftToOtherSoftware(
+  self: string,
+  job: LocalPackageState | undefined,
+  { locks }: OperatorOverrides,
+): boolean {
   return job?.servedByOther !== undefined || locks?.[`node ${self}`]?.owner === CUTOVER_LOCK_OWNER;
 }

@@ -130,7 +130,11 @@ export function updatePackageAlarms(
 }
 
 /** Returns the placement alarms that apply now. A planned move raises none. */
-function dueAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot, { verdicts }: PlacementDecision): DueAlarm[] {
+function dueAlarms(
+  context: PlacementStageContext,
+  snapshot: ClusterSnapshot,
+  { verdicts }: PlacementDecision,
+): DueAlarm[] {
   const { orders } = snapshot.document;
   return snapshot.packages.flatMap((one): DueAlarm[] => {
     const { name, enabled } = one;
