@@ -66,7 +66,7 @@ function explainByAlarm(
   const alarm = codes.flatMap((code) => alarms.filter(({ what }) => what === code)).find(applies);
   if (alarm === undefined) return undefined;
   const why = [
-    ...(service.state === 'down' || kind === 'quorum' ? [] : [service.reason]),
+    ...(kind === 'node' || kind === 'quorum' ? [] : [withoutAdvice(service.reason)]),
     alarm.text.replace(/\.$/, ''),
   ];
   return { why, action: describeAlarm(alarm, alarm.report, [service]).action, covers: [`alarm ${alarm.what}`] };
