@@ -98,7 +98,7 @@ function createEchoRequest(host: Host, address: string): (trace: PacketTrace) =>
 
 export class SimulatedClientProber {
   readonly asker: PeriodicRequester;
-  readonly #address: string;
+  readonly address: string;
   readonly #host: Host;
   readonly #gaps: ClientProbeReport['gaps'] = [];
   #sent = 0;
@@ -107,7 +107,7 @@ export class SimulatedClientProber {
 
   constructor(host: Host, address: string) {
     this.#host = host;
-    this.#address = address;
+    this.address = address;
     this.#answeredAt = host.world.clock.now;
     const random = host.random.stream(`probe ${address}`);
     this.asker = new PeriodicRequester(host.world, random, {
@@ -125,7 +125,7 @@ export class SimulatedClientProber {
     const { name: client } = this.#host;
     return {
       client,
-      address: this.#address,
+      address: this.address,
       gaps: [...this.#gaps, ...open],
       sent: this.#sent,
       answered: this.#answered,

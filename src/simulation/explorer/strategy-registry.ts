@@ -15,6 +15,7 @@ import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
 import { ELECTION_STRATEGIES } from './aim/elections.js';
 import { PRIORITY_STRATEGIES } from './aim/priorities.js';
 import { PROGRAM_STRATEGIES } from './aim/programs.js';
+import { REACHABILITY_STRATEGIES } from './aim/reachability.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { ROUTED_STRATEGIES } from './aim/routed.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
@@ -36,13 +37,16 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...RELAYED_MOVE_STRATEGIES,
   ...PRIORITY_STRATEGIES,
   ...ROUTED_STRATEGIES,
+  ...REACHABILITY_STRATEGIES,
 };
 
 const SHARE = 0.2;
 
 /** Returns the strategy that the seed selects by default, or null if it selects none. */
 export function strategyForSeed(seed: number): string | null {
-  const names = Object.keys(STRATEGIES).filter((name) => !STRATEGIES[name]!.isByNameOnly);
+  for (const [name, { share }] of Object.entries(STRATEGIES))
+    if (share !== undefined && new Random(seed).stream(`has aim ${name}`).unit() < share) return name;
+  const names = Object.entries(STRATEGIES).flatMap(([name, { isByNameOnly, share }]) => isByNameOnly || share ? [] : name);
   const later = names.filter((name) => STRATEGIES[name]!.isLater);
   const own = later.find((name) => new Random(seed).stream(`has aim ${name}`).unit() < SHARE / names.length);
   if (own !== undefined) return own;

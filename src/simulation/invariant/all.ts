@@ -38,6 +38,9 @@ import { BestRouteInvariant } from './best-route.js';
 import { ProviderAssignmentInvariant } from './provider-assignment.js';
 import { ClaimUnderLeaseInvariant, RateLimitInvariant } from './provider-commands.js';
 import { ProviderMovesNothingInvariant } from './provider-no-move.js';
+import { ClientExperience } from './client-experience.js';
+import { NoFalseDowntimeInvariant } from './no-false-downtime.js';
+import { OutageNoticedInvariant } from './outage-noticed.js';
 
 export interface InvariantOptions {
   /**
@@ -91,6 +94,7 @@ export function allInvariants(
  */
 function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: SimulatorLab): Invariant[] {
   const hasVoters = facts.cluster.quorum !== 'none' && facts.cluster.packages.length > 0;
+  const clients = new ClientExperience(facts, lab);
   return [
     new NoQuorumNoServiceInvariant(facts, lab),
     ...(facts.cluster.quorum === 'none' ? [new SplitBrainResolvesInvariant(facts)] : []),
@@ -110,6 +114,8 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
       : []),
     new ConflictDetectedInvariant(facts, lab),
     new AvailabilityInvariant(facts, lab),
+    new NoFalseDowntimeInvariant(facts, lab, clients),
+    new OutageNoticedInvariant(facts, lab, clients),
     new BootRoutesIntactAtEndInvariant(facts, lab),
     ...(lab.network.router ? [new BestRouteInvariant(facts, lab.network.router)] : []),
     ...(lab.network.provider

@@ -61,6 +61,8 @@ export interface FaultInjectionStrategy {
   isLater?: true;
   /** Marks a strategy that runs only if `--aim` names it, and so changes no seed of the default mix. */
   isByNameOnly?: true;
+  /** The share of the default mix that the strategy takes first. All other seeds stay the same. */
+  share?: number;
   draw: (random: Random) => GeneratedClusterAndSchedule;
 }
 

@@ -34,11 +34,11 @@ const FAULT_MAX_MS: Ms = 2500;
 type Packages = NonNullable<StrategyClusterSpec['packages']>;
 
 /** With `isBridged`, all nodes share the first subnet, so that their network need not be routed. */
-function generateRoutedCluster(
+export function generateRoutedCluster(
   random: Random,
   name: string,
   generatePackages: (nodes: string[]) => Packages,
-  { topology = {}, isBridged = false }: { topology?: object; isBridged?: boolean } = {},
+  { topology = {}, clients = {}, isBridged = false }: { topology?: object; clients?: object; isBridged?: boolean } = {},
 ): GeneratedCluster {
   const nodes = NODES.slice(0, chance(random, 0.75) ? 2 : 3);
   const hasPrivate = chance(random, 0.25);
@@ -63,7 +63,7 @@ function generateRoutedCluster(
       switches,
       nodes: perNode((n) => ({ eth0: `rack${rackOf(n)}`, ...(hasPrivate && { hb0: 'blue' }) })),
       routes: perNode((n) => [`default via ${gatewayOf(n)} dev eth0`]),
-      clients: { etcd: { switch: 'outside', addresses: [`${ETCD_ADDRESS}/24`] } },
+      clients: { etcd: { switch: 'outside', addresses: [`${ETCD_ADDRESS}/24`] }, ...clients },
       router: {
         ports: {
           ...Object.fromEntries(racks.map((rack, i) => [rack, [`10.77.${i + 1}.254/24`]])),

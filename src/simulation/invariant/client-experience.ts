@@ -1,0 +1,129 @@
+/**
+ * Records the periods in which each package was certainly served. It reads the simulated world and sends no packet, so
+ * it changes no run. A client that the scenario already has is consulted too.
+ */
+import type { Fault } from '../../../drivers/scenario/fault.js';
+import type { Host } from '../../../drivers/simulator/host.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { Macvlan } from '../../../drivers/simulator/macvlan.js';
+import { clientAddressesOf } from '../../../drivers/simulator/probes.js';
+import type { Package } from '../../config/cluster.js';
+import { memoizeByObject } from '../../core/computed-once.js';
+import type { Ms } from '../../core/input.js';
+import { programsOfPackage } from '../../core/takeover/program/stack.js';
+import { actualServiceState } from './checked-service.js';
+import type { ClusterViewForInvariants } from './invariant.js';
+
+const SAMPLE_EVERY_MS: Ms = 250;
+/** Clients send at whole milliseconds, and a sample in the same instant would count their request early. */
+const SAMPLE_OFFSET_MS: Ms = 0.37;
+
+export const addressesOf = memoizeByObject(clientAddressesOf);
+
+interface Period {
+  from: Ms;
+  /** It is Infinity while the period lasts. */
+  to: Ms;
+}
+
+export class ClientExperience {
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+  readonly #served = new Map<string, Period[]>();
+  readonly #listeners: (() => void)[] = [];
+  #disturbances = -1;
+  #faults: readonly Fault[] = [];
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+    this.#facts = facts;
+    this.#lab = lab;
+    const sample = (): void => {
+      facts.after(SAMPLE_EVERY_MS, sample);
+      this.update(true);
+      for (const listener of this.#listeners) listener();
+    };
+    facts.after(SAMPLE_OFFSET_MS, sample);
+  }
+
+  /** The packages in the configuration of the first node. */
+  get packages(): readonly Package[] {
+    return this.#lab.network.daemons.get(this.#facts.nodes[0]!)!.cluster.packages;
+  }
+
+  onSample(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  get hasNewFault(): boolean {
+    return this.#lab.disturbances !== this.#disturbances;
+  }
+
+  /** Examines the world. Unless `isFull`, it looks only for addresses that no longer answer, which is much cheaper. */
+  update(isFull: boolean): void {
+    const now = this.#facts.now();
+    if (isFull && this.hasNewFault) [this.#disturbances, this.#faults] = [this.#lab.disturbances, this.#lab.activeFaults];
+    for (const one of this.packages) {
+      const periods = this.#served.get(one.name) ?? [];
+      const wasServed = periods.at(-1)?.to === Infinity;
+      const isServed = isFull
+        ? this.#isServed(one)
+        : wasServed && addressesOf(one).every((address) => this.#facts.answering(address).length === 1);
+      if (wasServed && !isServed) periods.at(-1)!.to = now;
+      if (isServed && !wasServed) this.#served.set(one.name, [...periods, { from: now, to: Infinity }]);
+    }
+  }
+
+  wasServedThroughout(one: Package, from: Ms, to: Ms): boolean {
+    return (
+      this.#served.get(one.name)?.some((period) => period.from <= from && to < period.to) === true &&
+      !addressesOf(one).some((address) => this.clientGaps(address).some((gap) => gap.fromMs < to && from < gap.toMs))
+    );
+  }
+
+  /** Returns the periods in which a client's pings to the address went unanswered. The last may end now. */
+  clientGaps(address: string): { fromMs: Ms; toMs: Ms }[] {
+    const probers = [...this.#lab.network.clients.values()].flatMap(({ probes }) => probes);
+    return probers.flatMap((prober) => (prober.address === address ? prober.report().gaps : []));
+  }
+
+  #isServed(one: Package): boolean {
+    const addresses = addressesOf(one);
+    const node = this.#facts.answering(addresses[0] ?? '')[0] ?? '';
+    const host = this.#lab.network.hosts.get(node);
+    if (host === undefined || !addresses.every((address) => this.#leadsTo(host, address))) return false;
+    if (one.checks && !(['all', 'weighted'] as const).every((it) => actualServiceState(this.#lab, node, one, it).isOn))
+      return false;
+    if (this.#faults.some((it) => it.fault.startsWith('program-') && 'package' in it && it.package === one.name))
+      return false;
+    const programs = programsOfPackage(this.#lab.network.daemons.get(node)!.cluster, one.name);
+    return programs.every(
+      ({ id, kind }) => kind === 'script' || host.keeper.runningPrograms(one.name).some((run) => run.program === id),
+    );
+  }
+
+  #leadsTo(host: Host, address: string): boolean {
+    const answering = this.#facts.answering(address);
+    if (answering.length !== 1 || answering[0] !== host.name) return false;
+    const { router } = this.#lab.network;
+    const session = router?.sessionOf(host.name, address);
+    if (router && session) {
+      const nextHop = router.host.nextHop(address) ?? '';
+      if (!session.isReachable || !host.owns(nextHop) || router.host.routes.lookup(nextHop) === null) return false;
+    }
+    for (const held of host.nics.values()) {
+      if (!held.has(address) && held.name !== session?.nic) continue;
+      const nic = held instanceof Macvlan ? held.below : held;
+      const names = [nic.name, nic.formerName, ...(nic.lag?.ports.map(({ name }) => name) ?? [])];
+      if (!nic.carrier || this.#faults.some((fault) => mayAffectClients(fault, host.name, names))) return false;
+    }
+    return true;
+  }
+}
+
+/** Returns whether the fault lies on the path of some client to these NICs. Clients may be on any switch. */
+function mayAffectClients(fault: Fault, node: string, nics: readonly (string | undefined)[]): boolean {
+  if ('at' in fault && fault.at !== undefined) return fault.at.node === node && nics.includes(fault.at.nic);
+  if (fault.fault === 'block-service' || fault.fault === 'remove-route') return fault.node === node;
+  const isEverywhere = ['loss', 'corrupt', 'delay', 'router-off'].includes(fault.fault);
+  return isEverywhere || 'switch' in fault || 'trunk' in fault || 'client' in fault || 'host' in fault;
+}

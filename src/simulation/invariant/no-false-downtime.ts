@@ -1,0 +1,111 @@
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Package } from '../../config/cluster.js';
+import type { Action } from '../../core/action.js';
+import { serviceStates } from '../../core/alarm/service-state.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import { collectPackageHistories, packageAvailabilityIntervals } from '../../uptime/intervals.js';
+import type { DaemonRun } from '../../uptime/timeline.js';
+import { PackageAvailabilityLogger } from '../../uptime/watch.js';
+import { maxCheckDetectionMs } from './bounds.js';
+import type { ClientExperience } from './client-experience.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+
+/** A verdict may pass through `down` during a move or a restart. It counts once it has lasted this long. */
+const LASTING_MS: Ms = 3000;
+const VERDICT_EVERY_MS: Ms = 1000;
+/** The time that links and probes need to notice a repair, beyond the health checks and heartbeats. */
+const RECOVERY_MS: Ms = 2000;
+
+/** The present run of a node's daemon, with the logger that batond runs beside its state machine. */
+interface ObservedDaemon {
+  machine: Node;
+  logger: PackageAvailabilityLogger;
+  /** The time of the present step on the daemon's own clock. */
+  at: Ms;
+  /** All runs on this node. Their times are on the shared clock. */
+  runs: DaemonRun[];
+  downSince: Map<string, Ms>;
+}
+
+/**
+ * Rule S24: no node reports downtime for a period in which clients were served throughout. That covers each outage in
+ * its availability report, and a lasting verdict of `down`. A report may lag behind a real outage.
+ */
+export class NoFalseDowntimeInvariant implements Invariant {
+  readonly name = 'S24';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+  readonly #clients: ClientExperience;
+  readonly #daemons = new Map<string, ObservedDaemon>();
+  #verdictsReadAt: Ms = 0;
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, clients: ClientExperience) {
+    this.#facts = facts;
+    this.#lab = lab;
+    this.#clients = clients;
+    clients.onSample(() => this.#checkVerdicts());
+  }
+
+  changed(touched: ReadonlySet<string>): void {
+    this.#clients.update(touched.size > 0);
+  }
+
+  stepping(node: string, _input: Input, machine: Node, at: Ms): void {
+    if (this.#clients.hasNewFault) this.#clients.update(true);
+    const known = this.#daemons.get(node);
+    if (known?.machine === machine) return void (known.at = at);
+    const now = this.#facts.now();
+    const runs = [...(known?.runs ?? []), { from: now, to: now, lines: [] }];
+    const logger = new PackageAvailabilityLogger(machine);
+    this.#daemons.set(node, { machine, logger, at, runs, downSince: new Map() });
+  }
+
+  stepped(node: string, input: Input, actions: readonly Action[]): void {
+    const { logger, at, runs } = this.#daemons.get(node)!;
+    const run = runs.at(-1)!;
+    run.to = this.#facts.now();
+    for (const entry of logger.observeStep(at, input, actions)) run.lines.push({ ...entry, at: run.to, node, time: '' });
+  }
+
+  ended(): void {
+    const now = this.#facts.now();
+    for (const [node, { runs }] of this.#daemons) {
+      const histories = collectPackageHistories(runs, now);
+      for (const one of this.#clients.packages)
+        for (const { kind, from, to, marks } of packageAvailabilityIntervals(histories.get(one.name) ?? [], now)) {
+          if (kind !== 'out' || to <= from || !this.#wasServed(one, from, to)) continue;
+          const outage = `${(to - from).toFixed(1)} ms from ${this.#lab.toScenarioTime(from).toFixed(0)} ms`;
+          const causes = [...new Set(marks.map(({ cause }) => cause))].join(', ');
+          this.#violated(`${node} reports that package ${one.name} was down for ${outage} (${causes})`);
+        }
+    }
+  }
+
+  #checkVerdicts(): void {
+    const now = this.#facts.now();
+    if (now - this.#verdictsReadAt < VERDICT_EVERY_MS) return;
+    this.#verdictsReadAt = now;
+    const served = new Set(this.#clients.packages.flatMap((one) => (this.#wasServed(one, now, now) ? one.name : [])));
+    for (const [node, daemon] of this.#daemons) {
+      const before = daemon.downSince;
+      daemon.downSince = new Map();
+      const status = served.size > 0 && this.#lab.network.daemons.get(node)!.status();
+      for (const { name, state, reason } of status ? serviceStates(status) : []) {
+        if (state !== 'down' || !served.has(name)) continue;
+        const since = before.get(name) ?? now;
+        if (now - since < LASTING_MS) daemon.downSince.set(name, since);
+        else this.#violated(`${node} keeps calling package ${name} down (${reason})`);
+      }
+    }
+  }
+
+  #wasServed(one: Package, from: Ms, to: Ms): boolean {
+    const lagMs = this.#facts.cluster.timing.nodeTimeoutMs + Math.max(RECOVERY_MS, maxCheckDetectionMs(one.checks));
+    return this.#clients.wasServedThroughout(one, from - lagMs, to);
+  }
+
+  #violated(claim: string): void {
+    this.#facts.violated('S24', `${claim}, although clients were served throughout`);
+  }
+}

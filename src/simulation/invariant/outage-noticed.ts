@@ -1,0 +1,125 @@
+import type { Fault } from '../../../drivers/scenario/fault.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Package } from '../../config/cluster.js';
+import { serviceStates } from '../../core/alarm/service-state.js';
+import type { Ms } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import { pingTargetsOf } from '../../core/routed.js';
+import { maxCheckDetectionMs } from './bounds.js';
+import { actualServiceState } from './checked-service.js';
+import { addressesOf, type ClientExperience } from './client-experience.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+
+const WITHIN_MS: Ms = 10_000;
+/** After this time of undisturbed service, every probe of a package has succeeded and all nodes know that. */
+const VERIFIED_AFTER_MS: Ms = 3000;
+/** The faults that send a virtual IP's packets astray, while the node's own address still works. */
+const PATH_FAULTS: readonly Fault['fault'][] = [
+  ...(['bgp-off', 'stale-route', 'swap-provider-ids', 'static-neighbor', 'ignore-announcements'] as const),
+];
+/** The other faults that leave the active node's control pings working. */
+const NODE_FAULTS: readonly Fault['fault'][] = ['drift', 'power-off', 'kill', 'stop', 'freeze', 'block-checks'];
+
+/**
+ * Rule L12: once clients have been cut off from a package for 10 s by a fault that a node can observe, no node calls the
+ * package served. What can be observed follows from the configuration and the world, not from the daemons' probes.
+ */
+export class OutageNoticedInvariant implements Invariant {
+  readonly name = 'L12';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+  readonly #clients: ClientExperience;
+  readonly #outages = new Map<string, { cause: string; since: Ms }>();
+  /** Maps each package to the daemons that were running when its probes could last succeed. */
+  readonly #witnesses = new Map<string, Node[]>();
+  #faultFreeSince: Ms = 0;
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, clients: ClientExperience) {
+    this.#facts = facts;
+    this.#lab = lab;
+    this.#clients = clients;
+    clients.onSample(() => this.#check());
+  }
+
+  #check(): void {
+    const now = this.#facts.now();
+    const faults = this.#lab.activeFaults.filter(({ fault }) => fault !== 'drift');
+    if (faults.length > 0) this.#faultFreeSince = now;
+    const { nodeTimeoutMs } = this.#facts.cluster.timing;
+    const overdue = new Map<string, string>();
+    for (const one of this.#clients.packages) {
+      const from = now - VERIFIED_AFTER_MS;
+      if (this.#faultFreeSince < from && this.#clients.wasServedThroughout(one, from, now))
+        this.#witnesses.set(one.name, this.#awakeSince(from));
+      const cause = this.#causeSeenByProbes(one, faults) ?? this.#causeSeenLocally(one);
+      const known = this.#outages.get(one.name);
+      if (cause === null) this.#outages.delete(one.name);
+      else if (known?.cause !== cause) this.#outages.set(one.name, { cause, since: now });
+      else if (now - known.since >= Math.max(WITHIN_MS, maxCheckDetectionMs(one.checks) + nodeTimeoutMs))
+        overdue.set(one.name, `clients have been cut off for ${(now - known.since).toFixed(0)} ms: ${cause}`);
+    }
+    if (overdue.size === 0) return;
+    // A daemon that has just started or resumed has yet to hear from its peers.
+    for (const { options } of this.#awakeSince(now - 2 * nodeTimeoutMs))
+      for (const { name, state } of serviceStates(this.#lab.network.daemons.get(options.node)!.status()!)) {
+        if (state !== 'up' || !overdue.has(name)) continue;
+        this.#facts.violated('L12', `${options.node} calls package ${name} served, although ${overdue.get(name)}`);
+        this.#outages.delete(name);
+      }
+  }
+
+  #awakeSince(at: Ms): Node[] {
+    return [...this.#lab.network.daemons].flatMap(([name, { node, awake }]) =>
+      node && awake && this.#facts.host(name).awakeSince <= at ? node : [],
+    );
+  }
+
+  #causeSeenLocally(one: Package): string | null {
+    for (const address of addressesOf(one).filter((it) => this.#facts.floating.includes(it))) {
+      const [node, second] = this.#facts.answering(address);
+      if (node === undefined) return `no node answers for ${address}`;
+      if (second !== undefined) continue;
+      const nics = [...this.#lab.network.hosts.get(node)!.nics.values()];
+      if (!nics.some((nic) => nic.carrier && nic.has(address))) return `${address} has no link on ${node}`;
+      if (!(['all', 'weighted'] as const).every((which) => actualServiceState(this.#lab, node, one, which).isOn))
+        return `its service is dead on ${node}`;
+    }
+    return null;
+  }
+
+  #causeSeenByProbes(one: Package, faults: readonly Fault[]): string | null {
+    const causes = faults.filter(({ fault }) => !NODE_FAULTS.includes(fault));
+    if (causes.length === 0 || !causes.every(({ fault }) => fault === 'block-service' || PATH_FAULTS.includes(fault)))
+      return null;
+    const now = this.#facts.now();
+    // No daemon stores that a probe has succeeded, so one that saw it must still run.
+    if (!this.#awakeSince(now).some((node) => this.#witnesses.get(one.name)?.includes(node))) return null;
+    const isChecked = causes.length === faults.length && hasOutsideCheck(one);
+    for (const address of addressesOf(one)) {
+      const isObservable = (fault: Fault): boolean =>
+        fault.fault === 'block-service' ? isChecked : this.#isSeenByPings(one, address, fault);
+      if (causes.every(isObservable) && this.#clients.clientGaps(address).some(({ toMs }) => toMs === now))
+        return `${address} is unreachable (${faults.map(({ fault }) => fault).join(', ')})`;
+    }
+    return null;
+  }
+
+  /** Returns whether every node has a ping target whose replies to the address would meet the fault. */
+  #isSeenByPings(one: Package, address: string, fault: Fault): boolean {
+    const { clients, router } = this.#lab.network;
+    const faulty = (('host' in fault && clients.get(fault.host)) || router)?.host;
+    const ip = one.resources.filter((it) => it.kind === 'address').find((it) => it.address.address === address);
+    if (ip === undefined) return false;
+    return one.nodes.every((node) =>
+      pingTargetsOf(this.#facts.cluster, node, ip.net).some(
+        (target) => target.family === ip.address.family && faulty?.owns(target.address),
+      ),
+    );
+  }
+}
+
+/** Returns whether another node repeats an HTTP check of the package at the default pace. */
+function hasOutsideCheck({ nodes, checks = [] }: Package): boolean {
+  const check = checks.find(({ target, weight }) => target.kind === 'http' && weight === undefined);
+  return nodes.length > 1 && check !== undefined && check.everyMs <= 4000 && check.timeoutMs <= 1000 && check.fall <= 3;
+}
