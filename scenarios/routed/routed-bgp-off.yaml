@@ -1,4 +1,4 @@
-# baton does not watch the routing daemon, so without a health check the package stays where it is. While the router is
+# The routing daemon returns before a reachability probe fails, so the package stays where it is. While the router is
 # down, no node has a quorum. The package returns by itself afterward.
 #
 #      client, arbiter ── outside ── router ─┬─ left ─── alpha

@@ -4,7 +4,7 @@ import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant
  * The causes of a move that network noise could trigger. All other moves come from an operator or from the configured
  * placement.
  */
-const UNWANTED: readonly string[] = ['node-lost', 'node-left', 'net-down', 'not-started', 'unreachable'];
+const UNWANTED: readonly string[] = ['node-lost', 'node-left', 'net-down', 'not-started', 'probe-failed', 'moved-back'];
 
 /**
  * Rule S10: 20% frame loss between two nodes on any cables, duplication, reordering and clock drift within limits cause

@@ -15,7 +15,7 @@ const WITHIN_MS: Ms = 10_000;
 const VERIFIED_AFTER_MS: Ms = 3000;
 /** The faults that send a virtual IP's packets astray, while the node's own address still works. */
 const PATH_FAULTS: readonly Fault['fault'][] = [
-  ...(['bgp-off', 'stale-route', 'swap-provider-ids', 'static-neighbor', 'ignore-announcements'] as const),
+  'bgp-off', 'stale-route', 'swap-provider-ids', 'static-neighbor', 'ignore-announcements'
 ];
 /** The other faults that leave the active node's control pings working. */
 const NODE_FAULTS: readonly Fault['fault'][] = ['drift', 'power-off', 'kill', 'stop', 'freeze', 'block-checks'];
@@ -109,7 +109,7 @@ export class OutageNoticedInvariant implements Invariant {
     const { clients, router } = this.#lab.network;
     const faulty = (('host' in fault && clients.get(fault.host)) || router)?.host;
     const ip = one.resources.filter((it) => it.kind === 'address').find((it) => it.address.address === address);
-    if (ip === undefined) return false;
+    if (ip === undefined || one.reachability?.ping === false) return false;
     return one.nodes.every((node) =>
       pingTargetsOf(this.#facts.cluster, node, ip.net).some(
         (target) => target.family === ip.address.family && faulty?.owns(target.address),
@@ -119,7 +119,8 @@ export class OutageNoticedInvariant implements Invariant {
 }
 
 /** Returns whether another node repeats an HTTP check of the package at the default pace. */
-function hasOutsideCheck({ nodes, checks = [] }: Package): boolean {
+function hasOutsideCheck({ nodes, checks = [], reachability }: Package): boolean {
+  if (reachability?.checks !== undefined) return false;
   const check = checks.find(({ target, weight }) => target.kind === 'http' && weight === undefined);
   return nodes.length > 1 && check !== undefined && check.everyMs <= 4000 && check.timeoutMs <= 1000 && check.fall <= 3;
 }
