@@ -6,6 +6,7 @@ import { MEMBERSHIP_MUTANTS } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PACKAGE_MUTANTS } from './package.js';
 import { PROGRAM_MUTANTS } from './programs.js';
+import { REACHABILITY_MUTANTS } from './reachability.js';
 import { RELAY_MUTANTS } from './relay.js';
 import { ROUTED_MUTANTS } from './routed.js';
 import { SHORTCUT_MUTANTS } from './shortcuts.js';
@@ -24,4 +25,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...RELAY_MUTANTS,
   ...ROUTED_MUTANTS,
   ...SHORTCUT_MUTANTS,
+  ...REACHABILITY_MUTANTS,
 ];

@@ -24,3 +24,8 @@ export function maxNicFailoverMs({ carrierPollMs, pollMs }: Timing): Ms {
 export function maxCheckDetectionMs(checks: readonly HealthCheck[] = []): Ms {
   return Math.max(0, ...checks.map((it) => (Math.max(it.fall, it.rise) + 1) * (it.everyMs + it.timeoutMs)));
 }
+
+/** Returns the same for a service that accepts or refuses each connection at once, so that no attempt times out. */
+export function maxPromptCheckDetectionMs(checks: readonly HealthCheck[] = []): Ms {
+  return Math.max(0, ...checks.map((it) => Math.max(it.fall, it.rise) * it.everyMs));
+}

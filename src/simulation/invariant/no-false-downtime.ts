@@ -7,7 +7,7 @@ import type { Node } from '../../core/node.js';
 import { collectPackageHistories, packageAvailabilityIntervals } from '../../uptime/intervals.js';
 import type { DaemonRun } from '../../uptime/timeline.js';
 import { PackageAvailabilityLogger } from '../../uptime/watch.js';
-import { maxCheckDetectionMs } from './bounds.js';
+import { maxPromptCheckDetectionMs } from './bounds.js';
 import type { ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
@@ -101,7 +101,7 @@ export class NoFalseDowntimeInvariant implements Invariant {
   }
 
   #wasServed(one: Package, from: Ms, to: Ms): boolean {
-    const lagMs = this.#facts.cluster.timing.nodeTimeoutMs + Math.max(RECOVERY_MS, maxCheckDetectionMs(one.checks));
+    const lagMs = this.#facts.cluster.timing.nodeTimeoutMs + Math.max(RECOVERY_MS, maxPromptCheckDetectionMs(one.checks));
     return this.#clients.wasServedThroughout(one, from - lagMs, to);
   }
 

@@ -5,7 +5,7 @@ import { serviceStates } from '../../core/alarm/service-state.js';
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { pingTargetsOf } from '../../core/routed.js';
-import { maxCheckDetectionMs } from './bounds.js';
+import { maxPromptCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
@@ -55,7 +55,7 @@ export class OutageNoticedInvariant implements Invariant {
       const known = this.#outages.get(one.name);
       if (cause === null) this.#outages.delete(one.name);
       else if (known?.cause !== cause) this.#outages.set(one.name, { cause, since: now });
-      else if (now - known.since >= Math.max(WITHIN_MS, maxCheckDetectionMs(one.checks) + nodeTimeoutMs))
+      else if (now - known.since >= Math.max(WITHIN_MS, maxPromptCheckDetectionMs(one.checks) + nodeTimeoutMs))
         overdue.set(one.name, `clients have been cut off for ${(now - known.since).toFixed(0)} ms: ${cause}`);
     }
     if (overdue.size === 0) return;
