@@ -8,6 +8,8 @@ import type { ActivePlacement, ProbeOutcome, ReachabilityContext } from './state
 
 /** A failure stands for this long while the package runs nowhere, which covers the move that should cure it. */
 const FAILURE_KEPT_MS: Ms = 10_000;
+/** After a move, the former node needs up to this long to release the addresses and become an observer. */
+const OBSERVER_WAIT_MS: Ms = 2000;
 
 export interface JudgedProbe extends ProbeOutcome {
   probe: Probe;
@@ -49,6 +51,8 @@ function outcomeOf(
     const result = resultOnNode(context, known, by, active);
     return result === null ? [] : { ...silent, result: result.result, since: result.since, by: [by] };
   });
+  if (seen.length === 0 && known.failure !== null && context.now - active.since < OBSERVER_WAIT_MS)
+    return { ...silent, result: 'pending' };
   // The loss of the last observer does not end an outage that was confirmed, but nobody can see its end any more.
   if (seen.length === 0)
     return known.failure?.active === node && context.state.packages[probed.one.name]!.facts.failedOn.includes(node)

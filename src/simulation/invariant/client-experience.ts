@@ -91,7 +91,7 @@ export class ClientExperience {
     const node = this.#facts.answering(addresses[0] ?? '')[0] ?? '';
     const host = this.#lab.network.hosts.get(node);
     if (host === undefined || !addresses.every((address) => this.#leadsTo(host, address))) return false;
-    if (one.checks && !(['all', 'weighted'] as const).every((it) => actualServiceState(this.#lab, node, one, it).isOn))
+    if (one.checks && !actualServiceState(this.#lab, node, one, 'serving').isOn)
       return false;
     if (this.#faults.some((it) => it.fault.startsWith('program-') && 'package' in it && it.package === one.name))
       return false;

@@ -56,7 +56,7 @@ export class NoFalseDowntimeInvariant implements Invariant {
     const known = this.#daemons.get(node);
     if (known?.machine === machine) return void (known.at = at);
     const now = this.#facts.now();
-    const runs = [...(known?.runs ?? []), { from: now, to: now, lines: [] }];
+    const runs = [...(known?.runs ?? []), { from: now, to: now, lines: [], received: [] }];
     const logger = new PackageAvailabilityLogger(machine);
     this.#daemons.set(node, { machine, logger, at, runs, downSince: new Map() });
   }

@@ -81,7 +81,7 @@ export class OutageNoticedInvariant implements Invariant {
       if (second !== undefined) continue;
       const nics = [...this.#lab.network.hosts.get(node)!.nics.values()];
       if (!nics.some((nic) => nic.carrier && nic.has(address))) return `${address} has no link on ${node}`;
-      if (!(['all', 'weighted'] as const).every((which) => actualServiceState(this.#lab, node, one, which).isOn))
+      if (!actualServiceState(this.#lab, node, one, 'serving').isOn)
         return `its service is dead on ${node}`;
     }
     return null;

@@ -18,6 +18,8 @@ export class ProviderMovesNothingInvariant implements Invariant {
 
   journalled({ event, node, package: name, from, to, cause }: NodeEvent): void {
     if (event !== 'placed' || from === undefined || from === to || moveKindOf(cause) !== 'failure') return;
+    // A planned move that the provider does not carry out is undone on purpose.
+    if (cause === 'moved-back') return;
     if (this.#lab.faultFreeSince() === -Infinity)
       this.#facts.violated(
         'S22',
