@@ -13,8 +13,9 @@ export function snapshotPermissionToServe({
   leaseEnd,
   may,
   document,
+  isKept,
 }: PermissionToServePackages): PermissionToServeSnapshot {
-  return { leaseEnd, may, version: document?.version ?? null };
+  return { leaseEnd, may, version: document?.version ?? null, ...(isKept && { isKept }) };
 }
 
 /** Returns whether the saved permission to serve packages is still valid, which it is until its lease ends. */
@@ -24,10 +25,11 @@ export function isPermissionToServeUnexpired({ leaseEnd }: PermissionToServeSnap
 
 export function isSamePermissionToServe(
   world: NodeContext,
-  { leaseEnd, may, version }: PermissionToServeSnapshot,
+  { leaseEnd, may, version, isKept }: PermissionToServeSnapshot,
   now: PermissionToServePackages,
 ): boolean {
   if ((leaseEnd === null) !== (now.leaseEnd === null) || !isSame(version, now.document?.version ?? null)) return false;
+  if ((isKept ?? false) !== (now.isKept ?? false)) return false;
   let isIdle = true;
   for (const name in may) {
     isIdle = false;

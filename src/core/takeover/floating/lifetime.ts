@@ -60,10 +60,13 @@ export function hasAddressExpired(until: Ms, now: Ms): boolean {
 }
 
 /** Returns the first time after `after` at which a renewal is due, or Infinity if there is none. */
-export function nextAddressRenewalAt({ world, state }: TakeoverContext, after: Ms = -Infinity): Ms {
-  if (world.cluster.fence === 'lifetime') return Infinity;
+export function nextAddressRenewalAt(context: TakeoverContext, after: Ms = -Infinity): Ms {
+  const { world, state } = context;
+  // Because lifetimes are rounded down, a renewal can become worthwhile even if the lease is not extended.
+  const aheadMs = world.cluster.fence === 'lifetime' ? addressLifetimeS(context) * 1000 - GAIN_MIN : RENEW_BELOW;
+  if (aheadMs <= 0) return Infinity;
   let at = Infinity;
   for (const until of Object.values(state.floating.until))
-    if (until !== NO_END && until - RENEW_BELOW > after) at = Math.min(at, until - RENEW_BELOW);
+    if (until !== NO_END && until - aheadMs > after) at = Math.min(at, until - aheadMs);
   return at;
 }

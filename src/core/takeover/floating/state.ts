@@ -193,4 +193,6 @@ export interface PermissionToServeSnapshot {
   may: Readonly<Record<string, StateVersion>>;
   /** The version of the cluster state, or null if there was none. */
   version: StateVersion | null;
+  /** Set in maintenance mode, which can take effect later than the version that orders it. */
+  isKept?: true;
 }
