@@ -177,7 +177,7 @@ export class PackageAvailabilityLogger {
     // An announcement brings no client back while the package has a fault on the node that sent it.
     if (server === null && track.announced?.node === runner?.node) track.announced = null;
     if (track.phase === 'served' && server?.node !== track.server?.node) {
-      if (!this.#isServedThroughRelay(track)) this.#endService(track);
+      if (!this.#isServedThroughRelay(track) && !this.#isMoveCalledOff(track)) this.#endService(track);
       else if (server === null) return;
     }
     if (server === null) return this.#updateUnserved(track);
@@ -201,6 +201,14 @@ export class PackageAvailabilityLogger {
     if (one.providerAddresses !== undefined || fault !== null) return false;
     if (placement?.state !== 'run' || this.#now - sureAt > this.#node.cluster.timing.nodeTimeoutMs / 2) return false;
     return placement.giver?.relay === 'run' || sight.isSameEpoch(placement.epoch, relayEpoch);
+  }
+
+  /** Returns whether the package is placed again on the node that never stopped it, which has yet to report the new epoch. */
+  #isMoveCalledOff({ one, server, fault }: PackageTrack): boolean {
+    const placement = sight.currentPlacement(this.#node, one.name);
+    if (fault !== null || placement?.state !== 'run' || placement.node !== server!.node) return false;
+    const job = sight.packageStateOnNode(this.#node, server!.node, one.name);
+    return job?.state === 'running' && sight.isSameEpoch(job.epoch, server!.epoch);
   }
 
   #beginService(track: PackageTrack, server: sight.ServingNode, fault: ServiceFault | null): void {

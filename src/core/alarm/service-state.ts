@@ -183,6 +183,9 @@ function assessWithoutQuorum(status: NodeStatus): Finding {
   const { node, peers, membership } = status;
   const silent = peers.filter(({ health }) => health === 'lost' || health === 'unheard').map((peer) => peer.node);
   const voters = membership?.voters ?? [];
+  // A voter that this node's configuration no longer lists may still be running under the former one.
+  const listed = [node, '@arbiter', ...peers.map((peer) => peer.node)];
+  silent.push(...voters.filter((name) => !listed.includes(name)));
   const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
   // With at most two voters, the unreachable node may be serving alone, which the setting `quorum: none` allows.
   // Otherwise the unreachable nodes need a majority.
