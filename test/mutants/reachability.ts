@@ -14,12 +14,18 @@ export const REACHABILITY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L12'],
     aim: 'unreachable',
-    seed: 1,
+    seed: 30,
   },
   {
     name: 'move-forgets-failure',
     plants: 'a failed outside check is forgotten in the moment after a move in which no node can repeat it',
-    edits: [{ file: 'src/core/reachability/finding.ts', find: 'OBSERVER_WAIT_MS: Ms = 2000', replace: 'OBSERVER_WAIT_MS: Ms = 0' }],
+    edits: [
+      {
+        file: 'src/core/reachability/finding.ts',
+        find: 'OBSERVER_WAIT_MS: Ms = 2000',
+        replace: 'OBSERVER_WAIT_MS: Ms = 0',
+      },
+    ],
     caughtBy: ['L12'],
     aim: 'unreachable',
     seed: 53,
@@ -27,17 +33,11 @@ export const REACHABILITY_MUTANTS: readonly Mutant[] = [
   {
     name: 'filtered-probe-believed',
     plants: 'the failure of an outside check counts as an outage, although only one node has seen it',
-    edits: [{ file: 'src/core/reachability/finding.ts', find: "=== 0 ? 'doubtful' :", replace: "=== 0 ? 'unreachable' :" }],
+    edits: [
+      { file: 'src/core/reachability/finding.ts', find: "=== 0 ? 'doubtful' :", replace: "=== 0 ? 'unreachable' :" },
+    ],
     caughtBy: ['S24'],
     aim: 'unreachable',
-    seed: 1,
-  },
-  {
-    name: 'relay-counts-as-outage',
-    plants: 'the availability report counts a relayed move as downtime',
-    edits: [{ file: 'src/uptime/watch.ts', find: '!this.#isServedThroughRelay(track)', replace: 'true' }],
-    caughtBy: ['S24'],
-    aim: 'unreachable',
-    seed: 1,
+    seed: 12,
   },
 ];

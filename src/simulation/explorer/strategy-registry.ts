@@ -46,7 +46,9 @@ const SHARE = 0.2;
 export function strategyForSeed(seed: number): string | null {
   for (const [name, { share }] of Object.entries(STRATEGIES))
     if (share !== undefined && new Random(seed).stream(`has aim ${name}`).unit() < share) return name;
-  const names = Object.entries(STRATEGIES).flatMap(([name, { isByNameOnly, share }]) => isByNameOnly || share ? [] : name);
+  const names = Object.entries(STRATEGIES).flatMap(([name, { isByNameOnly, share }]) =>
+    isByNameOnly || share ? [] : name,
+  );
   const later = names.filter((name) => STRATEGIES[name]!.isLater);
   const own = later.find((name) => new Random(seed).stream(`has aim ${name}`).unit() < SHARE / names.length);
   if (own !== undefined) return own;

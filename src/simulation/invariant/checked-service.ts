@@ -16,7 +16,9 @@ export function actualServiceState(
   const host = lab.network.hosts.get(node);
   return combineServiceStates(
     checks.flatMap(({ required, weight, preference, target, nodes }, i) => {
-      const isSelected = { all: weight === undefined, required, weighted: weight !== undefined, serving: !preference }[which];
+      const isSelected = { all: weight === undefined, required, weighted: weight !== undefined, serving: !preference }[
+        which
+      ];
       return host && isSelected && (nodes?.includes(node) ?? true)
         ? [host.services.stateForCheck(name, i + 1), checkedLinkState(host.nics, target)]
         : [];

@@ -61,7 +61,8 @@ export class ClientExperience {
   /** Examines the world. Unless `isFull`, it looks only for addresses that no longer answer, which is much cheaper. */
   update(isFull: boolean): void {
     const now = this.#facts.now();
-    if (isFull && this.hasNewFault) [this.#disturbances, this.#faults] = [this.#lab.disturbances, this.#lab.activeFaults];
+    if (isFull && this.hasNewFault)
+      [this.#disturbances, this.#faults] = [this.#lab.disturbances, this.#lab.activeFaults];
     for (const one of this.packages) {
       const periods = this.#served.get(one.name) ?? [];
       const wasServed = periods.at(-1)?.to === Infinity;
@@ -91,8 +92,7 @@ export class ClientExperience {
     const node = this.#facts.answering(addresses[0] ?? '')[0] ?? '';
     const host = this.#lab.network.hosts.get(node);
     if (host === undefined || !addresses.every((address) => this.#leadsTo(host, address))) return false;
-    if (one.checks && !actualServiceState(this.#lab, node, one, 'serving').isOn)
-      return false;
+    if (one.checks && !actualServiceState(this.#lab, node, one, 'serving').isOn) return false;
     if (this.#faults.some((it) => it.fault.startsWith('program-') && 'package' in it && it.package === one.name))
       return false;
     const programs = programsOfPackage(this.#lab.network.daemons.get(node)!.cluster, one.name);

@@ -65,7 +65,8 @@ export class NoFalseDowntimeInvariant implements Invariant {
     const { logger, at, runs } = this.#daemons.get(node)!;
     const run = runs.at(-1)!;
     run.to = this.#facts.now();
-    for (const entry of logger.observeStep(at, input, actions)) run.lines.push({ ...entry, at: run.to, node, time: '' });
+    for (const entry of logger.observeStep(at, input, actions))
+      run.lines.push({ ...entry, at: run.to, node, time: '' });
   }
 
   ended(): void {
@@ -101,7 +102,8 @@ export class NoFalseDowntimeInvariant implements Invariant {
   }
 
   #wasServed(one: Package, from: Ms, to: Ms): boolean {
-    const lagMs = this.#facts.cluster.timing.nodeTimeoutMs + Math.max(RECOVERY_MS, maxPromptCheckDetectionMs(one.checks));
+    const lagMs =
+      this.#facts.cluster.timing.nodeTimeoutMs + Math.max(RECOVERY_MS, maxPromptCheckDetectionMs(one.checks));
     return this.#clients.wasServedThroughout(one, from - lagMs, to);
   }
 

@@ -15,7 +15,11 @@ const WITHIN_MS: Ms = 10_000;
 const VERIFIED_AFTER_MS: Ms = 3000;
 /** The faults that send a virtual IP's packets astray, while the node's own address still works. */
 const PATH_FAULTS: readonly Fault['fault'][] = [
-  'bgp-off', 'stale-route', 'swap-provider-ids', 'static-neighbor', 'ignore-announcements'
+  'bgp-off',
+  'stale-route',
+  'swap-provider-ids',
+  'static-neighbor',
+  'ignore-announcements',
 ];
 /** The other faults that leave the active node's control pings working. */
 const NODE_FAULTS: readonly Fault['fault'][] = ['drift', 'power-off', 'kill', 'stop', 'freeze', 'block-checks'];
@@ -81,8 +85,7 @@ export class OutageNoticedInvariant implements Invariant {
       if (second !== undefined) continue;
       const nics = [...this.#lab.network.hosts.get(node)!.nics.values()];
       if (!nics.some((nic) => nic.carrier && nic.has(address))) return `${address} has no link on ${node}`;
-      if (!actualServiceState(this.#lab, node, one, 'serving').isOn)
-        return `its service is dead on ${node}`;
+      if (!actualServiceState(this.#lab, node, one, 'serving').isOn) return `its service is dead on ${node}`;
     }
     return null;
   }
