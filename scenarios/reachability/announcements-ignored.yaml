@@ -1,5 +1,9 @@
 # The new active node also sends an ordinary ARP request from the virtual IP to each ping target, which updates the
 # router's entry.
+#
+#      router ── left ─┬─ alpha
+#                      ├─ beta
+#                      └─ gamma (only a voter)
 title: the router ignores gratuitous ARP, and still follows a failover
 topology:
   switches: [left]

@@ -1,5 +1,8 @@
 # The router still answers pings from alpha, but has no route for its replies to the virtual IP. baton gives the routers
 # time to converge before it moves the package.
+#
+#      client, arbiter ── outside ── router ─┬─ left ─── alpha
+#                                            └─ right ── beta
 title: the BGP session of the active node stays down, and the package fails over
 labs: [simulator]
 why: only the simulator has a router

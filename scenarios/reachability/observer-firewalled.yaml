@@ -1,4 +1,8 @@
 # beta cannot use the service, but alpha sees no failed connection. The nodes only warn.
+#
+#      router ── left ─┬─ alpha
+#                      ├─ beta
+#                      └─ gamma (only a voter)
 title: the standby's firewall blocks its own check, and nothing moves
 topology:
   switches: [left]

@@ -1,4 +1,8 @@
 # No probe has ever succeeded, so their failure means nothing. A planned move works too.
+#
+#      router ── left ─┬─ alpha
+#                      ├─ beta
+#                      └─ gamma (only a voter)
 title: a firewall drops every probe, and nothing alarms or moves
 topology:
   switches: [left]

@@ -1,5 +1,8 @@
 # The provider confirms every claim, but delivers the address to the other node. The package tries beta once, and then
 # stays there with an alarm.
+#
+#      client, arbiter ── outside ── router ─┬─ left ─── alpha
+#                                            └─ right ── beta
 title: the provider's IDs of two nodes are swapped, and one move does not help
 labs: [simulator]
 why: only the simulator has a provider

@@ -1,5 +1,9 @@
 # No announcement changes the entry, so clients are cut off when alpha stops relaying. The command fails, and succeeds
 # once the entry is gone.
+#
+#      router ── left ─┬─ alpha
+#                      ├─ beta
+#                      └─ gamma (only a voter)
 title: the router has a static neighbor entry, so a planned move is undone
 topology:
   switches: [left]

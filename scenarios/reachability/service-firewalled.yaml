@@ -1,5 +1,9 @@
 # The local check and the pings from the virtual IP still pass. The check from beta fails, and alpha confirms that it
 # accepts no connection.
+#
+#      router ── left ─┬─ alpha
+#                      ├─ beta
+#                      └─ gamma (only a voter)
 title: a firewall blocks the service for everyone but the active node
 topology:
   switches: [left]

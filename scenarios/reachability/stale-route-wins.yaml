@@ -1,4 +1,7 @@
 # The router prefers a route to alpha over the one that beta advertises. The package returns to alpha.
+#
+#      client, arbiter ── outside ── router ─┬─ left ─── alpha
+#                                            └─ right ── beta
 title: a stale route leads to the former node, so a planned move is undone
 labs: [simulator]
 why: only the simulator has a router
