@@ -136,7 +136,6 @@ export class PackageAvailabilityLogger {
       isUnheard: false,
       announced: null,
       fault: null,
-
       repair: null,
     };
     this.#packages = packages;

@@ -272,9 +272,16 @@ export class IncidentTracker {
 
   #firstMessage(incident: Incident, status: NodeStatus, now: number): NotificationMessage[] {
     const members = Object.values(incident.members);
-    const isUnsettled = members.some(
-      (it) => !it.counts || (it.criticalSince !== undefined && elapsedWallMs(it.criticalSince, now) < this.#settlesMs),
+    // The message says whether clients are served, so it also waits for a package that is only starting or moving.
+    const isInTransition = this.#open.some((open) =>
+      Object.values(open.members).some((it) => it.event === 'package-down' && !it.counts),
     );
+    const isUnsettled =
+      isInTransition ||
+      members.some(
+        (it) =>
+          !it.counts || (it.criticalSince !== undefined && elapsedWallMs(it.criticalSince, now) < this.#settlesMs),
+      );
     if (elapsedWallMs(incident.openedAt, now) < (isUnsettled ? GROUPING_DELAY_MAX_MS : GROUPING_DELAY_MS)) return [];
     const severity = hadLongOutage(incident) ? 'critical' : this.#severityOf(incident, now);
     const { cluster, sender } = this.#origin;
