@@ -22,7 +22,7 @@ const daemon: DaemonStatus = {
   status: {
     ...emptyNodeStatus,
     now: 100_000,
-    alarms: [{ since: 88_000, what: 'standby-unfit', text: 'eth2 has MTU 1400, eth0 has 1500' }],
+    alarms: [{ since: 88_000, what: 'standby-unfit', text: 'standby interface eth1 has MTU 1400, eth0 has 1500' }],
     nics: [
       {
         name: 'eth0',
@@ -78,7 +78,9 @@ test('the output of baton status matches its snapshot', () => {
     "WARNING   Interface eth0 on alpha is down (no carrier). Network public is using eth1.
               Effect: No network of alpha is down.
               What to do: Check the cable and the switch port of eth0. For details, run \`baton why eth0\` on alpha.
-              Related: alarm standby-unfit (add --check for details)
+
+    WARNING   standby interface eth1 has MTU 1400, eth0 has 1500. [standby-unfit, for 12 s]
+              What to do: Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run \`baton links\`.
 
     WARNING   Interface eth1 on alpha is locked by ann (cable work), so network public does not fail over to or from it.
               What to do: When the work is done, run on alpha: baton link unlock eth1
@@ -197,7 +199,13 @@ test('the JSON status document keeps every released field', () => {
     coordinator: null,
     term: null,
     quorum: null,
-    alarms: [{ since: '2026-01-01T00:01:28.000Z', what: 'standby-unfit', text: 'eth2 has MTU 1400, eth0 has 1500' }],
+    alarms: [
+      {
+        since: '2026-01-01T00:01:28.000Z',
+        what: 'standby-unfit',
+        text: 'standby interface eth1 has MTU 1400, eth0 has 1500',
+      },
+    ],
     lease: { leftMs: null },
     gate: 'off',
     lateness: { p99Ms: 0.3, maxMs: 2 },
@@ -237,7 +245,7 @@ test('the JSON status document keeps every released field', () => {
 test('the status counts alarms, NICs that are not up and addresses on a standby NIC as degradations', () => {
   expect(problemTexts(daemon.status)).toEqual([
     'Interface eth0 on alpha is down (no carrier). Network public is using eth1.',
-    'eth2 has MTU 1400, eth0 has 1500.',
+    'standby interface eth1 has MTU 1400, eth0 has 1500.',
     'Interface eth1 on alpha is locked by ann (cable work), so network public does not fail over to or from it.',
   ]);
 });

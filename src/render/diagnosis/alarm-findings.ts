@@ -63,7 +63,9 @@ function causesOfAlarm(status: NodeStatus, { code, subject, problem, services }:
     case 'standby-unfit':
     case 'locked':
     case 'flapping':
-      return status.nics.some(({ name, health }) => health === 'down' && words.includes(name)) ? ownNics : [];
+      return status.nics.some(({ name, net, health }) => health === 'down' && [name, net].includes(subject))
+        ? ownNics
+        : [];
     case 'no-way-out':
     case 'arbiter-unreachable':
       return down.some((net) => !status.paths.some((it) => it.net === net && it.kind === 'private')) ? ownNics : [];
