@@ -20,7 +20,7 @@ const OPTIONS = {
 } as const;
 const GROWTH_BUDGET_PERCENT = 10;
 
-/** Returns each daemon's CPU time as a percentage of a core, in the order of `SITE_NODES`. */
+/** Returns each daemon's CPU time as a percentage of a core, first that of the active node. */
 async function measureCpu(site: WebSiteFixture, baton: string, afterS: number, overS: number): Promise<number[]> {
   site.lab.watchOnly([]);
   await buildReadmeCluster(site);
@@ -38,9 +38,9 @@ async function measureCpu(site: WebSiteFixture, baton: string, afterS: number, o
   await sleep(overS * 1000);
   const percents = pids.map((pid, i) => (ownCpuMs(pid) - before[i]!) / overS / 10);
   const web = (await site.ask('alpha', (control) => control.status()))?.status.packages[0];
-  if (web?.node !== 'alpha' || !SITE_NODES.every((node) => web.checks?.[node]?.passes))
+  if (web?.state !== 'running' || !SITE_NODES.every((node) => web.checks?.[node]?.passes))
     throw new Error(`the cluster of ${baton} is not healthy: ${JSON.stringify(web)}`);
-  return percents;
+  return web.node === SITE_NODES[0] ? percents : percents.reverse();
 }
 
 export const idleGrowthBench: Bench = {

@@ -1,4 +1,6 @@
 /** Computes the outcome of a simulation run for each package: its owner, and the outage that clients saw. */
+import { parseFault } from '../../../drivers/scenario/scenario.js';
+import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { ScenarioReport } from '../report.js';
@@ -63,7 +65,7 @@ export function computeOutcome(situation: WhatIfClusterInput, { report, fromMs }
         package: name,
         before: ownerAt(report, own, fromMs),
         after: report.holders[name] ?? null,
-        ms: Math.max(0, ...outages.map(({ ms }) => ms)),
+        ms: Math.max(0, ...outages.map(({ ms }) => ms), ...serviceOutagesMs(report, it, own)),
         forGood: outages.some(({ forGood }) => forGood),
       };
     }),
@@ -75,6 +77,20 @@ export function computeOutcome(situation: WhatIfClusterInput, { report, fromMs }
       .map(({ address, nodes, fromMs: from, toMs }) => ({ address, nodes, ms: toMs - from })),
     rerouted: reroutedIn(report, fromMs),
   };
+}
+
+/** Returns the time from each failure of the active node's service to the failover. Pings miss it, because the node still answers. */
+function serviceOutagesMs(report: ScenarioReport, { name, checks = [] }: Package, addresses: readonly string[]): Ms[] {
+  return report.timeline.flatMap(({ at, what, text }) => {
+    const fault = what === 'fault' && text.startsWith('service-off') ? parseFault(text) : null;
+    if (fault?.fault !== 'service-off' || fault.package !== name || ownerAt(report, addresses, at) !== fault.node)
+      return [];
+    if (!checks.some(({ weight }, i) => weight === undefined && (fault.nth ?? i + 1) === i + 1)) return [];
+    const next = report.holds.filter(
+      (one) => one.address === addresses[0] && one.node !== fault.node && one.fromMs > at,
+    );
+    return next.length === 0 ? [] : Math.min(...next.map(({ fromMs }) => fromMs)) - at;
+  });
 }
 
 function probedOutage(report: ScenarioReport, address: string, fromMs: Ms): Outage {

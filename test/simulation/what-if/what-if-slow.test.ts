@@ -54,6 +54,13 @@ describe('what-if', () => {
     expect([await isRelayed([]), await isRelayed(['alpha'])]).toEqual([true, false]);
   }, 120_000);
 
+  it('the downtime after a crash includes the time to detect it', async () => {
+    const checked = sampleSituation(TWO_SWITCH_CONFIG, ['nodes: [alpha, beta]', '$&, checks: [{ tcp: 80 }]']);
+    const { mostMs } = (await ask(checked, 'service-off alpha web')).packages[0]!.outage;
+    expect(mostMs).toBeGreaterThan(600);
+    expect(mostMs).toBeLessThan(1000);
+  }, 120_000);
+
   it('what-if predicts that a failed health check moves a package, unless it also fails on the other node', async () => {
     const checked = sampleSituation(TWO_SWITCH_CONFIG, [
       'nodes: [alpha, beta]',
