@@ -45,9 +45,10 @@ export class ClientExperience {
     facts.after(SAMPLE_OFFSET_MS, sample);
   }
 
-  /** The packages in the configuration of the first node. */
+  /** The packages in the configuration of the first node whose daemon runs. */
   get packages(): readonly Package[] {
-    return this.#lab.network.daemons.get(this.#facts.nodes[0]!)!.cluster.packages;
+    for (const { runs, cluster } of this.#lab.network.daemons.values()) if (runs) return cluster.packages;
+    return this.#facts.cluster.packages;
   }
 
   onSample(listener: () => void): void {

@@ -8,7 +8,7 @@ import { pingTargetsOf } from '../../core/routed.js';
 import { maxPromptCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 const WITHIN_MS: Ms = 10_000;
 /** After this time of undisturbed service, every probe of a package has succeeded and all nodes know that. */
@@ -33,7 +33,7 @@ export class OutageNoticedInvariant implements Invariant {
   readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
   readonly #clients: ClientExperience;
-  readonly #outages = new Map<string, { cause: string; since: Ms }>();
+  readonly #outages = new Map<string, { cause: string; since: Ms; isNoticed?: true }>();
   /** Maps each package to the daemons that were running when its probes could last succeed. */
   readonly #witnesses = new Map<string, Node[]>();
   #faultFreeSince: Ms = 0;
@@ -43,6 +43,18 @@ export class OutageNoticedInvariant implements Invariant {
     this.#lab = lab;
     this.#clients = clients;
     clients.onSample(() => this.#check());
+  }
+
+  /**
+   * A node's firewall can be observed only once that node is active, so a start there restarts the limit. It does not
+   * excuse forgetting an outage that was already noticed.
+   */
+  journalled({ event, node, package: name = '', to, at }: NodeEvent): void {
+    const outage = this.#outages.get(name);
+    if (outage === undefined || outage.isNoticed) return;
+    if (event === 'reachability' && to === 'unreachable') outage.isNoticed = true;
+    const isBlocked = this.#lab.activeFaults.some((it) => it.fault === 'block-service' && it.node === node);
+    if (event === 'package' && to === 'running' && isBlocked) outage.since = at;
   }
 
   #check(): void {
