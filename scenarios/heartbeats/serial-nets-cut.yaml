@@ -68,14 +68,14 @@ steps:
       within: 5s
       holder: { web: beta }
       answers: [10.77.0.100]
-  - at: 10s
+  - at: 14s
     heal: split alpha|beta
     expect:
       within: 5s
       paths: { alpha.beta.private: up, alpha.beta.public: up, alpha.beta.serial: up }
       noAlarms: { alpha: [], beta: [] }
       holder: { web: beta }
-until: 15s
+until: 19s
 always:
   outage:
     10.77.0.100: { simulator: 600ms, kernel: 1500ms }

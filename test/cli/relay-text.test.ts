@@ -25,7 +25,7 @@ test('every node shows the connections that remain during a drain, and nothing a
   scenario.topology.clients['client']!.sessions = [{ to: WEB_ADDRESS, count: 3, every: 100 }];
   const cluster = await SimulatedCluster.start(scenario);
   await cluster.pass(500, false);
-  await cluster.lab.runCommand('alpha', 'package move web --to beta'.split(' '));
+  cluster.lab.startCommand('alpha', 'package move web --to beta'.split(' '));
   await cluster.pass(600, false);
   for (const node of NODES) {
     const daemon = await statusOf(cluster, node);

@@ -15,7 +15,7 @@ it('health flags are encoded to the expected bytes and decoded back', () => {
 });
 
 it('unknown health flags and extra bytes from a later version are ignored', () => {
-  const said = { kind: PART_KIND.healthFlags, bytes: Uint8Array.of(0x82, 7, 7) };
+  const said = { kind: PART_KIND.healthFlags, bytes: Uint8Array.of(0x82, 0, 7, 7) };
   expect(decodeHealthFlags([said])).toEqual({ cannotStore: false, losesLease: true });
   expect(decodeHealthFlags([{ ...said, bytes: new Uint8Array() }])).toBe(NO_HEALTH_FLAGS);
 });
