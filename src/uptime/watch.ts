@@ -260,7 +260,9 @@ export class PackageAvailabilityLogger {
     const hasReportedStop = jobState === 'halting' || jobState === 'suspended' || fault !== null;
     const isAsked = track.isLeaving || sight.currentPlacement(this.#node, name)?.node !== node;
     track.isUnheard = peer !== undefined && (peer.health !== 'alive' || !(hasReportedStop || isAsked));
-    const at = peer !== undefined && (track.isUnheard || track.isLeaving) ? track.sureAt : this.#now;
+    const answeredAt = this.#node.state.reachability.silentNodes[node]?.answeredAt ?? track.sureAt;
+    const at =
+      peer !== undefined && (track.isUnheard || track.isLeaving) ? Math.max(track.sureAt, answeredAt) : this.#now;
     const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server, track.fault);
     const onset = isOutagePhase(phase) && !track.isUnheard ? this.#findOnset(track, facts, fault) : null;
     const evidence: AvailabilityChangeEvidence = onset !== null ? { fromOnset: true } : {};

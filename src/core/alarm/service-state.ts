@@ -172,6 +172,7 @@ function isStoppedByOperator(status: NodeStatus, one: PackageStatus, alarm: Alar
     status.halted.includes(name),
   );
   if (isClusterStopped || STOP_CAUSES.includes(reasons?.[0]?.cause ?? '')) return true;
+  if (reasons?.[0]?.cause === 'check-failed') return false;
   return !enabled && state === 'halted' && isNodeOnline(status, node!) && status.membership?.quorum !== false;
 }
 

@@ -20,6 +20,7 @@ import { handleOutsideResult, runDueOutsideChecks } from './outside-check.js';
 import { probedPackages, type Probe, type ProbedPackage } from './plan.js';
 import { publishResults, readReports } from './reports.js';
 import { handlePingReply, RETRY_MS, sendDuePings } from './return-path.js';
+import { pingSilentNodes, recordReplyOfSilentNode } from './silent-node.js';
 import type { PackageReachability, ReachabilityContext, ReachabilityState } from './state.js';
 import { REACHABILITY_PHRASES } from './wording.js';
 
@@ -53,6 +54,7 @@ export function initialState({ cluster }: NodeContext, now: Ms): ReachabilitySta
       probes.map(() => ({ isVerified: false, own: freshAttempts(now, 0), told: {}, failure: null })),
     ),
     controlAnsweredAt: {},
+    silentNodes: {},
     reporters: {},
     reportCursor: 0,
     announcedAt: NEVER,
@@ -105,7 +107,10 @@ export function isProbeResult(input: Input): boolean {
 }
 
 export function recordProbeResult(context: ReachabilityContext, input: Input): void {
-  if (input.kind === 'ping-answered') handlePingReply(context, input.source, input.target);
+  if (input.kind === 'ping-answered') {
+    handlePingReply(context, input.source, input.target);
+    recordReplyOfSilentNode(context, input.target);
+  }
   if (input.kind === 'handshakes-watched') handleOutsideResult(context, input.id, input.accepted || !input.requested);
   if (input.kind === 'check-answered')
     handleOutsideResult(context, input.id, input.result === 'unknown' ? null : input.result === 'passes');
@@ -115,6 +120,7 @@ export function handleInput(context: ReachabilityContext, input: Input): void {
   const { world, state, membership, now } = context;
   if (isNicTrafficInput(input)) return;
   if (world.heard.length > 0) readReports(context);
+  pingSilentNodes(context);
   const revision = clusterState(membership)?.version.revision ?? 0;
   if (revision !== state.revision) requestRound(context);
   state.revision = revision;

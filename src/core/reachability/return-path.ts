@@ -87,9 +87,9 @@ function send({ world, now, out }: ReachabilityContext, pings: readonly DuePing[
 }
 
 /** Returns the interface that has the network's addresses, and the best source on it that is not a virtual IP. */
-function ownAddressToward(
+export function ownAddressToward(
   { cluster, self, host }: NodeContext,
-  { net, address }: PingProbe,
+  { net, address }: Pick<PingProbe, 'net' | 'address'>,
   target: string,
 ): { nic: string | undefined; source: string | undefined } {
   const nics = self.nets.flatMap((it) => (it.net === net ? [it.primary, ...it.standby] : []));

@@ -99,6 +99,8 @@ export interface ReachabilityState {
   probes: ProbeState[];
   /** The time at which each target last answered a control ping. */
   controlAnsweredAt: Record<string, Ms>;
+  /** The last ping to a virtual IP of each node whose heartbeats had stopped. A reply counts until `until`. */
+  silentNodes: Record<string, { target: string; askedAt: Ms; until: Ms; answeredAt: Ms | null }>;
   /** The newest heartbeat with a report from each peer. */
   reporters: Record<string, { incarnation: string; sequence: number; at: Ms }>;
   /** The position from which the next report continues, if the results do not fit in one. */

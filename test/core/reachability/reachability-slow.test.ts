@@ -249,3 +249,18 @@ test('random loss of a fifth of all frames does not make a probe fail', async ()
   expect(probes).toContainEqual(expect.objectContaining({ source: '10.77.0.1' }));
   expect(lab.journal().filter(({ event }) => event === 'reachability')).toEqual([]);
 });
+
+test.each([
+  ['freeze alpha', true],
+  ['power-off alpha', false],
+])('after %s, the other nodes know whether its kernel kept serving', async (fault, hasServed) => {
+  const { lab, inject, wait } = await start(network({}, THREE));
+  await inject(fault);
+  await wait(3);
+  for (const node of ['beta', 'gamma']) {
+    const { reachability, health } = lab.network.daemons.get(node)!.node!.state;
+    const { answeredAt } = reachability.silentNodes['alpha']!;
+    if (hasServed) expect(answeredAt! - health.peers['alpha']!.heardAt).toBeGreaterThan(600);
+    else expect(answeredAt).toBeNull();
+  }
+});

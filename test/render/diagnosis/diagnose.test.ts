@@ -92,3 +92,10 @@ test('many packages and their dependents fold under one cause, and the alarm giv
   const alarm = describeAlarms((await lab.status('beta'))!).find(({ subject }) => subject === 'web');
   expect(alarm?.action).toContain('`baton node run beta`');
 });
+
+test('a disabled package that a required check has stopped is an outage', async () => {
+  const web = { checks: [{ http: 'http://127.0.0.1:8080/', required: true }] };
+  const lab = await labAfter(['beta: package disable web', 'service-off alpha web'], web);
+  expect(await isServed(lab)).toBe(false);
+  expect(await problemsOn(lab, 'beta')).toMatchObject([{ severity: 'critical' }]);
+});

@@ -1,0 +1,40 @@
+/**
+ * Finds out for how long a node keeps serving after its heartbeats have stopped. If only its daemon has died, its kernel
+ * answers until the lease ends, and that time is not downtime. The result decides nothing.
+ */
+import type { Ms } from '../input.js';
+import { probedPackages } from './plan.js';
+import { ownAddressToward } from './return-path.js';
+import type { ReachabilityContext } from './state.js';
+
+const INTERVAL_MS: Ms = 100;
+/** A reply after a longer silence may come from the node that has taken over. */
+const SILENCE_MAX_MS: Ms = 250;
+
+/** Pings one virtual IP of each suspect node, which is enough because they all share its lease. */
+export function pingSilentNodes({ world, state, health, membership, now, out }: ReachabilityContext): void {
+  for (const node in health.peers) {
+    const { health: peerHealth, since } = health.peers[node]!;
+    if (peerHealth !== 'suspect') continue;
+    const known = state.silentNodes[node];
+    const answeredAt = known?.answeredAt ?? null;
+    const until = Math.max(since, answeredAt ?? since) + SILENCE_MAX_MS;
+    if (now >= until || (known && now - known.askedAt < INTERVAL_MS)) continue;
+    const jobs = membership.peers[node]?.standing?.jobs;
+    const served = probedPackages(world.cluster).find(
+      ({ one: { name, reachability }, nets }) =>
+        nets.length > 0 && reachability?.ping !== false && jobs?.[name]?.state === 'running' && !world.jobs[name]?.held,
+    );
+    const ip = served?.one.resources.find((it) => it.kind === 'address');
+    if (ip === undefined) continue;
+    const target = ip.address.address;
+    const { nic, source } = ownAddressToward(world, { net: ip.net, address: target }, target);
+    state.silentNodes[node] = { target, askedAt: now, until, answeredAt };
+    if (nic !== undefined && source !== undefined) out.push({ kind: 'ping-from', source, target, nic });
+  }
+}
+
+export function recordReplyOfSilentNode({ state, now }: ReachabilityContext, target: string): void {
+  for (const known of Object.values(state.silentNodes))
+    if (known.target === target && now < known.until) known.answeredAt = now;
+}
