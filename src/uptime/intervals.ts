@@ -96,6 +96,8 @@ function classifyMarks(marks: readonly PackageHistoryPoint[]): PackageAvailabili
 
 /** A node that returns to the cluster has the current cluster state and a heartbeat from each node within this time. */
 const CATCHES_UP_MS = 1000;
+/** No package stops and starts within this time. A node that sees it do so is reading heartbeats that were queued. */
+const INSTANT_MS = 0.1;
 
 /**
  * Returns the history points just before `served` if they come from outdated state. A node that has just rejoined
@@ -105,7 +107,8 @@ function staleMarks(marks: readonly PackageHistoryPoint[], served: PackageHistor
   const blind = marks.findLastIndex(({ phase }) => !isOutagePhase(phase));
   const after = marks.slice(blind + 1);
   const isCatchingUp = marks[blind]?.phase === 'unknown' && served.at - (after[0]?.at ?? 0) < CATCHES_UP_MS;
-  return isCatchingUp && served.byBeat ? after : [];
+  const isInstant = after.every(({ at, fromOnset }) => !fromOnset && served.at - at < INSTANT_MS);
+  return (isCatchingUp && served.byBeat) || isInstant ? after : [];
 }
 
 /**

@@ -189,7 +189,7 @@ describe.concurrent('with a connected viewer', () => {
     await context.expect.poll(events, PATIENTLY).toContain('On beta: Failover drill');
     expect((await events()).match(/Alarm[^<]*|somebody/g)).toEqual(['Alarm on beta: the disk is full']);
     expect(last(frames, 'verdict')).toMatch(
-      /1 alarm.*Warning on beta.*The disk is full.*cannot get details from gamma.*TCP port \d+ is closed/,
+      /Log file not writable.*Warning on beta.*The disk is full.*cannot get details from gamma.*TCP port \d+ is closed/,
     );
     expect(last(frames, 'nodes')).toMatch(/"beta".*the disk is full.*"gamma".*no details.*firewall/s);
     expect(frames.map(({ title }) => title)).not.toContain('Healthy · shop');

@@ -94,7 +94,8 @@ describe('a month of drills', () => {
         // An `at-most` outage is counted from the last heartbeat of the node that lost power.
         expect(ms).toBeLessThan(gaps[i]! + (bound === 'about' ? 10 : 200));
       }
-      expect(Math.abs(outMs - sum(gaps))).toBeLessThan(0.1 * sum(gaps));
+      // The error for the power loss depends on the time since that heartbeat, and comes on top.
+      expect(Math.abs(outMs - sum(gaps))).toBeLessThan(0.1 * sum(gaps) + 200);
       expect(report.packages[0]!.avoided).toHaveLength(node === 'beta' ? 1 : 0);
       expect(servedMs + outMs + haltedMs + unknownMs).toBeCloseTo(Date.parse(report.to) - Date.parse(report.from), -1);
       expect(unknownMs).toBeLessThan(5000);

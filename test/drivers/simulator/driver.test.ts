@@ -78,7 +78,14 @@ beforeEach(() => setUpHost(false));
 
 test("the simulator driver first delivers `started`, then an observation of the host, then each NIC's carrier state", () => {
   expect(kinds()).toEqual(['started', 'host-observed', 'eth0 up', 'eth1 up']);
-  expect(seen[0]!.input).toEqual({ kind: 'started', run: null, durable: null, damaged: false, hostUpMs: 3000 });
+  expect(seen[0]!.input).toEqual({
+    kind: 'started',
+    testsReadiness: true,
+    run: null,
+    durable: null,
+    damaged: false,
+    hostUpMs: 3000,
+  });
   expect(driver.now()).toBe(3000 + OFFSET_MS);
 });
 

@@ -73,8 +73,10 @@ describe('what-if and audit on a routed network', () => {
     expect(findings.map(({ cure }) => cure)).toEqual([expect.stringContaining('to different switches')]);
   });
 
-  it('a routing daemon is a single point of failure unless a health check watches it', async () => {
-    expect((await audited(routed, 'bgp-off alpha')).findings).toMatchObject([{ subjects: ['web'] }]);
+  it('a routing daemon is a single point of failure unless a probe or a health check notices its failure', async () => {
+    expect(await audited(routed, 'bgp-off alpha')).toMatchObject({ after: 'beta', forGood: false });
+    const unprobed = sampleSituation(`${ROUTED}    reachability: false\n`);
+    expect((await audited(unprobed, 'bgp-off alpha')).findings).toMatchObject([{ subjects: ['web'] }]);
     const checked = sampleSituation(`${ROUTED}    checks: [{ process: bird }]\n`);
     expect(collectAuditWarnings(checked, [])).toEqual([expect.stringContaining('BGP sessions are down')]);
     expect(await audited(checked, 'bgp-off alpha')).toMatchObject({ after: 'beta', forGood: false, findings: [] });
