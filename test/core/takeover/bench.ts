@@ -334,6 +334,8 @@ export class TakeoverBench {
         this.exited = action.code;
         return;
       case 'send-echo':
+      case 'ping-from':
+      case 'watch-handshakes':
         return;
     }
   }
