@@ -13,6 +13,9 @@ const TAKES_CONNECTION_LISTS = 8;
 const KNOWS_RELAYS = 16;
 const KERNEL_REFUSES_RELAYS = 32;
 const PROBES_REACHABILITY = 64;
+const KEEPS_SERVING = 128;
+const ALWAYS_SUPPORTED =
+  HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | PROBES_REACHABILITY | KEEPS_SERVING;
 
 export interface NodeCapabilities {
   /**
@@ -32,6 +35,8 @@ export interface NodeCapabilities {
   kernelRefusesRelays: boolean;
   /** Whether the node runs reachability probes and reports their results. */
   probesReachability: boolean;
+  /** Whether the node follows the membership rules that keep the active node serving while its peers come and go. */
+  keepsServing: boolean;
   version: string;
 }
 
@@ -43,6 +48,7 @@ export const NO_CAPABILITIES: NodeCapabilities = {
   knowsRelays: false,
   kernelRefusesRelays: false,
   probesReachability: false,
+  keepsServing: false,
   version: '0.1.0',
 };
 
@@ -52,12 +58,7 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
   const relays = KNOWS_RELAYS | (kernelRefusesRelays ? KERNEL_REFUSES_RELAYS : 0);
   return {
     kind: PART_KIND.abilities,
-    bytes: Uint8Array.of(
-      HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | PROBES_REACHABILITY | relays,
-      major,
-      minor,
-      patch,
-    ),
+    bytes: Uint8Array.of(ALWAYS_SUPPORTED | relays, major, minor, patch),
   };
 }
 
@@ -73,6 +74,7 @@ export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabil
     knowsRelays: (flags & KNOWS_RELAYS) !== 0,
     kernelRefusesRelays: (flags & KERNEL_REFUSES_RELAYS) !== 0,
     probesReachability: (flags & PROBES_REACHABILITY) !== 0,
+    keepsServing: (flags & KEEPS_SERVING) !== 0,
     version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
   };
 }
