@@ -29,7 +29,7 @@ import type { Ms } from '../input.js';
 import { bridgedNetConfig, bridgedNetName, hasPingTargets } from './bridged.js';
 import { storePeerConnectivityRows, buildConnectivityRows } from './connectivity.js';
 import { configuredNicNames } from './nic-index.js';
-import { countDroppedInput, nicKey, type HealthState, type HealthContextWithoutActions } from './state.js';
+import { countDroppedInput, NEVER, nicKey, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState } from './peer-state.js';
 import type { NetState } from './nic-state.js';
 
@@ -40,9 +40,12 @@ const TARGET_STATES: readonly PingTargetState[] = ['not-asked', 'answers', 'sile
  * them over successive heartbeats.
  */
 export function buildLinkReports(context: HealthContextWithoutActions, sequence: number): HeartbeatPart[] {
-  const { world, state } = context;
+  const { world, state, now } = context;
   const parts = [nicReport(context, sequence)];
   if (hasPingTargets(world)) parts.push(targetReport(context, sequence));
+  // The frames that waited during a stall look new. A peer that has yet to receive this node's next poll frame would
+  // conclude that everyone else hears their senders, and call its own NIC deaf.
+  if (now - (state.resumedAt ?? NEVER) < world.cluster.timing.pollMs) return parts;
   const inFull: NetState[] = [];
   for (const name in state.nets)
     if (state.nets[name]!.polling === 'full' && !bridgedNetConfig(world, name).routed) inFull.push(state.nets[name]!);

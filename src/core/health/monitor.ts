@@ -381,6 +381,7 @@ function handleTargetReply(context: HealthContext, nic: NicState, target: string
  */
 function handleStall(context: HealthContextWithoutActions): void {
   const { state, now } = context;
+  state.resumedAt = now;
   for (const net of Object.values(state.nets)) {
     postponeExpectedPolls(context, net);
     for (const name of net.nics) {

@@ -134,6 +134,8 @@ export interface HealthState {
   /** The live clone that uses this node's name, or null if there is none. */
   double: { at: Ms; nic: string; mac: string; isSecond: boolean; defendedAt: Ms } | null;
   startedAt: Ms;
+  /** The end of this daemon's latest stall. It is absent before the first. */
+  resumedAt?: Ms;
   senders: Record<NicKey, PollSenderState>;
   cabling: Record<string, PollFromOtherNetworkRecord>;
   /**

@@ -5,8 +5,10 @@ import {
   encodeConnectivityReport,
   encodePingTargetReport,
   AGE_NEVER_OR_TOO_OLD,
+  CONNECTIVITY_PART_KIND,
 } from '../../../src/core/wire/link-report.js';
 import { receptionTimesInReport } from '../../../src/core/health/connectivity.js';
+import { buildLinkReports } from '../../../src/core/health/link-report.js';
 import * as health from '../../../src/core/health/monitor.js';
 import { verdictLabel as describeVerdict } from '../../../src/core/health/verdict.js';
 import { TIMING_PROFILES } from '../../../src/config/timing.js';
@@ -65,6 +67,21 @@ describe('the connectivity matrix in heartbeats', () => {
     expect(Object.keys(reports).sort()).toEqual(['beta/eth1', 'gamma/eth1']);
     expect(Object.keys(receptionTimesInReport(reports['beta/eth1']!)).sort()).toEqual(['alpha/eth1', 'gamma/eth1']);
     expect(cluster.nodes).toHaveLength(3);
+  });
+
+  it('a node that resumes from a stall reports no matrix until it has polled again', () => {
+    const wire = new HeartbeatNetwork();
+    const beta = wire.peers['beta']!;
+    const hasMatrix = () =>
+      buildLinkReports({ world: beta.world, state: beta.state, now: wire.now }, 1).some(
+        ({ kind }) => kind === CONNECTIVITY_PART_KIND,
+      );
+    health.startFullRateNicPolling({ world: beta.world, state: beta.state, now: wire.now, out: [] });
+    expect(hasMatrix()).toBe(true);
+    beta.wake(2000);
+    expect(hasMatrix()).toBe(false);
+    wire.now += wire.cluster.timing.pollMs;
+    expect(hasMatrix()).toBe(true);
   });
 
   it('the connectivity matrix is encoded to the expected bytes, and a wrong length is rejected', () => {
