@@ -8,16 +8,18 @@ import { placementReasons } from '../membership/member.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
 import { isRunningOnNode } from './request-planning.js';
 import type { ClusterSnapshot, OperatorRequestTask, PackagesState } from './state.js';
-import { failedPlannedMove, providerWaitMs, sourceOfUnverifiedMove } from './unreachable.js';
+import { failedPlannedMove, firstFailureWaitMs, providerWaitMs, sourceOfUnverifiedMove } from './unreachable.js';
 
 const MOVING_REQUESTS: readonly string[] = ['package-move', 'takeover', 'surrender', 'node-halt'];
-/** The time for a probe to fail, for the wait that follows, and for the move back. */
-const VERIFICATION_MS: Ms = 25_000;
+/** The time for a probe to fail and for the move back, without the wait between the two. */
+const VERIFICATION_MS: Ms = 17_000;
 
 /** Returns how much longer than the move itself a request may take. */
 export function verificationTimeoutMs(packages: readonly Package[], { ask }: OperatorRequestTask['request']): Ms {
   if (!MOVING_REQUESTS.includes(ask)) return 0;
-  return VERIFICATION_MS + Math.max(0, ...packages.map((one) => providerWaitMs(one) + maxMoveDelayFromProgramsMs(one)));
+  const waitMs = (one: Package): Ms =>
+    firstFailureWaitMs(one, true) + providerWaitMs(one) + maxMoveDelayFromProgramsMs(one);
+  return VERIFICATION_MS + Math.max(0, ...packages.map(waitMs));
 }
 
 function movedPackages(snapshot: ClusterSnapshot, { request, targets, awaits }: OperatorRequestTask): Package[] {

@@ -33,13 +33,18 @@ export function providerWaitMs({ providerAddresses = [] }: Package): Ms {
   return Math.max(0, ...providerAddresses.map(({ timeoutMs }) => timeoutMs));
 }
 
+/** Returns how long a probe must fail before the package first moves, or moves back. */
+export function firstFailureWaitMs({ probePort }: Package, isRouted: boolean): Ms {
+  if (probePort !== undefined) return LOAD_BALANCER_WAIT_MS;
+  return isRouted ? CONVERGENCE_WAIT_MS : ANNOUNCEMENT_WAIT_MS;
+}
+
 /** Describes the failing probe once it has failed on that node for so long that the package should leave. */
 function lastingFailure(snapshot: ClusterSnapshot, one: Package, node: string): string | null {
   const known = snapshot.reachability?.[one.name];
   if (known?.facts.failingOn !== node) return null;
   const uselessMoves = known.facts.failedOn.length - 1;
-  const networkWaitMs = snapshot.isRouted?.(one) ? CONVERGENCE_WAIT_MS : ANNOUNCEMENT_WAIT_MS;
-  const firstWaitMs = one.probePort === undefined ? networkWaitMs : LOAD_BALANCER_WAIT_MS;
+  const firstWaitMs = firstFailureWaitMs(one, snapshot.isRouted?.(one) === true);
   const backOffMs = Math.min(BACK_OFF_FIRST_MS * 2 ** (uselessMoves - 1), BACK_OFF_MAX_MS);
   const isDue = snapshot.lasts(`unreachable ${one.name}@${node}`, uselessMoves > 0 ? backOffMs : firstWaitMs);
   return isDue ? `clients cannot reach ${one.name} on ${node}: ${known.finding.text}` : null;

@@ -163,6 +163,7 @@ describe('a planned move that cuts clients off is undone', () => {
     ['package move web', 'block-service beta', { drain: '30s' }],
     ['takeover alpha', 'block-service beta', { failover: 'manual' }],
     ['node halt alpha', 'block-service beta', {}],
+    ['node halt alpha', 'block-service beta', { probePort: 8090 }],
   ])('%s fails after %s, with %j', async (command, fault, keys) => {
     const { lab, inject, heal, wait, run, state } = await start(network(keys));
     await inject(fault);
