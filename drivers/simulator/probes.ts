@@ -2,7 +2,8 @@
  * Sends a daemon's reachability probes through the simulated network. A check is reduced to its TCP handshake: the host
  * that receives the SYN accepts it if its service runs.
  */
-import type { CheckTarget, Package } from '../../src/config/cluster.js';
+import type { Package } from '../../src/config/cluster.js';
+import { endpointOfCheck } from '../../src/config/model/check-endpoint.js';
 import type { Ms } from '../../src/core/input.js';
 import type { ProbeAction, ProbeInput } from '../../src/core/probe-io.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
@@ -56,21 +57,14 @@ function watchHandshakes(
   });
 }
 
-function endpointOf(target: CheckTarget): Endpoint | null {
-  if (target.kind === 'tcp') return { address: target.host, port: target.port };
-  if (target.kind !== 'http') return null;
-  const { hostname, port, protocol } = new URL(target.url);
-  return { address: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || (protocol === 'https:' ? 443 : 80) };
-}
-
 /**
  * Returns where an outside check connects, or null for one of the package's health checks. The simulator resolves no
  * names and runs no commands, so such a check goes to the package's first address.
  */
 export function outsideEndpoint(one: Package, { id, check }: RunHealthCheckAction): Endpoint | null {
   if (id >= 0 || one.checks?.some(({ target }) => target === check)) return null;
-  const [named, addresses] = [endpointOf(check), clientAddressesOf(one)];
-  const address = addresses.find((it) => it === named?.address) ?? addresses[0];
+  const [named, addresses] = [endpointOfCheck(check), clientAddressesOf(one)];
+  const address = addresses.find((it) => it === named?.host) ?? addresses[0];
   return address === undefined ? null : { address, port: named?.port ?? 0 };
 }
 
@@ -81,7 +75,7 @@ export function runOutsideCheck(
   deliver: (input: HealthCheckResultInput) => void,
 ): void {
   const { clock } = host.world;
-  const nth = (one.checks ?? []).findIndex(({ target }) => endpointOf(target)?.port === port) + 1;
+  const nth = (one.checks ?? []).findIndex(({ target }) => endpointOfCheck(target)?.port === port) + 1;
   let isDone = false;
   const finish = (text: string): void => {
     if (!isDone) deliver({ kind: 'check-answered', id, result: text === '' ? 'passes' : 'fails', text });

@@ -1,12 +1,16 @@
 /** Defines the schema of a package's `reachability`. */
 import { z } from 'zod';
 import type { OutsideCheck, Reachability } from '../cluster.js';
+import { endpointOfUrl, loopbackAddresses } from '../model/check-endpoint.js';
 import { buildHealthCheckFromConfig, check } from './check-schema.js';
 import { booleanValue, mapping, multiKeyValidationOptions, unionSchemaByValueType } from './value-schemas.js';
 
 const { tcp, http, command, host, user, every, timeout, fall } = check.shape;
 
-const isLoopback = (name: string): boolean => /^(?:127\.[\d.]+|localhost|\[?::1\]?)$/.test(name);
+function isLoopback({ tcp, http = '' }: { tcp?: { host: string } | undefined; http?: string | undefined }): boolean {
+  const endpoint = tcp ?? (URL.canParse(http) ? endpointOfUrl(new URL(http)) : null);
+  return endpoint !== null && loopbackAddresses(endpoint.host) !== null;
+}
 
 const outsideCheck = mapping(
   { tcp, http, command, host, user, every, timeout, fall },
@@ -21,7 +25,7 @@ const outsideCheck = mapping(
     multiKeyValidationOptions('the key user applies only to a command check, and the key host only to an http check'),
   )
   .refine(
-    (it) => !isLoopback(it.tcp?.host ?? (URL.canParse(it.http ?? '') ? new URL(it.http!).hostname : '')),
+    (it) => !isLoopback(it),
     multiKeyValidationOptions(
       'an outside check runs on the standby nodes, so it must name the address that clients use, such as tcp: 10.77.0.100:443',
     ),

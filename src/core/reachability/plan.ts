@@ -1,5 +1,6 @@
 /** Derives the reachability probes from the configuration. Every node derives the same list, in the same order. */
 import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } from '../../config/cluster.js';
+import { clientNetsByPackage } from '../client-nets.js';
 import { memoizeByObject } from '../computed-once.js';
 import { describeCheck } from '../health/check-text.js';
 import type { Ms } from '../input.js';
@@ -52,7 +53,7 @@ export const probedPackages = memoizeByObject((cluster: Cluster): readonly Probe
       ...(checks?.map((check) => configuredCheck(check, ips)) ?? repeatedLocalCheck(one, ips)),
       ...(ping ? ips.flatMap((ip) => pingProbes(cluster, one, ip)) : []),
     ];
-    const nets = [...new Set(ips.map(({ net }) => net))];
+    const nets = clientNetsByPackage(cluster)[one.name]!;
     return { one, nets, probes: probes.map((probe) => ({ ...probe, index: index++ })) };
   });
 });

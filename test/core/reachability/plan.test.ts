@@ -43,6 +43,7 @@ test.each([
 test.each([
   ['{ checks: [{ tcp: 80 }] }', 'must name the address that clients use'],
   ["{ checks: [{ http: 'http://localhost/' }] }", 'must name the address that clients use'],
+  ["{ checks: [{ http: 'http://0.0.0.0/' }] }", 'must name the address that clients use'],
   ['{ checks: [{ every: 1s }] }', 'exactly one of these keys'],
   ['{ checks: [{ http: nonsense }] }', 'a URL'],
   ['sometimes', 'true or false'],

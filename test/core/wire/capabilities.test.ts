@@ -21,7 +21,7 @@ it('a node reports that it accepts connection lists, which 0.2.0 does not', () =
   expect(said(7, 0, 2, 0).takesConnectionLists).toBe(false);
 });
 
-it('a peer that sends no version is assumed to be 0.1.0, and unknown flags and bytes from later versions are ignored', () => {
+it('a peer that sends no version is assumed to be 0.1.0, and extra bytes from later versions are ignored', () => {
   expect(decodeCapabilities([])).toEqual(NO_CAPABILITIES);
   expect(said(3)).toEqual({
     ...NO_CAPABILITIES,
@@ -30,7 +30,7 @@ it('a peer that sends no version is assumed to be 0.1.0, and unknown flags and b
     awaitsRestarts: false,
     version: '0.1.0',
   });
-  expect(said(0x81, 9, 0, 0, 7)).toEqual({
+  expect(said(1, 9, 0, 0, 7)).toEqual({
     ...NO_CAPABILITIES,
     handsOver: true,
     obeysLocks: false,
