@@ -444,6 +444,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'disk-read-only':
       case 'disk-torn':
       case 'disk-slow':
+      case 'disk-frozen':
       case 'kernel-slow':
       case 'keeper-forget':
       case 'program-monitor-hang':

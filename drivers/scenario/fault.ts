@@ -227,6 +227,8 @@ const FAULTS = {
   'disk-torn': [node],
   /** Slows down writes to the state directory by the given factor. It works only in the simulator. */
   'disk-slow': [node, requiredArg('times', positiveIntegerParser('the slowdown factor'))],
+  /** Makes writes to the state directory hang until the fault is healed. It works only in the simulator. */
+  'disk-frozen': [node],
   /** Delays each netlink and nftables call by the given time. It works only in the simulator. */
   'kernel-slow': [node, requiredArg('byMs', parseDurationArg)],
   /**

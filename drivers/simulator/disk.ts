@@ -31,6 +31,7 @@ export class SimulatedStateDisk {
   #damaged = false;
   #writing: Write | null = null;
   #waiting: Write | null = null;
+  #isFrozen = false;
 
   constructor(world: SimulationEnvironment, random: Random) {
     this.#world = world;
@@ -55,6 +56,15 @@ export class SimulatedStateDisk {
   write(id: number, record: unknown, done: Write['done']): void {
     this.#waiting = { id, text: JSON.stringify(record), done };
     if (this.#writing === null) this.#next();
+  }
+
+  /** Holds back every write that has not begun, until the returned function is called. */
+  freeze(): () => void {
+    this.#isFrozen = true;
+    return () => {
+      this.#isFrozen = false;
+      if (this.#writing === null) this.#next();
+    };
   }
 
   /** Simulates the death of the writing process, with or without a power loss. */
@@ -82,8 +92,8 @@ export class SimulatedStateDisk {
   }
 
   #next(): void {
-    const write = this.#waiting;
-    this.#waiting = null;
+    const write = this.#isFrozen ? null : this.#waiting;
+    if (write !== null) this.#waiting = null;
     this.#writing = write;
     if (write === null) return;
     this.#world.clock.after(this.#syncMs(), () => {

@@ -111,6 +111,7 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
     case 'disk-lost':
     case 'disk-torn':
     case 'disk-slow':
+    case 'disk-frozen':
     case 'kernel-slow':
     case 'new-file':
     case 'flush-firewall':

@@ -77,6 +77,7 @@ export interface SimulatorOptions {
 
 export class SimulatorLab implements ScenarioTestEnvironment {
   readonly name = 'simulator';
+  onFault?: (fault: Fault, change: 'injected' | 'healed') => void;
   readonly #network: Network;
   /** Tracks the NIC from which each MAC address is sent. */
   readonly ports: MacLocationTracker;
@@ -331,6 +332,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     this.#disturb(faultDurationMs(fault), !isHarmless(fault));
     const heal = injectFault(this.#network, fault);
     if (heal) this.#healing.set(key, { fault, heal });
+    this.onFault?.(fault, 'injected');
   }
 
   async clearFault(fault: Fault): Promise<void> {
@@ -341,6 +343,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     this.#healing.delete(key);
     this.#disturb(0, !isProviderFault(fault));
     injection.heal();
+    this.onFault?.(fault, 'healed');
   }
 
   async runCommand(node: string, command: string[]): Promise<CommandResult> {

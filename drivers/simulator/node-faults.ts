@@ -87,6 +87,8 @@ export function injectHostFault(network: Network, daemon: Daemon, fault: HostFau
     case 'disk-slow':
       daemon.disk.slowness = fault.times;
       return () => (daemon.disk.slowness = 1);
+    case 'disk-frozen':
+      return daemon.disk.freeze();
     case 'disk-torn':
       daemon.corruptDisk();
       return null;

@@ -67,7 +67,8 @@ export interface NodeState {
 }
 
 type StageContext<State> = Omit<takeover.TakeoverStageContext, 'state'> &
-  Pick<NodeState, 'takeover'> & { state: State };
+  Pick<NodeState, 'takeover'> &
+  Pick<membership.MembershipInputContext, 'coordinatorWork'> & { state: State };
 
 export class Node {
   readonly state: NodeState;
@@ -212,8 +213,14 @@ export class Node {
       packages,
       takeover,
       membershipEvaluated,
+      coordinatorWork: this.#coordinatorWork,
     };
   }
+
+  readonly #coordinatorWork = (now: Ms): membership.CoordinatorWork =>
+    change.hasOpenRequest(this.state.change)
+      ? 'pending'
+      : packages.coordinatorWork(this.#world, this.state.packages, now);
 
   /**
    * Records an input that is part of a batch (`batching.ts`), or returns false for any other input. The evaluation

@@ -65,6 +65,8 @@ export const PROBLEM_DEBOUNCE_MS = 2000;
  * is alive.
  */
 export const SEND_DEADLINE_MS = 2000;
+/** The time by which two nodes may differ in when they find a message due. */
+const STATUS_SKEW_MS = 600;
 /**
  * For this many settling periods after startup, the daemon may not have detected all existing problems yet, so a
  * problem's absence proves nothing.
@@ -280,11 +282,15 @@ export class EventReporter {
     return hashId(cluster, isShared ? '' : sender, key, slot, before);
   }
 
-  #raise(entry: TrackedCondition, timers: Timers, { node, now }: NodeStatus): NotificationMessage[] {
-    const { name: reporter } = this.#reporter;
+  #raise(entry: TrackedCondition, timers: Timers, { node, now, peers }: NodeStatus): NotificationMessage[] {
+    const { name: reporter, since } = this.#reporter;
     // The death of the node that notifies for the cluster is noticed only after a node timeout, so a message that was
     // left to that node in the meantime may never have been sent.
-    if (entry.teller !== reporter && now - timers.leftAt < this.#nodeTimeoutMs + SEND_DEADLINE_MS) entry.teller = null;
+    // A node that has only passed the coordinator's role on has sent what was due before that.
+    const hasSent =
+      peers.some((it) => it.node === entry.teller && it.health === 'alive') && since - timers.leftAt > STATUS_SKEW_MS;
+    if (entry.teller !== reporter && !hasSent && now - timers.leftAt < this.#nodeTimeoutMs + SEND_DEADLINE_MS)
+      entry.teller = null;
     const lastedMs = now - timers.seenAt;
     const isDue =
       entry.teller === null &&

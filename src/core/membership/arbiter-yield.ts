@@ -9,7 +9,7 @@
  * change. A sole survivor whose network fails briefly therefore loses nothing.
  */
 import type { Cluster, Package } from '../../config/cluster.js';
-import { clientReachability, type ClientReachability } from '../health/monitor.js';
+import { checkResultOnNode, clientReachability, type ClientReachability } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
@@ -30,20 +30,22 @@ const GAP_HEARTBEATS = 3.5;
 const RANKS: readonly ClientReachability[] = ['none', 'doubtful', 'well'];
 
 type ArbiterObservation = NonNullable<ArbiterState['seen']>;
-type PackageScope = Pick<Package, 'nodes'> & { nets: readonly string[] };
+type PackageScope = Pick<Package, 'nodes'> & { nets: readonly string[]; checked: Package | null };
 
-/** Lists the distinct combinations of nodes and networks that the packages use. */
+/** Lists the distinct combinations of nodes and networks that the packages use. Each checked package has its own. */
 const packageScopes = memoizeByObject(({ packages }: Cluster): readonly PackageScope[] => {
   const scopes = new Map<string, PackageScope>();
-  for (const { nodes, resources } of packages) {
+  for (const one of packages) {
+    const { nodes, resources } = one;
+    const checked = one.checks === undefined ? null : one;
     const nets = [...new Set(resources.flatMap((resource) => (resource.kind === 'address' ? [resource.net] : [])))];
-    scopes.set(JSON.stringify([nodes, nets]), { nodes, nets });
+    scopes.set(JSON.stringify([nodes, nets, checked?.name]), { nodes, nets, checked });
   }
   return [...scopes.values()];
 });
 
 /**
- * Returns how well this node or its followers reach clients. The result is the best over all packages and all of these
+ * Returns how well this node or its followers can serve clients. The result is the best over all packages and all of these
  * nodes.
  */
 export function bestClientReachInOwnPartition(
@@ -57,17 +59,23 @@ export function bestClientReachInOwnPartition(
     orders?.removedNodes.includes(node) !== true &&
     (node === world.self.name || isInSamePartition(context, node));
   let best = 0;
-  for (const { nodes, nets } of packageScopes(world.cluster)) {
+  for (const { nodes, nets, checked } of packageScopes(world.cluster)) {
     for (const node of nodes) {
       if (!isEligible(node)) continue;
-      best = Math.max(
-        best,
-        Math.min(...nets.map((net) => RANKS.indexOf(clientReachability(world, health, node, net, now))), 2),
-      );
+      const reaches = nets.map((net) => clientReachability(world, health, node, net, now));
+      if (checked !== null) reaches.push(reachOfService(world, health, node, checked));
+      best = Math.max(best, Math.min(...reaches.map((reach) => RANKS.indexOf(reach)), 2));
       if (best === 2) return 'well';
     }
   }
   return RANKS[best]!;
+}
+
+/** A node that fails a required check, such as a database replica, cannot serve however good its network is. */
+function reachOfService(world: NodeContext, health: HealthState, node: string, one: Package): ClientReachability {
+  const failing = checkResultOnNode(world, health, node, one.name)?.failing ?? null;
+  if (failing === null) return 'well';
+  return one.checks![failing]!.required ? 'none' : 'doubtful';
 }
 
 /**
@@ -102,8 +110,9 @@ export function isArbiterUnusedByCoordinators(
   { record, since }: ArbiterObservation,
 ): boolean {
   const { term, votedFor } = state.record;
-  // No other node can have been elected in a term in which this node voted for itself.
-  const isOwn = record.term === term && votedFor?.name === world.self.name;
+  // No other node leads a term that this node stood in or led, unless this node has followed one since (rule H2).
+  const hasClaim = votedFor?.name === world.self.name || state.coordinator === world.self.name;
+  const isOwn = record.term === term && hasClaim && state.append?.term !== term;
   if (state.arbiter?.reach === 'well' || isOwn) return now - since >= minElectionTimeoutMs(world);
   return now - Math.max(since, state.heardAt) >= world.cluster.timing.nodeTimeoutMs;
 }

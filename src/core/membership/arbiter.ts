@@ -20,7 +20,7 @@ import {
   buildDiskWrite,
 } from './disk-arbiter.js';
 import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from './cluster-state.js';
-import { adoptClusterState, isRecordOnDisk } from './durable.js';
+import { adoptClusterState, isRecordOnDisk, mayActAsCoordinator } from './durable.js';
 import { followHigherTerm, resetElectionTimer } from './role.js';
 import { isQuorum, isVoter } from './quorum.js';
 import { policyForSkippingArbiterWrite, isArbiterUnusedByCoordinators } from './arbiter-yield.js';
@@ -186,7 +186,9 @@ function requestVote(
 function requestAck(context: MembershipContext, election: CoordinatorState, arbiter: ArbiterState): boolean {
   const { state, now } = context;
   const { document, term } = state.record;
-  if (document === null || !isRecordOnDisk(state) || now < arbiter.pauseUntil) return false;
+  // A node repairs its block on an arbiter disk from its own record, so the block must never be ahead of that record.
+  const mayBeAhead = arbiter.disk === null && !arbiter.missing && mayActAsCoordinator(context);
+  if (document === null || !(isRecordOnDisk(state) || mayBeAhead) || now < arbiter.pauseUntil) return false;
   if (arbiter.missing) {
     initializeArbiter(context, arbiter, () => document, { for: 'look' });
     return true;

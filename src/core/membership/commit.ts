@@ -25,6 +25,7 @@ export function appendClusterState(
   const { term, document } = state.record;
   const version = { term, revision: clusterStateVersionInRecord(state.record).revision + 1 };
   election.cause = cause;
+  election.proposedAt = context.now;
   election.before = document;
   updateDurableRecord(context, { document: { ...content, version } });
   election.roundWanted = true;

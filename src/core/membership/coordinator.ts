@@ -3,7 +3,7 @@
  * leases (rules Q2, Q3, C1 to C5).
  */
 import type { MembershipInputDropReason } from '../cause.js';
-import type { AppendReplyMessage } from '../wire/membership-message.js';
+import type { AppendReplyMessage, EarlyAckMessage } from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
 import { nextMessageSequence, retransmitMs, sentAtForSequence } from './follower.js';
 import {
@@ -14,6 +14,7 @@ import {
 } from './lease-config.js';
 import { recordAck, advanceCommit, appendClusterState } from './commit.js';
 import { BLANK_VERSION, compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
+import { removeDepartingVoters } from './departing-voters.js';
 import { isRecordOnDisk, mayActAsCoordinator } from './durable.js';
 import { fencingAllowsLeaseGrant, invalidateFencingOnLeaseGrant } from './fence.js';
 import { commitVersionToReportToNode, advanceHandovers, withoutFinishedHandovers } from './handover.js';
@@ -28,7 +29,7 @@ import {
   withPendingDaemonRestarts,
 } from './restart.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from './lease-duration.js';
-import { inlineOrChunkClusterState, clusterStatePayloadForResend, enqueueCoordinatorMessage } from './outbox.js';
+import { inlineOrChunkClusterState, clusterStatePayloadForResend, enqueueWithoutWaitingForDisk } from './outbox.js';
 import {
   FAR_FUTURE,
   NEVER,
@@ -48,13 +49,13 @@ const FIRST_ROUND_FRACTION = 0.7;
 
 /**
  * Makes this node the coordinator. Its first action is to write its cluster state, unchanged, under the new term (rule
- * E9).
+ * E9), unless `document` is null.
  */
 export function becomeCoordinator(
   context: MembershipContext,
   oldLeasesEnd: Ms,
   document = context.state.record.document,
-): void {
+): CoordinatorState {
   const { world, state, now } = context;
   state.election = {
     role: 'coordinator',
@@ -83,7 +84,9 @@ export function becomeCoordinator(
   state.coordinatorHeardAt = now;
   state.append = null;
   state.answerOwed = false;
+  delete state.roleOffer;
   if (document !== null) appendClusterState(context, state.election, document, 'elected');
+  return state.election;
 }
 
 export function handleAppendReply(
@@ -113,6 +116,20 @@ export function handleAppendReply(
   return null;
 }
 
+/** Rule D1: counts the acknowledgment toward the majority lease only. The node has stored nothing, and gets no lease. */
+export function handleEarlyAck(
+  { world, state }: MembershipContextWithoutActions,
+  node: string,
+  { term, echo, storageId }: EarlyAckMessage,
+): MembershipInputDropReason | null {
+  const { election, record } = state;
+  const sentAt = sentAtForSequence(state, echo.sequence);
+  if (election.role !== 'coordinator' || term !== record.term) return 'answer-other-term';
+  if (sentAt === undefined || echo.incarnation !== world.incarnation) return 'answer-unasked';
+  recordAck(election, voterKey({ name: node, storageId }), sentAt, BLANK_VERSION);
+  return null;
+}
+
 /**
  * Grants a node a lease that ends no later than the coordinator's own lease from the majority (rule C4). Before sending
  * the grant, it records when the lease will certainly have expired (rule C5).
@@ -139,7 +156,7 @@ function grant(
   const enclosed = lacks
     ? encloseState(context, election, node, document, timing.heartbeatMs)
     : { how: 'none' as const };
-  enqueueCoordinatorMessage(state, node, {
+  enqueueWithoutWaitingForDisk(state, node, {
     kind: 'grant',
     term,
     echo,
@@ -213,7 +230,12 @@ function append(
         : encloseState(context, election, node, document, heartbeatMs);
   const { round: sequence } = election;
   const committed = commitVersionToReportToNode(context, election, node);
-  enqueueCoordinatorMessage(state, node, { kind: 'append', term, sequence, committed, document: enclosed }, isResend);
+  enqueueWithoutWaitingForDisk(
+    state,
+    node,
+    { kind: 'append', term, sequence, committed, document: enclosed },
+    isResend,
+  );
 }
 
 /**
@@ -239,6 +261,8 @@ function encloseState(
 /** Runs the coordinator's time-driven work. */
 export function runCoordinator(context: MembershipContext, election: CoordinatorState): void {
   const { world, state, now } = context;
+  // With `quorum: none`, a node takes office before its term is stored. Its first round cannot begin until then.
+  if (state.kind === 'solo' && state.durable?.term !== state.record.term) election.since = now;
   if (now >= stepDownAt(context, election)) return becomeFollower(context);
   if (election.roundWanted || now >= election.roundAt + world.cluster.timing.heartbeatMs) {
     sendAppendRound(context, election);
@@ -257,6 +281,7 @@ export function runCoordinator(context: MembershipContext, election: Coordinator
   followRestarts(context, election);
   switchToLocalConfig(context, election);
   finishVoterChange(context, election);
+  removeDepartingVoters(context, election);
   if (election.roundWanted) sendAppendRound(context, election);
   // Send only to the nodes that must act next in a package move, because its address is down in the meantime and
   // replies from other nodes would cause delay.

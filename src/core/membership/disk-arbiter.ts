@@ -145,7 +145,9 @@ export function checkDiskWriteForConflicts(
   for (const [node, other] of Object.entries(blocks)) {
     if (node === self) continue;
     if (other === null) return unclear('damaged', `the slot of node ${node} on the arbiter disk is damaged`);
-    if (other.term > block.term || (other.term === block.term && other.role !== 'none')) return LOST;
+    // A coordinator's term is decided, and the other block may be that of the node from which it took the role (rule H3).
+    const isRival = other.term === block.term && other.role !== 'none' && block.role !== 'coordinator';
+    if (other.term > block.term || isRival) return LOST;
     if (compareVersions(other.version, document.version) > 0) return LOST;
   }
   return WON;

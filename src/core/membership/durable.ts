@@ -1,9 +1,10 @@
 /**
  * Maintains the durable record (rules P1, P2). Each change writes the whole record to disk, and no message that depends
  * on it is sent before the write completes. A failed write is retried every second, and meanwhile this node sends
- * nothing but heartbeats.
+ * only what rules D1 and D2 allow.
  */
-import type { Input } from '../input.js';
+import type { Input, Ms } from '../input.js';
+import type { NodeContext } from '../world.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import {
   compareVersions,
@@ -15,6 +16,7 @@ import {
 import {
   generateStorageId,
   FAR_FUTURE,
+  minElectionTimeoutMs,
   selfVoter,
   clusterStateVersionInRecord,
   type DurableRecord,
@@ -24,6 +26,8 @@ import {
 } from './state.js';
 
 const RETRY_MS = 1000;
+/** The longest write, in multiples of `nodeTimeout`, that elections allow for. A disk that was frozen is not slow. */
+const SLOW_WRITE_MAX_TIMEOUTS = 5;
 
 /** Validates the record from the state directory. Returns null if it is missing or invalid. */
 export function parseDurableRecord(value: unknown): DurableRecord | null {
@@ -81,19 +85,27 @@ export function isRecordOnDisk(state: MembershipState): boolean {
  * Returns whether this coordinator may send although its newest proposal is not on its own disk yet. That is safe once
  * its term and vote are stored, because a proposal counts for a voter, including itself, only after that voter has
  * stored it (Ongaro 2014 section 10.2.1). A failing or hanging disk still silences the coordinator, so that another is
- * elected.
+ * elected, unless rule D2 applies.
  */
 export function mayActAsCoordinator({ world, state }: MembershipContextWithoutActions): boolean {
-  const { durable, record, storing, alarms } = state;
-  // After a failed write, stay silent until one succeeds, because each retry may hang as well.
-  if (durable === null || alarms['state-not-stored'] !== undefined || durable.term !== record.term) return false;
+  const { durable, record, storing, alarms, election } = state;
+  if (durable === null || durable.term !== record.term) return false;
   if (durable.votedFor?.name !== record.votedFor?.name || durable.votedFor?.storageId !== record.votedFor?.storageId)
     return false;
-  return storing.every(({ at }) => state.now - at < world.cluster.timing.nodeTimeoutMs);
+  if (election.role === 'coordinator' && election.outlastsDisk) return true;
+  // After a failed write, stay silent until one succeeds, because each retry may hang as well.
+  if (alarms['state-not-stored'] !== undefined) return false;
+  const limitMs = Math.max(world.cluster.timing.nodeTimeoutMs, slowDiskAllowanceMs(world, state));
+  return storing.every(({ at }) => state.now - at < limitMs);
+}
+
+/** Rule D3: returns how long the next steps of an election may take if every disk is as slow as this node's. */
+function slowDiskAllowanceMs({ cluster }: NodeContext, { writeTookMs = 0 }: MembershipState): Ms {
+  return 3 * Math.min(writeTookMs, SLOW_WRITE_MAX_TIMEOUTS * cluster.timing.nodeTimeoutMs);
 }
 
 export function handleDurableWriteResult(
-  { state, now, out }: MembershipContext,
+  { world, state, now, out }: MembershipContext,
   { id, failed }: Extract<Input, { kind: 'persisted' }>,
 ): void {
   const done = state.storing.filter((storing) => storing.id <= id);
@@ -102,6 +114,11 @@ export function handleDurableWriteResult(
   if (failed === undefined) {
     state.durable = done.at(-1)!.record;
     state.storedId = done.at(-1)!.id;
+    state.writeTookMs = now - done.at(-1)!.at;
+    if (state.election.role === 'candidate')
+      state.electAt = Math.max(state.electAt, now + slowDiskAllowanceMs(world, state));
+    // A vote has only now left this node, and the candidate needs a moment to count it.
+    else state.electAt = Math.max(state.electAt, now + Math.min(state.writeTookMs, minElectionTimeoutMs(world)));
     clearMembershipAlarm(state, 'state-not-stored', now, out);
     return;
   }

@@ -17,6 +17,7 @@ import {
   selfVoter,
   clusterStateVersionInRecord,
   voterKey,
+  type CandidateState,
   type MembershipState,
   type VoterKey,
   type MembershipContext,
@@ -40,8 +41,15 @@ export function campaignIfDue(context: MembershipContextWithoutActions, isClone:
   if (isWaitingForPeersAfterBoot(context, document)) return;
   state.tries++;
   const round = ++state.sequence;
-  state.election = { role: 'pre-candidate', round, since: now, yes: { [selfVoterKey(context)]: true } };
+  const candidacy = undecidedCandidacy(state);
+  const yes = { [selfVoterKey(context)]: true } as const;
+  state.election = { role: 'pre-candidate', round, since: now, yes, ...(candidacy && { candidacy }) };
   requestVotes(context, { pre: true, term: term + 1, round });
+}
+
+function undecidedCandidacy({ election }: MembershipState): CandidateState | undefined {
+  if (election.role === 'candidate') return election;
+  return election.role === 'pre-candidate' ? election.candidacy : undefined;
 }
 
 /**
@@ -111,10 +119,12 @@ export function handleVoteRequest(context: MembershipContext, node: string, mess
   // Rule E5: while a coordinator is active, the request is refused without adopting its term. Rule P2: a voter without
   // state does not vote.
   if (hasActiveCoordinator(context) || state.record.document === null) return;
-  followHigherTerm(context, term);
-  const { votedFor } = state.record;
-  if ((votedFor !== null && !isMine(votedFor)) || !isUpToDate(state, version)) return;
-  if (votedFor === null) updateDurableRecord(context, { votedFor: candidate });
+  if (!isUpToDate(state, version)) return followHigherTerm(context, term);
+  // One write stores both the term and the vote, because the candidate waits for it.
+  if (term > state.record.term) {
+    becomeFollower(context);
+    updateDurableRecord(context, { term, votedFor: candidate });
+  }
   resetElectionTimer(context);
   reply(true);
 }
@@ -127,6 +137,8 @@ function handlePreVoteRequest(
 ): void {
   const { world, state, now } = context;
   const { term, version, round } = message;
+  // Rule D3: the reply would wait for the disk, and could then disturb the election that this node is storing.
+  if (!isRecordOnDisk(state)) return;
   const { heartbeatMs } = world.cluster.timing;
   const { election } = state;
   let yes =
@@ -160,9 +172,12 @@ export function handleVoteReply(context: MembershipContext, node: string, messag
   const voter = voterKey({ name: node, storageId });
   if (pre) {
     if (yes && election.role === 'pre-candidate' && round === election.round) election.yes[voter] = true;
-  } else if (yes && election.role === 'candidate' && term === state.record.term) {
-    election.votes[voter] = Math.max(election.votes[voter] ?? now - ageMs, now - ageMs);
+    return;
   }
+  const candidacy = undecidedCandidacy(state);
+  if (!yes || candidacy === undefined || term !== state.record.term) return;
+  candidacy.votes[voter] = Math.max(candidacy.votes[voter] ?? now - ageMs, now - ageMs);
+  state.election = candidacy;
 }
 
 /**

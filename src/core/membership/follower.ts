@@ -1,5 +1,6 @@
 /** Implements the follower's side of a coordinator round: it receives an append, stores the cluster state and replies. */
 import {
+  type AnsweredMessageId,
   type AppendMessage,
   type ClusterStateAttachment,
   type MembershipMessage,
@@ -12,7 +13,7 @@ import { compareVersions, newerVersion, parseClusterState, type ClusterState } f
 import { adoptClusterState, isRecordOnDisk } from './durable.js';
 import { becomeFollower, followHigherTerm, resetElectionTimer } from './role.js';
 import { isVoter } from './quorum.js';
-import { enqueueMessage } from './outbox.js';
+import { enqueueMessage, enqueueWithoutWaitingForDisk } from './outbox.js';
 import {
   countDroppedInput,
   FAR_FUTURE,
@@ -65,6 +66,24 @@ export function handleAppend(
   const isOlder = known?.node === node && known.incarnation === incarnation && known.sequence > sequence;
   if (!isOlder || known.term !== term) state.append = { node, incarnation, sequence, term };
   state.answerOwed = true;
+  delete state.roleOffer;
+  acknowledgeEarly(context, node, { incarnation, sequence });
+}
+
+/**
+ * Rule D1: keeps the coordinator in office while a slow or failing disk holds up the reply. The coordinator repeats its
+ * append until the reply arrives, so no timer is needed.
+ */
+function acknowledgeEarly({ world, state, now }: MembershipContext, node: string, echo: AnsweredMessageId): void {
+  const { durable, record, storing, alarms } = state;
+  const isLate = now - (storing[0]?.at ?? now) >= retransmitMs(world) || alarms['state-not-stored'] !== undefined;
+  if (!isLate || durable?.term !== record.term) return;
+  enqueueWithoutWaitingForDisk(state, node, {
+    kind: 'early-ack',
+    term: record.term,
+    echo,
+    storageId: record.storageId,
+  });
 }
 
 /** Parses a cluster state from JSON. Returns null if it is invalid. */

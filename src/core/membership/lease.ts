@@ -27,6 +27,7 @@ export function handleLeaseGrant(
   const sentAt = sentAtForSequence(state, echo.sequence);
   if (echo.incarnation !== world.incarnation || sentAt === undefined) return 'grant-unasked';
   state.ungrantedSince = null;
+  if (echo.sequence > (state.departureUnseenSince ?? Infinity)) delete state.departureUnseenSince;
   state.grantTookMs = now - sentAt;
   adoptClusterStateFromMessage(context, message.document);
   const end = sentAt + durationMs;

@@ -16,8 +16,11 @@
  */
 import type { Cause, MembershipInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
-import { decodeMembershipMessage, type MembershipMessage } from '../wire/membership-message.js';
-import { PART_KIND } from '../wire/part.js';
+import {
+  decodeMembershipMessage,
+  isMembershipMessagePart,
+  type MembershipMessage,
+} from '../wire/membership-message.js';
 import { isLaterClone, sendToPeer } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput } from '../input.js';
@@ -36,7 +39,7 @@ import {
 } from './follower.js';
 import { handleArbiterAnswer, arbiterDeadlines, sendNextArbiterRequestIfDue, initialArbiterState } from './arbiter.js';
 import { appendClusterState } from './commit.js';
-import { runCoordinator, coordinatorDeadlines, handleAppendReply } from './coordinator.js';
+import { runCoordinator, coordinatorDeadlines, handleAppendReply, handleEarlyAck } from './coordinator.js';
 import { BLANK_VERSION, type ClusterState, type StateVersion } from './cluster-state.js';
 import { handleDurableWriteResult, restoreDurableRecord, retryFailedDurableRecordWrite } from './durable.js';
 import {
@@ -46,7 +49,7 @@ import {
   campaignIfDue,
   tallyVotes,
 } from './election.js';
-import { exclusivePackages } from './exclusive.js';
+import { announceDeparture, isVoteStillNeeded } from './departing-voters.js';
 import { initialFencingState } from './fence-state.js';
 import {
   handleFenceAgentExited,
@@ -69,6 +72,8 @@ import { handleLeaseGrant, isKnownCommitted, currentLeaseEnd, servablePackages, 
 import { becomeFollower, majorityLeaseEnd, resetElectionTimer } from './role.js';
 import { clusterStateIfChangeable, nextPackageReleaseAt, proposeChange, type ClusterStateChange } from './proposal.js';
 import { mayGrantRestartGrace, extendLeaseForRestart } from './restart.js';
+import { handleRoleTransfer, isPassingRole, nextOfferAt, shouldSeekRole, transferRoleIfDue } from './role-transfer.js';
+import { decideWhetherToOutlastDisk } from './stalled-disk.js';
 import { bestClientReachInOwnPartition } from './arbiter-yield.js';
 import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum } from './solo.js';
 import { flushOutbox } from './outbox.js';
@@ -78,6 +83,7 @@ import {
   NEVER,
   packageNames,
   earliestFutureTime,
+  type CoordinatorWork,
   type MembershipState,
   type MembershipContext,
   type MembershipContextWithoutActions,
@@ -89,7 +95,7 @@ import {
   publishHeartbeatHeader,
 } from './heartbeat-header.js';
 
-export type { MembershipState } from './state.js';
+export type { CoordinatorWork, MembershipState } from './state.js';
 export { hasQuorum, isNeededForQuorum } from './status.js';
 export { maxLeaseExpiryMs } from './lease-config.js';
 export { recordInnerStateChunk } from './follower.js';
@@ -171,8 +177,14 @@ export function initialState(world: NodeContext, now: Ms): MembershipState {
   };
 }
 
+export interface MembershipInputContext extends MembershipContext {
+  readonly health: HealthState;
+  /** Reports what the later stages are doing for the coordinator. Without it, they count as busy. */
+  readonly coordinatorWork?: (now: Ms) => CoordinatorWork;
+}
+
 /** Handles one input. Returns false if the input did not concern this stage and nothing has changed. */
-export function handleInput(context: MembershipContext & { readonly health: HealthState }, input: Input): boolean {
+export function handleInput(context: MembershipInputContext, input: Input): boolean {
   const { world, state, now, health } = context;
   if (state.kind === 'off') return false;
   state.now = now;
@@ -227,7 +239,7 @@ export function handleInput(context: MembershipContext & { readonly health: Heal
   }
   for (const node of syncPeerHealthAndListLeaving(context, health)) handleCoordinatorDeparture(context, node);
   for (const heartbeat of world.heard) handleHeartbeat(context, heartbeat);
-  reconcile(context, health, input);
+  reconcile(context, input);
   return true;
 }
 
@@ -272,7 +284,7 @@ function handleHeartbeat(context: MembershipContext, heartbeat: AcceptedHeartbea
   const { world, state } = context;
   handleHeartbeatHeader(context, heartbeat);
   for (const part of heartbeat.parts) {
-    if (part.kind <= PART_KIND.standing || part.kind > PART_KIND.piece) continue;
+    if (!isMembershipMessagePart(part)) continue;
     const message = decodeMembershipMessage(part, packageNames(world));
     if (message === null) countDroppedInput(state, 'dialogue-malformed');
     else handleMessage(context, heartbeat, message);
@@ -296,17 +308,16 @@ function handleMessage(context: MembershipContext, heartbeat: AcceptedHeartbeat,
       return handleVoteReply(context, heartbeat.node, message);
     case 'piece':
       return handleStateChunk(context, heartbeat.node, message);
+    case 'early-ack':
+      return count(handleEarlyAck(context, heartbeat.node, message));
+    case 'transfer':
+      return count(handleRoleTransfer(context, message));
   }
 }
 
 /** Returns whether this node has released a package since this stage's last step. */
 function hasReleasedPackage(world: NodeContext, state: MembershipState): boolean {
   for (const name of state.held) if (world.jobs[name]?.held === false) return true;
-  return false;
-}
-
-function hasFailure({ jobs }: NodeContext): boolean {
-  for (const name in jobs) if (jobs[name]!.failure !== undefined) return true;
   return false;
 }
 
@@ -320,8 +331,9 @@ function hasPeerHealthChanged(context: MembershipContextWithoutActions, health: 
 }
 
 /** Does all work that the current state calls for. */
-function reconcile(context: MembershipContext, health: HealthState, input: Input): void {
-  const { world, state, now } = context;
+function reconcile(context: MembershipInputContext, input: Input): void {
+  const { world, state, now, health } = context;
+  const work = (): CoordinatorWork => context.coordinatorWork?.(now) ?? 'pending';
   retryFailedDurableRecordWrite(context);
   applyPendingGrants(context);
   if (state.arbiter !== null) state.arbiter.reach = bestClientReachInOwnPartition(context, health);
@@ -337,8 +349,13 @@ function reconcile(context: MembershipContext, health: HealthState, input: Input
     if (mayJudgeSilence) campaignIfDue(context, mustNotLead);
     tallyVotes(context);
   }
-  if (state.election.role === 'coordinator') runCoordinator(context, state.election);
-  if (state.restart && currentLeaseEnd(context) !== null)
+  if (state.election.role === 'coordinator') {
+    decideWhetherToOutlastDisk(context, state.election, work);
+    runCoordinator(context, state.election);
+  }
+  transferRoleIfDue(context, work);
+  state.seeksRole = shouldSeekRole(context);
+  if (state.restart && currentLeaseEnd(context) !== null && !isVoteStillNeeded(context))
     extendLeaseForRestart(context, isKnownCommitted(context, state.record.document!));
   advanceFenceOperations(context, mayJudgeSilence);
   sendNextArbiterRequestIfDue(context);
@@ -346,13 +363,10 @@ function reconcile(context: MembershipContext, health: HealthState, input: Input
   testDiskIfDue(context);
   collectFailedTests(context, health);
   const hasMessages = state.outbox.length > 0;
-  // Update the heartbeat header before sending, because the same heartbeat may report that a package is released. The
-  // coordinator must already know by then if no other node may start a failed package, and the header must not still
-  // report an exclusive package as held (rule X2).
-  if (hasMessages && (hasFailure(context.world) || exclusivePackages(context.world.cluster).size > 0))
-    publishHeartbeatHeader(context, health);
-  flushOutbox(context, health);
+  // Update the heartbeat header before sending, because the receiver reads the messages in its light. For example, it
+  // must not still report a released exclusive package as held (rule X2).
   publishHeartbeatHeader(context, health);
+  flushOutbox(context, health);
   logMembershipChanges(context);
   scheduleNextStep(context, mayJudgeSilence);
   // Sending also evaluates the peer's health, so handle a peer that was just found lost immediately.
@@ -368,7 +382,7 @@ function scheduleNextStep(context: MembershipContextWithoutActions, judged: bool
   const { election } = state;
   const deadlines = [state.retryAt, ...arbiterDeadlines(context), ...membershipStatusChangeTimes(context)];
   deadlines.push(...healthFlagDeadlines(world, state));
-  if (election.role === 'follower') deadlines.push(nextReplyRetransmitAt(context));
+  if (election.role === 'follower') deadlines.push(nextReplyRetransmitAt(context), nextOfferAt(context));
   if (state.durable?.document?.version.revision === 0) deadlines.push(state.spreadAt);
   if (election.role === 'coordinator')
     deadlines.push(...coordinatorDeadlines(context, election), nextPackageReleaseAt(context));
@@ -526,8 +540,16 @@ export function resendClusterStateToNode(state: MembershipState, now: Ms, node: 
 }
 
 /** Marks this node as about to stop. Every heartbeat reports that from now on. */
-export function markThisNodeAsStopping(_world: NodeContext, state: MembershipState): void {
+export function markThisNodeAsStopping(state: MembershipState, now: Ms): void {
   state.leaving = true;
+  announceDeparture(state);
+  state.dueAt = now;
+}
+
+/** Returns whether this stopping node has yet to pass on the coordinator's role (rule H2) or its vote (rule V5). */
+export function isStillNeededByPeers(world: NodeContext, state: MembershipState, now: Ms): boolean {
+  const context = { world, state, now };
+  return isPassingRole(context) || isVoteStillNeeded(context);
 }
 
 /**

@@ -46,6 +46,8 @@ export function localHealthFlags(world: NodeContext, state: MembershipState): No
   const flags: NodeHealthFlags = { cannotStore: cannotStore(world, state), losesLease: losesLease(world, state) };
   if (mayOwnGateStayOpenPastLease(world, state)) flags.outlastsLease = true;
   if (state.restart !== undefined) flags.asksForTime = true;
+  if (state.seeksRole) flags.seeksRole = true;
+  if (state.election.role === 'coordinator' && state.election.needsDepartingVotes) flags.needsDepartingVotes = true;
   if (state.failedTests) flags.failedTests = state.failedTests;
   return flags;
 }

@@ -58,7 +58,8 @@ export function buildCoordinatorViewOfNode(
   if (node === world.self.name) {
     const { incarnation, jobs } = world;
     const { cannotStore, losesLease, failedTests } = localHealthFlags(world, state);
-    const own = { stores: !cannotStore, keepsLease: !losesLease, answers: true, hasStored: true };
+    const stores = !cannotStore || (state.election.role === 'coordinator' && state.election.outlastsDisk === true);
+    const own = { stores, keepsLease: !losesLease, answers: true, hasStored: true };
     return {
       health: 'alive',
       incarnation,

@@ -28,10 +28,9 @@ export function enqueueMessage(state: MembershipState, to: string, message: Memb
 }
 
 /**
- * Queues a coordinator's message without waiting for pending writes. It depends only on the term and vote, which the
- * caller knows to be on disk.
+ * Queues a message that depends only on the term and vote, which the caller knows to be on disk.
  */
-export function enqueueCoordinatorMessage(
+export function enqueueWithoutWaitingForDisk(
   state: MembershipState,
   to: string,
   message: MembershipMessage,
@@ -55,7 +54,7 @@ export function inlineOrChunkClusterState(
 ): ClusterStateAttachment {
   const text = serialized(document);
   if (text.length <= INLINE_CLUSTER_STATE_MAX_BYTES && !founds) return { how: 'whole', text };
-  const send = founds ? enqueueMessage : enqueueCoordinatorMessage;
+  const send = founds ? enqueueMessage : enqueueWithoutWaitingForDisk;
   for (const piece of splitIntoStateChunks(text, { founds, term, version: document.version })) send(state, to, piece);
   return { how: 'pieces' };
 }

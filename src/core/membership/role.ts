@@ -75,7 +75,7 @@ export function updateCoordinatorLease(
   const { lease } = state;
   const committed = commitVersionToReportToNode({ world, state, now }, election, world.self.name);
   if (lease.end === end && lease.term === term && lease.committed === committed) return;
-  const older = lease.term === term ? end : lease.end;
+  const older = lease.term === term ? (election.inheritedLeaseEnd ?? end) : lease.end;
   state.lease = { end: Math.max(end, older), term, committed };
 }
 

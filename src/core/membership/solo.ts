@@ -43,7 +43,8 @@ export function electCoordinatorWithoutQuorum(
   const isPeerOnline = peer?.health === 'alive' && peer.standing !== null;
   const otherCoordinator = isPeerOnline && peer.standing?.role === 'coordinator' ? peer.standing : null;
   if (state.election.role === 'coordinator') {
-    if (otherCoordinator !== null) {
+    // A header with this node's own term was sent before the peer passed the role on (rule H2).
+    if (otherCoordinator !== null && otherCoordinator.term !== state.record.term) {
       raiseMembershipAlarm(
         state,
         'dual',

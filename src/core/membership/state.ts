@@ -6,7 +6,7 @@ import type { Cause, MembershipInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
 import type { NodeCapabilities } from '../wire/capabilities.js';
 import type { NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
-import type { AnsweredMessageId, MembershipMessage } from '../wire/membership-message.js';
+import type { AnsweredMessageId, MembershipMessage, RoleTransferMessage } from '../wire/membership-message.js';
 import type { HeartbeatHeader } from '../wire/heartbeat-header.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import type { DecisionInputs } from '../equality.js';
@@ -115,16 +115,38 @@ export interface CoordinatorState {
   withheld: { node: string; epoch: StateVersion; until: StateVersion }[];
   /** For each node, the last cluster state version that was sent to it in chunks, and when. */
   pieced: Record<string, { version: StateVersion; at: Ms }>;
+  /** The time of the newest proposal. */
+  proposedAt?: Ms;
+  /** The end of the lease that this node had when it took the role over (rule H3). It is absent after an election. */
+  inheritedLeaseEnd?: Ms;
+  /** While a write is pending, whether this coordinator stays in office however long it takes (rule D2). */
+  outlastsDisk?: boolean;
+  /** Whether voters that are about to stop are still needed for the majority (rule V5). */
+  needsDepartingVotes?: boolean;
 }
+
+/**
+ * For each voter, `votes` holds the time at which that voter last answered a coordinator, computed from the vote's
+ * arrival time and the age reported in it (rule E8).
+ */
+export interface CandidateState {
+  role: 'candidate';
+  since: Ms;
+  votes: Record<VoterKey, Ms>;
+  askedArbiter: boolean;
+}
+
+/**
+ * The work of the later stages that only a coordinator knows of. `pending` work needs a change of the cluster state.
+ * `recent` work has left results that a new coordinator would lack.
+ */
+export type CoordinatorWork = 'none' | 'recent' | 'pending';
 
 export type ElectionRole =
   | { role: 'follower' }
-  | { role: 'pre-candidate'; round: number; since: Ms; yes: Record<VoterKey, true> }
-  /**
-   * A candidate. For each voter, `votes` holds the time at which that voter last answered a coordinator, computed from
-   * the vote's arrival time and the age reported in it (rule E8).
-   */
-  | { role: 'candidate'; since: Ms; votes: Record<VoterKey, Ms>; askedArbiter: boolean }
+  /** `candidacy` is the undecided election of the current term, which a late vote can still win (rule D3). */
+  | { role: 'pre-candidate'; round: number; since: Ms; yes: Record<VoterKey, true>; candidacy?: CandidateState }
+  | CandidateState
   | CoordinatorState;
 
 export interface Lease {
@@ -275,6 +297,8 @@ export interface MembershipState {
   diskTest?: { isWriting: boolean; dueAt: Ms };
   /** This node's failing readiness tests. Absent if there are none. */
   failedTests?: ReadinessTest[];
+  /** The time that the latest successful disk write took. */
+  writeTookMs?: Ms;
   /** The time at which a failed disk write is retried. */
   retryAt: Ms;
   /** Whether the disk had no valid record when the daemon started. */
@@ -330,6 +354,17 @@ export interface MembershipState {
   arbiter: ArbiterState | null;
   fencing: FencingState;
   leaving: boolean;
+  /** The last sequence number before this node began to stop, until a grant shows that the coordinator knows (rule V5). */
+  departureUnseenSince?: number;
+  /** Whether this node asks for the coordinator's role (rule H1). */
+  seeksRole?: boolean;
+  /** The transfer of the role that this node has sent, until its successor sends an append (rule H2). */
+  roleOffer?: { to: string; message: RoleTransferMessage; sentAt: Ms };
+  /**
+   * The last sequence number before this node last took the role over (rule H3), and the time before which it does not
+   * ask again.
+   */
+  roleTaken?: { sequence: number; retryAt: Ms };
   /** The kernel's reason for refusing the rules of a relayed move. It is absent if the kernel accepts them. */
   relayError?: string;
   /**

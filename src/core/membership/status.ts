@@ -1,8 +1,9 @@
 /** Produces the membership stage's status, event log entries and alarms. */
+import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
 import type { MembershipStatus } from '../status.js';
 import type { NodeContext } from '../world.js';
-import { hasTieBreaker } from './arbiter.js';
+import { canArbiterVote, hasTieBreaker } from './arbiter.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { ARBITER_VOTER_NAME, formatStateVersion, type ClusterState } from './cluster-state.js';
 import { isWaitingForPeersAfterBoot } from './election.js';
@@ -43,7 +44,8 @@ export function hasQuorum(context: MembershipContextWithoutActions): boolean {
   const { world, state, now } = context;
   const { election } = state;
   if (election.role === 'coordinator') return now < majorityLeaseEnd(world, state, election);
-  return currentCoordinator(context) !== null && (state.append !== null || state.kind === 'solo');
+  const isInContact = state.append !== null || state.roleOffer !== undefined || state.kind === 'solo';
+  return currentCoordinator(context) !== null && isInContact;
 }
 
 /** Describes what this node is waiting for to reach a quorum. Returns undefined if it is not waiting. */
@@ -95,6 +97,17 @@ export function isNeededForQuorum(world: NodeContext, state: MembershipState, no
     if (tests.includes('arbiter') && (name !== node || !state.arbiter?.disk)) unable.push(ARBITER_VOTER_NAME);
   }
   return !isQuorum(document.voters, allBut(unable));
+}
+
+/** Returns whether the voters that this node can reach form a majority without the nodes in `except`. */
+export function reachesMajority(
+  { world, state }: MembershipContextWithoutActions,
+  document: ClusterState,
+  except: readonly string[] = [],
+): boolean {
+  const unable = [...absentVoters(world, state, document), ...except];
+  if (!canArbiterVote(state)) unable.push(ARBITER_VOTER_NAME);
+  return isQuorum(document.voters, allBut(unable));
 }
 
 /** Returns the voter's name for use in messages. */
@@ -150,7 +163,7 @@ export function logMembershipChanges(context: MembershipContext): void {
       term: state.record.term,
       version: formatStateVersion(clusterStateVersionInRecord(state.record)),
     };
-    const cause = role === 'coordinator' ? 'elected' : role === 'follower' ? 'follows' : 'no-coordinator';
+    const cause = causeOfRole(state);
     out.push({ kind: 'journal', entry: { at: now, event: 'role', from: told.role, to: role, cause, evidence } });
     told.role = role;
   }
@@ -177,6 +190,12 @@ export function logMembershipChanges(context: MembershipContext): void {
   reportVoters(context);
   updateSlowNodeAlarm(context);
   reviewAlarms(context);
+}
+
+function causeOfRole({ election, roleOffer }: MembershipState): Cause {
+  if (election.role === 'coordinator') return election.inheritedLeaseEnd === undefined ? 'elected' : 'role-transferred';
+  if (election.role === 'follower') return roleOffer === undefined ? 'follows' : 'role-transferred';
+  return 'no-coordinator';
 }
 
 /** Logs a change of voters when this node learns of it. Only the coordinator can add the reason. */

@@ -40,12 +40,12 @@ function byName(a: Voter, b: Voter): number {
 }
 
 /** Returns the nodes that may vote, which are the configured nodes that no operator has removed. */
-function eligibleNodeNames({ cluster }: NodeContext, { orders }: Pick<ClusterState, 'orders'>): string[] {
+export function eligibleNodeNames({ cluster }: NodeContext, { orders }: Pick<ClusterState, 'orders'>): string[] {
   return cluster.nodes.map(({ name }) => name).filter((name) => !orders.removedNodes.includes(name));
 }
 
 /** Returns the nodes that reply to this coordinator, with the storage IDs that they report. */
-function answering(context: MembershipContextWithoutActions, election: CoordinatorState): Voter[] {
+export function answering(context: MembershipContextWithoutActions, election: CoordinatorState): Voter[] {
   const { world, state, now } = context;
   const { nodeTimeoutMs } = world.cluster.timing;
   const voters = [selfVoter(context)];
@@ -54,6 +54,12 @@ function answering(context: MembershipContextWithoutActions, election: Coordinat
     if (now - at < nodeTimeoutMs && state.peers[name]?.health !== 'left') voters.push({ name, storageId });
   }
   return voters;
+}
+
+/** Returns whether the peer has announced that its daemon is about to stop or restart. */
+export function isDeparting({ peers }: MembershipState, name: string): boolean {
+  const peer = peers[name];
+  return peer?.health === 'alive' && (peer.standing?.leaving === true || peer.healthFlags.asksForTime === true);
 }
 
 /**
@@ -82,7 +88,9 @@ export function desiredVoters(context: MembershipContextWithoutActions, election
   if (document === null) return null;
   const present = document.voters.next;
   const names = eligibleNodeNames(world, document);
-  const wanted = answering(context, election).filter(({ name }) => names.includes(name));
+  const wanted = answering(context, election).filter(
+    ({ name }) => names.includes(name) && (!isDeparting(state, name) || voterNames(present).includes(name)),
+  );
   // At most one lost voter is kept, and sorting makes it always the same one, so that the desired voters are stable
   // while nothing else changes.
   const lost = present.filter(({ name }) => names.includes(name) && !voterNames(wanted).includes(name)).sort(byName);
@@ -131,8 +139,19 @@ export function startVoterChangeIfDue(context: MembershipContext, election: Coor
     key !== keysOfListed(next) &&
     now >= changeAt(world, election) &&
     !wanted.some(({ name }) => isSuspect(state, name));
-  if (!isDue || clusterStateIfChangeable(context) === null || !haveStoredCommittedState(world, election, next, wanted))
-    return;
+  if (isDue) startVoterChange(context, election, wanted);
+}
+
+/** Rule V3: proposes the joint cluster state, unless another change is in progress or a new voter is not ready. */
+export function startVoterChange(
+  context: MembershipContext,
+  election: CoordinatorState,
+  wanted: readonly Voter[],
+): void {
+  const document = clusterStateIfChangeable(context);
+  if (document === null || document.voters.previous !== undefined) return;
+  const { next } = document.voters;
+  if (!haveStoredCommittedState(context.world, election, next, wanted)) return;
   const voters = { next: [...wanted].sort(byName), previous: next };
   election.why = voterChangeReasons(context, election, document, wanted);
   recordVoterDecisions(context, election.why, voters);
@@ -199,7 +218,7 @@ export function finishVoterChange(context: MembershipContext, election: Coordina
 /** Returns the reason why each voter is added or removed, by name. */
 function voterChangeReasons(
   { world, state }: MembershipContextWithoutActions,
-  { answered }: CoordinatorState,
+  { answered, needsDepartingVotes }: CoordinatorState,
   { voters: { next }, orders }: ClusterState,
   wanted: readonly Voter[],
 ): Record<string, string> {
@@ -211,10 +230,12 @@ function voterChangeReasons(
   }
   for (const { name } of next) {
     if (voterNames(wanted).includes(name)) continue;
-    if (name === ARBITER_VOTER_NAME)
+    if (name === ARBITER_VOTER_NAME && needsDepartingVotes) why[name] = 'cannot make up for the node that is stopping';
+    else if (name === ARBITER_VOTER_NAME)
       why[name] = 'is not needed as a tie-breaker, because the number of voting nodes is odd';
     else if (orders.removedNodes.includes(name)) why[name] = 'was removed';
     else if (!eligibleNodeNames(world, { orders }).includes(name)) why[name] = 'is not in the configuration file';
+    else if (isDeparting(state, name)) why[name] = 'is stopping';
     else if (state.peers[name]?.health === 'left') why[name] = 'was stopped';
     else why[name] = answered[name] === undefined ? 'has not been seen' : 'is offline';
   }

@@ -7,7 +7,7 @@ import * as health from '../health/monitor.js';
 import { formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
 import * as membership from '../membership/member.js';
 import type { Placements } from './eligibility.js';
-import { withUpdatedFailoverCounts } from './damping.js';
+import { countMove, withUpdatedFailoverCounts } from './damping.js';
 import { withFailedPackagesDisabled } from './failed-programs.js';
 import { withLockTimeRemainingUpdated } from './locks.js';
 import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
@@ -15,7 +15,7 @@ import { withoutStalePackageNodePins } from './request-planning.js';
 import { decidePlacements, type PlacementDecision } from './placement.js';
 import type { ClusterSnapshot, PlacementStageContext } from './state.js';
 import { answerFinishedOperatorTasks, planNewOperatorTasks, resetTasksForReplanning } from './task.js';
-import { countsTowardPackageMoveLimit, type PlacementVerdict } from './verdict.js';
+import type { PlacementVerdict } from './verdict.js';
 import { holdMovesForListeners } from './warning.js';
 import { explainPlacementCause } from './wording.js';
 import { findPackage } from '../lookup.js';
@@ -139,7 +139,6 @@ function recordStart(
   verdict: PlacementVerdict,
   version: string,
 ): void {
-  const { state, now } = context;
   const to = next.node!;
   const evidence = { version, why: verdict.why, nodes: peerHealthByNode(context) };
   const origin = from === null ? {} : { from };
@@ -152,14 +151,7 @@ function recordStart(
     verdict.cause,
     evidence,
   );
-  // Reset the move count when an operator places the package, because the operator has presumably made sure that it can
-  // stay.
-  if (verdict.cause === 'operator') delete state.moves[name];
-  if (from !== to && countsTowardPackageMoveLimit(verdict.cause)) {
-    const { movesWindowMs } = findPackage(context.world.cluster, name)!;
-    const before = (state.moves[name] ?? []).filter((at) => now - at < movesWindowMs);
-    state.moves[name] = [...before, now];
-  }
+  if (from !== to || verdict.cause === 'operator') countMove(context, name, verdict.cause);
 }
 
 function peerHealthByNode({ world, health: healthState }: PlacementStageContext): Record<string, string> {

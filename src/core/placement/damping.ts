@@ -7,6 +7,7 @@
  */
 import { moveKindOf } from '../cause.js';
 import type { Package } from '../../config/cluster.js';
+import { findPackage } from '../lookup.js';
 import { retainEntries } from '../removed-names.js';
 import type { Ms } from '../input.js';
 import type { RecentFailoverSeries, OperatorOverrides } from '../membership/cluster-state.js';
@@ -161,4 +162,15 @@ export function trackFailoverCounts(
     delete state.moves[name];
     retainEntries(state.failed, (place) => !place.startsWith(`${name}@`));
   }
+}
+
+/**
+ * Counts a move toward `movesMax`. Every node does so, because any of them may be the coordinator next. An operator's
+ * move resets the count, because the operator has presumably made sure that the package can stay.
+ */
+export function countMove({ world, state, now }: PlacementStageContext, name: string, cause: string): void {
+  if (cause === 'operator') delete state.moves[name];
+  if (!countsTowardPackageMoveLimit(cause)) return;
+  const { movesWindowMs } = findPackage(world.cluster, name)!;
+  state.moves[name] = [...(state.moves[name] ?? []).filter((at) => now - at < movesWindowMs), now];
 }

@@ -23,7 +23,7 @@ export function beginGracefulNodeStop(context: PlacementStageContext): void {
     (name) => placements[name]?.node === world.self.name || world.jobs[name]?.held === true,
   );
   state.leaving = { since: now, packages, mayGo: names.length === 0 };
-  membership.markThisNodeAsStopping(world, membershipState);
+  membership.markThisNodeAsStopping(membershipState, now);
 }
 
 /** Lets the node stop once no package handover is left to wait for, or the timeout has passed. */
@@ -35,7 +35,7 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
   const delayMs = totalMoveDelayFromProgramsMs(cluster) + totalMoveDelayFromDrainsMs(cluster);
   const late = now - leaving.since >= DEPARTURE_TIMEOUT_MS + delayMs;
   const open = leaving.packages.filter((name) => isAwaitingHandover(context, name));
-  if (open.length > 0 && !late) return;
+  if (!late && (open.length > 0 || membership.isStillNeededByPeers(context.world, context.membership, now))) return;
   leaving.mayGo = true;
   const { jobs } = context.world;
   const kept = Object.keys(jobs).filter((name) => jobs[name]!.held);

@@ -175,8 +175,20 @@ function evaluate(context: PlacementStageContext, timers: ConditionDurationTrack
   repeatOrEndMoveWarnings(context, snapshot);
   // Every node counts down the locks, for its status output and in case it becomes coordinator.
   if (coordinated === null) withLockTimeRemainingUpdated(snapshot, document.orders);
-  updatePackageAlarms(context, snapshot, coordinated?.decided ?? decidePlacements(snapshot, snapshot.document.orders));
+  const decided = coordinated?.decided ?? decidePlacements(snapshot, snapshot.document.orders);
+  // A coordinator that could change the cluster state has already proposed the change.
+  state.wantsChange = coordinated === null && Object.keys(decided.change).length > 0;
+  updatePackageAlarms(context, snapshot, decided);
   state.since = timers.since;
+}
+
+/** An answer is kept in this node's memory only, so the asking node gets time to repeat its request. */
+export function coordinatorWork(world: NodeContext, state: PackagesState, now: Ms): membership.CoordinatorWork {
+  const tasks = Object.values(state.tasks);
+  const isWarning = Object.keys(state.warnings ?? {}).length > 0;
+  if (state.wantsChange || isWarning || tasks.some(({ answer }) => answer === null)) return 'pending';
+  const hasJustAnswered = tasks.some(({ answeredAt }) => now - answeredAt < world.cluster.timing.nodeTimeoutMs);
+  return hasJustAnswered || Object.values(state.failed).some((until) => until > now) ? 'recent' : 'none';
 }
 
 export function deadline(_world: NodeContext, state: PackagesState): Ms {

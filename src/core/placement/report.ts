@@ -3,6 +3,7 @@ import type { AlarmName } from '../cause.js';
 import { clearAlarm, raiseAlarm, recordDecision } from '../journal.js';
 import { formatStateVersion } from '../membership/cluster-state.js';
 import { needsManualFencing } from '../membership/exclusive.js';
+import { countMove } from './damping.js';
 import * as membership from '../membership/member.js';
 import { isRelayed } from '../membership/relayed-move.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
@@ -89,6 +90,8 @@ export function trackPackageChanges(context: PlacementStageContext, snapshot: Cl
     // Record no decision for a placement that already existed when this daemon started. The daemon cannot know when it
     // was made, and its reason is in the cluster state.
     if (before === undefined && reason !== undefined) continue;
+    const arrival = membership.placementReasons(snapshot.document, name).at(-1);
+    if (arrival !== undefined) countMove(context, name, arrival.cause);
     const evidence = { epoch: observed.epoch, coordinator, before: before?.node ?? null };
     const why =
       reason === undefined

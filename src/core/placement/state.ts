@@ -170,6 +170,8 @@ export interface PackagesState {
    * as long as the node stays up.
    */
   failed: Record<string, Ms>;
+  /** Whether the last evaluation found a placement that should change. */
+  wantsChange?: boolean;
   /** The time since which each timed condition has held without interruption. */
   since: Record<string, Ms>;
   /** The last observed state of each package. */

@@ -53,8 +53,8 @@ const AUTOMATIC_MOVE_CAUSES: readonly PlacementVerdictCause[] = [
   'rallies',
 ];
 
-export function countsTowardPackageMoveLimit(cause: PlacementVerdictCause): boolean {
-  return AUTOMATIC_MOVE_CAUSES.includes(cause);
+export function countsTowardPackageMoveLimit(cause: string): boolean {
+  return AUTOMATIC_MOVE_CAUSES.some((it) => it === cause);
 }
 
 /** The causes that come from an operator's command rather than from a node's observed state. */

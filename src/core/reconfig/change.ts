@@ -75,6 +75,11 @@ function isChangeInProgress(state: ReconfigState, membershipState: membership.Me
   return applied.before !== undefined || compareRevisions(applied, state.known?.revision) > 0;
 }
 
+/** Returns whether a configuration file is being validated or applied, at the request of this node or a peer. */
+export function hasOpenRequest({ pendingRequests, checks, isTaking }: ReconfigState): boolean {
+  return isTaking || pendingRequests.length > 0 || Object.values(checks).some(({ isOwed }) => isOwed);
+}
+
 export function handleInput(context: ReconfigContext, input: Input): void {
   if (!hasWork(context, input)) return;
   const { world, state, now } = context;

@@ -1,6 +1,6 @@
 /**
- * Encodes the conditions that make a node a poor place for packages, as one byte of flags. If a readiness test fails,
- * a second byte has one bit for each test. Later versions may add flags and append bytes.
+ * Encodes the conditions that make a node a poor place for packages, and its requests to the other nodes, as one byte of
+ * flags. If a readiness test fails, a second byte has one bit for each test. Later versions may add flags and append bytes.
  * The part is sent alongside the heartbeat header while any flag is set, and a header without it
  * means that none is set.
  */
@@ -10,6 +10,8 @@ const CANNOT_STORE = 1;
 const LOSES_LEASE = 2;
 const OUTLASTS_LEASE = 4;
 const ASKS_FOR_TIME = 8;
+const SEEKS_ROLE = 16;
+const NEEDS_DEPARTING_VOTES = 32;
 
 /** What each node tests regularly, because a takeover needs it. The order is that of the bits on the wire. */
 export const READINESS_TESTS = ['disk', 'arbiter', 'ipv4-route', 'ipv6-route', 'provider'] as const;
@@ -30,6 +32,10 @@ export interface NodeHealthFlags {
   outlastsLease?: true;
   /** Whether the node's daemon is about to restart (rule U1). */
   asksForTime?: true;
+  /** Whether the node asks for the coordinator's role (rule H1). */
+  seeksRole?: true;
+  /** Whether the coordinator asks the voters that are about to stop to wait until it has removed them (rule V5). */
+  needsDepartingVotes?: true;
   /** Absent if no test fails. */
   failedTests?: ReadinessTest[];
 }
@@ -42,13 +48,17 @@ export function encodeHealthFlags({
   losesLease,
   outlastsLease,
   asksForTime,
+  seeksRole,
+  needsDepartingVotes,
   failedTests = [],
 }: NodeHealthFlags): HeartbeatPart[] {
   const flags =
     (cannotStore ? CANNOT_STORE : 0) |
     (losesLease ? LOSES_LEASE : 0) |
     (outlastsLease ? OUTLASTS_LEASE : 0) |
-    (asksForTime ? ASKS_FOR_TIME : 0);
+    (asksForTime ? ASKS_FOR_TIME : 0) |
+    (seeksRole ? SEEKS_ROLE : 0) |
+    (needsDepartingVotes ? NEEDS_DEPARTING_VOTES : 0);
   const tests = failedTests.reduce((bits, test) => bits | (1 << READINESS_TESTS.indexOf(test)), 0);
   if (tests !== 0) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests) }];
   return flags === 0 ? [] : [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags) }];
@@ -65,6 +75,8 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
     losesLease: (flags & LOSES_LEASE) !== 0,
     ...((flags & OUTLASTS_LEASE) !== 0 && { outlastsLease: true }),
     ...((flags & ASKS_FOR_TIME) !== 0 && { asksForTime: true }),
+    ...((flags & SEEKS_ROLE) !== 0 && { seeksRole: true }),
+    ...((flags & NEEDS_DEPARTING_VOTES) !== 0 && { needsDepartingVotes: true }),
     ...(failedTests.length > 0 && { failedTests }),
   };
 }

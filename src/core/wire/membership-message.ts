@@ -12,6 +12,8 @@
  *   ask        1 for a pre-vote · term 6 · version 12 · storageId · round 6
  *   reply      1 for a pre-vote · 1 for yes · term 6 · storageId · round 6 · age 6
  *   piece      1 if it founds the cluster · term 6 · version 12 · index 2 · count 2 · bytes
+ *   early-ack  term 6 · echo: incarnation 8, sequence 6 · storageId
+ *   transfer   term 6 · echo: incarnation 8, sequence 6 · version 12
  *   enclosure  0: none · 1: the cluster state follows · 2: it is sent in chunks
  *
  * The cluster state is JSON with all characters above 0x7e escaped, so that each byte is one character.
@@ -112,8 +114,37 @@ export interface StateChunkMessage {
   text: string;
 }
 
+export interface EarlyAckMessage {
+  kind: 'early-ack';
+  term: number;
+  /** Identifies the append message that this message acknowledges. */
+  echo: AnsweredMessageId;
+  storageId: string;
+}
+
+export interface RoleTransferMessage {
+  kind: 'transfer';
+  term: number;
+  /** Identifies the successor's latest append reply. */
+  echo: AnsweredMessageId;
+  /** The version of the newest cluster state, which is committed. */
+  version: WireStateVersion;
+}
+
 export type MembershipMessage =
-  AppendMessage | AppendReplyMessage | LeaseGrantMessage | VoteRequestMessage | VoteReplyMessage | StateChunkMessage;
+  | AppendMessage
+  | AppendReplyMessage
+  | LeaseGrantMessage
+  | VoteRequestMessage
+  | VoteReplyMessage
+  | StateChunkMessage
+  | EarlyAckMessage
+  | RoleTransferMessage;
+
+export function isMembershipMessagePart({ kind }: HeartbeatPart): boolean {
+  if (kind === PART_KIND.earlyAck || kind === PART_KIND.roleTransfer) return true;
+  return kind >= PART_KIND.append && kind <= PART_KIND.piece;
+}
 
 /** The maximum size of a cluster state inside an append or grant message. A larger one is sent in chunks. */
 export const INLINE_CLUSTER_STATE_MAX_BYTES = PART_MAX_BYTES - 80;
@@ -294,6 +325,10 @@ export function encodeMembershipMessage(message: MembershipMessage, packages: re
         .number(message.term, 6)
         .version(message.version);
       return writer.number(message.index, 2).number(message.count, 2).text(message.text).part(PART_KIND.piece);
+    case 'early-ack':
+      return writer.number(message.term, 6).echo(message.echo).hex(message.storageId, 16).part(PART_KIND.earlyAck);
+    case 'transfer':
+      return writer.number(message.term, 6).echo(message.echo).version(message.version).part(PART_KIND.roleTransfer);
   }
 }
 
@@ -336,6 +371,10 @@ function readMessage(kind: number, reader: Reader, packages: readonly string[]):
       if (count === 0 || count > MAX_CHUNKS || index >= count) return null;
       return { kind: 'piece', founds, term, version, index, count, text: reader.text() };
     }
+    case PART_KIND.earlyAck:
+      return { kind: 'early-ack', term: reader.number(6), echo: reader.echo(), storageId: reader.hex(16) };
+    case PART_KIND.roleTransfer:
+      return { kind: 'transfer', term: reader.number(6), echo: reader.echo(), version: reader.version() };
     default:
       return null;
   }

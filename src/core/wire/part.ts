@@ -28,6 +28,8 @@ export const PART_KIND = {
   healthFlags: 23,
   /** The sender's capabilities, which the membership stage sends alongside the heartbeat header. */
   abilities: 24,
+  /** A voter's acknowledgment of an append that it cannot answer until its disk has completed a write. */
+  earlyAck: 25,
   /**
    * The messages that distribute a new configuration: the newest revision that the sender knows of, a transfer control
    * message, and a chunk of configuration text.
@@ -35,6 +37,8 @@ export const PART_KIND = {
   revision: 26,
   letter: 27,
   leaf: 28,
+  /** The message with which a coordinator passes its role to another node. */
+  roleTransfer: 29,
   /** An operator's request that is forwarded to the coordinator, and its response. */
   request: 32,
   outcome: 33,

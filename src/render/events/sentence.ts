@@ -176,10 +176,13 @@ const NODES = {
 } satisfies Sentences;
 
 const CLUSTER = {
-  role: ({ node, to }) =>
+  role: ({ node, to, cause }) =>
     lookUpCode(
       {
-        coordinator: `The cluster elected ${node} as its coordinator`,
+        coordinator:
+          cause === 'role-transferred'
+            ? `The coordinator's role has passed to ${node}, because it is an active node`
+            : `The cluster elected ${node} as its coordinator`,
         candidate: `An election has started, with ${node} as a candidate for coordinator`,
         'pre-candidate': `There is no coordinator, so ${node} is checking whether it could win an election`,
         follower: `The role of ${node} is now follower: it is neither the coordinator nor a candidate`,

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { flushOutbox, enqueueCoordinatorMessage, enqueueMessage } from '../../../src/core/membership/outbox.js';
+import { flushOutbox, enqueueWithoutWaitingForDisk, enqueueMessage } from '../../../src/core/membership/outbox.js';
 import { MembershipBench } from './bench.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
@@ -18,7 +18,7 @@ test('all chunks of a cluster state for 64 nodes are sent, while only the newest
   said.length = 0;
   state.storeId = state.storedId + 1;
   for (let sequence = 0; sequence < MANY; sequence++) {
-    enqueueCoordinatorMessage(state, 'beta', { ...APPEND, sequence });
+    enqueueWithoutWaitingForDisk(state, 'beta', { ...APPEND, sequence });
     enqueueMessage(state, 'gamma', { ...APPEND, sequence });
   }
   flushOutbox({ world, state, now, out: [] }, health as never);

@@ -238,7 +238,7 @@ export class SimNode {
     world.heard.push(...this.#heldBeats.splice(0));
     const out: Action[] = [];
     const before = arena.roleOf(this);
-    member.handleInput({ world, state, now, health: this.health as never, out }, input);
+    member.handleInput({ world, state, now, health: this.health as never, out, coordinatorWork: () => 'none' }, input);
     world.heard.length = 0;
     if (before !== state.election.role) arena.roleChanged(this, before);
     arena.trackClusterStates(this);

@@ -142,9 +142,9 @@ describe.each(SEEDS)('voter changes, seed %i', (seed) => {
         .map(({ name }) => name)
         .sort()
         .join(' ');
-      until(arena, () => votersAt(arena.coordinator()!) === three, 5000);
+      until(arena, () => votersAt(arena.coordinator() ?? first) === three, 5000);
       first.start();
-      until(arena, () => votersAt(arena.coordinator()!).split(' ').length === 4, 5000);
+      until(arena, () => votersAt(arena.coordinator() ?? lost).split(' ').length === 4, 5000);
     },
   );
 

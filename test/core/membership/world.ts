@@ -422,6 +422,14 @@ export class Arena {
     if (this.roleOf(node) !== 'coordinator') return;
     const { term } = node.state.record;
     const key = `${node.name}/${node.starts}`;
+    const { election } = node.state;
+    if (election.role === 'coordinator' && election.inheritedLeaseEnd !== undefined) {
+      const other = this.nodes.find(
+        (it) => it !== node && it.up && this.roleOf(it) === 'coordinator' && it.state.record.term === term,
+      );
+      if (other) this.failInvariant(`two coordinators in term ${term}: ${other.name} and ${key}`);
+      return this.count('transfers');
+    }
     const known = (this.#coordinators[term] ??= key);
     if (known !== key) this.failInvariant(`two coordinators in term ${term}: ${known} and ${key}`);
     this.count('elections');
@@ -524,6 +532,10 @@ function describeMessage(message: MembershipMessage, votersText: (voters: Cluste
       return `answer, term ${message.term}, has ${formatStateVersion(message.version)}, holds ${message.held.join(' ') || 'nothing'}`;
     case 'grant':
       return `grant, term ${message.term}, needs ${formatStateVersion(message.need)}, committed ${formatStateVersion(message.committed)}${enclosed(message.document)}`;
+    case 'early-ack':
+      return `early acknowledgment, term ${message.term}`;
+    case 'transfer':
+      return `transfer, term ${message.term}, committed ${formatStateVersion(message.version)}`;
     case 'ask':
       return `ask${message.pre ? ' before the vote' : ''}, term ${message.term}, has ${formatStateVersion(message.version)}, round ${message.round}`;
     case 'reply':

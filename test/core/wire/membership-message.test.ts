@@ -42,6 +42,8 @@ const enclosure: fc.Arbitrary<ClusterStateAttachment> = fc.oneof(
 const echo = fc.record({ incarnation: hex(8), sequence: number });
 const held = fc.subarray(PACKAGES);
 const message: fc.Arbitrary<MembershipMessage> = fc.oneof(
+  fc.record({ kind: fc.constant('early-ack' as const), term: number, echo, storageId: hex(16) }),
+  fc.record({ kind: fc.constant('transfer' as const), term: number, echo, version }),
   fc.record({
     kind: fc.constant('append' as const),
     term: number,

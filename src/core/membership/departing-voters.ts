@@ -1,0 +1,52 @@
+/**
+ * Lets a node that stops in order give up its vote if the remaining nodes would otherwise lose the quorum (rule V5).
+ *
+ *   departing node   reply that says so ──▶          waits while it is a voter and the flag is set ──▶ exits
+ *   coordinator                            grant, `needsDepartingVotes` ──▶ joint state ──▶ final state
+ */
+import { packageCountsByNode } from './role-transfer.js';
+import { isVoter } from './quorum.js';
+import {
+  otherNodeNames,
+  selfVoter,
+  type CoordinatorState,
+  type MembershipContext,
+  type MembershipState,
+  type MembershipContextWithoutActions,
+} from './state.js';
+import { reachesMajority } from './status.js';
+import { answering, eligibleNodeNames, isDeparting, startVoterChange } from './voters.js';
+
+/** The voters stay as they are if no remaining node runs a package, so that any majority can start the cluster again. */
+export function removeDepartingVoters(context: MembershipContext, election: CoordinatorState): void {
+  const { world, state } = context;
+  const { document } = state.record;
+  if (election.needsDepartingVotes) election.needsDepartingVotes = false;
+  if (state.kind !== 'voting' || document === null || state.leaving) return;
+  const departing = otherNodeNames(world).filter((name) => isDeparting(state, name));
+  if (departing.length === 0 || reachesMajority(context, document, departing)) return;
+  // An older daemon would not wait for the change.
+  if (!departing.every((name) => state.peers[name]!.abilities.keepsServing)) return;
+  const names = eligibleNodeNames(world, document).filter((name) => !departing.includes(name));
+  const staying = answering(context, election).filter(({ name }) => names.includes(name));
+  if (!staying.some(({ name }) => packageCountsByNode(document).has(name))) return;
+  election.needsDepartingVotes = true;
+  startVoterChange(context, election, staying);
+}
+
+/** Returns whether this departing node must stay, because the coordinator needs its vote or has yet to say so. */
+export function isVoteStillNeeded(context: MembershipContextWithoutActions): boolean {
+  const { state, now } = context;
+  const { document } = state.record;
+  if (state.kind !== 'voting' || state.election.role !== 'follower' || now >= state.lease.end) return false;
+  if (document === null || !isVoter(document.voters, selfVoter(context))) return false;
+  const coordinator = state.peers[state.coordinator ?? ''];
+  if (coordinator?.health !== 'alive' || !coordinator.abilities.keepsServing) return false;
+  return state.departureUnseenSince !== undefined || coordinator.healthFlags.needsDepartingVotes === true;
+}
+
+/** Asks for a lease at once, because the grant shows whether the coordinator needs this node's vote. */
+export function announceDeparture(state: MembershipState): void {
+  state.departureUnseenSince = state.sequence;
+  state.answerOwed = state.append !== null;
+}
