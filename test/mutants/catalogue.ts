@@ -1,4 +1,5 @@
 /** The catalog of all planted bugs. */
+import { BYSTANDER_MUTANTS } from './bystanders.js';
 import { CHANGE_MUTANTS } from './change.js';
 import { HEALTH_MUTANTS } from './health.js';
 import { LEASE_MUTANTS } from './lease.js';
@@ -26,4 +27,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...ROUTED_MUTANTS,
   ...SHORTCUT_MUTANTS,
   ...REACHABILITY_MUTANTS,
+  ...BYSTANDER_MUTANTS,
 ];

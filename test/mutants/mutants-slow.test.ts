@@ -18,7 +18,7 @@ import { runExplorerProcess, type ExplorerProcessResult } from './trial.js';
 const WITHIN_MS = 240_000;
 /** All invariants that docs/reference/internals/invariants.md lists. */
 const INVARIANTS = [
-  ...Array.from({ length: 24 }, (_, i) => `S${i + 1}`),
+  ...Array.from({ length: 25 }, (_, i) => `S${i + 1}`),
   ...Array.from({ length: 12 }, (_, i) => `L${i + 1}`),
 ];
 

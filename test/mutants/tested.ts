@@ -23,4 +23,18 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     edits: [{ file: 'src/core/revision-record.ts', find: "diskId === onDisk ? 'old' : 'edited'", replace: "'old'" }],
     test: { file: 'test/core/revision-record.test.ts', name: 'the file on disk is a manual edit' },
   },
+  {
+    name: 'transfer-accepted-twice',
+    plants: "a node takes the coordinator's role over again when a copy of the transfer arrives",
+    because: 'the copy has to stay under way until the role has moved on, while the cluster state stays the same',
+    edits: [{ file: 'src/core/membership/role-transfer.ts', find: '(state.roleTaken?.sequence ?? 0)', replace: '0' }],
+    test: { file: 'test/core/membership/role-transfer.test.ts', name: 'a repeated transfer' },
+  },
+  {
+    name: 'late-vote-ignored',
+    plants: 'a candidate ignores a vote that a slow disk has delayed',
+    because: 'no invariant limits the time of an election while disks are slow',
+    edits: [{ file: 'src/core/membership/election.ts', find: ', ...(candidacy && { candidacy }) }', replace: ' }' }],
+    test: { file: 'test/core/membership/role-transfer.test.ts', name: 'a vote that arrives after' },
+  },
 ];

@@ -5,6 +5,7 @@
  */
 import { Random } from '../../../drivers/simulator/random.js';
 import { LINK_DETECTION_STRATEGIES } from './aim/link-detection.js';
+import { BYSTANDER_STRATEGIES } from './aim/bystanders.js';
 import { CONFIG_CHANGE_STRATEGIES } from './aim/config-changes.js';
 import { PARTITION_STRATEGIES } from './aim/partitions.js';
 import { FAILOVER_STRATEGIES } from './aim/failovers.js';
@@ -38,6 +39,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...PRIORITY_STRATEGIES,
   ...ROUTED_STRATEGIES,
   ...REACHABILITY_STRATEGIES,
+  ...BYSTANDER_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -40,6 +40,7 @@ import { ClaimUnderLeaseInvariant, RateLimitInvariant } from './provider-command
 import { ProviderMovesNothingInvariant } from './provider-no-move.js';
 import { ClientExperience } from './client-experience.js';
 import { NoFalseDowntimeInvariant } from './no-false-downtime.js';
+import { NoNeedlessOutageInvariant } from './no-needless-outage.js';
 import { OutageNoticedInvariant } from './outage-noticed.js';
 
 export interface InvariantOptions {
@@ -116,6 +117,7 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
     new AvailabilityInvariant(facts, lab),
     new NoFalseDowntimeInvariant(facts, lab, clients),
     new OutageNoticedInvariant(facts, lab, clients),
+    new NoNeedlessOutageInvariant(facts, lab, clients),
     new BootRoutesIntactAtEndInvariant(facts, lab),
     ...(lab.network.router ? [new BestRouteInvariant(facts, lab.network.router)] : []),
     ...(lab.network.provider

@@ -1,0 +1,186 @@
+import type { Fault } from '../../../drivers/scenario/fault.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Input, Ms } from '../../core/input.js';
+import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
+import { isQuorum } from '../../core/membership/quorum.js';
+import type { Node } from '../../core/node.js';
+import { addressesOf, type ClientExperience } from './client-experience.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+
+/** The time, in multiples of `nodeTimeout`, in which a cluster adapts to a fault, a repair or a move. */
+const SETTLE_TIMEOUTS = 4;
+const DISK_FAULTS: readonly Fault['fault'][] = ['disk-slow', 'disk-frozen', 'disk-full', 'disk-read-only'];
+const ORDERLY_STOPS: readonly Fault['fault'][] = ['stop', 'restart'];
+/** The causes of a failover that blame the active node. Any other move was due whatever the faults did. */
+const BLAMING_CAUSES = ['node-lost', 'no-answer', 'cannot-store', 'loses-lease', 'net-down'];
+
+/** An active node that must keep answering. */
+interface ProtectedNode {
+  addresses: string[];
+  /** Whether the node runs every package, so that it is the coordinator or should be. */
+  isOnlyActive: boolean;
+  /** Maps each voter that a fault has touched to the time from which it counts again. */
+  absentUntil: Map<string, Ms>;
+}
+
+/**
+ * Rule S25: a fault that touches neither the active node's client network, its service, its daemon nor its quorum causes
+ * no outage. A node is protected once it has served for a while in a calm cluster, and until anything else happens.
+ */
+export class NoNeedlessOutageInvariant implements Invariant {
+  readonly name = 'S25';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+  readonly #clients: ClientExperience;
+  readonly #protected = new Map<string, ProtectedNode>();
+  #disturbances = 0;
+  #changedAt: Ms;
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, clients: ClientExperience) {
+    this.#facts = facts;
+    this.#lab = lab;
+    this.#clients = clients;
+    this.#changedAt = facts.now();
+    lab.onFault = (fault, change) => this.#noteFault(fault, change === 'injected');
+    clients.onSample(() => this.#protectIfCalm());
+  }
+
+  stepping(_node: string, { kind }: Input): void {
+    if (kind === 'operator-asked' || kind === 'file-taken') this.#excuseAll();
+  }
+
+  journalled({ event, cause = '', from = '' }: NodeEvent): void {
+    if (event !== 'placed') return;
+    if (!BLAMING_CAUSES.includes(cause)) this.#excuseAll();
+    else if (!this.#protected.has(from)) this.#changedAt = this.#facts.now();
+  }
+
+  changed(): void {
+    this.#notePauses(0);
+    for (const [node, { addresses }] of this.#protected) {
+      const lost = addresses.find((address) => !this.#facts.answering(address).includes(node));
+      if (lost === undefined) continue;
+      const faults = this.#lab.activeFaults.map(({ fault }) => fault).join(', ');
+      this.#facts.violated('S25', `${node} stopped answering for ${lost}, although it kept its quorum (${faults})`);
+      this.#excuseAll();
+    }
+  }
+
+  get #settleMs(): Ms {
+    return SETTLE_TIMEOUTS * this.#facts.cluster.timing.nodeTimeoutMs;
+  }
+
+  #excuseAll(): void {
+    this.#protected.clear();
+    this.#changedAt = this.#facts.now();
+  }
+
+  /** The explorer pauses daemons without a fault, which shows only in the number of disturbances. */
+  #notePauses(explained: number): void {
+    if (this.#lab.disturbances > this.#disturbances + explained) this.#excuseAll();
+    this.#disturbances = this.#lab.disturbances;
+  }
+
+  #protectIfCalm(): void {
+    this.#notePauses(0);
+    const now = this.#facts.now();
+    const from = now - this.#settleMs;
+    if (this.#protected.size > 0 || this.#changedAt > from || this.#facts.cluster.fence !== 'gate') return;
+    if (this.#lab.activeFaults.some(({ fault }) => fault !== 'drift')) return;
+    if (this.#facts.nodes.some((node) => this.#facts.host(node).awakeSince > from)) return;
+    const { packages } = this.#clients;
+    const served = packages.filter((one) => this.#clients.wasServedThroughout(one, from, now));
+    for (const node of this.#facts.nodes) {
+      const here = served.filter((one) => this.#facts.answering(addressesOf(one)[0]!)[0] === node);
+      if (here.length === 0) continue;
+      const addresses = here.flatMap(addressesOf).filter((it) => this.#facts.floating.includes(it));
+      const isOnlyActive = here.length === packages.length && !this.#isDeniedRole(node);
+      this.#protected.set(node, { addresses, isOnlyActive, absentUntil: new Map() });
+    }
+  }
+
+  /** Rules H1 and H2 keep the role where it is for a while after lost leases, a failed transfer or a failed start. */
+  #isDeniedRole(node: string): boolean {
+    const { lapses, roleTaken, now } = this.#machine(node)!.state.membership;
+    if (this.#isCoordinator(node)) return false;
+    const hasFailedStart = (it: string): boolean =>
+      Object.keys(this.#machine(it)?.state.packages.failed ?? {}).length > 0;
+    return lapses.length > 2 || (roleTaken?.retryAt ?? now) > now || this.#facts.nodes.some(hasFailedStart);
+  }
+
+  #machine(node: string): Node | null {
+    return this.#lab.network.daemons.get(node)?.node ?? null;
+  }
+
+  #isCoordinator(node: string): boolean {
+    return this.#machine(node)?.state.membership.election.role === 'coordinator';
+  }
+
+  #noteFault(fault: Fault, isInjected: boolean): void {
+    this.#notePauses(1);
+    const now = this.#facts.now();
+    const hasDiskFault = this.#lab.activeFaults.some((it) => DISK_FAULTS.includes(it.fault));
+    const mayGiveUpVote = isInjected && ORDERLY_STOPS.includes(fault.fault) && now - this.#changedAt >= this.#settleMs;
+    this.#changedAt = now;
+    for (const [node, known] of this.#protected) {
+      const hadQuorum = this.#hasQuorum(node, known);
+      const touched = this.#votersTouchedBy(fault, node);
+      const untilMs = 'forMs' in fault ? fault.forMs : 0;
+      for (const voter of touched ?? []) known.absentUntil.set(voter, now + untilMs + this.#settleMs);
+      const keepsQuorum = mayGiveUpVote && !hasDiskFault ? hadQuorum : this.#hasQuorum(node, known);
+      if (touched === null || !keepsQuorum || this.#isException(node, known, hasDiskFault))
+        this.#protected.delete(node);
+    }
+  }
+
+  #isException(node: string, { isOnlyActive, absentUntil }: ProtectedNode, hasDiskFault: boolean): boolean {
+    if (hasDiskFault && (!isOnlyActive || this.#lab.network.sharedDisk !== null)) return true;
+    return !isOnlyActive && absentUntil.has(this.#machine(node)?.state.membership.coordinator ?? '');
+  }
+
+  #hasQuorum(node: string, { absentUntil }: ProtectedNode): boolean {
+    const document = this.#machine(node)?.state.membership.record.document;
+    if (!document) return false;
+    if (this.#facts.cluster.quorum === 'none') return true;
+    const failing = this.#lab.activeFaults.flatMap((fault) => this.#votersTouchedBy(fault, node) ?? []);
+    const isPresent = (name: string): boolean =>
+      !failing.includes(name) && (absentUntil.get(name) ?? 0) <= this.#facts.now();
+    return isQuorum(document.voters, (voter) => isPresent(voter.slice(0, voter.lastIndexOf('/'))));
+  }
+
+  /** Returns the voters that the fault takes away from the node, or null if it may harm the node in another way. */
+  #votersTouchedBy(fault: Fault, node: string): string[] | null {
+    if (DISK_FAULTS.includes(fault.fault)) return [];
+    const other = (name: string): string[] | null => (name === node ? null : [name]);
+    const { quorum, nets } = this.#facts.cluster;
+    // Both sides of a partition may serve without a quorum, and only a ping target proves which side deserves an arbiter.
+    const isDecided = quorum !== 'none' && (!quorum?.arbiter || nets.some(({ targets }) => targets.length > 0));
+    switch (fault.fault) {
+      case 'drift':
+        return Math.abs(fault.ppm) <= 1000 ? [] : null;
+      case 'service-off':
+        return other(fault.node) && [];
+      case 'power-off':
+      case 'kill':
+      case 'stop':
+      case 'restart':
+      case 'freeze':
+      case 'freeze-for':
+        return other(fault.node);
+      case 'cut':
+      case 'drop':
+        return isDecided ? other(fault.at.node) : null;
+      case 'split': {
+        const beyond = fault.groups.filter((group) => !group.includes(node)).flat();
+        const isListed = fault.groups.flat().includes(node);
+        return isDecided && isListed ? beyond.map((it) => (it === 'arbiter' ? ARBITER_VOTER_NAME : it)) : null;
+      }
+      case 'arbiter-off':
+      case 'arbiter-freeze':
+      case 'arbiter-slow':
+        return [ARBITER_VOTER_NAME];
+      default:
+        return null;
+    }
+  }
+}
