@@ -56,6 +56,7 @@ export const RELEASE_ONLY = [
   'test/drivers/namespaces/cluster-faults-kernel.test.ts',
   'test/drivers/namespaces/lab-kernel.test.ts',
   'test/drivers/provider/commands-kernel.test.ts',
+  'test/mutants/mixed-versions-slow.test.ts',
   'test/mutants/tested-slow.test.ts',
   'test/network/host-configuration-kernel.test.ts',
   'test/packaging/portability-kernel.test.ts',

@@ -14,22 +14,24 @@ export const REPO_ROOT = fileURLToPath(
 const BANNER =
   "import { createRequire as makeRequire } from 'node:module'; const require = makeRequire(import.meta.url);";
 
+type SourceChange = Pick<Mutant, 'name' | 'edits'>;
+
 export class MutantBuilder {
   #context: BuildContext | null = null;
-  #mutant: Mutant | null = null;
+  #mutant: SourceChange | null = null;
   #last: Promise<unknown> = Promise.resolve();
 
   /**
    * Returns the bundled source, without a bug if `mutant` is null. Builds run one at a time, because a build could
    * otherwise pick up another build's bug.
    */
-  build(mutant: Mutant | null): Promise<string> {
+  build(mutant: SourceChange | null): Promise<string> {
     const built = this.#last.then(() => this.#build(mutant));
     this.#last = built.catch(() => undefined);
     return built;
   }
 
-  async #build(mutant: Mutant | null): Promise<string> {
+  async #build(mutant: SourceChange | null): Promise<string> {
     this.#mutant = mutant;
     this.#context ??= await context({
       entryPoints: [join(REPO_ROOT, 'test/mutants/subject.ts')],
