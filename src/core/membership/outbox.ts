@@ -68,6 +68,8 @@ export function flushOutbox({ world, state, now, out }: MembershipContext, healt
   const ready = outbox.filter(({ after }) => after <= storedId);
   const parts: HeartbeatPart[] = [];
   for (const [i, { to, message, again }] of ready.entries()) {
+    // Rule E8: the time that a vote has waited for the disk belongs to its age, or the failover would wait that much longer.
+    if (message.kind === 'reply' && !message.pre) message.ageMs = now - state.answeredAt;
     parts.push(encodeMembershipMessage(message, packages));
     // The header may need a datagram of its own, so it is sent only once for all chunks of a state.
     const next = ready[i + 1];

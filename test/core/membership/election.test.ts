@@ -273,6 +273,15 @@ describe('election', () => {
     });
   });
 
+  test('E8: the age in a vote includes the time that the vote has waited for the disk', () => {
+    const stand = new MembershipBench();
+    stand.syncs = false;
+    stand.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
+    expect(stand.messages('beta', 'reply')).toEqual([]);
+    stand.setTime(2080).sync();
+    expect(stand.last('beta', 'reply')).toMatchObject({ yes: true, ageMs: 1080 });
+  });
+
   test('E9: a new coordinator first rewrites the cluster state under its own term, and grants no lease until that is committed', () => {
     const stand = new MembershipBench().wakeUntil(1600);
     stand.receiveVoteReply('beta', { pre: true, term: 0 });
