@@ -192,13 +192,17 @@ export function lostWithLeasesExpiredAt(
 /** Returns the time at which the node counts as lost if it sends no further reply. */
 export function nodeLostAt(world: NodeContext, state: MembershipState, election: CoordinatorState, node: string): Ms {
   const { nodeTimeoutMs, heartbeatMs } = world.cluster.timing;
-  const { health, aliveAt } = state.peers[node] ?? { health: 'unheard', aliveAt: NEVER };
+  const { health, aliveAt, heardAt } = state.peers[node] ?? { health: 'unheard', aliveAt: NEVER, heardAt: NEVER };
   const restartedAt = restartGraceEndsAt(state, election, node);
   if (health === 'left') return Math.max(election.since, restartedAt);
   const status = election.answered[node];
   // Measure from the node's return, because a reply from before its absence says nothing about how soon it answers now.
   const since = Math.max(status?.at ?? election.since, health === 'alive' ? aliveAt : NEVER);
-  return Math.max(restartedAt, since + (status !== undefined || health === 'alive' ? nodeTimeoutMs : heartbeatMs / 2));
+  // A new coordinator lets a silent node answer first, because the network may have just returned. With `quorum: none`,
+  // the peer's timeout itself can begin the term, and has then left the peer enough time.
+  const lateByMs = state.kind === 'solo' ? Math.max(0, election.since - heardAt - nodeTimeoutMs) : Infinity;
+  const graceMs = Math.min(heartbeatMs / 2, lateByMs);
+  return Math.max(restartedAt, since + (status !== undefined || health === 'alive' ? nodeTimeoutMs : graceMs));
 }
 
 /**

@@ -2,6 +2,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { raiseMembershipAlarm } from '../../../src/core/membership/alarm.js';
 import { mayBeServedElsewhere } from '../../../src/core/membership/node-view.js';
+import { nodeLostAt } from '../../../src/core/membership/proposal.js';
 import { makeClusterState, MembershipBench, makeVersion } from './bench.js';
 import { Arena } from './world.js';
 
@@ -170,4 +171,22 @@ test('a peer that sends heartbeats but has no stored state does not prevent this
   stand.health.reaches = true;
   while (stand.now < 4000 && stand.role !== 'coordinator') stand.wakeUntil(stand.now + 100).receiveParts('beta', []);
   expect(stand.role).toBe('coordinator');
+});
+
+test.each([
+  { why: 'at once if its timeout begins the term', targetAnswersAt: 2000, graceMs: 0 },
+  { why: 'half a heartbeat interval later if the network has just returned', targetAnswersAt: 6000, graceMs: 100 },
+])('C6b: with `quorum: none`, a silent coordinator counts as lost $why', ({ targetAnswersAt, graceMs }) => {
+  const stand = new MembershipBench({
+    mode: 's2',
+    record: { term: 1, document: { ...makeClusterState(makeVersion(1, 1)), alone: true } },
+  });
+  stand.health.reaches = false;
+  stand.setTime(1100).receiveHeader('beta', { term: 1, role: 'coordinator' }).receiveAppend('beta', 1, 1);
+  stand.health.peers['beta']!.health = 'lost';
+  stand.wakeUntil(targetAnswersAt).health.reaches = true;
+  const { world, state } = stand.wakeUntil(targetAnswersAt + 300);
+  const { election } = state;
+  if (election.role !== 'coordinator') throw new Error('alpha does not lead');
+  expect(nodeLostAt(world, state, election, 'beta') - election.since).toBeCloseTo(graceMs);
 });
