@@ -9,6 +9,8 @@ import { formatSpread, formatBenchTable } from './table.js';
 import {
   FAILOVER_TRIGGERS,
   measureTakeovers,
+  POWER_OFF_OVER_MS,
+  QUORUMS,
   RECOVERY_SPREAD_BUDGET_MS,
   takeoverTimings,
   type TakeoverFigures,
@@ -19,6 +21,9 @@ const OPTIONS = {
   only: { type: 'string' },
   timing: { type: 'string' },
   addresses: { type: 'string' },
+  quorum: { type: 'string' },
+  coordinator: { type: 'boolean' },
+  program: { type: 'string' },
   ipv6: { type: 'boolean' },
   idle: { type: 'string' },
   stress: { type: 'string' },
@@ -27,14 +32,17 @@ const OPTIONS = {
 const PARTS = [...FAILOVER_TRIGGERS, 'steadiness'] as const;
 const TIMINGS = ['default', '1s', '200ms', '60ms'] as const;
 const PROGRAMS = ['baton', 'keepalived'] as const;
-const POWER_OFF_OVER_MS = 50;
 const PLANNED_MS = 10;
 
 function read(words: readonly string[]) {
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
     const counts = (values.addresses ?? '1').split(',').map((text) => parseCountOption('addresses', text, 1));
+    const [quorum, ...more] = parseChoiceOption('quorum', values.quorum ?? QUORUMS[0], QUORUMS);
+    if (more.length > 0) throw new UsageError('--quorum takes one value');
     return {
+      setup: { quorum: quorum!, isCoordinator: values.coordinator ?? false },
+      programs: parseChoiceOption('program', values.program, PROGRAMS),
       runs: parseCountOption('runs', values.runs, 5),
       parts: parseChoiceOption('only', values.only, PARTS),
       timing: parseChoiceOption('timing', values.timing, TIMINGS),
@@ -49,9 +57,9 @@ function read(words: readonly string[]) {
 }
 
 export const takeoverBench: Bench = {
-  usage: `[--runs N] [--only ${PARTS.join(',')}] [--timing ${TIMINGS.join(',')}] [--addresses 1,100,500] [--ipv6] [--idle S] [--stress S] [--json]`,
+  usage: `[--runs N] [--only ${PARTS.join(',')}] [--timing ${TIMINGS.join(',')}] [--quorum ${QUORUMS.join('|')}] [--coordinator] [--program ${PROGRAMS.join(',')}] [--addresses 1,100,500] [--ipv6] [--idle S] [--stress S] [--json]`,
   async run(words, say) {
-    const { runs, parts, timing, addressSets, idleS, stressS } = read(words);
+    const { setup, programs, runs, parts, timing, addressSets, idleS, stressS } = read(words);
     const refusal = whyKeepalivedUnavailable();
     if (refusal !== null) throw new UsageError(refusal);
     const chosen = takeoverTimings().filter((_, i) => timing.includes(TIMINGS[i]!));
@@ -60,10 +68,10 @@ export const takeoverBench: Bench = {
     const steadiness: FalseFailoverFigures[] = [];
     for (const each of chosen) {
       for (const addresses of faults.length > 0 ? addressSets : [])
-        for (const program of PROGRAMS)
-          takeovers.push(...(await measureTakeovers(program, each, addresses, faults, runs, say)));
+        for (const program of programs)
+          takeovers.push(...(await measureTakeovers(program, each, addresses, faults, runs, setup, say)));
       if (parts.includes('steadiness'))
-        for (const program of PROGRAMS)
+        for (const program of programs)
           steadiness.push(await measureFalseFailovers(program, each, idleS, stressS, say));
     }
     const text = [...showTakeovers(takeovers), ...showSteadiness(steadiness)];
@@ -143,7 +151,7 @@ function missedTakeovers(all: readonly TakeoverFigures[]): string[] {
     const promise = (kept: boolean, text: string): void => {
       if (!kept) broken.push(`${nameOf(figures)}: ${text}`);
     };
-    if (figures.blow === 'power-off' && figures.addresses === 1) {
+    if ((figures.blow === 'power-off' || figures.blow === 'links-lost') && figures.addresses === 1) {
       const budget = figures.detectionMs + POWER_OFF_OVER_MS;
       promise(outage <= budget, `outage ${outage.toFixed(1)} ms, budget ${budget} ms`);
       if (keepalivedMs !== undefined && figures.timing !== 'own default')

@@ -1,5 +1,5 @@
 /**
- * An event that triggers a failover. This file runs failovers between three nodes in the kernel lab, with baton and
+ * An event that triggers a failover. This file runs failovers in the kernel lab, with baton and
  * with keepalived on the same network and under the same faults. It measures how long a client gets no reply and how
  * long two nodes answer at once.
  */
@@ -13,20 +13,32 @@ import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { advertIntervalSeconds, Keepalived, masterDownMs } from './keepalived.js';
 import { takeoverNetwork, type TakeoverTiming } from './network.js';
-import { activeLabs, destroyLab } from './outage.js';
+import { activeLabs, destroyLab, waitForLabCondition } from './outage.js';
+import { LabTieBreaker, TIE_BREAKER_QUORUM, withTieBreakerHost } from './tie-breaker.js';
 
-export type FailoverTrigger = 'power-off' | 'planned-move' | 'orderly-stop' | 'killed' | 'frozen';
+export type FailoverTrigger = 'power-off' | 'links-lost' | 'planned-move' | 'orderly-stop' | 'killed' | 'frozen';
 export const FAILOVER_TRIGGERS: readonly FailoverTrigger[] = [
   'power-off',
+  'links-lost',
   'planned-move',
   'orderly-stop',
   'killed',
   'frozen',
 ];
 
+export const QUORUMS = ['three-nodes', 'tie-breaker', 'none'] as const;
+
+export interface TakeoverSetup {
+  quorum: (typeof QUORUMS)[number];
+  /** Whether the active node must be the coordinator at each fault, so that the failover includes an election. */
+  isCoordinator: boolean;
+}
+
+const DEFAULT_SETUP: TakeoverSetup = { quorum: 'three-nodes', isCoordinator: false };
 const HOME = 'alpha';
-const NODES = ['alpha', 'beta', 'gamma'];
-const LINKS = ['eth0', 'hb0'].map((nic) => ({ fault: 'cut', at: { node: HOME, nic } }) as const);
+const PUBLIC_LINK = { fault: 'cut', at: { node: HOME, nic: 'eth0' } } as const;
+const PRIVATE_LINK = { fault: 'cut', at: { node: HOME, nic: 'hb0' } } as const;
+const LINKS = [PUBLIC_LINK, PRIVATE_LINK];
 const HEALTHY_WITHIN_MS = 40_000;
 /**
  * A frozen daemon stays suspended for this many detection times. After it resumes, the benchmark watches for split
@@ -40,10 +52,14 @@ const STEADY_MS = 1500;
 const WATCH_EVERY = 25;
 /** The budget for the time between the recovery of the first address and that of the last. */
 export const RECOVERY_SPREAD_BUDGET_MS = 150;
+/** The budget by which the outage after a power loss may exceed the detection time. */
+export const POWER_OFF_OVER_MS = 50;
 
 /** A running cluster of one of the two programs that are compared. */
 export interface BenchCluster {
   readonly lab: NamespacesLab;
+  /** Brings the cluster into the state in which the next fault is to strike. */
+  prepare?(): Promise<void>;
   inject(trigger: FailoverTrigger, frozenMs: number): Promise<void>;
   /** Undoes the fault, so that all nodes run and the addresses return to the preferred node. */
   repair(trigger: FailoverTrigger): Promise<void>;
@@ -73,8 +89,30 @@ export function startBenchCluster(
   program: 'baton' | 'keepalived',
   timing: TakeoverTiming,
   addresses: readonly string[],
+  setup = DEFAULT_SETUP,
 ): Promise<BenchCluster> {
-  return program === 'baton' ? startBatonCluster(timing, addresses) : startKeepalivedCluster(timing, addresses);
+  if (program === 'baton') return startBatonCluster(timing, addresses, undefined, setup);
+  return startKeepalivedCluster(timing, addresses, nodesOf(setup));
+}
+
+const nodesOf = ({ quorum }: TakeoverSetup): string[] => [HOME, 'beta', ...(quorum === 'three-nodes' ? ['gamma'] : [])];
+
+async function restoreLinks(lab: NamespacesLab): Promise<void> {
+  await Promise.all(LINKS.map((fault) => lab.clearFault(fault)));
+}
+
+/** Restarts each other coordinator until the active node has won an election. */
+async function electHome(lab: NamespacesLab): Promise<void> {
+  await waitForLabCondition(`the election of ${HOME}`, lab, HEALTHY_WITHIN_MS, async () => {
+    const node = (await lab.status(HOME))?.membership?.coordinator;
+    if (node === HOME) return true;
+    if (node != null) {
+      await lab.injectFault({ fault: 'stop', node });
+      await lab.clearFault({ fault: 'stop', node });
+    }
+    await sleep(STEADY_MS);
+    return false;
+  });
 }
 
 async function raise(scenario: Scenario, addresses: readonly string[]): Promise<NamespacesLab> {
@@ -89,9 +127,18 @@ export async function startBatonCluster(
   timing: TakeoverTiming,
   addresses: readonly string[],
   mac?: string,
+  setup = DEFAULT_SETUP,
 ): Promise<BenchCluster> {
-  const lab = await raise(takeoverNetwork(timing, addresses, mac), addresses);
-  await Promise.all(NODES.map((node) => lab.startDaemon(node)));
+  const nodes = nodesOf(setup);
+  const network = takeoverNetwork(timing, addresses, mac, nodes);
+  if (setup.quorum === 'tie-breaker') network.cluster['quorum'] = TIE_BREAKER_QUORUM;
+  const lab = await raise(setup.quorum === 'tie-breaker' ? withTieBreakerHost(network) : network, addresses);
+  if (setup.quorum === 'tie-breaker') {
+    const tieBreaker = new LabTieBreaker(lab);
+    await tieBreaker.join();
+    await tieBreaker.start();
+  }
+  await Promise.all(nodes.map((node) => lab.startDaemon(node)));
   lab.begin();
   const operate = async (words: string[]): Promise<void> => {
     const { code, stderr } = await lab.runCommand(HOME, words);
@@ -99,8 +146,10 @@ export async function startBatonCluster(
   };
   return {
     lab,
+    ...(setup.isCoordinator && { prepare: () => electHome(lab) }),
     async inject(trigger, frozenMs) {
       if (trigger === 'planned-move') await operate(['package', 'move', 'web', '--to', 'beta']);
+      else if (trigger === 'links-lost') await lab.injectFault(PUBLIC_LINK);
       else if (trigger === 'power-off') await lab.injectFault({ fault: 'power-off', node: HOME });
       else if (trigger === 'orderly-stop') await lab.injectFault({ fault: 'stop', node: HOME });
       else if (trigger === 'killed') await lab.injectFault({ fault: 'kill', node: HOME });
@@ -112,6 +161,7 @@ export async function startBatonCluster(
     },
     async repair(trigger) {
       if (trigger === 'power-off') await lab.clearFault({ fault: 'power-off', node: HOME });
+      if (trigger === 'links-lost') await restoreLinks(lab);
       if (trigger === 'orderly-stop') await lab.clearFault({ fault: 'stop', node: HOME });
       if (trigger === 'killed') await lab.clearFault({ fault: 'kill', node: HOME });
       const deadline = lab.now() + HEALTHY_WITHIN_MS;
@@ -125,10 +175,14 @@ export async function startBatonCluster(
   };
 }
 
-async function startKeepalivedCluster(timing: TakeoverTiming, addresses: readonly string[]): Promise<BenchCluster> {
-  const lab = await raise(takeoverNetwork(timing, addresses), addresses);
+async function startKeepalivedCluster(
+  timing: TakeoverTiming,
+  addresses: readonly string[],
+  names: string[],
+): Promise<BenchCluster> {
+  const lab = await raise(takeoverNetwork(timing, addresses, undefined, names), addresses);
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
-  const nodes = NODES.map((node, rank) => {
+  const nodes = names.map((node, rank) => {
     const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
     return new Keepalived(place, timing.keepalivedS, addresses);
   });
@@ -139,6 +193,7 @@ async function startKeepalivedCluster(timing: TakeoverTiming, addresses: readonl
     lab,
     async inject(trigger, frozenMs) {
       if (trigger === 'planned-move') home.setDemoted(true);
+      else if (trigger === 'links-lost') await lab.injectFault(PUBLIC_LINK);
       else if (trigger === 'power-off') {
         // The links go down first, so that keepalived cannot send anything more. The lab's own power-off fault applies
         // only to batond.
@@ -158,9 +213,10 @@ async function startKeepalivedCluster(timing: TakeoverTiming, addresses: readonl
           'address flush dev eth0 to 10.77.1.0/24',
           'address flush dev eth0 to fd77::1:0/112',
         ]);
-        for (const fault of LINKS) await lab.clearFault(fault);
+        await restoreLinks(lab);
       }
       if (trigger === 'planned-move') home.setDemoted(false);
+      else if (trigger === 'links-lost') await restoreLinks(lab);
       else if (trigger !== 'frozen') home.start();
     },
     async down() {
@@ -216,7 +272,12 @@ export async function runFailoverOnce(
 ): Promise<void> {
   const { lab } = contender;
   const { blow: trigger, detectionMs } = figures;
+  await contender.prepare?.();
+  // The lab needs up to 70 ms to cut a link. The outage would begin with the first link and the timeout with the second.
+  if (trigger === 'links-lost') await lab.injectFault(PRIVATE_LINK);
   await waitUntilAddressesStable(lab, addresses);
+  // The outage depends on the time since the last heartbeat, which a fixed wait would make the same in every run.
+  await sleep((Math.random() * detectionMs) / 3);
   const injectedAt = lab.now();
   await contender.inject(trigger, FROZEN_TIMES * detectionMs);
   const settleMs = trigger === 'killed' || trigger === 'frozen' ? FROZEN_TIMES * detectionMs : 2 * detectionMs;
@@ -261,6 +322,7 @@ export async function measureTakeovers(
   addresses: readonly string[],
   triggers: readonly FailoverTrigger[],
   runs: number,
+  setup: TakeoverSetup,
   say: (line: string) => void,
 ): Promise<TakeoverFigures[]> {
   const count = addresses.length;
@@ -269,7 +331,7 @@ export async function measureTakeovers(
     ...{ blow: trigger, program, timing: timing.name, detectionMs, addresses: count },
     ...{ outagesMs: [], shortestMs: [], spreadMs: [], twoHoldersMs: [], runs: 0, failures: [] },
   }));
-  const contender = await startBenchCluster(program, timing, addresses);
+  const contender = await startBenchCluster(program, timing, addresses, setup);
   try {
     for (const figures of all)
       for (let run = 1; run <= runs; run++) {
@@ -284,7 +346,8 @@ export async function measureTakeovers(
           `${program}, ${timing.name}, ${figures.blow}, ${count}: run ${run} of ${runs}, outage ${last} ms, two holders ${two} ms`,
         );
         if (figures.failures.length > 0) say(figures.failures.at(-1)!);
-        if ((figures.spreadMs.at(-1) ?? 0) > RECOVERY_SPREAD_BUDGET_MS)
+        const isSlow = program === 'baton' && (figures.outagesMs.at(-1) ?? 0) > detectionMs + POWER_OFF_OVER_MS;
+        if (isSlow || (figures.spreadMs.at(-1) ?? 0) > RECOVERY_SPREAD_BUDGET_MS)
           timelineSince(contender.lab, from).forEach((line) => say(line));
       }
   } finally {
