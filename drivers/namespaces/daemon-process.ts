@@ -42,6 +42,8 @@ interface Running {
 export class DaemonProcess {
   /** The `baton` executable that is used for the next daemon start and for commands. */
   program = batonExecutablePath();
+  /** The Node.js executable that is used for the next daemon start. */
+  runtime = process.execPath;
   readonly #location: DaemonLocation;
   readonly #journal: JournalLine[] = [];
   readonly #seen = new Set<string>();
@@ -105,7 +107,7 @@ export class DaemonProcess {
       '--state-dir',
       join(folder, 'state'),
     ];
-    const child = spawn('ip', ['netns', 'exec', namespace, process.execPath, this.program, ...daemon], {
+    const child = spawn('ip', ['netns', 'exec', namespace, this.runtime, this.program, ...daemon], {
       detached: true,
       stdio: ['ignore', log, log],
     });

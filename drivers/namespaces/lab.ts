@@ -284,9 +284,9 @@ export class NamespacesLab implements ScenarioTestEnvironment {
     return owner != null && this.#daemons.has(owner) ? owner : null;
   }
 
-  /** Makes the node run this `baton` executable, such as another version, from its next start. */
-  install(node: string, program = batonExecutablePath()): void {
-    this.#daemon(node).program = program;
+  /** Makes the node run this `baton` executable, such as another version, on this Node.js from its next start. */
+  install(node: string, program = batonExecutablePath(), runtime = process.execPath): void {
+    Object.assign(this.#daemon(node), { program, runtime });
   }
 
   #daemon(node: string): DaemonProcess {

@@ -220,6 +220,32 @@ export function plainNetwork(nodes: readonly string[], probes: string[], file: o
   );
 }
 
+/**
+ * Builds two nodes with one NIC each and default settings. The ping target is a router, which the client does not need.
+ * `extras` holds further keys of the package.
+ */
+export function outageNetwork(address: string, quorum: unknown, extras: { resources?: object[] } = {}): Scenario {
+  const node = (n: number) => ({ public: { primary: 'eth0', address: `10.77.0.${n}/24` } });
+  const resources = [{ address, net: 'public' }, ...(extras.resources ?? [])];
+  return scenario(
+    'outages',
+    {
+      switches: ['left'],
+      nodes: { alpha: { eth0: 'left' }, beta: { eth0: 'left' } },
+      clients: {
+        client: { switch: 'left', addresses: ['10.77.0.50/24'], probes: [address] },
+        router: { switch: 'left', addresses: [`${GATEWAY}/24`] },
+      },
+    },
+    {
+      nets: { public: { heartbeat: 'public', targets: [GATEWAY] } },
+      nodes: { alpha: node(1), beta: node(2) },
+      quorum,
+      packages: { web: { nodes: ['alpha', 'beta'], ...extras, resources } },
+    },
+  );
+}
+
 /** Returns the configuration of `manyPackagesNetwork`, with `count` packages. Each has an address, a check and a program. */
 export function manyPackagesConfig(count: number): object {
   const nodes = ['alpha', 'beta', 'gamma'];

@@ -22,6 +22,7 @@ import { interfaceFailoverBench } from './local-switch.js';
 import { keepalivedImportBench } from './keepalived-import.js';
 import { macBench } from './mac.js';
 import { activeLabs } from './outage.js';
+import { outagesBench } from './outages-bench.js';
 import { programsBench } from './programs.js';
 import { scaleBench } from './scale.js';
 import { simulatorBench } from './simulator.js';
@@ -37,6 +38,7 @@ const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
+  outages: outagesBench,
   crash: crashBench,
   moves: movesBench,
   routed: routedBench,
