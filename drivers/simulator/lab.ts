@@ -184,7 +184,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       files: this.#files!,
       keys: new SimulatedKeys(key),
       // The probes matter only if another host is there first. Other runs omit them, and so keep their known seeds.
-      probesBeforeClaim: this.#scenario!.before.some((fault) => fault.startsWith('claim')),
+      probesBeforeClaim:
+        this.#scenario!.cluster['quorum'] === 'none' ||
+        this.#scenario!.before.some((fault) => fault.startsWith('claim')),
       settle: () => this.#settle(),
       ...(this.#network.fences.size > 0 && { agents: () => new SimulatedFenceAgents(this.#network) }),
       ...(provider && { providerCommands: () => new SimulatedProviderCommands(host, provider, router) }),

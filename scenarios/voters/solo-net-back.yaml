@@ -1,6 +1,6 @@
-# The cluster has two nodes with `quorum: none`, and one of them is dead. The survivor loses its ping target for a
-# while and stops serving, because it cannot know which node is cut off. It serves again when the target answers. A
-# brief freeze of its daemon in between must not make it serve.
+# The cluster has two nodes with `quorum: none`, and one of them is dead. The survivor loses its link for a while and
+# stops serving, because its peer could return and take over. It serves again when the link is back. A brief freeze of
+# its daemon in between must not make it serve.
 #
 #         client, the target
 #              │
@@ -8,7 +8,7 @@
 #        │   left   │     │  heart   │
 #        └─┬──────┬─┘     └─┬──────┬─┘
 #        alpha  beta      alpha  beta
-title: the remaining node of two cannot reach its ping target for a while
+title: the remaining node of two loses its link for a while
 labs: [simulator]
 why: it tests only membership rules, which do not depend on the kernel
 topology:
@@ -44,7 +44,7 @@ steps:
       within: 4s
       holder: { web: beta }
   - at: 10s
-    fault: drop both beta.eth0
+    fault: cut beta.eth0
     expect:
       within: 4s
       dark: [10.77.0.100]
@@ -56,7 +56,7 @@ steps:
       dark: [10.77.0.100]
       events: { 'beta role': 0 }
   - at: 30s
-    heal: drop both beta.eth0
+    heal: cut beta.eth0
     expect:
       within: 5s
       holder: { web: beta }

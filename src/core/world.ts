@@ -55,7 +55,7 @@ export interface LocalPackageState {
   relay?: 'incoming' | 'outgoing';
   /** Whether the package's addresses were announced on a NIC that was down, so that no host received the announcement. */
   isUntold?: true;
-  /** Set while the package does not start because other software serves its addresses, on this host or on another. */
+  /** Set while the package does not start because other software, or a hung node, serves its addresses. */
   servedByOther?: 'here' | 'elsewhere';
   /**
    * Set while the package runs and a provider has yet to confirm one of its addresses (`waiting`), or has confirmed
@@ -70,9 +70,11 @@ export interface LocalPackageState {
   isUnclean?: true;
   /**
    * Whether this node's nftables rules and watchdog depend on its lease again, although the cluster state still lists
-   * it as exempt because of maintenance mode (rule K3).
+   * it as exempt because of maintenance mode (rule K3), or it has served as the sole voter (rule O4).
    */
   isLeased?: true;
+  /** Set while the package's addresses await adoption from a daemon that served them without a lease (rule O5). */
+  wasUnleased?: true;
   /**
    * Set if the package's programs failed under the placement `epoch`. With `here`, another node may try to run it. With
    * `everywhere`, the package must be disabled.

@@ -62,6 +62,20 @@ export function isServedByOther(node: Node, name: string): boolean {
   );
 }
 
+/** Rule O2: returns whether a silent peer last reported that its gate stays open, and nobody has replaced it yet. */
+function mayBeServedUnleased({ state, options }: Node, name: string): boolean {
+  const { peers, record } = state.membership;
+  const placement = record.document?.placements[name];
+  const job = state.jobs[name];
+  if (placement?.state !== 'run' || record.document!.restarts !== undefined) return false;
+  if (placement.node === options.node && job?.state !== 'suspended' && isSameEpoch(job?.epoch, placement.epoch))
+    return false;
+  return Object.values(peers).some(
+    ({ health, healthFlags, standing }) =>
+      health === 'lost' && healthFlags.outlastsLease && standing?.jobs[name]?.state === 'running',
+  );
+}
+
 /** Returns the interfaces that this node has on the network. */
 export function ownNics({ cluster, options }: Node, net: string): string[] {
   const own = cluster.nodes.find(({ name }) => name === options.node)?.nets.find((part) => part.net === net);
@@ -102,7 +116,7 @@ export function phaseOfUnservedPackage(
   // their daemons.
   if (orders === undefined || orders.kept !== undefined) return 'unknown';
   if (orders.clusterHalted || order?.halted || (!placement && !(order?.enabled ?? enabled))) return 'halted';
-  if (isServedByOther(node, name)) return 'unknown';
+  if (isServedByOther(node, name) || mayBeServedUnleased(node, name)) return 'unknown';
   if (placement?.node == null || findPackageDownAlarm(node, name)) return 'down';
   const hasNewPlacement = placement.state === 'run' && !isSameEpoch(placement.epoch, former?.epoch);
   if (fault !== null) return hasNewPlacement && fault.cause === 'provider' ? 'starting' : 'down';

@@ -11,6 +11,7 @@ import { REACHABILITY_MUTANTS } from './reachability.js';
 import { RELAY_MUTANTS } from './relay.js';
 import { ROUTED_MUTANTS } from './routed.js';
 import { SHORTCUT_MUTANTS } from './shortcuts.js';
+import { SOLE_VOTER_MUTANTS } from './sole-voter.js';
 import { STORAGE_MUTANTS } from './storage.js';
 import { TAKEOVER_MUTANTS } from './takeover.js';
 
@@ -22,6 +23,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TAKEOVER_MUTANTS,
   ...PROGRAM_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...SOLE_VOTER_MUTANTS,
   ...CHANGE_MUTANTS,
   ...RELAY_MUTANTS,
   ...ROUTED_MUTANTS,

@@ -17,6 +17,55 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     test: { file: 'test/core/membership/coordinator.test.ts', name: 'a grant for another incarnation' },
   },
   {
+    name: 'last-node-too-soon',
+    plants: 'with `quorum: none`, a reply from before the loss of the peer lets a node lead without a ping target',
+    because: 'the result is a split brain during a partition, which `quorum: none` permits',
+    edits: [
+      {
+        file: 'src/core/membership/last-node.ts',
+        find: 'hasTargetRepliedSince(health, lostAt)',
+        replace: 'hasTargetRepliedSince(health, heardAt)',
+      },
+    ],
+    test: {
+      file: 'test/core/membership/sole-voter.test.ts',
+      name: 'O1: a node',
+    },
+  },
+  {
+    name: 'vote-before-lease',
+    plants: 'a sole voter adds a voter before the kernel has confirmed that its gate follows a lease again',
+    edits: [
+      {
+        file: 'src/core/membership/proposal.ts',
+        find: "  if (state.unleased === 'ending') return null;\n",
+        replace: '',
+      },
+    ],
+    because: 'a gate write must hang for as long as a change of voters takes, while the daemon keeps working',
+    test: { file: 'test/core/membership/sole-voter.test.ts', name: 'O3, O4: nothing changes' },
+  },
+  {
+    name: 'unleased-voter-votes',
+    plants: 'a sole voter whose gate is open votes for another node',
+    because: 'the other node must get the newest cluster state without getting a vote, and then win an election',
+    edits: [
+      {
+        file: 'src/core/membership/election.ts',
+        find: '  if (state.unleased !== undefined) return true;\n',
+        replace: '',
+      },
+    ],
+    test: { file: 'test/core/membership/sole-voter.test.ts', name: 'O4, O5: a restarted sole voter' },
+  },
+  {
+    name: 'unleased-beside-old-peer',
+    plants: 'with `quorum: none`, a node serves without a lease although its peer would not probe',
+    because: 'every simulated node of this version probes',
+    edits: [{ file: 'src/core/membership/last-node.ts', find: '!peer.abilities.keepsServing', replace: 'false' }],
+    test: { file: 'test/core/membership/sole-voter.test.ts', name: 'O6: the last node' },
+  },
+  {
     name: 'edited-file-overwritten',
     plants: 'a configuration file that was edited by hand is mistaken for an old revision and overwritten',
     because: 'what is lost is an edit, and no invariant looks at those',

@@ -66,7 +66,13 @@ import { batchIntervalMs } from '../batching.js';
 
 export type { NicHealthVerdict } from './nic-state.js';
 export type { HealthState } from './state.js';
-export { reachesPingTarget, clientReachability, type ClientReachability } from './reach.js';
+export {
+  hasLinkTowardTargets,
+  hasTargetRepliedSince,
+  reachesPingTarget,
+  clientReachability,
+  type ClientReachability,
+} from './reach.js';
 export { acceptedKeys } from './keys.js';
 export { describeCheck } from './check-text.js';
 export { packagesWithChecks, checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';

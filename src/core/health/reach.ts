@@ -16,6 +16,19 @@ export function reachesPingTarget(world: NodeContext, state: HealthState, now?: 
   return Object.values(state.nics).some((nic) => hasAnsweringPingTarget(world, nic, now));
 }
 
+/** Returns whether any ping target has replied after that time. */
+export function hasTargetRepliedSince({ nics }: HealthState, since: Ms): boolean {
+  return Object.values(nics).some(({ targets }) => Object.values(targets).some(({ answeredAt }) => answeredAt > since));
+}
+
+/** Returns whether a NIC that has ping targets has a link. It is true if no targets are configured. */
+export function hasLinkTowardTargets(world: NodeContext, { nics }: HealthState): boolean {
+  if (!hasPingTargets(world)) return true;
+  return Object.values(nics).some(
+    ({ link, net }) => link === 'up' && targetsOnBridgedNet(world, world.self.name, net).length > 0,
+  );
+}
+
 /**
  * How well a node reaches clients on a network. `none` means that all its NICs there are down. `doubtful` means that a
  * NIC is up but nothing arrives from outside.

@@ -95,6 +95,8 @@ function isUpToDate(state: MembershipState, version: VoteRequestMessage['version
 
 /** Returns whether a coordinator is active, as far as this voter knows. */
 function hasActiveCoordinator({ world, state, now }: MembershipContextWithoutActions): boolean {
+  // Rule O4: another coordinator would rely on a lease that does not bind this node's gate.
+  if (state.unleased !== undefined) return true;
   if (now - state.heardAt < minElectionTimeoutMs(world)) return true;
   return state.election.role === 'coordinator' && now < majorityLeaseEnd(world, state, state.election);
 }

@@ -9,6 +9,7 @@ import type { NodeContext } from '../world.js';
 import { sentAtForSequence, adoptClusterStateFromMessage } from './follower.js';
 import { compareVersions, newerVersion, type ClusterState, type StateVersion } from './cluster-state.js';
 import { commitVersionToReportToNode, desiredPackageStateOnNode } from './handover.js';
+import { leaseMs } from './lease-duration.js';
 import { updateCoordinatorLease } from './role.js';
 import { clusterStateVersionInRecord, type MembershipContext, type MembershipContextWithoutActions } from './state.js';
 import { memoizeByObject } from '../computed-once.js';
@@ -61,7 +62,17 @@ export function currentLeaseEnd(context: MembershipContextWithoutActions): Ms | 
   const { state, now } = context;
   if (state.election.role === 'coordinator') updateCoordinatorLease(context, state.election);
   const end = Math.max(state.lease.end, state.restart?.until ?? -Infinity);
+  if (end <= now && state.unleased === 'on' && state.lease.term >= 0) return selfGrantedLeaseEnd(context);
   return end > now ? end : null;
+}
+
+/**
+ * Rule O2: returns the end of the lease that a sole voter grants itself while it is out of office. It advances in steps,
+ * so that it does not cause an evaluation for every input.
+ */
+function selfGrantedLeaseEnd({ world, now }: MembershipContextWithoutActions): Ms {
+  const stepMs = leaseMs(world.cluster.timing) / 2;
+  return (Math.floor(now / stepMs) + 2) * stepMs;
 }
 
 /** Rule N3: returns the packages that this node may serve now, each with the epoch of its placement. */

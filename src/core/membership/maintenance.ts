@@ -11,7 +11,7 @@ import type { MembershipState } from './state.js';
 
 const DAY_S = 86_400;
 /**
- * How long the firewall gate stays open and the addresses stay valid in maintenance mode. It is one year, because the
+ * How long the firewall gate stays open and the addresses stay valid in maintenance mode and on a sole voter. It is one year, because the
  * kernel needs a finite time.
  */
 export const MAINTENANCE_ADDRESS_LIFETIME_S = 365 * DAY_S;
@@ -66,10 +66,12 @@ export function mayNodeGateBeOpenPastLease(document: ClusterState | null, node: 
  * Returns whether this node's firewall gate may let its virtual IPs answer after its lease ends. The node reports this
  * in every heartbeat.
  */
-export function mayOwnGateStayOpenPastLease({ jobs, self }: NodeContext, { record }: MembershipState): boolean {
-  return (
-    mayNodeGateBeOpenPastLease(record.document, self.name) && Object.values(jobs).some(({ isLeased }) => !isLeased)
-  );
+export function mayOwnGateStayOpenPastLease(
+  { jobs, self }: NodeContext,
+  { record, unleased }: MembershipState,
+): boolean {
+  const isExempt = unleased !== undefined || mayNodeGateBeOpenPastLease(record.document, self.name);
+  return isExempt && Object.values(jobs).some(({ isLeased }) => !isLeased);
 }
 
 /**

@@ -76,6 +76,7 @@ import { handleRoleTransfer, isPassingRole, nextOfferAt, shouldSeekRole, transfe
 import { decideWhetherToOutlastDisk } from './stalled-disk.js';
 import { bestClientReachInOwnPartition } from './arbiter-yield.js';
 import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum } from './solo.js';
+import { assumeUnleasedAtStartup, updateUnleasedServing } from './sole-voter.js';
 import { flushOutbox } from './outbox.js';
 import {
   countDroppedInput,
@@ -254,11 +255,13 @@ function handleStarted(context: MembershipContext, input: Extract<Input, { kind:
   if (typeof quorum === 'object') state.patientUntil = now - input.hostUpMs + quorum.startWaitMs;
   if (input.testsReadiness) state.diskTest = { isWriting: false, dueAt: now + DISK_TEST_INTERVAL_MS };
   restoreDurableRecord(context, input);
+  assumeUnleasedAtStartup(context);
 }
 
 /** Rule U1: asks the cluster to wait for this daemon, which is about to restart. Returns false if that is not possible. */
 function requestRestartGrace(context: MembershipContext, health: HealthState): boolean {
   const { world, state, now, out } = context;
+  if (state.unleased === 'on') return false;
   if (state.leaving || state.restart || currentLeaseEnd(context) === null || !mayGrantRestartGrace(world, state))
     return false;
   state.restart = { until: null };
@@ -349,10 +352,12 @@ function reconcile(context: MembershipInputContext, input: Input): void {
     if (mayJudgeSilence) campaignIfDue(context, mustNotLead);
     tallyVotes(context);
   }
+  updateUnleasedServing(context, health, mustNotLead);
   if (state.election.role === 'coordinator') {
     decideWhetherToOutlastDisk(context, state.election, work);
     runCoordinator(context, state.election);
   }
+  if (state.unleased === 'on') updateUnleasedServing(context, health, mustNotLead);
   transferRoleIfDue(context, work);
   state.seeksRole = shouldSeekRole(context);
   if (state.restart && currentLeaseEnd(context) !== null && !isVoteStillNeeded(context))

@@ -63,6 +63,8 @@ export function clusterStateIfChangeable({ world, state, now }: MembershipContex
   const { election, record } = state;
   if (election.role !== 'coordinator' || record.document === null || !isRecordOnDisk(state)) return null;
   if (!matchesLocalConfig(world, record.document)) return null;
+  // Rule O4: no other node gets a vote or a package until the kernel has confirmed an ordinary lease.
+  if (state.unleased === 'ending') return null;
   if (compareVersions(election.committed, record.document.version) !== 0) return null;
   return now < majorityLeaseEnd(world, state, election) ? record.document : null;
 }

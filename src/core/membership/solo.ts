@@ -3,7 +3,7 @@
  *
  * The cluster state has one voter, the coordinator that wrote it, so commits, leases and grants work as in any cluster.
  * Only the choice of coordinator differs. While the nodes are in contact, the one with the newer cluster state leads. A
- * node that has lost its peer leads by itself if it reaches a ping target. The first configured node uses even terms
+ * node that has lost its peer leads by itself if it has reached a ping target since. The first configured node uses even terms
  * and the second odd terms, so two coordinators never share a term and no epoch is created twice.
  */
 import { isLaterClone, isAliveWithoutHeartbeats, reachesPingTarget, peerReachesNoTarget } from '../health/monitor.js';
@@ -16,6 +16,7 @@ import { compareVersions, type ClusterState } from './cluster-state.js';
 import { updateDurableRecord, isRecordOnDisk } from './durable.js';
 import { fenceRaceDelayMs } from './fence.js';
 import { initialClusterState } from './formation.js';
+import { mayLeadWithoutTarget, peerOf, updateLastNode } from './last-node.js';
 import { becomeFollower, followHigherTerm } from './role.js';
 import {
   randomBetween,
@@ -24,7 +25,6 @@ import {
   minElectionTimeoutMs,
   selfVoter,
   clusterStateVersionInRecord,
-  type MembershipState,
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
@@ -40,6 +40,7 @@ export function electCoordinatorWithoutQuorum(
 ): void {
   const { world, state, now, out } = context;
   const peer = peerOf(context);
+  updateLastNode(context, health);
   const isPeerOnline = peer?.health === 'alive' && peer.standing !== null;
   const otherCoordinator = isPeerOnline && peer.standing?.role === 'coordinator' ? peer.standing : null;
   if (state.election.role === 'coordinator') {
@@ -58,7 +59,7 @@ export function electCoordinatorWithoutQuorum(
       // A peer that stays coordinator despite its lower term evidently does not receive this node's messages, so this
       // node steps down instead.
       else if (now - state.alarms['dual']!.since >= world.cluster.timing.nodeTimeoutMs) becomeFollower(context);
-    } else if (!isPeerOnline && (reachesPingTarget(world, health) === false || shouldYieldToPeer(context, health)))
+    } else if (!isPeerOnline && (mayBeCutOff(context, health) || shouldYieldToPeer(context, health)))
       becomeFollower(context);
     else clearMembershipAlarm(state, 'dual', now, out);
     return;
@@ -68,8 +69,9 @@ export function electCoordinatorWithoutQuorum(
   if (isPeerOnline ? shouldLeadWithPeer(context) : shouldLeadAlone(context, health)) takeOverAsCoordinator(context);
 }
 
-function peerOf({ world, state }: MembershipContextWithoutActions): MembershipState['peers'][string] | undefined {
-  return state.peers[otherNodeNames(world)[0] ?? ''];
+/** Returns whether this node may be the one that is isolated. With `now`, only a recent reply of a ping target counts. */
+function mayBeCutOff(context: MembershipContextWithoutActions, health: HealthState, now?: Ms): boolean {
+  return reachesPingTarget(context.world, health, now) === false && !mayLeadWithoutTarget(context, health);
 }
 
 /**
@@ -111,15 +113,12 @@ export function earliestTimeToLeadWithoutPeer(context: MembershipContextWithoutA
   return overAt + fenceRaceDelayMs(world, state, otherNodeNames(world)[0] ?? '');
 }
 
-/**
- * Returns whether this node should become coordinator without its peer. It must reach a ping target, because otherwise
- * it cannot tell which of the two is isolated.
- */
+/** Returns whether this node should become coordinator without its peer. */
 function shouldLeadAlone(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  const { world, now } = context;
+  const { now } = context;
   return (
     now >= earliestTimeToLeadWithoutPeer(context) &&
-    reachesPingTarget(world, health, now) !== false &&
+    !mayBeCutOff(context, health, now) &&
     !shouldYieldToPeer(context, health)
   );
 }

@@ -344,6 +344,13 @@ export interface MembershipState {
    * its ping targets, and has not yet released everything.
    */
   yields: boolean;
+  /** With `quorum: none`, set while this node knows that its peer is gone and that it is not cut off (rule O1). */
+  isLastNode?: true;
+  /**
+   * It is `on` while this node, as the sole voter, keeps its gate open without a lease (rule O2), and `ending` until the
+   * kernel has confirmed an ordinary lease again (rule O4).
+   */
+  unleased?: 'on' | 'ending';
   /** The packages that the last reply reported as held. */
   saidHeld: string[];
   /** The packages that this node held in the last step. */

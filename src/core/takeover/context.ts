@@ -29,6 +29,8 @@ export interface PermissionToServePackages {
    * `leaseEnd` is then far in the future.
    */
   isKept?: boolean;
+  /** It is `on` while this node is the sole voter, whose gate stays open past `leaseEnd` (rule O2). */
+  unleased?: 'on' | 'ending' | undefined;
   /**
    * Set if this daemon has asked the coordinator for a grace period in which it can restart without a failover (rule
    * U1). `until` is the end of that period, or null if it has not been granted yet.
@@ -56,6 +58,8 @@ export interface PeerLookupAndMessaging {
   nodeOf: (mac: string) => string | null;
   /** Returns whether a peer may be serving the package at the same time as this node, as far as is known. */
   mayShare: (one: Package) => boolean;
+  /** Returns whether the peer's kernel may be answering for the virtual IPs without a lease (rule O7). */
+  mayServeUnleased: () => boolean;
   /** Returns whether the peer is online and reports that it has nothing of the package. */
   reportsHalted: (node: string, name: string) => boolean;
 }

@@ -3,6 +3,7 @@
  * (interface failover) and between nodes (package failover).
  */
 import { publishHeartbeatHeader } from '../membership/heartbeat-header.js';
+import { mayPeerServeUnleased } from '../membership/last-node.js';
 import * as member from '../membership/member.js';
 import type { Action } from '../action.js';
 import { MAC_LENGTH, readMac } from '../wire/mac.js';
@@ -213,6 +214,7 @@ class CurrentPermission implements PermissionToServePackages {
   readonly document: PermissionToServePackages['document'];
   readonly mayGo: boolean;
   readonly isKept: boolean;
+  readonly unleased: PermissionToServePackages['unleased'];
   readonly restart: PermissionToServePackages['restart'];
   readonly isCommitted: PermissionToServePackages['isCommitted'];
   readonly passesRequiredChecks: PermissionToServePackages['passesRequiredChecks'];
@@ -222,6 +224,7 @@ class CurrentPermission implements PermissionToServePackages {
   constructor({ world, now, health, membership }: TakeoverStageContext, mayGo: boolean) {
     this.isKept = isInMaintenance(world, membership);
     this.leaseEnd = this.isKept ? maintenanceLeaseEnd(now) : member.leaseEnd(world, membership, now);
+    this.unleased = membership.unleased;
     this.document = member.clusterState(membership);
     this.mayGo = mayGo;
     this.restart = membership.restart;
@@ -268,6 +271,7 @@ function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageC
     tell: (node, part) => sendToPeer(world, health, now, node, [part], out),
     nodeOf: (mac) => nodeOfMac(health, mac),
     mayShare: (one) => member.mayBeServedElsewhere(world, membership, one),
+    mayServeUnleased: () => mayPeerServeUnleased({ world, state: membership, now }),
     reportsHalted: (node, name) => {
       const peer = membership.peers[node];
       const job = peer?.standing?.jobs[name];

@@ -20,6 +20,7 @@ import { REACHABILITY_STRATEGIES } from './aim/reachability.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { ROUTED_STRATEGIES } from './aim/routed.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
+import { SOLE_VOTER_STRATEGIES } from './aim/sole-voter.js';
 import { STORAGE_STRATEGIES } from './aim/storage.js';
 import { pick } from './sampling.js';
 
@@ -33,6 +34,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...FAILOVER_STRATEGIES,
   ...PROGRAM_STRATEGIES,
   ...STORAGE_STRATEGIES,
+  ...SOLE_VOTER_STRATEGIES,
   ...CONFIG_CHANGE_STRATEGIES,
   ...MISSED_CONFIG_STRATEGIES,
   ...RELAYED_MOVE_STRATEGIES,

@@ -20,6 +20,7 @@ import { SingleOwnerInvariant } from './single-owner.js';
 import { MacOnOnePortInvariant } from './one-port.js';
 import { SingleMountInvariant } from './single-mount.js';
 import { PlannedMoveInvariant } from './planned-move.js';
+import { ProbedTakeoverInvariant } from './probed-takeover.js';
 import { ProgramOrderInvariant } from './programs-in-order.js';
 import { hasRequiredCheck, RequiredCheckInvariant } from './required-check.js';
 import { BootRoutesIntactAtEndInvariant, RoutesPreservedInvariant } from './routes-kept.js';
@@ -98,7 +99,9 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
   const clients = new ClientExperience(facts, lab);
   return [
     new NoQuorumNoServiceInvariant(facts, lab),
-    ...(facts.cluster.quorum === 'none' ? [new SplitBrainResolvesInvariant(facts)] : []),
+    ...(facts.cluster.quorum === 'none'
+      ? [new SplitBrainResolvesInvariant(facts), new ProbedTakeoverInvariant(facts, lab)]
+      : []),
     new MacOnOnePortInvariant(facts),
     new TimelyNicFailoverInvariant(facts, lab),
     new PlannedMoveInvariant(facts),

@@ -54,6 +54,9 @@ export class NoQuorumNoServiceInvariant implements Invariant {
    */
   readonly #restarts = new Map<string, { until: Ms; machine: Node }>();
 
+  /** With `quorum: none`, the nodes that may have lost their peer before their own daemon stopped (rule O6). */
+  readonly #lastNodes = new Set<string>();
+
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
@@ -77,6 +80,7 @@ export class NoQuorumNoServiceInvariant implements Invariant {
     const since = (ms: Ms): Ms => this.#facts.now() - ms - SLACK_MS;
     const longest = since(Math.max(...this.#timeoutMs.values()));
     for (const name of names) this.#readStoredVoters(name, longest);
+    if (this.#facts.cluster.quorum === 'none') for (const name of names) this.#noteLastNode(name);
     for (const name of names) this.#checkNode(name, since(this.#timeoutMs.get(name)!));
   }
 
@@ -138,6 +142,23 @@ export class NoQuorumNoServiceInvariant implements Invariant {
     });
   }
 
+  /** Rule O2: a node whose disk lists no other voter is its own quorum, whether or not its daemon runs. */
+  #isSoleVoter(name: string): boolean {
+    const { voters } = this.#storedVoters.get(name)!.at(-1)!;
+    if (voters?.next.length !== 1 || voters.previous !== undefined || voters.next[0]!.name !== name) return false;
+    // With `quorum: none`, every coordinator is the only voter, so the peer must also have been out of contact.
+    return this.#facts.cluster.quorum !== 'none' || this.#lastNodes.has(name);
+  }
+
+  /** Records whether the running node is without its peer. That lasts until its gate has a lease again. */
+  #noteLastNode(name: string): void {
+    const isUp = (what: string): boolean => this.#linkedAt.get(what) === Infinity;
+    const peer = this.#facts.nodes.find((other) => other !== name);
+    if (!isUp(name)) return;
+    if (peer === undefined || !isUp(peer) || this.#facts.calmSince() === Infinity) this.#lastNodes.add(name);
+    else if (this.#facts.host(name).leaseLeftMs <= this.#timeoutMs.get(name)!) this.#lastNodes.delete(name);
+  }
+
   #checkNode(name: string, since: Ms): void {
     const { network, watcher } = this.#lab;
     if (!network.hosts.get(name)!.gate.isInstalled || this.#facts.now() < (this.#restarts.get(name)?.until ?? 0))
@@ -147,6 +168,7 @@ export class NoQuorumNoServiceInvariant implements Invariant {
     if (
       served.length + relays.length === 0 ||
       this.#storedVoters.get(name)!.at(-1)!.isKept ||
+      this.#isSoleVoter(name) ||
       this.#wasQuorate(name, since)
     )
       return;

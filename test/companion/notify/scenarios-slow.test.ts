@@ -20,7 +20,10 @@ test.each<[string, string[]]>([
   ],
   ['heartbeat-cut-one', ['alpha: nic-down alpha', 'alpha: nic-down alpha over']],
   // This scenario uses `quorum: none`.
-  ['solo-net-back', [...FAILOVER, 'beta: no-quorum', 'beta: no-quorum over']],
+  [
+    'solo-net-back',
+    [...FAILOVER, 'beta: nic-down beta', 'beta: no-quorum', 'beta: nic-down beta over', 'beta: no-quorum over'],
+  ],
   // This scenario has no packages, and batond restarts while the NIC is down.
   [
     'daemon-restarted',

@@ -22,6 +22,8 @@ export interface FakeHealth {
   words: readonly HeartbeatPart[];
   spokeAt: Record<string, Ms>;
   reaches: boolean | null;
+  /** The time of the latest reply from a ping target. */
+  targetRepliedAt?: Ms;
   /** Whether poll frames from the other nodes arrive. */
   frames?: boolean;
   /** How well any node reaches the clients. The default is `'well'`. */
@@ -43,6 +45,14 @@ export function sendToPeer(
 
 export function reachesPingTarget(_world: NodeContext, state: FakeHealth): boolean | null {
   return state.reaches;
+}
+
+export function hasTargetRepliedSince(state: FakeHealth, since: Ms): boolean {
+  return (state.targetRepliedAt ?? -Infinity) > since;
+}
+
+export function hasLinkTowardTargets(): boolean {
+  return true;
 }
 
 /** Returns whether poll frames arrive from a peer whose heartbeats are missing. */

@@ -339,6 +339,8 @@ export class SimNode {
         epoch: known?.epoch ?? null,
         since: 0,
         held: epoch !== undefined,
+        // This node's gate always follows its lease.
+        isLeased: true,
       };
       this.world.jobs[name] = job;
     }
@@ -346,7 +348,13 @@ export class SimNode {
 
   #setJob(name: string, state: LocalPackageState['state'], epoch: StateVersion | null): void {
     const held = this.addresses[name] !== undefined;
-    this.world.jobs[name] = { state, epoch: epoch ?? this.world.jobs[name]?.epoch ?? null, since: 0, held };
+    this.world.jobs[name] = {
+      state,
+      epoch: epoch ?? this.world.jobs[name]?.epoch ?? null,
+      since: 0,
+      held,
+      isLeased: true,
+    };
   }
 
   #isStopping(name: string): boolean {

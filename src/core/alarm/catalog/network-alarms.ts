@@ -87,11 +87,11 @@ export const NETWORK_ALARMS = {
   'address-in-use': {
     title: 'Virtual IP served by other software',
     meaning:
-      'baton has not started a package, because other software, such as keepalived, is serving one of its virtual IPs on this host or on another.',
+      'baton has not started a package, because other software, such as keepalived, is serving one of its virtual IPs on this host or on another. The other host can also be a node that was the only voter, and whose batond hangs or has died.',
     effect:
       'Clients reach the other software, and the package does not start. baton starts it when the address is no longer served.',
     action:
-      'To take the address over from keepalived, run `baton cutover` on each node. If a router answers for the address with proxy ARP, set `probeBeforeClaim: false` for the network.',
+      'To take the address over from keepalived, run `baton cutover` on each node. If a node answers without its batond, restart batond there or power that node off. If a router answers for the address with proxy ARP, set `probeBeforeClaim: false` for the network.',
     page: 'docs/getting-started/cutover.md',
     isAboutPackage: true,
   },

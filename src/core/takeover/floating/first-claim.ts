@@ -1,6 +1,7 @@
 /**
  * Keeps baton from taking a virtual IP that other software is serving, as during a migration from keepalived. It applies
- * only to packages that this daemon has not seen on any node, so failovers and moves never wait for it.
+ * to packages that this daemon has not seen on any node, and while a peer may be serving without a lease (rule O7), so
+ * ordinary failovers and moves never wait for it.
  *
  *   on another host   probe ──nobody answers──▶ the package may start
  *   on this host      leave the address alone and ungated ──it gets a lifetime──▶ adopt it in place
@@ -8,9 +9,11 @@
  *
  * `baton cutover` gives the address a lifetime once it has ended keepalived.
  */
+import { findPackage } from '../../lookup.js';
 import { isRoutedNet } from '../../routed.js';
 import { buildAddressProbeFrame } from '../../health/target.js';
 import type { Address, Ms } from '../../input.js';
+import type { OperatorRequest } from '../../request.js';
 import type { NodeContext } from '../../world.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { isWithinProbeRate } from '../announce/peer-probe.js';
@@ -24,7 +27,7 @@ import {
 } from '../floating-address.js';
 import { floatingInterfaceNames } from '../floating-interfaces.js';
 import { activeNicForNet, findNetConfig } from '../own-nets.js';
-import { isPlacedHere } from '../serving-permission.js';
+import { hasValidLease, isPlacedHere } from '../serving-permission.js';
 import type { FirstClaimProbe, FirstClaimsState } from './state.js';
 
 const PROBE_INTERVAL_MS: Ms = 100;
@@ -36,7 +39,10 @@ const STANDBY_DELAY_MS: Ms = 500;
 const WATCH_INTERVAL_MS: Ms = 250;
 const SILENT_ROUNDS_AFTER_ANSWER = 4;
 /** One answered round raises no alarm, because it may come from a node that has only just started the package. */
-const ANSWERED_ROUNDS_UNTIL_ALARM = 2;
+export const ANSWERED_ROUNDS_UNTIL_ALARM = 2;
+
+const HUNG_NODE_ADVICE =
+  '. If it is a node whose batond hangs or has died, restart batond there or power that node off';
 
 const alarmKey = (name: string): string => `in use ${name}`;
 
@@ -61,14 +67,33 @@ export function notePackagesServedByPeer(
     if (jobs[name]!.state === 'starting' || jobs[name]!.state === 'running') claims.served[name] = true;
 }
 
+/** Rule O8: a forced start may displace a sole voter whose kernel still answers, so every package is probed again. */
+export function probeAgainIfForced({ state }: TakeoverContext, request: OperatorRequest): void {
+  const claims = state.floating.firstClaims;
+  if (claims === undefined || request.ask !== 'cluster-run' || !request.force || request.dryRun) return;
+  claims.served = {};
+  claims.isAllServed = false;
+}
+
+/** Rule O7: returns whether the package may start or resume only after a probe, because the peer may still answer. */
+function isContested({ world, state, peers }: TakeoverContext, name: string): boolean {
+  const job = world.jobs[name]!.state;
+  if ((job !== 'halted' && job !== 'suspended') || state.floating.adopting.includes(name)) return false;
+  return peers.mayServeUnleased() && findPackage(world.cluster, name)!.nodes.length > 1;
+}
+
 /** Records an address claim if it comes from another host and concerns a package that is being probed. */
-export function recordFirstClaimAnswer({ world, state }: TakeoverContext, { address, mac }: AddressClaim): void {
+export function recordFirstClaimAnswer({ world, state, now }: TakeoverContext, { address, mac }: AddressClaim): void {
   const floating = findFloatingAddress(world.cluster, address);
   const probe = floating && state.floating.firstClaims?.probes[floating.package];
-  if (!probe || isOwnMac(world, mac) || findNetConfig(world, floating.net)?.probeBeforeClaim === false) return;
+  if (!probe || findNetConfig(world, floating.net)?.probeBeforeClaim === false) return;
+  // Every node has the address's virtual MAC, but this one does not answer for a package that it probes.
+  if (isOwnMac(world, mac) && mac !== floating.mac) return;
   if (!probe.answer || probe.silentRounds > 0) probe.answeredRounds++;
   probe.answer = { address, mac };
   probe.silentRounds = 0;
+  // The answer may raise the alarm.
+  state.floating.lookAt = now;
 }
 
 export function isProbingFirstClaims(claims: FirstClaimsState | undefined): boolean {
@@ -102,12 +127,15 @@ export function advanceFirstClaims(context: TakeoverContext): void {
     else if (orders?.clusterHalted || orders?.packages[name]?.halted) delete claims.served[name];
     const isSettled = !(name in claims.probes || name in claims.inherited);
     if (name in claims.inherited) advanceInheritance(context, claims, name);
-    if (claims.served[name] && isSettled) continue;
+    const contested = isContested(context, name);
+    if (claims.served[name] && isSettled && !contested) continue;
     claims.isAllServed &&= name in claims.served;
     claims.isAwaitingStart ||=
       name in claims.inherited ||
       (!claims.served[name] && servingPermission.document?.placements[name]?.state === 'run');
-    if (!claims.served[name] && shouldProbe(context, claims, name)) advanceProbe(context, claims, name);
+    // Silence from before the lease proves nothing, because this node may have been cut off then.
+    const needsProbe = contested ? hasValidLease(context) : !claims.served[name];
+    if (needsProbe && shouldProbe(context, claims, name)) advanceProbe(context, claims, name);
     else delete claims.probes[name];
     reportOtherOwner(context, claims, name);
   }
@@ -200,7 +228,9 @@ function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: 
 /** Returns whether the package must not start on this node yet. */
 export function isFirstClaimPending(context: TakeoverContext, name: string): boolean {
   const claims = context.state.floating.firstClaims;
-  if (claims === undefined || claims.served[name] || context.state.floating.adopting.includes(name)) return false;
+  if (claims === undefined || context.state.floating.adopting.includes(name)) return false;
+  if ((claims.served[name] || context.world.jobs[name]!.state !== 'halted') && !isContested(context, name))
+    return false;
   if (claims.inherited[name]?.isReleased === false) return true;
   const probe = claims.probes[name];
   return addressesToProbe(context, claims, name).length > 0 && (probe === undefined || !isSilent(probe));
@@ -219,8 +249,9 @@ function reportOtherOwner(context: TakeoverContext, claims: FirstClaimsState, na
   } else if (isAnswered) {
     job.servedByOther = 'elsewhere';
     const { address, mac } = probe.answer!;
+    const hint = context.world.cluster.nodes.length > 1 ? HUNG_NODE_ADVICE : '';
     raise(
-      `${address} is served by another host (MAC address ${mac}), so baton does not start ${name} until that host stops answering. If it runs keepalived, run "baton cutover" there`,
+      `${address} is served by another host (MAC address ${mac}), so baton does not start ${name} until that host stops answering. If it runs keepalived, run "baton cutover" there${hint}`,
     );
   } else {
     delete job.servedByOther;

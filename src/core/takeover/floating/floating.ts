@@ -13,6 +13,7 @@ import { PART_KIND } from '../../wire/part.js';
 import { decodeProbeRequest, decodeProbeResult } from '../../wire/address-probe.js';
 import type { Input, Ms } from '../../input.js';
 import { addressesBlockedByConfigChange } from '../../membership/lease-config.js';
+import { maintenanceLeaseEnd } from '../../membership/maintenance.js';
 import { DAEMON_RESTART_GRACE_MS } from '../../membership/restart.js';
 import type { NodeContext } from '../../world.js';
 import { startAnnouncementBurst } from '../announce/announce.js';
@@ -59,6 +60,7 @@ import {
   advanceFirstClaims,
   isProbingFirstClaims,
   nextFirstClaimProbeAt,
+  probeAgainIfForced,
   recordFirstClaimAnswer,
 } from './first-claim.js';
 import {
@@ -87,7 +89,7 @@ import {
   reannounceWhenNicsUp,
 } from './job.js';
 import { markPackagesStoppingAtLeaseEnd } from './leased.js';
-import { observedAddressExpiresAt, nextAddressRenewalAt } from './lifetime.js';
+import { isUnleasedExpiry, observedAddressExpiresAt, nextAddressRenewalAt } from './lifetime.js';
 import {
   isAddressOnNic,
   kernelAddressLookup,
@@ -102,6 +104,7 @@ import { snapshotPermissionToServe } from './last-permission.js';
 import { nextReplyRouteAlarmAt, raiseMissingReplyRouteAlarms } from './reply-route.js';
 import type { FloatingAddressesState } from './state.js';
 import { expireAddressTamperingRecords, recordLinkLoss, addressRepairBackOffDeadline } from './tampering.js';
+import { yieldToUnleasedPeer } from './unleased-peer.js';
 import { isListed } from '../../lookup.js';
 
 /** Stops serving all addresses if the lease has expired. It runs before any address is handled in a step. */
@@ -125,6 +128,8 @@ export function applyInputToFloatingAddresses(context: TakeoverContext, input: I
       return handleGateWritten(context, input.id, input.outcome, input.tookMs);
     case 'gate-lost':
       return handleGateRulesFlushed(context, input.text);
+    case 'operator-asked':
+      return probeAgainIfForced(context, input.request);
     case 'frame-received':
       return handleFrame(context, input.nic, input.bytes);
     case 'carrier-changed':
@@ -152,7 +157,7 @@ function handleFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): 
   if (isRoutedNet(world.cluster, findFloatingAddress(world.cluster, claim.address)?.net ?? '')) return;
   recordProbeReply(context, claim);
   recordFirstClaimAnswer(context, claim);
-  if (isServing) checkForAddressConflict(context, nic, claim);
+  if (isServing && !yieldToUnleasedPeer(context, nic, claim)) checkForAddressConflict(context, nic, claim);
 }
 
 /**
@@ -265,6 +270,8 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
     hasValidLease(context),
     servingPermission.isKept === true,
   ];
+  if (servingPermission.unleased) facts.push(servingPermission.unleased);
+  if (state.floating.firstClaims && context.peers.mayServeUnleased()) facts.push('peer unleased');
   for (const { net } of world.self.nets)
     facts.push(activeNicForNet(context, net), isWaitingForHostScripts(state.nets[net]!, context.now));
   for (const name in servingPermission.may)
@@ -311,7 +318,9 @@ export function adoptLeftoverFloatingAddresses({ world, state, now }: TakeoverCo
       if (known === undefined || !isAddedByBaton(address)) continue;
       if (floating.firstClaims?.inherited[known.package]) continue;
       left.add(known.package);
-      floating.until[nicAddressKey(nic, address)] = observedAddressExpiresAt(state.seenAt[nic] ?? now, address);
+      const until = observedAddressExpiresAt(state.seenAt[nic] ?? now, address);
+      floating.until[nicAddressKey(nic, address)] = until;
+      if (isUnleasedExpiry(until, now)) world.jobs[known.package]!.wasUnleased = true;
     }
   }
   floating.adopting = [...left];
@@ -334,7 +343,9 @@ function reconcileAll(context: TakeoverContext): void {
   // Keep the previous daemon's addresses of a package that is placed on this node, because serving it may be allowed in
   // a moment. A lease is usable only once its cluster state is stored (rule N2), and a coordinator may have its lease
   // before that state is on its own disk.
-  const mayWait = now < adoptionEnd(context) && state.stopping === null;
+  // Rule O5: a sole voter waits for its own election, however long that takes.
+  const mayWait =
+    (now < adoptionEnd(context) || context.servingPermission.unleased === 'on') && state.stopping === null;
   floating.adopting = floating.adopting.filter((name) =>
     hasValidLease(context)
       ? packageEpochIfAllowedToServe(context, name) !== null || (mayWait && isPlacedHere(context, name))
@@ -413,10 +424,15 @@ function addressesForGate(context: TakeoverContext, served: readonly string[]): 
 function updateGate(context: TakeoverContext, served: readonly string[]): void {
   if (!usesGate(context.world.cluster)) return;
   const held = context.state.floating.lastEvaluation?.held ?? addressesForGate(context, served);
-  const { leaseEnd } = context.servingPermission;
+  const leaseEnd = gateEnd(context);
   const relays = desiredGateRelays(context);
   if (leaseEnd === null || held.length + relays.length === 0) requestGateState(context, CLOSED_GATE);
   else requestGateState(context, { held, leaseEnd, ...(relays.length > 0 && { relays }) });
+}
+
+/** Rule O2: only the gate outlasts a sole voter's lease. Queued commands and announcements still expire with it. */
+function gateEnd({ servingPermission: { leaseEnd, unleased }, now }: TakeoverContext): Ms | null {
+  return leaseEnd !== null && unleased === 'on' ? maintenanceLeaseEnd(now) : leaseEnd;
 }
 
 function nextEvaluationAt(context: TakeoverContext): Ms | null {

@@ -69,8 +69,8 @@ export function jobNeedsAddresses(job: LocalPackageState): boolean {
  */
 export function startOrStopPackagesAsPermitted(context: TakeoverContext): void {
   for (const [name, job] of Object.entries(context.world.jobs)) {
-    if (job.state === 'halted' && isFirstClaimPending(context, name)) continue;
     const epoch = packageEpochIfAllowedToServe(context, name);
+    if (epoch !== null && isFirstClaimPending(context, name)) continue;
     // A package that has begun to stop must finish stopping before it starts again (invariant S11).
     if (epoch !== null && job.state !== 'halting') serve(context, name, job, epoch);
     else if (isJobServing(job)) {

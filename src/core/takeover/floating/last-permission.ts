@@ -14,8 +14,15 @@ export function snapshotPermissionToServe({
   may,
   document,
   isKept,
+  unleased,
 }: PermissionToServePackages): PermissionToServeSnapshot {
-  return { leaseEnd, may, version: document?.version ?? null, ...(isKept && { isKept }) };
+  return {
+    leaseEnd,
+    may,
+    version: document?.version ?? null,
+    ...(isKept && { isKept }),
+    ...(unleased && { unleased }),
+  };
 }
 
 /** Returns whether the saved permission to serve packages is still valid, which it is until its lease ends. */
@@ -25,11 +32,11 @@ export function isPermissionToServeUnexpired({ leaseEnd }: PermissionToServeSnap
 
 export function isSamePermissionToServe(
   world: NodeContext,
-  { leaseEnd, may, version, isKept }: PermissionToServeSnapshot,
+  { leaseEnd, may, version, isKept, unleased }: PermissionToServeSnapshot,
   now: PermissionToServePackages,
 ): boolean {
   if ((leaseEnd === null) !== (now.leaseEnd === null) || !isSame(version, now.document?.version ?? null)) return false;
-  if ((isKept ?? false) !== (now.isKept ?? false)) return false;
+  if ((isKept ?? false) !== (now.isKept ?? false) || unleased !== now.unleased) return false;
   let isIdle = true;
   for (const name in may) {
     isIdle = false;

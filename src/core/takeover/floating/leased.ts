@@ -1,31 +1,35 @@
 /**
- * Maintenance mode and a daemon restart let a node serve beyond its lease. This file records when the node is bound by
- * its lease again, which the coordinator waits for (rules K3, U3).
+ * Maintenance mode, a daemon restart and being the sole voter let a node serve beyond its lease. This file records when
+ * the node is bound by its lease again, which the coordinator waits for (rules K3, U3, O4).
  */
 import { mayNodeGateBeOpenPastLease } from '../../membership/maintenance.js';
 import type { TakeoverContext } from '../context.js';
 import { mayAnyExclusiveProgramBeRunning } from '../program/leftovers.js';
 import { usesWatchdog } from '../program/watchdog.js';
-import { isExpirySetByMaintenanceMode } from './lifetime.js';
+import { usesGate } from './gate-request.js';
+import { isUnleasedExpiry, servesWithoutLease } from './lifetime.js';
 
 export function markPackagesStoppingAtLeaseEnd(context: TakeoverContext): void {
   const { world, servingPermission } = context;
-  const isLeased =
-    mayNodeGateBeOpenPastLease(servingPermission.document, world.self.name) &&
-    !servingPermission.isKept &&
-    isBoundByLease(context);
+  const isAwaited =
+    servingPermission.unleased === 'ending' || mayNodeGateBeOpenPastLease(servingPermission.document, world.self.name);
+  const isLeased = isAwaited && !servesWithoutLease(context) && isBoundByLease(context);
   for (const name in world.jobs) {
     const job = world.jobs[name]!;
     if (isLeased) job.isLeased = true;
     else if (job.isLeased) delete job.isLeased;
+    if (job.wasUnleased && !context.state.floating.adopting.includes(name)) delete job.wasUnleased;
   }
 }
 
-function isBoundByLease({ world, state, now }: TakeoverContext): boolean {
+function isBoundByLease({ world, state, now, servingPermission }: TakeoverContext): boolean {
   const { gate, until } = state.floating;
+  if (Object.values(until).some((end) => isUnleasedExpiry(end, now))) return false;
+  if (!usesGate(world.cluster)) return true;
   if (gate.known === null || gate.doubtful.length > 0) return false;
-  if (usesWatchdog(world) && mayAnyExclusiveProgramBeRunning(state.programs) && !state.watchdog.isArmed) return false;
-  if (Object.values(until).some((end) => isExpirySetByMaintenanceMode(end, now))) return false;
+  // A sole voter never disarms its watchdog, so it has no need to wait for one that does not work.
+  const awaitsWatchdog = usesWatchdog(world) && mayNodeGateBeOpenPastLease(servingPermission.document, world.self.name);
+  if (awaitsWatchdog && mayAnyExclusiveProgramBeRunning(state.programs) && !state.watchdog.isArmed) return false;
   const latest = now + world.cluster.timing.nodeTimeoutMs;
   return [gate.known, ...gate.pending].every(({ leaseEnd }) => (leaseEnd ?? now) <= latest);
 }

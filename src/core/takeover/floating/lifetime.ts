@@ -14,13 +14,21 @@ const RENEW_BELOW: Ms = 20_000;
  * by at least this much.
  */
 const GAIN_MIN: Ms = 500;
+/** One hour exceeds every lifetime that is given under a lease. */
+const LEASED_LIFETIME_MAX_MS: Ms = 3_600_000;
+
+/** Returns whether the addresses must outlive this daemon, in maintenance mode or on a sole voter (rules K2, O2). */
+export function servesWithoutLease({ servingPermission }: TakeoverContext): boolean {
+  return servingPermission.isKept === true || servingPermission.unleased === 'on';
+}
 
 /**
  * Returns the lifetime in seconds for an address that is added or renewed now. It is not positive if too little of the
  * lease is left.
  */
-export function addressLifetimeS({ world, state, now, servingPermission }: TakeoverContext): number {
-  if (servingPermission.isKept) return MAINTENANCE_ADDRESS_LIFETIME_S;
+export function addressLifetimeS(context: TakeoverContext): number {
+  const { world, state, now } = context;
+  if (servesWithoutLease(context)) return MAINTENANCE_ADDRESS_LIFETIME_S;
   if (world.cluster.fence !== 'lifetime') return FLOATING_LIFETIME_S;
   return Math.floor(((state.floating.leaseEnd ?? now) - now) / 1000);
 }
@@ -33,18 +41,14 @@ export function mustRenewAddress(context: TakeoverContext, key: string, nic: str
   const { world, state, now } = context;
   if (address.validS === undefined) state.floating.until[key] = NO_END;
   const until = (state.floating.until[key] ??= observedAddressExpiresAt(state.seenAt[nic] ?? now, address));
+  if (isUnleasedExpiry(until, now) !== servesWithoutLease(context)) return true;
   if (world.cluster.fence === 'lifetime') return now + addressLifetimeS(context) * 1000 - until >= GAIN_MIN;
-  if (
-    context.servingPermission.document?.orders.kept &&
-    isExpirySetByMaintenanceMode(until, now) !== context.servingPermission.isKept
-  )
-    return true;
   return until === NO_END || until - RENEW_BELOW <= now;
 }
 
-/** Returns whether the expiry time is so far away that only maintenance mode can have set it. */
-export function isExpirySetByMaintenanceMode(until: Ms, now: Ms): boolean {
-  return until - now > 2 * FLOATING_LIFETIME_S * 1000;
+/** Returns whether the expiry time is so far away that only a node that served without a lease can have set it. */
+export function isUnleasedExpiry(until: Ms, now: Ms): boolean {
+  return until - now > LEASED_LIFETIME_MAX_MS;
 }
 
 /** The expiry time of an address that never expires. The state is plain data and cannot hold Infinity. */

@@ -195,4 +195,5 @@ export interface PermissionToServeSnapshot {
   version: StateVersion | null;
   /** Set in maintenance mode, which can take effect later than the version that orders it. */
   isKept?: true;
+  unleased?: 'on' | 'ending';
 }

@@ -232,6 +232,7 @@ export class FloatingBench {
       tell: (node: string, part: HeartbeatPart) => void this.sentToPeers.push({ node, part }),
       nodeOf: (mac: string) => (mac.endsWith(':bb') ? 'beta' : null),
       reportsHalted: () => false,
+      mayServeUnleased: () => false,
       mayShare: ({ name }: Package) => this.alsoServed.includes(name),
     };
     runTakeoverStep({ world, state, now, verdict, servingPermission, peers, out: actions }, input);

@@ -1,0 +1,102 @@
+/**
+ * Decides what a node with `quorum: none` may conclude from its peer's absence (rules O1, O6 and O7). There is no vote
+ * that could keep the peer from returning, so the address itself shows whether the last node still serves.
+ */
+import type { Cluster } from '../../config/cluster.js';
+import { memoizeByObject } from '../computed-once.js';
+import { hasLinkTowardTargets, hasTargetRepliedSince, isAliveWithoutHeartbeats } from '../health/monitor.js';
+import type { HealthState } from '../health/state.js';
+import type { Ms } from '../input.js';
+import { isRoutedNet } from '../routed.js';
+import type { NodeContext } from '../world.js';
+import { NEVER, otherNodeNames, type MembershipContextWithoutActions, type MembershipPeer } from './state.js';
+
+/** The silence after which a node may serve without a lease. An ordinary failover is over by then, and never probes. */
+function longSilenceMs({ cluster }: NodeContext): Ms {
+  return 2 * cluster.timing.nodeTimeoutMs;
+}
+
+export function peerOf({ world, state }: MembershipContextWithoutActions): MembershipPeer | undefined {
+  return state.peers[otherNodeNames(world)[0] ?? ''];
+}
+
+/** Rule O1: records whether this node knows that its peer is gone, and that it is not itself the one that is cut off. */
+export function updateLastNode(context: MembershipContextWithoutActions, health: HealthState): void {
+  const { world, state } = context;
+  const peer = peerOf(context);
+  if (peer?.health === 'alive' || peer?.health === 'suspect') return void delete state.isLastNode;
+  // Rule O5: the previous daemon was the last node, or it would not have served without a lease.
+  if (state.lease.term < 0 && Object.values(world.jobs).some(({ wasUnleased }) => wasUnleased)) {
+    state.unleased ??= 'on';
+    state.isLastNode = true;
+  }
+  if (state.isLastNode) return;
+  const heardAt = Math.max(peer?.heardAt ?? NEVER, peer?.otherFileAt ?? NEVER, state.startedAt);
+  const lostAt = heardAt + world.cluster.timing.nodeTimeoutMs;
+  if (peer === undefined || peer.health === 'left' || hasTargetRepliedSince(health, lostAt)) state.isLastNode = true;
+}
+
+/** Rule O1: returns whether this node may lead although no ping target answers. Without a link, it serves nobody. */
+export function mayLeadWithoutTarget(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  return (
+    context.state.isLastNode === true &&
+    !isPeerRunningUnheard(context, health) &&
+    hasLinkTowardTargets(context.world, health)
+  );
+}
+
+/** Returns whether the peer's daemon runs, although its heartbeats are blocked or belong to another configuration. */
+function isPeerRunningUnheard(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { world, now } = context;
+  const peer = peerOf(context);
+  if (peer === undefined) return false;
+  return (
+    now - peer.otherFileAt < longSilenceMs(world) ||
+    isAliveWithoutHeartbeats(world, health, otherNodeNames(world)[0]!, now)
+  );
+}
+
+/** Returns whether the peer leads, or could take over because this node has no link on which to answer its probes. */
+export function mayPeerBeLeading(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const peer = peerOf(context);
+  if (peer?.health === 'alive' && peer.standing?.role === 'coordinator') return true;
+  return isPeerRunningUnheard(context, health) || !hasLinkTowardTargets(context.world, health);
+}
+
+function canProbeOnNet(cluster: Cluster, net: string): boolean {
+  return !isRoutedNet(cluster, net) && cluster.nets.find(({ name }) => name === net)?.probeBeforeClaim !== false;
+}
+
+/** Returns whether a probe finds the node that answers for any package that both nodes can run. */
+const canProbeSharedPackages = memoizeByObject((cluster: Cluster): boolean =>
+  cluster.packages.every(
+    ({ nodes, resources, providerAddresses, probePort }) =>
+      nodes.length < 2 ||
+      (providerAddresses === undefined &&
+        probePort === undefined &&
+        resources.every((resource) => resource.kind !== 'address' || canProbeOnNet(cluster, resource.net))),
+  ),
+);
+
+/**
+ * Rule O6: returns whether the peer is gone, and will probe the addresses when it returns. A peer that this daemon has
+ * never heard returns with a new daemon, which probes before its first start of a package.
+ */
+export function isPeerGoneAndWillProbe(context: MembershipContextWithoutActions): boolean {
+  const { world, state, now } = context;
+  const peer = peerOf(context);
+  if (peer === undefined) return true;
+  if (!canProbeSharedPackages(world.cluster) || (peer.standing !== null && !peer.abilities.keepsServing)) return false;
+  if (peer.health === 'left' || state.unleased === 'on') return true;
+  return now - Math.max(peer.heardAt, state.startedAt) >= longSilenceMs(world);
+}
+
+/** Rule O7: returns whether the peer's kernel may be answering for the virtual IPs without a lease. */
+export function mayPeerServeUnleased(context: MembershipContextWithoutActions): boolean {
+  const { world, state, now } = context;
+  const peer = state.kind === 'solo' ? peerOf(context) : undefined;
+  if (peer === undefined || world.cluster.fence !== 'gate' || !canProbeSharedPackages(world.cluster)) return false;
+  if (now - peer.heardAt >= longSilenceMs(world)) return true;
+  // The flag also marks an announced restart, for which the coordinator waits instead (rule U2).
+  return peer.healthFlags.outlastsLease === true && state.record.document?.restarts === undefined;
+}

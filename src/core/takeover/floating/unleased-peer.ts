@@ -1,0 +1,39 @@
+/**
+ * Rule O7: ends a split brain in which the peer's daemon hung while both nodes served alone. That node's gate stays
+ * open, so only this node can give way. It resumes when its probes go unanswered.
+ */
+import { cancelAnnouncements } from '../announce/announce.js';
+import type { AddressClaim } from '../claim.js';
+import type { TakeoverContext } from '../context.js';
+import { findFloatingAddress, floatingAddressesOfPackage } from '../floating-address.js';
+import { activeNicForNet } from '../own-nets.js';
+import { ANSWERED_ROUNDS_UNTIL_ALARM } from './first-claim.js';
+import { setJobState } from './job.js';
+
+/** Suspends the package if the claim is the absent peer's reply for one of its addresses. Returns whether it did. */
+export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim: AddressClaim): boolean {
+  const { world, state, now, peers, servingPermission } = context;
+  const { firstClaims } = state.floating;
+  const floating = findFloatingAddress(world.cluster, claim.address);
+  // This node serves without a lease only while it hears nothing from the peer's daemon, which would also announce.
+  if (servingPermission.unleased !== 'on' || !claim.answers || claim.gratuitous || !peers.mayServeUnleased())
+    return false;
+  if (!firstClaims || !floating || world.jobs[floating.package]!.state !== 'running') return false;
+  // A standby NIC also receives this node's own replies.
+  if (nic !== activeNicForNet(context, floating.net)) return false;
+  const node = peers.nodeOf(claim.mac);
+  if (claim.mac !== floating.mac && (node === null || node === world.self.name)) return false;
+  const answer = { address: claim.address, mac: claim.mac };
+  firstClaims.probes[floating.package] = {
+    dueAt: now,
+    silentRounds: 0,
+    answeredRounds: ANSWERED_ROUNDS_UNTIL_ALARM,
+    next: 0,
+    answer,
+  };
+  for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, floating.package))
+    cancelAnnouncements(state.announcer, net, prefix.address);
+  setJobState(context, floating.package, 'suspended', 'rival');
+  state.floating.lookAt = now;
+  return true;
+}
