@@ -39,6 +39,10 @@ export function computeConfigChange(before: Cluster, after: Cluster): ConfigChan
       .map(({ name }) => name),
     cold,
     restarts,
+    ...(hasPackages.every(Boolean) &&
+      (before.quorum === 'none') !== (after.quorum === 'none') && {
+        quorum: before.quorum === 'none' ? 'begins' : 'ends',
+      }),
     hasOtherArbiter: !isJsonEqual(configuredArbiter(before), configuredArbiter(after)),
     hasOtherAgents: !isJsonEqual(before.fenceAgents, after.fenceAgents),
   };
@@ -63,14 +67,27 @@ export function whyChangeIsRefused(before: Cluster, after: Cluster): string[] {
       `one change can move at most ${BLOCKED_ADDRESSES_MAX} virtual IPs to other packages; first apply a configuration without them, then add them back`,
     );
   if (before.quorum !== 'none' || before.packages.length === 0 || after.packages.length === 0) return refusals;
-  if (after.quorum !== 'none')
-    refusals.push(
-      'a running cluster cannot change from quorum: none to a quorum with baton apply, because you must confirm which node was active last; see docs/operating/changing-configuration.md',
-    );
+  if (after.quorum !== 'none') refusals.push(...whyQuorumCannotBegin(before, after));
   else if (before.nodes.some(({ name }, i) => after.nodes.some((node, k) => node.name === name && k !== i)))
     refusals.push(
       'with quorum: none, the order of the nodes cannot change while the cluster is running; keep each node at its current position under nodes',
     );
+  return refusals;
+}
+
+/** The rules of `quorum: none` stay in force during the probation (rule F10), so the new file has to suit them. */
+function whyQuorumCannotBegin(before: Cluster, after: Cluster): string[] {
+  const refusals: string[] = [];
+  const names = before.nodes.map(({ name }) => name);
+  if (names.some((name, i) => after.nodes[i]?.name !== name))
+    refusals.push(
+      `a change from quorum: none to a quorum must keep ${names.join(' and ')} at the top of nodes, in that order; remove or reorder nodes in a later change`,
+    );
+  for (const { name, exclusive } of after.packages)
+    if (exclusive)
+      refusals.push(
+        `a change from quorum: none to a quorum cannot also add the exclusive package ${name}; apply the quorum first`,
+      );
   return refusals;
 }
 
@@ -84,7 +101,6 @@ function keysForRestart(before: Cluster, after: Cluster): string[] {
     cluster: before.name === after.name,
     port: before.port === after.port,
     fence: before.fence === after.fence,
-    quorum: (before.quorum === 'none') === (after.quorum === 'none'),
     watchdog: isJsonEqual(before.watchdog, after.watchdog),
     serial: isJsonEqual(lines(before), lines(after)),
   };

@@ -1,5 +1,5 @@
 /**
- * Defines the plain-data types for changing the configuration file while the cluster runs (rules F1 to F7 of
+ * Defines the plain-data types for changing the configuration file while the cluster runs (rules F1 to F14 of
  * docs/reference/internals/membership.md).
  */
 import type { Ms } from './time.js';
@@ -68,6 +68,8 @@ export interface ConfigChangeImpact {
   cold: string[];
   /** Whether the daemon must restart to apply the change. */
   restarts: boolean;
+  /** Set if a cluster with packages changes from `quorum: none` to a quorum (`begins`), or the reverse (`ends`). */
+  quorum?: 'begins' | 'ends';
   hasOtherArbiter: boolean;
   hasOtherAgents: boolean;
 }

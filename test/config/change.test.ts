@@ -64,7 +64,12 @@ describe('rejected configuration changes', () => {
       { nodes: nodes(['alpha', 'beta']), quorum: 'none', packages: { web: on(at(3)) } },
       /10.77.0.3 cannot be converted from a node's own address/,
     ],
-    ['it replaces quorum: none with voters', alone, {}, /confirm which node was active last/],
+    [
+      'it replaces quorum: none and puts a new node first',
+      alone,
+      { nodes: nodes(['gamma', 'alpha', 'beta']) },
+      /must keep alpha and beta at the top/,
+    ],
     [
       'it reorders the nodes under quorum: none',
       alone,

@@ -5,6 +5,20 @@ const KEEPS_LEASE = '  return applied?.before?.digest === before.digest && runsR
 
 export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
+    name: 'quorum-without-promise',
+    plants: 'the coordinator switches to a quorum before its peer has promised not to lead alone',
+    edits: [
+      {
+        file: 'src/core/membership/quorum-switch.ts',
+        find: 'hasStoredVersion(election, node, version) && ',
+        replace: '',
+      },
+    ],
+    caughtBy: ['S1'],
+    aim: 'quorum-begins',
+    seed: 10,
+  },
+  {
     name: 'no-bar',
     plants: 'an address that is reassigned to another package is added there immediately',
     edits: [

@@ -9,6 +9,15 @@ export interface UnitTestedMutant extends Pick<Mutant, 'name' | 'plants' | 'edit
 
 export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
   {
+    name: 'promise-ignored',
+    plants: 'a node leads alone although it has promised not to',
+    because: 'the partition has to begin between two consecutive cluster states',
+    edits: [
+      { file: 'src/core/membership/quorum-switch.ts', find: 'return !isBound && document', replace: 'return document' },
+    ],
+    test: { file: 'test/core/reconfig/quorum-switch-slow.test.ts', name: 'names the only leader' },
+  },
+  {
     name: 'grant-of-former-run',
     plants: 'a daemon accepts a lease that was granted to its previous run',
     because:

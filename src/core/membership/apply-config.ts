@@ -11,6 +11,7 @@ import type { NodeContext } from '../world.js';
 import { clearMembershipAlarm } from './alarm.js';
 import { initialArbiterState } from './arbiter.js';
 import { handleCoordinatorDeparture } from './election.js';
+import { membershipKind } from './quorum-switch.js';
 import { becomeFollower } from './role.js';
 import { NEVER, otherNodeNames, type MembershipContext, type MembershipState } from './state.js';
 import { publishHeartbeatHeader } from './heartbeat-header.js';
@@ -28,6 +29,7 @@ export function applyConfig(context: MembershipContext, health: HealthState, bef
     state.lease = { ...state.lease, end: NEVER };
     state.grants = [];
   }
+  state.kind = membershipKind(world, state.record.document);
   const nodes = otherNodeNames(world);
   if (state.coordinator !== null && !nodes.includes(state.coordinator))
     handleCoordinatorDeparture(context, state.coordinator);

@@ -371,9 +371,12 @@ function applyArbiterRecord(
     )
       resetElectionTimer(context);
   }
-  followHigherTerm(context, record.term);
-  if (state.election.role !== 'coordinator' && mayAdoptClusterState(context, record.document))
-    adoptClusterState(context, record.document);
+  // Rule F10: the arbiter has no vote yet, and what an earlier cluster left in it must not depose the coordinator.
+  if (state.kind !== 'solo') {
+    followHigherTerm(context, record.term);
+    if (state.election.role !== 'coordinator' && mayAdoptClusterState(context, record.document))
+      adoptClusterState(context, record.document);
+  }
   if (answer.outcome === 'done') countWrite(context, arbiter, record, question);
   return true;
 }

@@ -194,6 +194,11 @@ export interface ClusterState {
    */
   alone?: true;
   /**
+   * Set together with `alone` while the cluster switches to a quorum. `nodes` are the nodes that may still lead alone
+   * (rule F10). Once `leader` is set, only that node may (rule F12).
+   */
+  toQuorum?: { nodes: string[]; leader?: string };
+  /**
    * The time after which a lease that was granted under the configuration `digest` has certainly expired. If absent, a
    * node uses the value from its own configuration.
    */
@@ -353,6 +358,12 @@ function parseRestarts(value: unknown): Record<string, string> | null {
   return isRecord(value) && Object.values(value).every(isText) ? (value as Record<string, string>) : null;
 }
 
+function parseQuorumSwitch(value: unknown): NonNullable<ClusterState['toQuorum']> | null {
+  if (!isRecord(value)) return null;
+  const { nodes, leader } = value;
+  return isTexts(nodes) ? { nodes, ...(isText(leader) && { leader }) } : null;
+}
+
 /**
  * Validates a cluster state, and returns null if it is invalid. Unknown fields in the stored operator commands
  * (`orders`) are preserved.
@@ -363,7 +374,8 @@ export function parseClusterState(value: unknown): ClusterState | null {
   const fences = value['fences'] === undefined ? undefined : parseFences(value['fences']);
   const file = value['file'] === undefined ? undefined : parseAppliedRevision(value['file']);
   const restarts = value['restarts'] === undefined ? undefined : parseRestarts(value['restarts']);
-  if (file === null || restarts === null) return null;
+  const toQuorum = value['toQuorum'] === undefined ? undefined : parseQuorumSwitch(value['toQuorum']);
+  if (file === null || restarts === null || toQuorum === null) return null;
   const version = parseStateVersion(value['version']);
   const next = parseVoters(voters['next']);
   const previous = voters['previous'] === undefined ? undefined : parseVoters(voters['previous']);
@@ -382,6 +394,7 @@ export function parseClusterState(value: unknown): ClusterState | null {
     ...(overMs !== undefined && { overMs }),
     ...(fences !== undefined && { fences }),
     ...(alone === true && { alone: true as const }),
+    ...(toQuorum && { toQuorum }),
     ...(file && { file }),
     ...(restarts && { restarts }),
   };

@@ -21,6 +21,7 @@ import { commitVersionToReportToNode, advanceHandovers, withoutFinishedHandovers
 import { overridesForNextMaintenancePhase, nodesStillInMaintenance } from './maintenance.js';
 import { becomeFollower, followHigherTerm, latestPossibleLeaseExpiry, majorityLeaseEnd } from './role.js';
 import { clusterStateIfChangeable, isPackageReleasedByNode, recordReleasedPackages } from './proposal.js';
+import { advanceQuorumSwitch } from './quorum-switch.js';
 import { relayedMoves, withoutFinishedRelays } from './relayed-move.js';
 import {
   hasPendingDaemonRestarts,
@@ -280,6 +281,7 @@ export function runCoordinator(context: MembershipContext, election: Coordinator
   followMaintenance(context, election);
   followRestarts(context, election);
   switchToLocalConfig(context, election);
+  advanceQuorumSwitch(context, election);
   finishVoterChange(context, election);
   removeDepartingVoters(context, election);
   if (election.roundWanted) sendAppendRound(context, election);

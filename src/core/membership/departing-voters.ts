@@ -15,7 +15,7 @@ import {
   type MembershipContextWithoutActions,
 } from './state.js';
 import { reachesMajority } from './status.js';
-import { answering, eligibleNodeNames, isDeparting, startVoterChange } from './voters.js';
+import { answering, eligibleNodeNames, isDeparting, startVoterChangeIfPossible } from './voters.js';
 
 /** The voters stay as they are if no remaining node runs a package, so that any majority can start the cluster again. */
 export function removeDepartingVoters(context: MembershipContext, election: CoordinatorState): void {
@@ -31,7 +31,7 @@ export function removeDepartingVoters(context: MembershipContext, election: Coor
   const staying = answering(context, election).filter(({ name }) => names.includes(name));
   if (!staying.some(({ name }) => packageCountsByNode(document).has(name))) return;
   election.needsDepartingVotes = true;
-  startVoterChange(context, election, staying);
+  startVoterChangeIfPossible(context, election, staying);
 }
 
 /** Returns whether this departing node must stay, because the coordinator needs its vote or has yet to say so. */

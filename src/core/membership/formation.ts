@@ -151,9 +151,11 @@ export function whyForceStartIsRefused({ world, state, now }: MembershipContextW
     : `${newer} has a newer cluster state than this node. Run the command on ${newer} instead`;
 }
 
-function withQuorum(document: ClusterState): ClusterState {
+/** Returns the cluster state without the marks of `quorum: none`. */
+export function withQuorum(document: ClusterState): ClusterState {
   const content = { ...document };
   delete content.alone;
+  delete content.toQuorum;
   return content;
 }
 

@@ -77,6 +77,7 @@ import { decideWhetherToOutlastDisk } from './stalled-disk.js';
 import { bestClientReachInOwnPartition } from './arbiter-yield.js';
 import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum } from './solo.js';
 import { assumeUnleasedAtStartup, updateUnleasedServing } from './sole-voter.js';
+import { membershipKind } from './quorum-switch.js';
 import { flushOutbox } from './outbox.js';
 import {
   countDroppedInput,
@@ -128,9 +129,8 @@ export interface MembershipStageStatus {
 }
 
 export function initialState(world: NodeContext, now: Ms): MembershipState {
-  const { quorum, packages } = world.cluster;
   return {
-    kind: packages.length === 0 ? 'off' : quorum === 'none' ? 'solo' : 'voting',
+    kind: membershipKind(world, null),
     started: false,
     startedAt: now,
     dropped: {},
@@ -337,6 +337,7 @@ function hasPeerHealthChanged(context: MembershipContextWithoutActions, health: 
 function reconcile(context: MembershipInputContext, input: Input): void {
   const { world, state, now, health } = context;
   const work = (): CoordinatorWork => context.coordinatorWork?.(now) ?? 'pending';
+  state.kind = membershipKind(world, state.record.document);
   retryFailedDurableRecordWrite(context);
   applyPendingGrants(context);
   if (state.arbiter !== null) state.arbiter.reach = bestClientReachInOwnPartition(context, health);

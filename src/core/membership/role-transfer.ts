@@ -119,7 +119,7 @@ function isNothingInProgress({ world, state, now }: MembershipContext, election:
   const { version, voters, orders, restarts, file, placements } = document;
   if (compareVersions(election.committed, version) !== 0 || !matchesLocalConfig(world, document)) return false;
   if (voters.previous || orders.kept || restarts || file?.before || file?.barred) return false;
-  if (state.restart || state.unleased) return false;
+  if (state.restart || state.unleased || document.toQuorum) return false;
   const leasesEnd = Math.max(election.oldLeasesEnd, ...Object.values(election.leaseBounds));
   if (leasesEnd > now + maxLeaseExpiryMs(world, document)) return false;
   if (state.lease.end > now + leaseMs(world.cluster.timing) || election.withheld.length > 0) return false;

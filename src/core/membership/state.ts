@@ -279,7 +279,7 @@ export interface OutboxEntry {
 
 /** The complete state of the membership stage, as plain data. */
 export interface MembershipState {
-  /** The mode of operation. It is `off` if no packages are configured, and `solo` with `quorum: none`. */
+  /** The mode of operation. It is `off` if no packages are configured, and `solo` under the rules of `quorum: none`. */
   kind: 'off' | 'voting' | 'solo';
   started: boolean;
   startedAt: Ms;

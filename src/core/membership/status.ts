@@ -57,6 +57,8 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): st
   if (state.kind === 'solo')
     return `waiting until a ping target answers and ${otherNodeNames(world).join(', ')} either comes online or is known to be offline`;
   if (document === null) return waitingToForm(context);
+  if (document.toQuorum?.leader !== undefined)
+    return `waiting for ${document.toQuorum.leader}, which was switching the cluster to a quorum. If that node is off, run: baton cluster run --force`;
   if (document.alone === true) return RAN_ALONE_TEXT;
   const missing = absentVoters(world, state, document);
   const nodes = missing.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');

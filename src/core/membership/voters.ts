@@ -139,19 +139,29 @@ export function startVoterChangeIfDue(context: MembershipContext, election: Coor
     key !== keysOfListed(next) &&
     now >= changeAt(world, election) &&
     !wanted.some(({ name }) => isSuspect(state, name));
-  if (isDue) startVoterChange(context, election, wanted);
+  if (isDue) startVoterChangeIfPossible(context, election, wanted);
 }
 
-/** Rule V3: proposes the joint cluster state, unless another change is in progress or a new voter is not ready. */
-export function startVoterChange(
+/** Starts the voter change, unless another change is in progress or a new voter is not ready. */
+export function startVoterChangeIfPossible(
   context: MembershipContext,
   election: CoordinatorState,
   wanted: readonly Voter[],
 ): void {
   const document = clusterStateIfChangeable(context);
   if (document === null || document.voters.previous !== undefined) return;
+  if (haveStoredCommittedState(context.world, election, document.voters.next, wanted))
+    startVoterChange(context, election, document, wanted);
+}
+
+/** Rule V3: proposes the cluster state that lists both the present and the wanted voters. */
+export function startVoterChange(
+  context: MembershipContext,
+  election: CoordinatorState,
+  document: ClusterState,
+  wanted: readonly Voter[],
+): void {
   const { next } = document.voters;
-  if (!haveStoredCommittedState(context.world, election, next, wanted)) return;
   const voters = { next: [...wanted].sort(byName), previous: next };
   election.why = voterChangeReasons(context, election, document, wanted);
   recordVoterDecisions(context, election.why, voters);

@@ -116,7 +116,7 @@ function refusal(context: PlacementStageContext, request: ClusterRequest): strin
   const older = nodesTooOldFor(context, request);
   if (older.length > 0)
     return `the version of baton on ${older.join(', ')} does not support this command. Upgrade it first`;
-  if (request.ask === 'cluster-keep' && (world.cluster.fence !== 'gate' || world.cluster.quorum === 'none'))
+  if (request.ask === 'cluster-keep' && (world.cluster.fence !== 'gate' || context.membership.kind === 'solo'))
     return '--keep-packages requires "fence: gate", and does not work with "quorum: none"';
   return unknownNameInRequest(world.cluster, request);
 }

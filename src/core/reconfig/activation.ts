@@ -13,6 +13,7 @@ import { PART_KIND } from '../wire/part.js';
 import type { Ms } from '../input.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../journal.js';
 import * as membership from '../membership/member.js';
+import { isBoundToQuorum } from '../membership/quorum-switch.js';
 import {
   compareRevisions,
   runsRevision,
@@ -152,6 +153,8 @@ function rollBackIfNoCoordinator(context: ReconfigContext, fallback: string): bo
   const { world, state, now } = context;
   if (now - state.ledAt < noCoordinatorLimitMs(world)) return true;
   const change = loadConfigText(context, fallback, reachablePeers(context))?.change;
+  // Rule F12: the peer may already follow the quorum.
+  if (change?.quorum === 'ends' && isBoundToQuorum(world, membership.clusterState(context.membership))) return true;
   if (change) requestActivation(context, { id: fallback, revision: state.file.revision, departs: 'went-back' }, change);
   return true;
 }

@@ -1,5 +1,5 @@
 /**
- * The entry point of the reconfig stage, which switches the configuration file while the cluster runs (rules F1 to F7 of
+ * The entry point of the reconfig stage, which switches the configuration file while the cluster runs (rules F1 to F14 of
  * docs/reference/internals/membership.md).
  *
  *   operator ─▶ request ─▶ validation ──check, want, chunk──▶ every node reads the text
@@ -15,6 +15,7 @@ import { decodeRevisionReport } from '../wire/revision-report.js';
 import { retainEntries } from '../removed-names.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import * as membership from '../membership/member.js';
+import { isSwitchingToQuorum } from '../membership/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
 import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../revision.js';
 import type { Alarm, DecisionExplanation, ConfigRevisionStatus } from '../status.js';
@@ -196,6 +197,7 @@ export function status(
     recorded !== undefined && runsRevision(file, recorded) && membershipState.kind !== 'off' ? recorded : undefined;
   const { before, trial } = applied ?? {};
   const isBehind = compareRevisions(known.revision, file.leftWith ?? file.revision) > 0;
+  const isFinished = before === undefined && !isSwitchingToQuorum(world, membership.clusterState(membershipState));
   const onTrial = trial?.confirmMs === undefined ? 'trial' : 'unconfirmed';
   const isOnTrial = file.fallback !== undefined && file.leftWith === undefined;
   return {
@@ -205,7 +207,7 @@ export function status(
       id: file.id,
       ...(file.departs && { departs: file.departs }),
       ...file.origin,
-      state: isBehind ? 'changing' : isOnTrial ? onTrial : before === undefined ? 'settled' : 'changing',
+      state: isBehind ? 'changing' : isOnTrial ? onTrial : isFinished ? 'settled' : 'changing',
       ...(isOnTrial && { backAt: known.at + (trial?.confirmMs ?? configProbationTimeoutMs(world)) }),
     },
   };

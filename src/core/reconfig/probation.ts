@@ -16,6 +16,7 @@ import {
   type OperatorOverrides,
 } from '../membership/cluster-state.js';
 import * as membership from '../membership/member.js';
+import { isSwitchingToQuorum, whyQuorumIsNotReady } from '../membership/quorum-switch.js';
 import { hasStoredVersion, latestPossibleLeaseExpiry } from '../membership/role.js';
 import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../membership/state.js';
 import { withPackageOverride } from '../placement/eligibility.js';
@@ -185,6 +186,11 @@ function findHealthProblem(
     if (isRestarting) return `batond on ${node} was restarting`;
     if (is !== 'alive' || !answers) return `${node} was unreachable with the new configuration`;
     if (!hasLeftPreviousConfig(context, node)) return `${node} did not load the new configuration`;
+  }
+  const { election } = membershipState;
+  if (election.role === 'coordinator' && isSwitchingToQuorum(world, document)) {
+    const unready = whyQuorumIsNotReady({ world, state: membershipState, now }, election);
+    if (unready !== null) return unready;
   }
   const { clusterHalted, packages: orders } = document.orders;
   const isWanted = (name: string): boolean => !clusterHalted && !orders[name]?.halted;

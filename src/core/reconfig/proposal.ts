@@ -7,6 +7,8 @@ import { nextConfigRevision } from '../membership/lease-config.js';
 import { ARBITER_VOTER_NAME, type AppliedRevision, type ClusterState } from '../membership/cluster-state.js';
 import * as membership from '../membership/member.js';
 import { isQuorum } from '../membership/quorum.js';
+import { isSwitchingToQuorum, withQuorumSwitch } from '../membership/quorum-switch.js';
+import { otherNodeNames } from '../membership/state.js';
 import { revisionNumber, type ConfigChangeImpact, type ConfigTextId } from '../revision.js';
 import { isNodeReachable, reachablePeers, type ReconfigContext } from './state.js';
 import { relayedMoves } from '../membership/relayed-move.js';
@@ -38,6 +40,7 @@ export function handleProposeMessage(
   const refusal =
     probationBlocker(document) ??
     findConfigChangeBlocker(context, document, change) ??
+    quorumSwitchBlocker(context, document, change, message.cold) ??
     availabilityBlocker(context, document, change, message);
   if (refusal !== null) return refusal;
   const trial = {
@@ -86,7 +89,7 @@ export function proposeRevision(
     world,
     membershipState,
     now,
-    { ...document, digest: change.digest, overMs, file },
+    { ...withQuorumSwitch(document, world.cluster, change), digest: change.digest, overMs, file },
     how.cause,
     out,
   );
@@ -132,6 +135,30 @@ export function findConfigChangeBlocker(
     if (node === null || isLetGo || !isExclusive) continue;
     if (change.halts.includes(name) || !change.nodes.includes(node))
       return `${name} is an exclusive package and must be stopped for this change. Run: baton package halt ${name}`;
+  }
+  return null;
+}
+
+/** Rules F10 and F14: returns the reason why the cluster cannot switch to or from a quorum now, or null. */
+function quorumSwitchBlocker(
+  { world, membership: { peers } }: ReconfigContext,
+  document: ClusterState,
+  { quorum, nodes }: ConfigChangeImpact,
+  isColdAllowed: boolean,
+): string | null {
+  if (isSwitchingToQuorum(world, document))
+    return quorum === 'ends'
+      ? null
+      : 'the cluster is still switching to a quorum, which needs all nodes and the arbiter online. To cancel the switch, run: baton rollback';
+  if (quorum === undefined) return null;
+  for (const node of otherNodeNames(world).filter((name) => nodes.includes(name))) {
+    if (peers[node]?.health !== 'alive')
+      return `a change to or from quorum: none requires all nodes to be online with the same configuration, but ${node} is not`;
+    if (peers[node].abilities.keepsServing) continue;
+    if (quorum === 'begins')
+      return `${node} runs a version of baton that cannot switch to a quorum while it runs. Upgrade that node first`;
+    if (!isColdAllowed)
+      return `${node} runs a version of baton that has to restart for a change to quorum: none. Run: baton apply --cold`;
   }
   return null;
 }

@@ -16,6 +16,7 @@ import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
 import { ELECTION_STRATEGIES } from './aim/elections.js';
 import { PRIORITY_STRATEGIES } from './aim/priorities.js';
 import { PROGRAM_STRATEGIES } from './aim/programs.js';
+import { QUORUM_SWITCH_STRATEGIES } from './aim/quorum-switch.js';
 import { REACHABILITY_STRATEGIES } from './aim/reachability.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { ROUTED_STRATEGIES } from './aim/routed.js';
@@ -42,6 +43,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...ROUTED_STRATEGIES,
   ...REACHABILITY_STRATEGIES,
   ...BYSTANDER_STRATEGIES,
+  ...QUORUM_SWITCH_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -134,7 +134,8 @@ export class OneScriptAtATimeInvariant implements Invariant {
     const { cluster, state } = machine;
     const { nodes } = this.#facts;
     const barred = state.membership.record.document?.file?.barred ?? [];
-    if (cluster.quorum === 'none' || cluster.fence !== 'gate') return;
+    const hasQuorum = cluster.quorum !== 'none' && state.membership.record.document?.toQuorum === undefined;
+    if (!hasQuorum || cluster.fence !== 'gate') return;
     const addresses = floatingAddressesOfPackage(cluster, name)
       .map(({ prefix }) => prefix.address)
       .filter((address) => !barred.includes(address));

@@ -1,5 +1,7 @@
 import type { SplitBrainInterval } from '../../../drivers/lab.js';
-import type { Ms } from '../../core/input.js';
+import type { Action } from '../../core/action.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
 export function describeSplitBrain({ address, nodes, fromMs, toMs }: SplitBrainInterval): string {
@@ -26,13 +28,21 @@ export class SingleOwnerInvariant implements Invariant {
   readonly name = 'S1';
   readonly #facts: ClusterViewForInvariants;
 
+  /** Whether a cluster that began with `quorum: none` has switched to a quorum on any node (rule F13). */
+  #hasSwitched = false;
+
   constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
+  stepped(_node: string, _input: Input, _actions: readonly Action[], { state }: Node): void {
+    const { kind, record } = state.membership;
+    if (kind === 'voting' && record.document !== null && record.document.alone !== true) this.#hasSwitched = true;
+  }
+
   changed(): void {
     const { cluster, floating } = this.#facts;
-    if (cluster.quorum === 'none') return;
+    if (cluster.quorum === 'none' && !this.#hasSwitched) return;
     for (const address of floating) {
       const nodes = this.#facts.answering(address);
       if (nodes.length < 2) continue;
