@@ -8,3 +8,7 @@ baton:
     cluster_interface: eth0
     cluster_router: 10.77.0.254
     cluster_virtual_ip: 10.77.0.100
+
+# To prevent split brain, list a third host here, as in: hosts: { witness: { ansible_host: 10.77.0.9 } }
+tie_breaker:
+  hosts: {}

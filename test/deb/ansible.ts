@@ -134,7 +134,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     assert.match(site.beta.run('baton file show'), /usr\/bin\/true/);
   },
 
-  async 'a third node installs from a repository and gets the key, but cannot join under quorum: none'(site) {
+  async 'a third node installs from a repository, gets the key and joins without loss'(site) {
     const gamma = site.addServer('gamma', 3);
     await gamma.boot();
     controller.admit(gamma, '10.77.0.3');
@@ -143,8 +143,10 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     controller.edit('inventory.yml', '  vars:', '    gamma: { ansible_host: 10.77.0.3 }\n  vars:');
     Object.assign(controller.variables, { baton_package_file: '', baton_package_version: DEB_VERSIONS.next });
     await controller.playFails(/may already have a key/, ['--limit', 'gamma']);
-    await isRefused(site, /cannot change from quorum: none/);
+    const result = await withoutLoss(site, () => controller.play());
+    assert.match(gamma.run('baton status'), /voters: alpha, beta, gamma/);
     assert.equal(version(gamma), DEB_VERSIONS.next);
     assert.equal(gamma.run('cat /etc/baton/cluster.key'), site.alpha.run('cat /etc/baton/cluster.key'));
+    return result;
   },
 };

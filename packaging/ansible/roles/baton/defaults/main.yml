@@ -17,6 +17,9 @@ baton_package_version: ''
 # The content of the key file. If this is empty, the nodes keep their key, and a new cluster generates one.
 baton_key: ''
 
+# The inventory name of the host on which to start the tie-breaker that the configuration names.
+baton_tie_breaker: ''
+
 # How many times to repeat the health check, at intervals of two seconds.
 baton_health_retries: 60
 # Whether a cluster with warnings counts as healthy, provided that it has a quorum and all nodes are online.

@@ -25,6 +25,22 @@
   changed_when: false
   when: not _baton_is_running and not ansible_check_mode
 
+# The running nodes ignore a new node until they have its configuration. A change from "quorum: none" needs its vote.
+- name: Start the new nodes of a running cluster
+  when:
+    - not _baton_is_running and not ansible_check_mode
+    - _baton_running_hosts | length > 0
+    - _baton_config.nodes | length > hostvars[_baton_first_host]._baton_status.nodes | length
+    - inventory_hostname_short not in hostvars[_baton_first_host]._baton_status.nodes | map(attribute='name')
+  block:
+    - name: Write the configuration file of the new node
+      ansible.builtin.import_tasks: write.yml
+
+    - name: Start batond on the new node
+      ansible.builtin.systemd:
+        name: batond
+        state: started
+
 - name: Change the configuration of the running cluster
   ansible.builtin.include_tasks: apply.yml
   vars:

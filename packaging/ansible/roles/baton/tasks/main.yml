@@ -25,6 +25,14 @@
     - name: Distribute the cluster key
       ansible.builtin.import_tasks: key.yml
 
+    - name: Set up the tie-breaker
+      ansible.builtin.include_tasks: tie-breaker.yml
+      when:
+        - baton_tie_breaker | length > 0
+        - _baton_config.quorum.arbiter.baton is defined
+        - inventory_hostname == _baton_first_host
+        - not ansible_check_mode
+
     - name: Activate the configuration
       ansible.builtin.import_tasks: configure.yml
 
