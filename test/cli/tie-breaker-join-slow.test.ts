@@ -94,14 +94,13 @@ it('one join gives a pair its tie-breaker, which never receives the cluster key 
 });
 
 it.each([
-  ['quorum: none # no tie-breaker', 'surrender', true],
-  ['quorum:\n  arbiter:\n    disk: /dev/sdb\n  onArbiterLoss: keep', 'keep', false],
-  ["quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.9:2379'] } } }", 'surrender', false],
-])('the tie-breaker replaces %j', (quorum, onArbiterLoss, hadNoQuorum) => {
+  ['quorum: none # no tie-breaker', 'surrender'],
+  ['quorum:\n  arbiter:\n    disk: /dev/sdb\n  onArbiterLoss: keep', 'keep'],
+  ["quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.9:2379'] } } }", 'surrender'],
+])('the tie-breaker replaces %j', (quorum, onArbiterLoss) => {
   writeConfig(quorum);
   expect(configWithTieBreaker(at('cluster.yaml'), '[fd99::9]:7000')).toMatchObject({
     cluster: { quorum: { arbiter: { kind: 'baton', host: 'fd99::9', port: 7000 }, onArbiterLoss } },
-    hadNoQuorum,
   });
 });
 

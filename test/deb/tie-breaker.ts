@@ -56,17 +56,17 @@ export const TIE_BREAKER_STEPS: Record<string, DebTestStep> = {
     await waitUpToAMinute('alpha serves', () => serves(alpha));
   },
 
-  async 'one join starts the tie-breaker, and the steps that it prints activate it'(site) {
-    const { alpha, beta } = site;
-    const output = gamma.run("echo secret | script -eqc 'baton join admin@alpha --sudo --tie-breaker' /dev/null");
-    if (process.env['BATON_DEB_VERBOSE'] === '1') console.log(output);
-    assert.match(output, /The tie-breaker 10\.99\.0\.9:7788 answers[^]*baton cluster run --force/);
+  async 'one join starts the tie-breaker and activates it, without downtime'(site) {
+    const { alpha } = site;
+    const { sent, lost } = await site.pingDuring('10.77.0.100', async () => {
+      const join = "echo secret | script -eqc 'baton join admin@alpha --sudo --tie-breaker' /dev/null";
+      const output = await gamma.runAsync(join);
+      if (process.env['BATON_DEB_VERBOSE'] === '1') console.log(output);
+      assert.match(output, /The tie-breaker 10\.99\.0\.9:7788 answers[^]*now uses this tie-breaker/);
+    });
+    assert(lost <= 1, `${lost} of ${sent} pings were lost`);
     assert.equal(gamma.run('ls -A /etc/baton'), 'tie-breaker.key');
     assert.match(gamma.try('baton status').text, /This host is a tie-breaker/);
-    beta.run('baton join alpha');
-    // The standby restarts first. It would otherwise take over, and become the node that was active last.
-    for (const on of [beta, alpha]) on.run('baton check --host; systemctl restart batond');
-    await waitUpToAMinute('the cluster is forced to run', () => alpha.try('baton cluster run --force').ok);
     await waitUntilVoting(site);
     assert.doesNotMatch(alpha.run('baton doctor'), /tie-breaker/);
     assert.match(alpha.run('baton what-if power-off alpha'), /beta/);
@@ -122,8 +122,7 @@ export const TIE_BREAKER_STEPS: Record<string, DebTestStep> = {
     const { sent, lost } = await site.pingDuring('10.77.0.100', async () => {
       alpha.run("sed -i 's|^quorum:.*|quorum: { arbiter: { disk: /srv/shared/arbiter } }|' /etc/baton/cluster.yaml");
       await alpha.runAsync('baton arbiter init; baton apply');
-      assert.match(await gamma.runAsync(JOIN), /run on this node: baton apply/);
-      await alpha.runAsync('baton apply');
+      assert.match(await gamma.runAsync(JOIN), /now uses this tie-breaker/);
       await waitUntilVoting(site);
     });
     assert(lost <= 1, `${lost} of ${sent} pings were lost`);

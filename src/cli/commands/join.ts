@@ -5,6 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { parseCluster } from '../../config/parse.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
 import { addNodeToConfig, type ConfigDraft } from '../setup/draft.js';
+import { joinRunningCluster } from '../setup/node-join.js';
 import { joinAsTieBreaker, type TieBreakerJoinResult } from '../setup/tie-breaker-join.js';
 import { DEFAULT_CREDENTIALS_PATH } from '../../config/tie-breaker-credentials.js';
 import { shellQuote } from '../../host/shell-quote.js';
@@ -21,8 +22,8 @@ import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 export default class Join extends GenerateConfigCommand {
   static override summary = 'Add this host to an existing cluster, as a node or as its tie-breaker';
   static override description = [
-    'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. batond is not started or restarted on either host.',
-    'With --tie-breaker, this host becomes the arbiter instead of a node. It receives neither the configuration file nor the cluster key, but only credentials of its own. The command starts baton-tie-breaker.service, checks that the node reaches it, and adds it to the configuration file on the node. Run the command again during a key rotation.',
+    'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. If the cluster is running without this node, the command also starts batond here and applies the file, which does not interrupt clients.',
+    'With --tie-breaker, this host becomes the arbiter instead of a node. It receives neither the configuration file nor the cluster key, but only credentials of its own. The command starts baton-tie-breaker.service, checks that the node reaches it, adds it to the configuration file on the node and, if the cluster is running, applies that file without interrupting clients. Run the command again during a key rotation.',
   ].join('\n\n');
   static override examples = [
     '<%= config.bin %> <%= command.id %> alpha',
@@ -87,10 +88,10 @@ export default class Join extends GenerateConfigCommand {
     installKey(cluster.key, remote(readFileScript(cluster.key, 'baton keygen')).toString());
     if (isNew) remote(replaceFileScript(path, remoteFile), draft.text);
     const done = this.writeOrPrint(draft, path);
-    if (isNew)
-      this.log(
-        `Also updated the file on ${host}. If batond is already running, run "baton apply" on ${host} to update the other nodes. Otherwise, run "baton join" on each of them.`,
-      );
+    if (isNew) this.log(`Also updated the file on ${host}.`);
+    const self = { name: flags.node, runDir: flags['run-dir'], cluster: parseCluster(draft.text, path) };
+    if (await joinRunningCluster({ host, shell: remote, config: path }, self, (line) => this.log(line))) return done;
+    if (isNew && cluster.nodes.length > 1) this.log('To copy it to the other nodes, run "baton join" on each of them.');
     this.log(
       isNew && cluster.packages.length === 0
         ? `Next, add your packages to the file on ${host}, and run this command again to copy it here.`

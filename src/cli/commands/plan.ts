@@ -1,5 +1,6 @@
 import { Args } from '@oclif/core';
 import { formatConfigProblem } from '../../config/problem.js';
+import { applyConfigFlags } from '../apply-config-command.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { changePlanText } from '../output/plan-text.js';
@@ -20,6 +21,8 @@ export default class Plan extends BatonCommand {
     file: Args.string({ description: 'Configuration file to preview (default: the file given by --config)' }),
   };
 
+  static override flags = { rehearsal: applyConfigFlags.rehearsal };
+
   async run(): Promise<Planned> {
     const { args, flags } = await this.parse(Plan);
     const name = args.file ?? flags.config;
@@ -28,7 +31,9 @@ export default class Plan extends BatonCommand {
     const progress = new SimulationProgress(this.jsonEnabled());
     progress.show('Checking the configuration on every node');
     const plan = await this.withDaemon(flags['run-dir'], (control) =>
-      planConfigChange(control, flags['run-dir'], name, file, true, flags['state-dir'], (text) => progress.show(text)),
+      planConfigChange(control, flags['run-dir'], name, file, flags.rehearsal, flags['state-dir'], (text) =>
+        progress.show(text),
+      ),
     ).finally(() => progress.end());
     for (const warning of file.warnings) this.log(`${paint.warn('warning')} ${formatConfigProblem(name, warning)}`);
     for (const line of changePlanText(plan, paint)) this.log(line);

@@ -97,6 +97,10 @@ export function addNodeToConfig(
     }
   }
   for (const { name } of cluster.nets) if (!joined.has(name)) more.push(`${node} has no interface on network ${name}`);
+  if (cluster.quorum === 'none' && cluster.nodes.length === 2) {
+    file.remove(['quorum']);
+    more.push('"quorum: none" was removed, because a majority of the three nodes decides which one serves');
+  }
   if (cluster.packages.length > 0)
     more.push(`to let a package run on ${node}, add ${node} to the package's nodes list`);
   return joined.size === 0 ? null : { text: file.text(), notes: [...withNoteOnAddingNicsByHand(notes, node), ...more] };

@@ -15,12 +15,13 @@ import {
 import { CommandFailure, EXIT } from '../command.js';
 import { setTieBreakerInConfig } from './draft.js';
 
+export const APPLY_ADVICE = 'To activate it without downtime, run on this node: baton apply';
+
 export interface TieBreakerConfig {
   address: TieBreakerAddress;
   cluster: Cluster;
   /** The new text of the file, or null if the file already names this tie-breaker. */
   text: string | null;
-  hadNoQuorum: boolean;
 }
 
 export function requireTieBreakerAddress(text: string): TieBreakerAddress {
@@ -50,7 +51,7 @@ export function configWithTieBreaker(path: string, given: string | undefined, fa
     throw new CommandFailure(
       `${address.host} is the address of node ${node.name}. A tie-breaker must run on a host outside the cluster.`,
     );
-  return { address, cluster, text, hadNoQuorum: file.scalar(['quorum']) === 'none' };
+  return { address, cluster, text };
 }
 
 function openConfig(path: string): { before: string; file: ConfigEditor } {

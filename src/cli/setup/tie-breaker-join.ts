@@ -1,4 +1,4 @@
-/** `baton join --tie-breaker`: fetches this host's credentials from a node, starts the service and has the node test it. */
+/** `baton join --tie-breaker`: fetches this host's credentials from a node, starts the service and has the cluster use it. */
 import { existsSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { KeyError } from '../../config/key.js';
@@ -17,8 +17,10 @@ import { CommandFailure, EXIT } from '../command.js';
 import { hasSystemd } from '../cutover/system.js';
 import { replaceFileWithBackup } from '../generate-config-command.js';
 import { createRemoteShell } from '../remote-shell.js';
-import { requireTieBreakerAddress } from './tie-breaker-config.js';
-import { runToolSync } from '../../../drivers/host-tool.js';
+import { whyConfigPlanIsBlocked } from '../plan.js';
+import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
+import { enableService } from './service.js';
+import { APPLY_ADVICE, requireTieBreakerAddress } from './tie-breaker-config.js';
 
 const UNIT = 'baton-tie-breaker.service';
 
@@ -41,11 +43,11 @@ export interface TieBreakerJoinResult {
   /** The path of the credentials. It is null in a dry run. */
   written: string | null;
   started: boolean;
+  /** Whether a running cluster is known to use this tie-breaker. */
+  active: boolean;
 }
 
 type Log = (line: string) => void;
-/** Runs `baton arbiter` with these arguments on the node, and returns its output. */
-type NodeCommand = (...args: string[]) => string;
 
 export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log): Promise<TieBreakerJoinResult> {
   const { host } = options;
@@ -55,15 +57,15 @@ export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log)
     throw new CommandFailure(
       'only root can install the service. To run the tie-breaker as this user instead, add: --credentials FILE',
     );
-  const onNode = host === '-' ? null : nodeCommand(options);
-  const credentials = onNode === null ? await readFromInput(options) : fetchFromNode(options, onNode, log);
+  const node = host === '-' ? null : { host, shell: createRemoteShell(host, options), config: resolve(options.config) };
+  const credentials = node === null ? await readFromInput(options) : fetchFromNode(options, node, log);
   const { cluster } = credentials;
   const address = formatTieBreakerAddress(credentials);
   const present = presentCredentials(path);
   if (present !== null && !options.force) assertSameCluster(present, credentials);
   if (options.dryRun) {
     log(`This host would become the tie-breaker of cluster ${cluster}, at ${address}.`);
-    return { cluster, address, written: null, started: false };
+    return { cluster, address, written: null, started: false, active: false };
   }
   const text = serializeCredentials(credentials);
   const isChanged = present === null || serializeCredentials(present) !== text;
@@ -71,30 +73,30 @@ export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log)
   log(`${isChanged ? 'Wrote' : 'Kept'} ${path}, the credentials of the tie-breaker ${address} for cluster ${cluster}.`);
   const started = options.credentials === undefined && hasSystemd();
   if (started) {
-    startService(isChanged);
+    // A running service is restarted only if it has to load new credentials.
+    enableService(UNIT, isChanged ? 'restart' : 'start');
     log(`${UNIT} is enabled and started.`);
   } else
     log(
-      `Next, start or restart the tie-breaker: baton arbiter serve --credentials ${shellQuote(path)} --state-dir DIRECTORY`,
+      `Unless it already runs with these credentials, start or restart the tie-breaker: baton arbiter serve --credentials ${shellQuote(path)} --state-dir DIRECTORY`,
     );
-  if (onNode === null) log(`When it is running, run on a node: baton arbiter set ${shellQuote(address)}`);
-  else addToConfiguration(host, onNode, address, started, log);
-  return { cluster, address, written: path, started };
+  if (node === null) log(`When it is running, run on a node: baton arbiter set ${shellQuote(address)}`);
+  else addToConfiguration(node, address, started, log);
+  return { cluster, address, written: path, started, active: node !== null && activate(node, started, log) };
 }
 
-function nodeCommand(options: TieBreakerJoinOptions): NodeCommand {
-  const remote = createRemoteShell(options.host, options);
-  return (...args) =>
-    remote(['baton', 'arbiter', ...args, '--config', resolve(options.config)].map(shellQuote).join(' ')).toString();
+function runArbiterCommand(node: RemoteNode, ...args: string[]): string {
+  return node.shell(batonCommandLine(node, 'arbiter', ...args)).toString();
 }
 
-function fetchFromNode(options: TieBreakerJoinOptions, onNode: NodeCommand, log: Log): TieBreakerCredentials {
+function fetchFromNode(options: TieBreakerJoinOptions, node: RemoteNode, log: Log): TieBreakerCredentials {
   const { host, ssh, address } = options;
-  if (address !== undefined) return requireCredentials(onNode('credentials', '--address', address), host);
+  if (address !== undefined)
+    return requireCredentials(runArbiterCommand(node, 'credentials', '--address', address), host);
   // This runs without sudo, which would remove the variable.
   const connection = createRemoteShell(host, { ssh, sudo: false })('echo "$SSH_CONNECTION"').toString();
   const source = parseAddress(connection.trim().split('\n').at(-1)!.split(' ')[0]!)?.address;
-  const output = onNode('credentials', ...(source === undefined ? [] : ['--default-address', source]));
+  const output = runArbiterCommand(node, 'credentials', ...(source === undefined ? [] : ['--default-address', source]));
   const credentials = requireCredentials(output, host);
   if (source !== undefined && source !== credentials.host && parseAddress(credentials.host) !== null)
     log(
@@ -152,27 +154,38 @@ function installCredentials(path: string, text: string): void {
   if (replaceFileWithBackup(path, text, 0o600)) rmSync(`${path}.before`);
 }
 
-/** A running service is restarted only if it has to load new credentials. */
-function startService(isChanged: boolean): void {
-  for (const verb of ['enable', isChanged ? 'restart' : 'start']) {
-    const { failure, stderr } = runToolSync('systemctl', [verb, UNIT], { timeoutMs: 60_000 });
-    if (failure !== null)
-      throw new CommandFailure(
-        `systemctl ${verb} ${UNIT} failed: ${stderr.trim() || `systemctl ${failure}`}\nIf baton was not installed from a package, copy docs/${UNIT} to /etc/systemd/system. Then run this command again.`,
-      );
-  }
-}
-
-function addToConfiguration(host: string, onNode: NodeCommand, address: string, started: boolean, log: Log): void {
+function addToConfiguration(node: RemoteNode, address: string, started: boolean, log: Log): void {
+  const { host } = node;
   if (started) log(`Checking that ${host} reaches the tie-breaker ...`);
   let output: string;
   try {
-    output = onNode('set', address, ...(started ? [] : ['--no-check']));
+    output = runArbiterCommand(node, 'set', address, ...(started ? [] : ['--no-check']));
   } catch (error) {
     if (!(error instanceof CommandFailure) || !started) throw error;
     throw new CommandFailure(
       `${error.message}\nThe log of the service is in: journalctl -u baton-tie-breaker\nFix the problem and run this command again. If the nodes reach this host at another address, add --address.`,
     );
   }
-  for (const line of output.trim().split('\n')) log(`${host}: ${line}`);
+  for (const line of output.trim().split('\n')) if (line !== APPLY_ADVICE) log(`${host}: ${line}`);
+}
+
+/** Applies the node's file if the cluster is running. Returns whether the running cluster now uses this tie-breaker. */
+function activate(node: RemoteNode, started: boolean, log: Log): boolean {
+  const plan = planOnNode(node);
+  if (plan === null) return false;
+  if (!plan.changes.some(({ at }) => at === 'quorum' || at.startsWith('quorum.arbiter'))) {
+    log('The running cluster already uses this tie-breaker.');
+    return true;
+  }
+  const problems = whyConfigPlanIsBlocked(plan);
+  if (!started && problems.length > 0) {
+    for (const problem of problems) log(problem);
+    log(`When the tie-breaker is running, run this command again, or run "baton apply" on ${node.host}.`);
+    return false;
+  }
+  const otherEdits = describeOtherEdits(node, plan, ['quorum']);
+  if (otherEdits !== null) throw new CommandFailure(otherEdits);
+  applyOnNode(node, log);
+  log('The cluster now uses this tie-breaker.');
+  return true;
 }

@@ -10,7 +10,7 @@ import { checkTieBreaker } from '../../../host/quorum/tie-breaker-readiness.js';
 import { BatonCommand, CommandFailure } from '../../command.js';
 import { readStatus } from '../../cutover/context.js';
 import { replaceFileWithBackup } from '../../generate-config-command.js';
-import { configWithTieBreaker, type TieBreakerConfig } from '../../setup/tie-breaker-config.js';
+import { APPLY_ADVICE, configWithTieBreaker } from '../../setup/tie-breaker-config.js';
 
 /** The time that a tie-breaker may need to open its port after it was started. */
 const START_WAIT_MS: Ms = 8000;
@@ -23,7 +23,7 @@ interface ArbiterSetResult {
 export default class ArbiterSet extends BatonCommand {
   static override summary = 'Make a tie-breaker the arbiter in the configuration file';
   static override description =
-    'Checks that this node reaches the tie-breaker, and writes its address to the configuration file in place of any other arbiter or "quorum: none". The running cluster is not changed, and the command prints the steps that activate the file. "baton join --tie-breaker" runs this command on a node over SSH.';
+    'Checks that this node reaches the tie-breaker, and writes its address to the configuration file in place of any other arbiter or "quorum: none". The running cluster is not changed, and the command prints how to activate the file. "baton join --tie-breaker" runs this command on a node over SSH.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> 192.0.2.9',
     '<%= config.bin %> <%= command.id %> gamma.example.com:7788 --dry-run',
@@ -53,7 +53,7 @@ export default class ArbiterSet extends BatonCommand {
     replaceFileWithBackup(flags.config, config.text);
     if (process.geteuid?.() === 0) chownSync(flags.config, uid, gid);
     this.log(`Added the tie-breaker to ${flags.config}. The previous version was saved as ${flags.config}.before.`);
-    this.logLines(nextSteps(config, isRunning));
+    this.logLines(nextSteps(isRunning));
     return { address, changed: true };
   }
 
@@ -77,14 +77,8 @@ export default class ArbiterSet extends BatonCommand {
   }
 }
 
-function nextSteps({ hadNoQuorum }: TieBreakerConfig, isRunning: boolean): string {
+function nextSteps(isRunning: boolean): string {
   if (!isRunning)
     return 'Next, run "baton join THIS-NODE" on each other node to copy the file, and on every node: systemctl enable --now batond';
-  if (!hadNoQuorum) return 'To activate it without downtime, run on this node: baton apply';
-  return [
-    'A cluster with "quorum: none" needs a restart to activate it. The packages are down from step 2 to step 3.',
-    '1. On the other node, run: baton join THIS-NODE',
-    '2. On both nodes, beginning with the standby, run: systemctl restart batond',
-    '3. On the node that was active last, run: baton cluster run --force',
-  ].join('\n');
+  return APPLY_ADVICE;
 }

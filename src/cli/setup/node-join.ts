@@ -1,0 +1,56 @@
+/** The last part of `baton join` on a new node: it starts batond, and has the running cluster add the node. */
+import type { Cluster } from '../../config/cluster.js';
+import { configuredArbiter } from '../../config/model/arbiter.js';
+import { DEFAULT_PATHS } from '../../host/default-paths.js';
+import { checkHost } from '../../host/host-check.js';
+import { allHostFindings } from '../../host/host-check-result.js';
+import { CommandFailure } from '../command.js';
+import { readStatus } from '../cutover/context.js';
+import { hasSystemd } from '../cutover/system.js';
+import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
+import { enableService } from './service.js';
+
+const UNIT = 'batond.service';
+
+export interface NewNode {
+  name: string;
+  runDir: string;
+  /** The configuration that lists the new node. */
+  cluster: Cluster;
+}
+
+/** Returns false, and does nothing, unless the cluster is running without this node. */
+export async function joinRunningCluster(
+  remote: RemoteNode,
+  { name, runDir, cluster }: NewNode,
+  log: (line: string) => void,
+): Promise<boolean> {
+  const plan = planOnNode(remote);
+  if (!plan?.joining.includes(name)) return false;
+  if (configuredArbiter(cluster)?.kind === 'disk') remote.shell(batonCommandLine(remote, 'arbiter', 'init'));
+  if (hasSystemd() && remote.config === DEFAULT_PATHS.config.preset) {
+    await assertHostIsReady(cluster, name);
+    // A daemon from an earlier attempt may have another file. It is not a member, and so serves nothing.
+    enableService(UNIT, 'restart');
+    log(`${UNIT} is enabled and started.`);
+  } else if ((await readStatus({ runDir })) === null) {
+    log(`Next, start batond on this host. Then run this command again, or run "baton apply" on ${remote.host}.`);
+    return true;
+  }
+  const otherEdits = describeOtherEdits(remote, plan, ['quorum', `nodes.${name}`]);
+  if (otherEdits !== null) for (const line of otherEdits.split('\n')) log(line);
+  else {
+    applyOnNode(remote, log);
+    log(`${name} is now a node of cluster ${cluster.name}.`);
+  }
+  return true;
+}
+
+async function assertHostIsReady(cluster: Cluster, name: string): Promise<void> {
+  const errors = allHostFindings(await checkHost(cluster, name)).filter(({ severity }) => severity === 'error');
+  if (errors.length === 0) return;
+  const lines = errors.map(({ text, fix }) => `${text}; ${fix}`);
+  throw new CommandFailure(
+    [...lines, 'batond was not started. Fix the problem and run this command again.'].join('\n'),
+  );
+}

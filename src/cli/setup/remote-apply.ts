@@ -1,0 +1,62 @@
+/** Lets `baton join` activate its change to the configuration file, by running `baton plan` and `baton apply` on a node. */
+import { shellQuote } from '../../host/shell-quote.js';
+import { CommandFailure, EXIT } from '../command.js';
+import type { ConfigChangePlan } from '../plan.js';
+import type { RemoteShell } from '../remote-shell.js';
+
+/** The exit code of a shell that does not find the command. A node needs only the files for another host to copy them. */
+const COMMAND_NOT_FOUND = 127;
+/** Separates the plan from whatever a login script prints. */
+const PLAN_MARK = 'baton-plan:';
+
+export interface RemoteNode {
+  host: string;
+  shell: RemoteShell;
+  /** The absolute path of the configuration file on the node. */
+  config: string;
+}
+
+export function batonCommandLine({ config }: RemoteNode, ...args: string[]): string {
+  return ['baton', ...args, '--config', config].map(shellQuote).join(' ');
+}
+
+/** Returns what applying the node's file would change, or null if batond is not running there. */
+export function planOnNode(node: RemoteNode): ConfigChangePlan | null {
+  const status = batonCommandLine(node, 'status', '--json');
+  const plan = batonCommandLine(node, 'plan', '--json');
+  const script = [
+    `${status} >/dev/null 2>&1`,
+    `case $? in ${EXIT.noDaemon}|${COMMAND_NOT_FOUND}) exit 0;; esac`,
+    // Versions before 0.4.0 lack the flag. A plan that is blocked is still printed, with exit code 1.
+    `out=$(${plan} --no-rehearsal 2>/dev/null)`,
+    `[ $? != ${EXIT.usage} ] || out=$(${plan})`,
+    `printf '\\n%s%s' ${PLAN_MARK} "$out"`,
+  ].join('; ');
+  const output = node.shell(script).toString().split(`\n${PLAN_MARK}`)[1];
+  if (output === undefined) return null;
+  try {
+    const found = JSON.parse(output) as ConfigChangePlan;
+    if (Array.isArray(found.changes)) return found;
+  } catch {
+    // The failure below quotes the output.
+  }
+  throw new CommandFailure(`${node.host}: baton plan failed: ${output.trim()}`);
+}
+
+/** Returns why the plan must be left to an operator, if it changes more than the keys that `baton join` has edited. */
+export function describeOtherEdits(node: RemoteNode, { changes }: ConfigChangePlan, ownKeys: string[]): string | null {
+  const others = changes.map(({ at }) => at).filter((at) => !ownKeys.some((key) => `${at}.`.startsWith(`${key}.`)));
+  if (others.length === 0) return null;
+  return `${node.config} on ${node.host} was not applied, because it also has other edits (${others.join(', ')})\nTo review and apply all of them, run on ${node.host}: baton plan; baton apply`;
+}
+
+export function applyOnNode(node: RemoteNode, log: (line: string) => void): void {
+  log(`Applying the configuration on ${node.host} ...`);
+  try {
+    const output = node.shell(batonCommandLine(node, 'apply', '--no-rehearsal')).toString();
+    log(`${node.host}: ${output.trim().split('\n').at(-1)}`);
+  } catch (error) {
+    if (!(error instanceof CommandFailure)) throw error;
+    throw new CommandFailure(`${error.message}\nFix the problem and run this command again.`);
+  }
+}
