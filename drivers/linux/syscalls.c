@@ -8,6 +8,7 @@
 #include <sched.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/socket.h>
@@ -129,6 +130,20 @@ static napi_value return_freed_memory(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+/* Implements `lockOnFault(start, end, unmapsFirst)`, which takes the addresses as BigInts. */
+static napi_value lock_on_fault(napi_env env, napi_callback_info info) {
+  ARGUMENTS(3);
+  uint64_t start, end;
+  bool is_exact;
+  if (napi_get_value_bigint_uint64(env, argv[0], &start, &is_exact) != napi_ok) return throw_errno(env, "mlock2", EINVAL);
+  if (napi_get_value_bigint_uint64(env, argv[1], &end, &is_exact) != napi_ok) return throw_errno(env, "mlock2", EINVAL);
+  if (to_int(env, argv[2]) && madvise((void *)(uintptr_t)start, end - start, MADV_DONTNEED) < 0)
+    return throw_errno(env, "madvise", errno);
+  /* The system call is made directly, because older C libraries have no wrapper for it. */
+  if (syscall(SYS_mlock2, (uintptr_t)start, (size_t)(end - start), MLOCK_ONFAULT) < 0) return throw_errno(env, "mlock2", errno);
+  return NULL;
+}
+
 /*
  * Implements `isAnyDescriptorReady()`, which returns whether any descriptor in this thread's event loop is ready. It also returns
  * true if the poll fails.
@@ -177,6 +192,7 @@ NAPI_MODULE_INIT() {
       ENTRY("setScheduler", set_scheduler),
       ENTRY("setWatchdogTimeout", set_watchdog),
       ENTRY("watchdogSupport", watchdog_support),
+      ENTRY("lockOnFault", lock_on_fault),
       ENTRY("makeMallocReleaseFreedMemory", return_freed_memory),
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);

@@ -24,6 +24,11 @@ const addon = nativeAddon as {
    */
   makeMallocReleaseFreedMemory: () => void;
   /**
+   * Locks the pages between two addresses into memory as they are used, without reading any. Throws ENOMEM or EPERM if
+   * the range exceeds RLIMIT_MEMLOCK. `unmapsFirst` leaves out the pages that were used before, and discards any changes to them.
+   */
+  lockOnFault: (start: bigint, end: bigint, unmapsFirst: 0 | 1) => void;
+  /**
    * Makes this thread's event loop sleep for a millisecond after 64 iterations in rapid succession, so that it cannot
    * busy-loop (see spin.c).
    */
@@ -42,7 +47,7 @@ const addon = nativeAddon as {
 };
 
 export const { readBatch, readNames, isAnyDescriptorReady, setWatchdogTimeout } = addon;
-export const { setThreadName, setScheduler, makeMallocReleaseFreedMemory, pauseWhenSpinning } = addon;
+export const { setThreadName, setScheduler, makeMallocReleaseFreedMemory, pauseWhenSpinning, lockOnFault } = addon;
 
 /** Returns the WDIOF flags and the name of the driver. Throws ENOTTY if the file is not a watchdog. */
 export function watchdogSupport(fd: number): { options: number; identity: string } {

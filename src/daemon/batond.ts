@@ -16,6 +16,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { raiseProcessPriority } from '../../drivers/linux/priority.js';
+import { keepCodeInMemory } from '../../drivers/linux/resident-code.js';
 import { replaceProcess } from '../../drivers/linux/spawn.js';
 import { makeMallocReleaseFreedMemory } from '../../drivers/linux/syscalls.js';
 import { monotonicMs } from '../../drivers/linux/wake-timer.js';
@@ -221,7 +222,10 @@ class Daemon {
     const engine = this.#engine;
     const pace = new V8OptimizerScheduler();
     pace.batchIntervalMs = () => batchIntervalMs(this.#cluster);
-    engine.onReady = () => pace.begin();
+    engine.onReady = () => {
+      pace.begin();
+      keepCodeInMemory();
+    };
     this.#journal.follow(() => pace.noteActivity());
     // The event log is flushed before each reply, so that a client can find the events that led to the reply.
     engine.beforeAnswer = () => this.#journal.flush();
