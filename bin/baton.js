@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * The `baton` command. The daemon and the most frequently used commands run without oclif, which runs all other
+ * The `baton` command. The daemon, the tie-breaker and the most frequent commands run without oclif, which runs all other
  * commands. The package.json next to this file makes it CommonJS, because Node's ES module loader would add a third to
  * each startup time.
  */
@@ -12,6 +12,7 @@ const { load } = require('./load.cjs');
 async function main(args) {
   // `startDaemon` returns immediately if the arguments are meant for the CLI command, such as `--help`.
   if (args[0] === 'daemon') await load('daemon').startDaemon(args.slice(1));
+  if (args[0] === 'arbiter' && args[1] === 'serve') await load('tie-breaker').tryServing(args.slice(2));
   const isFrequentCommand = [undefined, '--help', 'status'].includes(args[0]);
   const isAnswered = isFrequentCommand && (await load('at-once').tryFastPath(args));
   if (!isAnswered) await (await import('../dist/src/cli/main.js')).runCommand(args);

@@ -16,6 +16,7 @@ const ENTRY_POINTS = {
   engine: 'src/daemon/engine/engine.ts',
   hands: 'drivers/linux/netlink-worker.ts',
   serial: 'drivers/linux/serial/serial-thread.ts',
+  'tie-breaker': 'src/daemon/tie-breaker/main.ts',
   'at-once': 'src/cli/fast-path.ts',
 };
 

@@ -54,6 +54,8 @@ export class TieBreakerArbiter {
   readonly #connections: TieBreakerConnections;
   /** The last contents seen. A write needs their version. */
   #last: TieBreakerContents | null = null;
+  /** Counts the requests, because the answer to a read that a write has overtaken is out of date (rule A9). */
+  #asked = 0;
 
   constructor(settings: TieBreakerSettings) {
     this.#settings = settings;
@@ -67,10 +69,13 @@ export class TieBreakerArbiter {
     const expect = request.ask === 'write' ? request.expect : null;
     // A write that expects other contents than the last ones seen becomes a read, and is reported as refused.
     const swap = request.ask === 'read' ? null : this.#swapIfExpected(expect, request.record);
+    const asked = ++this.#asked;
     const outcome = await this.#send(swap ?? { op: 'get' }, withinMs);
     if ('text' in outcome) return unknown(outcome);
     if (request.ask === 'read') void this.#encryptWithNewestKey(outcome.register, withinMs);
-    const { found } = (this.#last = this.#decrypt(outcome.register));
+    const contents = this.#decrypt(outcome.register);
+    if (asked === this.#asked) this.#last = contents;
+    const { found } = contents;
     if (found === 'missing') return { outcome: 'missing' };
     if (found === 'unreadable') return unknown(unreadableRecordFailure(this.#settings.address));
     const isDone = request.ask === 'read' || outcome.isSwapped;
@@ -150,7 +155,9 @@ export class TieBreakerArbiter {
     const { cluster, address, keys } = this.#settings;
     const identity = { cluster, keys: keys().map(deriveTransportKey) };
     const nonce = randomVersion();
-    const exchange = await this.#connections.exchange(encodeRequest(identity, nonce, operation), withinMs);
+    const request = encodeRequest(identity, nonce, operation);
+    // A lease may depend on a swap. If it failed during a restart of the tie-breaker, a read would have to precede the next.
+    const exchange = await this.#connections.exchange(request, withinMs, operation.op === 'swap');
     if ('code' in exchange) return connectionFailure(address, exchange.code);
     const reply = decodeReply(identity, nonce, exchange.frame);
     if (reply === null) return connectionFailure(address, 'INVALID');

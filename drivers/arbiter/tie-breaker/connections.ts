@@ -1,6 +1,6 @@
 /**
  * Exchanges frames with a tie-breaker over TCP connections that stay open. TCP needs more than 200 ms to recover from a
- * lost packet, which is most of the time that a request has. An unanswered request is therefore repeated on another
+ * lost packet, which a lease can hardly spare. An unanswered request is therefore repeated on another
  * connection, and the first answer counts. Every request is safe to repeat.
  */
 import { connect, type Socket } from 'node:net';
@@ -10,7 +10,11 @@ import { DnsCache } from '../dns-cache.js';
 import { FrameReader } from './protocol.js';
 
 /** The attempts are spread evenly over the request's time limit. */
-const ATTEMPTS = 4;
+const ATTEMPTS = 12;
+/** A failed attempt is followed by the next one without a delay, until this many have failed. */
+const IMMEDIATE_ATTEMPTS = 4;
+/** A pause of the tie-breaker leaves one connection for each attempt. Those beyond this number are closed. */
+const IDLE_MAX = 6;
 
 /** `code` is an errno name, or one of TIMEOUT, CLOSED and INVALID. */
 export type Exchange = { frame: Buffer } | { code: string };
@@ -31,11 +35,14 @@ export class TieBreakerConnections {
     this.#address = address;
   }
 
-  /** Sends a frame and returns the answer. It never throws, and returns within `withinMs`. */
-  exchange(frame: Buffer, withinMs: Ms): Promise<Exchange> {
+  /**
+   * Sends a frame and returns the answer. It never throws, and returns within `withinMs`. With `outlastsRestart`, it keeps
+   * trying while connections are refused or closed.
+   */
+  exchange(frame: Buffer, withinMs: Ms, outlastsRestart = false): Promise<Exchange> {
     return new Promise((resolve) => {
       const pending = new Set<Connection>();
-      let attempts = 0;
+      const failures: Exchange[] = [];
       let isSettled = false;
       const settle = (outcome: Exchange): void => {
         if (isSettled) return;
@@ -46,21 +53,22 @@ export class TieBreakerConnections {
       };
       const attempt = (): void => {
         if (this.#isClosed) settle({ code: 'CLOSED' });
-        if (isSettled || attempts === ATTEMPTS) return;
-        attempts++;
+        if (isSettled) return;
         const connection = this.#take();
         pending.add(connection);
         connection.onOutcome = (outcome) => {
           pending.delete(connection);
-          if ('frame' in outcome || (attempts === ATTEMPTS && pending.size === 0)) settle(outcome);
-          else attempt();
+          if ('frame' in outcome) return settle(outcome);
+          failures.push(outcome);
+          if (failures.length < IMMEDIATE_ATTEMPTS) attempt();
+          else if (pending.size === 0 && !outlastsRestart) settle(outcome);
         };
         connection.socket.write(frame);
       };
       const repeat = setInterval(attempt, withinMs / ATTEMPTS);
       // Slower attempts may finish until the deadline, which leaves their connections ready for the next lost packet.
       setTimeout(() => {
-        settle({ code: 'TIMEOUT' });
+        settle(failures.length >= IMMEDIATE_ATTEMPTS ? failures.at(-1)! : { code: 'TIMEOUT' });
         for (const connection of [...pending]) this.#drop(connection, 'TIMEOUT');
       }, withinMs).unref();
       attempt();
@@ -92,6 +100,7 @@ export class TieBreakerConnections {
       if (frame === 'invalid' || onOutcome === null) return this.#drop(connection, 'INVALID');
       if (frame === 'incomplete') return;
       connection.onOutcome = null;
+      if ([...this.#open].filter((one) => one.onOutcome === null).length > IDLE_MAX) this.#drop(connection, 'CLOSED');
       onOutcome({ frame });
     });
     socket.on('error', ({ code = 'CLOSED' }: NodeJS.ErrnoException) => this.#drop(connection, code));

@@ -12,6 +12,8 @@ const PROTOCOL = 1;
 const LENGTH_BYTES = 4;
 /** The limit leaves a wide margin, because the record is compressed. */
 export const FRAME_MAX_BYTES = 1 << 20;
+/** The fields before an envelope's body fit into this length, and so do those after it. */
+const FIELDS_MAX_BYTES = 512;
 
 export interface Register {
   /** 32 random hex digits. An empty register has a version too, so that a replayed request cannot fill it again. */
@@ -64,7 +66,7 @@ export function decodeRequest(
   { cluster, keys }: Identity,
   frame: Buffer,
 ): { nonce: string; operation: Operation } | Refusal {
-  const envelope = parseFields(frame.toString());
+  const envelope = parseEnvelope(frame);
   if (envelope['protocol'] !== PROTOCOL) return 'protocol';
   if (envelope['cluster'] !== cluster) return 'cluster';
   if (!keys.some((key) => isAuthentic(envelope, key, `request ${cluster}`))) return 'key';
@@ -91,7 +93,7 @@ export interface Reply {
 
 /** Returns null if the frame is not an authentic reply to the request with that nonce. */
 export function decodeReply({ keys }: Identity, nonce: string, frame: Buffer): Reply | Refusal | null {
-  const envelope = parseFields(frame.toString());
+  const envelope = parseEnvelope(frame);
   const matches = keys.map((key) => isAuthentic(envelope, key, `reply ${nonce}`));
   if (!matches.includes(true)) return REFUSALS.find((refusal) => refusal === envelope['refused']) ?? null;
   const result = parseResult(parseFields(envelope['body'] as string));
@@ -118,6 +120,24 @@ function isAuthentic({ body, macs }: Fields, key: Buffer, context: string): bool
   });
 }
 
+/**
+ * Parses a frame that is not authenticated yet. A megabyte of nested JSON would take 200 ms, so a long frame must consist
+ * of a few short fields around the body, which is parsed as a single string.
+ */
+function parseEnvelope(frame: Buffer): Fields {
+  if (frame.length <= 2 * FIELDS_MAX_BYTES) return parseFields(frame.toString());
+  const key = frame.subarray(0, FIELDS_MAX_BYTES).indexOf('"body":"');
+  const macs = frame.subarray(-FIELDS_MAX_BYTES).lastIndexOf(',"macs":[');
+  if (key < 0 || macs < 0) return {};
+  const [start, end] = [key + '"body":'.length, frame.length - FIELDS_MAX_BYTES + macs];
+  const fields = parseFields(`${frame.toString('utf8', 0, start)}null${frame.toString('utf8', end)}`);
+  try {
+    return { ...fields, body: JSON.parse(frame.toString('utf8', start, end)) as string };
+  } catch {
+    return {};
+  }
+}
+
 /** Returns an empty object if the text is not a JSON object. */
 export function parseFields(text: string): Fields {
   try {
@@ -139,6 +159,11 @@ function frameOf(envelope: Fields): Buffer {
 export class FrameReader {
   #buffer = Buffer.alloc(0);
   #filled = 0;
+
+  /** The announced length of the frame that is being collected, or 0 while it is unknown. */
+  get announcedBytes(): number {
+    return this.#filled < LENGTH_BYTES ? 0 : this.#buffer.readUInt32BE();
+  }
 
   /** Returns the frame's payload once it is complete, or 'invalid' if it is too large or more bytes follow it. */
   add(chunk: Buffer): Buffer | 'incomplete' | 'invalid' {

@@ -15,11 +15,12 @@ import {
 import { readFailureReason } from '../../config/reading/bounded-file.js';
 import type { TieBreakerCredentials } from '../../config/tie-breaker-credentials.js';
 import type { Ms } from '../../core/input.js';
+import { Admission } from './admission.js';
 import { RECORD_FILE_NAME, RegisterStore } from './store.js';
 
-/** There is room for the four connections of each of 16 nodes, and for commands. */
-export const CONNECTIONS_MAX = 96;
 const IDLE_MS: Ms = 60_000;
+/** A new connection must send an authentic request within this time, however many bytes it sends. */
+const AUTHENTICATE_WITHIN_MS: Ms = 5000;
 const REFUSAL_LOG_INTERVAL_MS: Ms = 60_000;
 
 const REFUSAL_TEXTS: Record<Refusal, string> = {
@@ -86,10 +87,7 @@ class Clients {
   readonly #identity: Identity;
   readonly #store: RegisterStore;
   readonly #log: (line: string) => void;
-  /** The connections that have not sent an authentic request, with the oldest first. */
-  readonly #unknown = new Set<Socket>();
-  /** The other connections, with the least recently used first. */
-  readonly #authenticated = new Set<Socket>();
+  readonly #admission = new Admission<Socket>();
   readonly #loggedAt = new Map<Refusal, Ms>();
 
   constructor(identity: Identity, store: RegisterStore, log: (line: string) => void) {
@@ -99,31 +97,32 @@ class Clients {
   }
 
   accept(socket: Socket): void {
-    // Unauthenticated connections are closed first, so that they cannot displace the nodes.
-    if (this.#unknown.size + this.#authenticated.size >= CONNECTIONS_MAX)
-      this.#drop([...this.#unknown, ...this.#authenticated][0]!);
-    this.#unknown.add(socket);
+    this.#admission.add(socket, socket.remoteAddress ?? '')?.destroy();
     const reader = new FrameReader();
     socket.on('data', (chunk: Buffer) => {
       const frame = reader.add(chunk);
       // A client that does not read its answers must not fill this process's memory with them.
-      if (frame === 'invalid' || socket.writableLength > 0) this.#drop(socket);
+      if (frame === 'invalid' || socket.writableLength > 0) return this.#drop(socket);
+      const bytes = frame === 'incomplete' ? reader.announcedBytes : frame.length;
+      if (!this.#admission.allowsFrame(socket, bytes, performance.now())) this.#drop(socket);
       else if (frame !== 'incomplete') this.#answer(socket, frame);
     });
+    const deadline = setTimeout(() => {
+      if (!this.#admission.isAuthenticated(socket)) this.#drop(socket);
+    }, AUTHENTICATE_WITHIN_MS);
+    socket.once('close', () => clearTimeout(deadline));
     socket.setTimeout(IDLE_MS);
     for (const event of ['timeout', 'error', 'close']) socket.on(event, () => this.#drop(socket));
   }
 
   close(): void {
-    for (const socket of [...this.#unknown, ...this.#authenticated]) this.#drop(socket);
+    for (const socket of this.#admission.connections) this.#drop(socket);
   }
 
   #answer(socket: Socket, frame: Buffer): void {
     const request = decodeRequest(this.#identity, frame);
     if (typeof request === 'string') return this.#refuse(socket, request);
-    this.#unknown.delete(socket);
-    this.#authenticated.delete(socket);
-    this.#authenticated.add(socket);
+    this.#admission.authenticate(socket);
     socket.write(encodeReply(this.#identity, request.nonce, this.#store.apply(request.operation)));
   }
 
@@ -137,8 +136,7 @@ class Clients {
   }
 
   #drop(socket: Socket): void {
-    this.#unknown.delete(socket);
-    this.#authenticated.delete(socket);
+    this.#admission.remove(socket);
     socket.destroy();
   }
 }

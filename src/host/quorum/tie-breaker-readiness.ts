@@ -45,7 +45,7 @@ export async function checkTieBreaker(
     return [
       ...(contents.found === 'unreadable' ? [finding(foreignRecord, unreadableRecordFailure(address))] : []),
       ...(contents.hasNewestKey ? [] : [finding('warning', lacksNewKey(address, keys))]),
-      ...checkRoundTrip(address, roundTripMs, cluster.timing.heartbeatMs),
+      ...checkRoundTrip(address, roundTripMs, cluster.timing.nodeTimeoutMs),
       ...checkLoopback(address, cluster),
     ];
   });
@@ -90,11 +90,11 @@ function lacksNewKey(address: TieBreakerAddress, keys: readonly Uint8Array[]): T
   };
 }
 
-/** A request has 1.5 heartbeat intervals, which must be enough to open a connection, ask, and sync the record. */
-export function checkRoundTrip(address: TieBreakerAddress, roundTripMs: Ms, heartbeatMs: Ms): ArbiterFinding[] {
-  if (roundTripMs <= heartbeatMs / 2) return [];
-  const text = `${describeTieBreaker(address)} takes ${Math.round(roundTripMs)} ms to answer, which is more than half of timing.heartbeat (${heartbeatMs} ms), so its vote may come too late`;
-  return [{ severity: 'warning', text, fix: 'use a closer host, or increase timing.heartbeat and timing.nodeTimeout' }];
+/** A lease must last for two writes in a row, each of which also syncs the record. */
+export function checkRoundTrip(address: TieBreakerAddress, roundTripMs: Ms, nodeTimeoutMs: Ms): ArbiterFinding[] {
+  if (roundTripMs <= 0.3 * nodeTimeoutMs) return [];
+  const text = `${describeTieBreaker(address)} takes ${Math.round(roundTripMs)} ms to answer, which is more than 30% of timing.nodeTimeout (${nodeTimeoutMs} ms), so its vote may come too late`;
+  return [{ severity: 'warning', text, fix: 'use a closer host, or increase timing.nodeTimeout' }];
 }
 
 function checkLoopback(address: TieBreakerAddress, { nodes }: Cluster): ArbiterFinding[] {

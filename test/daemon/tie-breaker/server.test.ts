@@ -7,7 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { TieBreakerArbiter } from '../../../drivers/arbiter/tie-breaker/client.js';
-import { FRAME_MAX_BYTES, FrameReader } from '../../../drivers/arbiter/tie-breaker/protocol.js';
+import {
+  decodeRequest,
+  encodeRequest,
+  FRAME_MAX_BYTES,
+  FrameReader,
+  randomVersion,
+} from '../../../drivers/arbiter/tie-breaker/protocol.js';
 import { encryptRecord } from '../../../drivers/arbiter/tie-breaker/record-cipher.js';
 import { serializeArbiterRecord } from '../../../drivers/arbiter/record.js';
 import type { Cluster } from '../../../src/config/cluster.js';
@@ -17,7 +23,8 @@ import type {
   ArbiterRegisterResponse,
 } from '../../../src/core/membership/arbiter-record.js';
 import { clearArbiter } from '../../../src/daemon/arbiter-clearing.js';
-import { CONNECTIONS_MAX, startTieBreaker, type RunningTieBreaker } from '../../../src/daemon/tie-breaker/server.js';
+import { CONNECTIONS_MAX } from '../../../src/daemon/tie-breaker/admission.js';
+import { startTieBreaker, type RunningTieBreaker } from '../../../src/daemon/tie-breaker/server.js';
 import { RECORD_FILE_NAME, RegisterStore } from '../../../src/daemon/tie-breaker/store.js';
 import {
   checkRoundTrip,
@@ -113,7 +120,13 @@ function clusterWith(keys: Buffer[]): Cluster {
   const key = join(folder, 'cluster.key');
   writeFileSync(key, keys.map((one) => `${one.toString('hex')}\n`).join(''), { mode: 0o600 });
   const quorum = { arbiter: { kind: 'baton', host: HOST, port } };
-  return { name: 'shop', key, quorum, nodes: [], timing: { heartbeatMs: WITHIN_MS } } as unknown as Cluster;
+  return {
+    name: 'shop',
+    key,
+    quorum,
+    nodes: [],
+    timing: { heartbeatMs: WITHIN_MS, nodeTimeoutMs: WITHIN_MS },
+  } as unknown as Cluster;
 }
 
 describe('the register', () => {
@@ -140,6 +153,16 @@ describe('the register', () => {
     const stamp = await create(node);
     await restart();
     expect(await write(node, stamp, 1)).toMatchObject(done(1));
+  });
+
+  it('a write waits for a tie-breaker that is restarting', async () => {
+    const node = client();
+    const stamp = await create(node);
+    await stop();
+    const written = write(node, stamp, 1);
+    expect(await read()).toEqual(failed(/refuses connections/));
+    await restart();
+    expect(await written).toMatchObject(done(1));
   });
 
   it.each([
@@ -267,6 +290,25 @@ describe('the network', () => {
     expect(await read()).toMatchObject(done(0));
   });
 
+  it('a long frame is accepted if it is authentic, and is never parsed as a structure before that', () => {
+    const identity = { cluster: 'shop', keys: [OLD, NEW] };
+    const [nonce, version] = [randomVersion(), randomVersion()];
+    const operation = { op: 'swap', expect: version, next: { version, value: 'A'.repeat(500_000) } } as const;
+    expect(decodeRequest(identity, encodeRequest(identity, nonce, operation).subarray(4))).toEqual({
+      nonce,
+      operation,
+    });
+    const nested = '['.repeat(50_000) + ']'.repeat(50_000);
+    const parse = vi.spyOn(JSON, 'parse');
+    cleanUps.push(() => parse.mockRestore());
+    for (const fields of [`"body":${nested}`, `"body":"","more":${nested}`, `"more":${nested},"body":""`])
+      expect(decodeRequest(identity, Buffer.from(`{"protocol":1,"cluster":"shop",${fields},"macs":[]}`))).toBe(
+        'protocol',
+      );
+    expect(parse).toHaveBeenCalled();
+    expect(parse.mock.calls.filter(([text]) => text.length > 1024 && !text.startsWith('"'))).toEqual([]);
+  });
+
   it('a frame may arrive in any number of pieces, up to the size limit', () => {
     const frame = Buffer.concat([Buffer.from([0, 0x10, 0, 0]), randomBytes(FRAME_MAX_BYTES)]);
     const reader = new FrameReader();
@@ -280,9 +322,9 @@ describe('the network', () => {
     expect(reader.add(Buffer.from([0, 0x10, 0, 1]))).toBe('invalid');
   });
 
-  it('a round trip of more than half a heartbeat is a warning', () => {
-    expect(checkRoundTrip({ host: HOST, port }, 100, 200)).toEqual([]);
-    expect(checkRoundTrip({ host: HOST, port }, 101, 200)).toMatchObject([{ severity: 'warning' }]);
+  it('a round trip of more than 30% of nodeTimeout is a warning', () => {
+    expect(checkRoundTrip({ host: HOST, port }, 300, 1000)).toEqual([]);
+    expect(checkRoundTrip({ host: HOST, port }, 301, 1000)).toMatchObject([{ severity: 'warning' }]);
   });
 });
 

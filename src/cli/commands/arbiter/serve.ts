@@ -1,7 +1,8 @@
 import { Flags } from '@oclif/core';
 import { isIP } from 'node:net';
 import { DEFAULT_CREDENTIALS_PATH, readCredentials } from '../../../config/tie-breaker-credentials.js';
-import { startTieBreaker, TieBreakerStartError } from '../../../daemon/tie-breaker/server.js';
+import { serveUntilStopped } from '../../../daemon/tie-breaker/main.js';
+import { TieBreakerStartError } from '../../../daemon/tie-breaker/server.js';
 import { BatonCommand, CommandFailure, EXIT } from '../../command.js';
 
 export default class ArbiterServe extends BatonCommand {
@@ -23,15 +24,10 @@ export default class ArbiterServe extends BatonCommand {
     if (listen !== undefined && isIP(listen) === 0)
       throw new CommandFailure(`--listen needs an IP address without a port, but got "${listen}"`, EXIT.usage);
     const credentials = readCredentials(flags.credentials);
-    const log = (line: string): void => this.log(line);
-    const server = await startTieBreaker({ credentials, stateDir: flags['state-dir'], listen, log }).catch(
+    await serveUntilStopped({ credentials, stateDir: flags['state-dir'], listen, log: (line) => this.log(line) }).catch(
       (error: unknown) => {
         throw error instanceof TieBreakerStartError ? new CommandFailure(error.message) : error;
       },
     );
-    const stopped = new Promise((resolve) => process.once('SIGTERM', resolve).once('SIGINT', resolve));
-    log(`The tie-breaker of cluster ${credentials.cluster} is listening on TCP port ${server.port}.`);
-    await stopped;
-    await server.close();
   }
 }
