@@ -1,7 +1,7 @@
 /**
  * Sends POST requests to etcd's JSON gateway, one at a time over keep-alive connections, starting with the endpoint
  * that answered last. Each request has its own deadline, and the outcome of a request that was sent but not answered is
- * unknown. A read-only request also goes to the next endpoint if no response arrives for a while, because a frozen etcd
+ * unknown. A repeatable request also goes to the next endpoint if no response arrives for a while, because a frozen etcd
  * member still accepts connections.
  */
 import { Agent as PlainAgent, request as plainRequest, type ClientRequest, type IncomingMessage } from 'node:http';
@@ -25,6 +25,8 @@ const TEXT_MAX = 200;
  * too short for a response.
  */
 const MIN_ATTEMPT_MS = 5;
+/** All endpoints are asked within this part of the time limit, because a lease ends long before a late answer is useless. */
+const STAGGER_FRACTION = 0.3;
 
 const NO_ENDPOINT: EtcdResponse = { ok: false, sent: false, text: 'the configuration file lists no etcd endpoint' };
 
@@ -107,7 +109,7 @@ export class EtcdGateway {
           sent ||= outcome.sent;
           ask();
         });
-        if (tries < count) timer = setTimeout(ask, withinMs / (count + 1));
+        if (tries < count) timer = setTimeout(ask, (withinMs * STAGGER_FRACTION) / (count + 1));
       };
       ask();
     });

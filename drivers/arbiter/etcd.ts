@@ -49,12 +49,16 @@ export class EtcdArbiter {
     if (request.ask === 'look' || request.ask === 'put')
       return unknown('an etcd arbiter does not support disk requests');
     const isRead = request.ask === 'read';
-    const [path, body] = isRead ? ['/v3/kv/range', { key: this.#key }] : ['/v3/kv/txn', this.#transaction(request)];
-    const exchange = await this.#gateway.post(path, body, withinMs, isRead);
+    const text = isRead ? '' : serializeArbiterRecord(request.record, new Date());
+    const [path, body] = isRead
+      ? ['/v3/kv/range', { key: this.#key }]
+      : ['/v3/kv/txn', this.#transaction(request, text)];
+    // A write may be repeated too, because only one copy can pass the comparison.
+    const exchange = await this.#gateway.post(path, body, withinMs, true);
     if (!exchange.ok) return unknown(formatEtcdFailure(exchange));
     return isRead
       ? this.#toAnswer(parseRangeResponse(exchange.body), 'done')
-      : this.#parseWriteResponse(exchange.body, request);
+      : this.#parseWriteResponse(exchange.body, request, text);
   }
 
   /** Reads the key, regardless of who wrote its value. */
@@ -90,9 +94,9 @@ export class EtcdArbiter {
     this.#gateway.close();
   }
 
-  #transaction(request: Exclude<ArbiterRegisterRequest, { ask: 'read' }>): Fields {
+  #transaction(request: Exclude<ArbiterRegisterRequest, { ask: 'read' }>, text: string): Fields {
     const get = { request_range: { key: this.#key } };
-    const put = { request_put: { key: this.#key, value: base64(serializeArbiterRecord(request.record, new Date())) } };
+    const put = { request_put: { key: this.#key, value: base64(text) } };
     return { compare: this.#comparison(request), success: [put, get], failure: [get] };
   }
 
@@ -112,6 +116,7 @@ export class EtcdArbiter {
   #parseWriteResponse(
     body: unknown,
     request: Exclude<ArbiterRegisterRequest, { ask: 'read' }>,
+    text: string,
   ): ArbiterRegisterResponse {
     const { succeeded, responses } = asObject(body) ?? {};
     const range = Array.isArray(responses) ? asObject(responses.at(-1))?.['response_range'] : undefined;
@@ -120,7 +125,9 @@ export class EtcdArbiter {
     if (succeeded !== true) {
       if (found === 'missing' && request.ask === 'create')
         return unknown('etcd reported that the key exists, but did not return it');
-      return this.#toAnswer(found, 'refused');
+      // The text includes the time of writing, so only another copy of this request can have stored it.
+      const isOwn = found !== null && found !== 'missing' && found.text === text;
+      return this.#toAnswer(found, isOwn ? 'done' : 'refused');
     }
     if (found === 'missing' || found === null)
       return unknown('etcd accepted the write, but the key was missing afterwards');

@@ -13,6 +13,8 @@ import type { SharedDisk } from './shared-disk.js';
 export interface DiskIoState {
   /** The host's boot count at the time when the pending I/O started, or null if no I/O is pending. */
   busyIn: number | null;
+  /** Starts the latest request that had to wait for the pending I/O. */
+  whenFree?: () => void;
 }
 
 export class SimulatedDiskClient implements ArbiterConnection {
@@ -34,11 +36,14 @@ export class SimulatedDiskClient implements ArbiterConnection {
       open = false;
     };
     this.#host.world.clock.after(withinMs, () => close({ outcome: 'unknown', text: 'the disk does not answer' }));
-    // Only I/O from the current boot blocks a request, because a reboot discards pending I/O.
-    if (this.#line.busyIn === this.#host.boot) return;
     if (request.ask !== 'look' && request.ask !== 'put')
       return close({ outcome: 'unknown', text: 'a disk arbiter does not support etcd requests' });
-    this.#begin(request, close);
+    const begin = (): void => {
+      if (open && !this.#ended) this.#begin(request, close);
+    };
+    // Only I/O from the current boot blocks a request, because a reboot discards pending I/O.
+    if (this.#line.busyIn === this.#host.boot) this.#line.whenFree = begin;
+    else begin();
   }
 
   /** Stops delivering answers when the daemon exits. Pending I/O continues. */
@@ -52,7 +57,11 @@ export class SimulatedDiskClient implements ArbiterConnection {
     line.busyIn = boot;
     const isGone = (): boolean => this.#host.boot !== boot;
     const end = (answer: ArbiterAnswer): void => {
-      if (!isGone()) line.busyIn = null;
+      if (isGone()) return close(answer);
+      const { whenFree } = line;
+      line.busyIn = null;
+      delete line.whenFree;
+      whenFree?.();
       close(answer);
     };
     const read = (): void =>

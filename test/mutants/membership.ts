@@ -188,6 +188,53 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     seed: 1,
   },
   {
+    name: 'late-ack-from-arrival',
+    plants: "the arbiter's late acknowledgment counts from its arrival",
+    edits: [
+      {
+        file: 'src/core/membership/arbiter.ts',
+        find: 'isAckTooLateToServe(context, at) ? NEVER : at',
+        replace: 'context.now',
+      },
+    ],
+    caughtBy: ['S1', 'S2', 'S9', 'S11'],
+    aim: 'slow-arbiter',
+    seed: 3,
+  },
+  {
+    name: 'vote-with-state-has-no-age',
+    plants: 'a node that is elected and acknowledged by one write ignores when the arbiter last answered a coordinator',
+    edits: [
+      {
+        file: 'src/core/membership/arbiter.ts',
+        find: 'arbiter.ackedWithVoteAt = at;',
+        replace: '[arbiter.ackedWithVoteAt, election.votes[voter]] = [at, NEVER];',
+      },
+    ],
+    caughtBy: ['S1', 'S2', 'S9', 'S11'],
+    aim: 'slow-arbiter',
+    seed: 1,
+  },
+  {
+    name: 'resumed-in-later-term',
+    plants: 'a coordinator resumes after a pause although the arbiter has elected another node',
+    edits: [
+      {
+        file: 'src/core/membership/arbiter-pause.ts',
+        find: 'hasSuspendedOffice(context) ? arbiter.suspended!.election : null;',
+        replace: 'arbiter.suspended?.election ?? null;',
+      },
+      {
+        file: 'src/core/membership/arbiter-pause.ts',
+        find: 'election === null || !mayActAsCoordinator(context)',
+        replace: 'election === null',
+      },
+    ],
+    caughtBy: ['S1', 'S2', 'S9', 'S11'],
+    aim: 'slow-arbiter',
+    seed: 2,
+  },
+  {
     name: 'vote-kept-without-clients',
     plants: 'a coordinator that cannot reach any client renews its lease with the arbiter at the normal rate',
     edits: [

@@ -1,11 +1,22 @@
 /**
  * Operates the arbiter, a passive voter that has storage but no clock or logic of its own, so the nodes act on its
- * behalf. Only one request is outstanding at a time. An unanswered request counts for nothing, and the key is then read
+ * behalf. Only one request is awaited at a time. An unanswered request counts for nothing, and the key is then read
  * again.
  */
 import type { Input, Ms } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { advanceCommit, recordAck } from './commit.js';
+import {
+  arbiterTimeoutMs,
+  hastenElection,
+  isAckTooLateToServe,
+  isArbiterSlow,
+  isRacingOwnLease,
+  isSlowArbiterDecisive,
+  wasLastAnswerSlow,
+  writePolicyForLatency,
+} from './arbiter-latency.js';
+import { hasSuspendedOffice, resumeOffice } from './arbiter-pause.js';
 import { snapshotArbiter, describeArbiterRollback } from './arbiter-memory.js';
 import {
   parseArbiterRecord,
@@ -23,7 +34,7 @@ import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from './cluste
 import { adoptClusterState, isRecordOnDisk, mayActAsCoordinator } from './durable.js';
 import { followHigherTerm, resetElectionTimer } from './role.js';
 import { isQuorum, isVoter } from './quorum.js';
-import { policyForSkippingArbiterWrite, isArbiterUnusedByCoordinators } from './arbiter-yield.js';
+import { isArbiterUnusedByCoordinators } from './arbiter-yield.js';
 import {
   randomHexWords,
   FAR_FUTURE,
@@ -89,7 +100,7 @@ export function sendArbiterRequest(
   arbiter.question = { id, at: now, request, purpose };
   arbiter.askedAt = now;
   if (!isRead(request)) arbiter.triedAt = now;
-  out.push({ kind: 'ask-arbiter', id, request, withinMs: replyTimeoutMs(world) });
+  out.push({ kind: 'ask-arbiter', id, request, withinMs: arbiterTimeoutMs(world) });
 }
 
 function isRead({ ask }: ArbiterRequest): boolean {
@@ -113,8 +124,18 @@ function isUpToDate(state: MembershipState, { document }: ArbiterRecord): boolea
 export function wouldArbiterGrantVote(context: MembershipContextWithoutActions): boolean {
   const { state } = context;
   const seen = state.arbiter?.seen;
-  if (!seen || isTieBreakerReadTooOld(context)) return false;
+  if (!seen || hasSuspendedOffice(context)) return false;
+  // Rule A10: the vote is a compare-and-swap, so a read before it only avoids needless elections.
+  if (!isRacingOwnLease(context) && needsAnotherRead(context, seen.since)) return false;
   return isArbiterUnusedByCoordinators(context, seen) && isUpToDate(state, seen.record);
+}
+
+/** A slow arbiter seems idle between two answers even while a coordinator writes, so two answers must agree (rule A9). */
+function needsAnotherRead(context: MembershipContextWithoutActions, seenSince: Ms): boolean {
+  const arbiter = context.state.arbiter!;
+  return (
+    isTieBreakerReadTooOld(context) || (wasLastAnswerSlow(context.world, arbiter) && arbiter.answeredAt <= seenSince)
+  );
 }
 
 /**
@@ -132,18 +153,31 @@ export function hasTieBreaker({ cluster: { quorum } }: NodeContext): boolean {
   return typeof quorum === 'object' && quorum.arbiter?.kind === 'baton';
 }
 
-/** Sends the next arbiter request, if one is due. A request is abandoned if it is unanswered after twice its timeout. */
+/** Returns the time at which a request is abandoned, because the driver has not even reported its timeout. */
+function abandonAt(world: NodeContext, { at }: PendingArbiterRequest): Ms {
+  return at + arbiterTimeoutMs(world) + replyTimeoutMs(world);
+}
+
+/** Rule A9: returns whether a write may replace the outstanding request. A disk performs one request after the other. */
+function mayOvertakeRead(context: MembershipContextWithoutActions, { question, seen, disk }: ArbiterState): boolean {
+  return question?.request.ask === 'read' && seen !== null && disk === null && isArbiterSlow(context);
+}
+
+/** Sends the next arbiter request, if one is due. */
 export function sendNextArbiterRequestIfDue(context: MembershipContext): void {
   const { world, state, now } = context;
   const { arbiter, election } = state;
   if (arbiter === null) return;
-  if (arbiter.question !== null) {
-    if (now < arbiter.question.at + 2 * replyTimeoutMs(world)) return;
+  countVoteAsAck(context, arbiter);
+  hastenElection(context);
+  if (arbiter.question !== null && now >= abandonAt(world, arbiter.question)) {
     arbiter.question = null;
     arbiter.missed++;
   }
+  if (arbiter.question !== null && !mayOvertakeRead(context, arbiter)) return;
   if (election.role === 'candidate' && requestVote(context, election, arbiter)) return;
   if (election.role === 'coordinator' && requestAck(context, election, arbiter)) return;
+  if (arbiter.question !== null) return;
   const amended = now < arbiter.pauseUntil ? null : writeToRefreshOwnDiskBlock(context, arbiter);
   if (amended !== null) sendArbiterRequest(context, arbiter, amended, { for: 'look' });
   else if (now >= nextReadAt(context, arbiter)) readArbiter(context, arbiter);
@@ -162,20 +196,45 @@ function requestVote(
   election: Extract<MembershipState['election'], { role: 'candidate' }>,
   arbiter: ArbiterState,
 ): boolean {
-  const { state } = context;
+  const { world, state, now } = context;
   const { term } = state.record;
   const self = selfVoter(context);
   const { seen } = arbiter;
   if (seen === null || election.askedArbiter || election.votes[voterKey(self)] === undefined) return false;
   if (seen.record.term >= term || !isUpToDate(state, seen.record)) return false;
   election.askedArbiter = true;
-  const purpose = { for: 'vote', term, seenAt: seen.since } as const;
+  const purpose = { for: 'vote', term, seenAt: seen.since, retryAt: state.electAt } as const;
+  // Rule A9: another attempt would begin a new term, in which the answer no longer counts.
+  state.electAt = Math.max(state.electAt, now + arbiterTimeoutMs(world));
   const request: ArbiterRequest =
     arbiter.disk === null
-      ? { ask: 'write', expect: seen.stamp, record: { ...seen.record, term, votedFor: self } }
+      ? { ask: 'write', expect: seen.stamp, record: recordWithVote(context, seen.record) }
       : buildDiskWrite(context, arbiter.disk, 'candidate', state.record.document!);
   sendArbiterRequest(context, arbiter, request, purpose);
   return true;
+}
+
+/**
+ * Rule A10: if the write elects this node, it also carries the cluster state that the node will write first (rule E9).
+ * That state reaches the arbiter only together with the deciding vote, so no other node can write one in this term.
+ */
+function recordWithVote(context: MembershipContextWithoutActions, seen: ArbiterRecord): ArbiterRecord {
+  const { term, document } = context.state.record;
+  const record = { ...seen, term, votedFor: selfVoter(context) };
+  if (!isSlowArbiterDecisive(context)) return record;
+  const version = { term, revision: document!.version.revision + 1 };
+  return { ...record, document: { ...document!, version }, beat: seen.beat + 1 };
+}
+
+/** Rule A10: counts the vote that has just elected this node as the arbiter's first acknowledgment. */
+function countVoteAsAck(context: MembershipContext, arbiter: ArbiterState): void {
+  const { election } = context.state;
+  const { ackedWithVoteAt, seen } = arbiter;
+  if (ackedWithVoteAt === undefined) return;
+  delete arbiter.ackedWithVoteAt;
+  if (election.role !== 'coordinator' || seen === null) return;
+  recordAck(election, arbiterVoterKey(context.state)!, ackedWithVoteAt, seen.record.document.version);
+  advanceCommit(context, election);
 }
 
 /**
@@ -230,7 +289,7 @@ function needsAck({ world, state, now }: MembershipContextWithoutActions, electi
     state.diskTest && hasTieBreaker(world) ? TIE_BREAKER_WRITE_INTERVAL_MS : ARBITER_WRITE_INTERVAL_MAX_MS;
   if (own !== undefined && now - own.sentAt >= testEveryMs) return true;
   if (lostWrites > 0 && now - triedAt >= world.cluster.timing.nodeTimeoutMs) return true;
-  const { counts, freshMs } = policyForSkippingArbiterWrite(world, state.arbiter!);
+  const { counts, freshMs } = writePolicyForLatency(world, state.arbiter!);
   return !isQuorum(
     document.voters,
     (voter) => (counts === 'all' || isNode(voter)) && now - (election.acked[voter]?.sentAt ?? NEVER) < freshMs,
@@ -262,10 +321,13 @@ export function initializeArbiter(
  * Rule A4: returns the time of the next read. The arbiter is read once per `nodeTimeout` in steady state, and as often
  * as possible once the coordinator has been silent for 1.5 heartbeat intervals.
  */
-function nextReadAt({ world, state }: MembershipContextWithoutActions, arbiter: ArbiterState): Ms {
+function nextReadAt(context: MembershipContextWithoutActions, arbiter: ArbiterState): Ms {
+  const { world, state } = context;
   const steadyStateAt = arbiter.askedAt + world.cluster.timing.nodeTimeoutMs;
   if (state.election.role === 'coordinator') return steadyStateAt;
-  return Math.min(steadyStateAt, Math.max(state.heardAt + replyTimeoutMs(world), arbiter.pauseUntil));
+  // With a slow arbiter, a read before the election timeout would only delay the request that counts.
+  const silentMs = isArbiterSlow(context) ? minElectionTimeoutMs(world) : replyTimeoutMs(world);
+  return Math.min(steadyStateAt, Math.max(state.heardAt + silentMs, arbiter.pauseUntil));
 }
 
 /** Returns the times at which an arbiter request may become due. */
@@ -273,10 +335,11 @@ export function arbiterDeadlines(context: MembershipContextWithoutActions): Ms[]
   const { world, state } = context;
   const { arbiter, election } = state;
   if (arbiter === null) return [];
-  if (arbiter.question !== null) return [arbiter.question.at + 2 * replyTimeoutMs(world)];
-  const deadlines = [nextReadAt(context, arbiter), arbiter.pauseUntil];
+  const { question } = arbiter;
+  if (question !== null && !mayOvertakeRead(context, arbiter)) return [abandonAt(world, question)];
+  const deadlines = [question === null ? nextReadAt(context, arbiter) : abandonAt(world, question), arbiter.pauseUntil];
   if (election.role === 'coordinator') {
-    const { freshMs } = policyForSkippingArbiterWrite(world, arbiter);
+    const { freshMs } = writePolicyForLatency(world, arbiter);
     deadlines.push(...Object.values(election.acked).map(({ sentAt }) => sentAt + freshMs));
   }
   return deadlines;
@@ -294,7 +357,11 @@ export function handleArbiterAnswer(
   arbiter.question = null;
   const answer = given.outcome === 'blocks' ? diskReadToArbiterResponse(context, arbiter, question, given) : given;
   const wasRead = isRead(question.request);
-  if (answer.outcome !== 'done' || wasRead) arbiter.pauseUntil = now + world.cluster.timing.heartbeatMs / 4;
+  if (question.purpose.for === 'vote' && state.election.role === 'candidate')
+    state.electAt = Math.min(state.electAt, question.purpose.retryAt ?? FAR_FUTURE);
+  // A request that has timed out has already waited longer than the pause.
+  const pauseFrom = answer.outcome === 'unknown' ? question.at : now;
+  if (answer.outcome !== 'done' || wasRead) arbiter.pauseUntil = pauseFrom + world.cluster.timing.heartbeatMs / 4;
   if (answer.outcome === 'unknown') {
     arbiter.missed++;
     arbiter.trouble = { why: answer.why ?? null, text: answer.text };
@@ -317,6 +384,7 @@ export function handleArbiterAnswer(
     return null;
   }
   arbiter.answeredAt = now;
+  arbiter.tookMs = now - question.at;
   arbiter.missed = 0;
   // Reset the count of failed writes only for an etcd arbiter, because reading a disk arbiter shows whether a write
   // arrived. A follower never needs to write to etcd, so a successful read resets its count too.
@@ -374,9 +442,14 @@ function applyArbiterRecord(
   // Rule F10: the arbiter has no vote yet, and what an earlier cluster left in it must not depose the coordinator.
   if (state.kind !== 'solo') {
     followHigherTerm(context, record.term);
-    if (state.election.role !== 'coordinator' && mayAdoptClusterState(context, record.document))
+    // The state that came with this candidate's own vote is not adopted, because it writes that state when it is elected.
+    const isOwnVote = answer.outcome === 'done' && question.purpose.for === 'vote' && state.election.role === 'candidate';
+    if (state.election.role !== 'coordinator' && !isOwnVote && mayAdoptClusterState(context, record.document))
       adoptClusterState(context, record.document);
+    resumeOffice(context, arbiter);
   }
+  // The pause after a read limits polling. A coordinator does not poll, and its lease may depend on the next write.
+  if (state.election.role === 'coordinator' && isRead(question.request)) arbiter.pauseUntil = now;
   if (answer.outcome === 'done') countWrite(context, arbiter, record, question);
   return true;
 }
@@ -397,8 +470,9 @@ function countWrite(
     // Store the arbiter's vote with the time since which no coordinator has written to the arbiter. For a disk arbiter,
     // only the read that follows this node's write shows that time.
     election.votes[voter] = arbiter.disk === null ? purpose.seenAt : arbiter.seen!.since;
+    if (arbiter.disk === null && record.document.version.term === record.term) arbiter.ackedWithVoteAt = at;
   }
   if (purpose.for !== 'ack' || election.role !== 'coordinator') return;
-  recordAck(election, voter, at, record.document.version);
+  recordAck(election, voter, isAckTooLateToServe(context, at) ? NEVER : at, record.document.version);
   advanceCommit(context, election);
 }

@@ -12,6 +12,7 @@ import {
   mayGrantLeases,
   adaptClusterStateToLocalConfig,
 } from './lease-config.js';
+import { suspendOffice } from './arbiter-pause.js';
 import { recordAck, advanceCommit, appendClusterState } from './commit.js';
 import { BLANK_VERSION, compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
 import { removeDepartingVoters } from './departing-voters.js';
@@ -264,7 +265,10 @@ export function runCoordinator(context: MembershipContext, election: Coordinator
   const { world, state, now } = context;
   // With `quorum: none`, a node takes office before its term is stored. Its first round cannot begin until then.
   if (state.kind === 'solo' && state.durable?.term !== state.record.term) election.since = now;
-  if (now >= stepDownAt(context, election)) return becomeFollower(context);
+  if (now >= stepDownAt(context, election)) {
+    suspendOffice(context, election);
+    return becomeFollower(context);
+  }
   if (election.roundWanted || now >= election.roundAt + world.cluster.timing.heartbeatMs) {
     sendAppendRound(context, election);
     startVoterChangeIfDue(context, election);

@@ -201,7 +201,12 @@ export interface PendingArbiterRequest {
   at: Ms;
   request: ArbiterRequest;
   /** The purpose that the request serves if it succeeds. */
-  purpose: { for: 'look' } | { for: 'formation' } | { for: 'vote'; term: number; seenAt: Ms } | { for: 'ack' };
+  purpose:
+    | { for: 'look' }
+    | { for: 'formation' }
+    /** `retryAt` is the time of the next election attempt, which waits for the answer. */
+    | { for: 'vote'; term: number; seenAt: Ms; retryAt?: Ms }
+    | { for: 'ack' };
 }
 
 /** This node's knowledge of the shared disks that serve as the arbiter (rule A7). */
@@ -265,6 +270,12 @@ export interface ArbiterState {
    * the arbiter's vote (rule A8).
    */
   reach: ClientReachability;
+  /** The time that the latest valid answer took. It is absent before the first. */
+  tookMs?: Ms;
+  /** The send time of a vote that also counts as an acknowledgment (rule A10), until the votes have been counted. */
+  ackedWithVoteAt?: Ms;
+  /** This node's state as coordinator when its majority lease expired, and what must not change until it resumes (rule A11). */
+  suspended?: { election: CoordinatorState; term: number; version: StateVersion; heardAt: Ms; digest: string };
   sequence: number;
 }
 

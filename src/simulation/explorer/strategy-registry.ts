@@ -20,6 +20,7 @@ import { QUORUM_SWITCH_STRATEGIES } from './aim/quorum-switch.js';
 import { REACHABILITY_STRATEGIES } from './aim/reachability.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { ROUTED_STRATEGIES } from './aim/routed.js';
+import { SLOW_ARBITER_STRATEGIES } from './aim/slow-arbiter.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
 import { SOLE_VOTER_STRATEGIES } from './aim/sole-voter.js';
 import { STORAGE_STRATEGIES } from './aim/storage.js';
@@ -41,6 +42,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...RELAYED_MOVE_STRATEGIES,
   ...PRIORITY_STRATEGIES,
   ...ROUTED_STRATEGIES,
+  ...SLOW_ARBITER_STRATEGIES,
   ...REACHABILITY_STRATEGIES,
   ...BYSTANDER_STRATEGIES,
   ...QUORUM_SWITCH_STRATEGIES,

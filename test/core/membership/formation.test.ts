@@ -395,13 +395,13 @@ describe('the arbiter', () => {
     expect(stand.state.alarms['arbiter-unreachable']).toBeUndefined();
   });
 
-  test('a node has only one arbiter request in flight, and retries after an unknown outcome', () => {
+  test('A9: only a write overtakes an overdue read, and a node retries after an unknown outcome', () => {
     const stand = withRegister();
     const count = stand.asked.length;
     stand.wakeUntil(1500);
-    expect(stand.asked.length).toBe(count + 1);
+    expect(stand.asked.slice(count).map(({ request }) => request.ask)).toEqual(['read', 'write']);
     stand.answerArbiter({ outcome: 'unknown', text: 'no answer in time' });
     stand.wakeUntil(1552);
-    expect(stand.asked.length).toBeGreaterThan(count + 1);
+    expect(stand.asked.length).toBeGreaterThan(count + 2);
   });
 });

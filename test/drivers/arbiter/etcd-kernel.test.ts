@@ -3,6 +3,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createPlainServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { EtcdArbiter } from '../../../drivers/arbiter/etcd.js';
 import { isProgramInPath } from '../../../drivers/program.js';
@@ -191,25 +192,30 @@ describe('the etcd client with a server that does not behave like etcd', () => {
     });
   });
 
-  it('the etcd client retries a read on the next endpoint, but never resends a write', async () => {
+  it('the etcd client retries a read on the next endpoint', async () => {
     const asked: string[] = [];
     const broken = await serve((question, answer) => (asked.push(`first ${question.url}`), void answer.destroy()));
     const sound = await serve((question, answer) => {
       asked.push(`second ${question.url}`);
       answer.end(JSON.stringify({ header: {}, kvs: [kv] }));
     });
-    expect((await askAt([broken, sound], write)).outcome).toBe('unknown');
-    expect(asked).toEqual(['first /v3/kv/txn']);
     expect((await askAt([broken, sound], { ask: 'read' })).outcome).toBe('done');
-    expect(asked.slice(1)).toEqual(['first /v3/kv/range', 'second /v3/kv/range']);
+    expect(asked).toEqual(['first /v3/kv/range', 'second /v3/kv/range']);
   });
 
-  it('the etcd client does not send a write to the next endpoint if the first one used up the timeout', async () => {
-    let asked = 0;
+  it.each([
+    ['its own first copy', true, 'done'],
+    ['another write', false, 'refused'],
+  ])('A9: a write that is repeated on the next endpoint finds the value of %s', async (_, isOwn, outcome) => {
     const frozen = await serve(() => undefined);
-    const sound = await serve((_, answer) => (asked++, void answer.end(JSON.stringify({ header: {}, kvs: [kv] }))));
-    for (let i = 0; i < 20; i++) expect((await askAt([frozen, sound], write, 20 + i)).outcome).toBe('unknown');
-    expect(asked).toBe(0);
+    const sound = await serve((question, answer) => {
+      void json(question).then((body) => {
+        const { value } = (body as { success: [{ request_put: { value: string } }] }).success[0].request_put;
+        const range = { header: {}, kvs: [isOwn ? { ...kv, value } : kv] };
+        answer.end(JSON.stringify({ header: {}, responses: [{ response_range: range }] }));
+      });
+    });
+    expect((await askAt([frozen, sound], write, 4000)).outcome).toBe(outcome);
   });
 
   it('the etcd client also sends a read to the next endpoint while one is silent, and then prefers the endpoint that responded', async () => {
