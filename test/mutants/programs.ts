@@ -61,7 +61,7 @@ export const PROGRAM_MUTANTS: readonly Mutant[] = [
   {
     name: 'halted-at-restart',
     plants: 'a starting daemon stops programs before it has had time to obtain a lease',
-    edits: edit('program/lifecycle', 'return isUndecided ?', 'return false ?'),
+    edits: edit('program/lifecycle', "job.state !== 'suspended' && !isUndecided", "job.state !== 'suspended'"),
     caughtBy: ['S13'],
     aim: 'programs-in-peace',
     seed: 2,

@@ -209,10 +209,11 @@ test('a daemon that is shutting down waits for slow stop commands, whether or no
 
 describe('R7: programs on a node without a lease', () => {
   test.each([
-    [1500, []],
-    [5000, ['alpha halt a', 'alpha start a']],
-  ])('after a partition of %i ms, programs are restarted only if the lease was lost for long', async (ms, commands) => {
-    const it = await startProgramLab({ nodes: ['alpha'], resources: [ADDRESS, execResource('a')] });
+    [false, 5000, []],
+    [true, 1500, []],
+    [true, 5000, ['alpha halt a', 'alpha start a']],
+  ])('with exclusive: %s, a partition of %i ms runs the commands %j', async (exclusive, ms, commands) => {
+    const it = await startProgramLab({ nodes: ['alpha'], exclusive, resources: [ADDRESS, execResource('a')] });
     it.commands();
     await it.strike('split alpha|beta,gamma');
     await it.wait(ms);
@@ -220,6 +221,31 @@ describe('R7: programs on a node without a lease', () => {
     await it.heal('split alpha|beta,gamma');
     await it.wait(3000);
     expect([it.holder(), it.commands()]).toEqual(['alpha', commands]);
+  });
+
+  test.each([0, 130, 260])('the package stays where it runs after a blackout of 5 s and %i ms', async (ms) => {
+    const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
+    const owner = NODES[(ms / 130) % 3]!;
+    await it.operate(`package move web --to ${owner}`);
+    await it.wait(2000);
+    it.commands();
+    await it.strike('split alpha|beta|gamma');
+    await it.wait(5000 + ms);
+    expect(it.holder()).toBeNull();
+    await it.heal('split alpha|beta|gamma');
+    await it.wait(4000);
+    expect([it.holder(), it.commands()]).toEqual([owner, []]);
+  });
+
+  test('a node stops its programs as soon as it learns that the package has moved', async () => {
+    const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
+    it.commands();
+    await it.strike('split alpha|beta,gamma');
+    await it.wait(5000);
+    expect([it.holder(), it.commands()]).toEqual(['beta', ['beta start a']]);
+    await it.heal('split alpha|beta,gamma');
+    await it.wait(2000);
+    expect([it.holder(), it.commands()]).toEqual(['beta', ['alpha halt a']]);
   });
 
   const web = (...programs: object[]) => ({
@@ -265,7 +291,7 @@ describe('a stop command that exits with 1 after a failure', () => {
   test.each([
     ['after a failed check', 'service-off alpha web'],
     ['after the death of another program', 'program-die alpha web 1'],
-    ['after a time without quorum', 'split alpha|beta|gamma'],
+    ['after a time without quorum', 'split alpha|beta,gamma'],
   ])('a stop command that exits with 1 %s does not disable the package', async (_, fault) => {
     const it = await startProgramLab({
       checks: [{ tcp: 80, every: '200ms' }],

@@ -51,7 +51,7 @@ import { findPackage } from '../../lookup.js';
 /** The minimum time for which a restarted daemon leaves programs alone, unless a coordinator places them elsewhere. */
 const ADOPTION_MS: Ms = 10_000;
 /**
- * How long programs keep running after their lease has ended, in multiples of `nodeTimeout`. A lease often returns, for
+ * How long exclusive programs keep running after their lease has ended, in multiples of `nodeTimeout`. A lease often returns, for
  * example after an election.
  */
 const GRACE_TIMEOUTS = 2;
@@ -106,9 +106,18 @@ export function programStopDeferredUntil(context: TakeoverContext, name: string)
   // The programs serve the remaining connections until the drain ends.
   if (job.relay === 'outgoing') return Infinity;
   const graceMs = GRACE_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
-  if (job.state === 'suspended') return job.since + graceMs;
   const isUndecided = job.epoch === null && (!hasValidLease(context) || isPlacedHere(context, name));
-  return isUndecided ? state.startedAt + Math.max(ADOPTION_MS, graceMs) : -Infinity;
+  if (job.state !== 'suspended' && !isUndecided) return -Infinity;
+  if ((job.state === 'suspended' || !hasValidLease(context)) && mayOutlastLease(context, name)) return Infinity;
+  return job.state === 'suspended' ? job.since + graceMs : state.startedAt + Math.max(ADOPTION_MS, graceMs);
+}
+
+/** Returns whether the programs may safely run on two nodes, and this node has no sign that the package has left it. */
+function mayOutlastLease(context: TakeoverContext, name: string): boolean {
+  const { world, state } = context;
+  if (findPackage(world.cluster, name)!.exclusive || world.file.leftWith !== undefined) return false;
+  if (!isPlacedHere(context, name)) return false;
+  return startRunsOfMovingPrograms(world.cluster, state.programs[name]!).length > 0;
 }
 
 /** Takes the next step toward running `programs`, which are the ones that should run on this node. */
