@@ -28,7 +28,7 @@ import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
 import { programsOfPackage } from './program/stack.js';
 import { ensureProgramState } from './program/state.js';
 import { forgetRelays } from './relay/relay.js';
-import { buildSavedFloatingAddresses, ownedResourcesIncludingPending } from './run-record.js';
+import { buildSavedFloatingAddresses, listSuppliedAddresses, ownedResourcesIncludingPending } from './run-record.js';
 import type { TakeoverState } from './state.js';
 import { withConfiguredAddresses } from './switch/learning.js';
 import { initialNetState, type NetState } from './switch/state.js';
@@ -49,6 +49,8 @@ export function applyConfig(context: ApplyContext, before: Cluster): void {
   // Record the addresses and routes that a failover in progress is adding as baton's own now, because its NICs may no
   // longer be configured when it ends.
   state.ledger = ownedResourcesIncludingPending({ self }, state);
+  const supplied = listSuppliedAddresses(self, state);
+  if (supplied.length > 0) state.suppliedAddresses = supplied;
   migrateNets(context, self.nets);
   forgetRelays(context);
   migrateJobs(context, before);

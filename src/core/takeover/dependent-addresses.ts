@@ -45,6 +45,15 @@ export function enablePromoteSecondaries(context: TakeoverContext, nic: string, 
   );
 }
 
+/** Returns whether removing the address would take its secondaries along, because the kernel refused `promote_secondaries`. */
+export function endangersSecondaries({ state }: TakeoverContext, observed: NicObservation, address: Address): boolean {
+  if (address.family === 6 || (address.flags & SECONDARY) !== 0) return false;
+  const isRefused = state.settingsRefused?.includes(
+    `${observed.nic} ${observed.ifindex} ${PROMOTE_SECONDARIES_SYSCTL}`,
+  );
+  return isRefused === true && secondariesOn(observed).some((other) => isSecondaryOf(other, address));
+}
+
 /**
  * Records that removing a floating address may also have removed its secondaries, so that no other program is blamed.
  * That happens if `promote_secondaries` is off, for example because /proc/sys is read-only.

@@ -49,6 +49,8 @@ export interface SavedNicFailoverState {
    */
   locks: Record<string, { owner: string; reason: string; leftMs?: Ms }>;
   floating?: SavedFloatingAddresses;
+  /** The keys of the node's own addresses that baton added, because the host lacked them. */
+  suppliedAddresses?: string[];
   /** The ifindex of each NIC that has been up. If such a NIC is down when the next daemon starts, it is left down. */
   linksUp?: Record<string, number>;
   /** The provider addresses that are confirmed for this node, each with the epoch of its package's placement. */
@@ -185,7 +187,7 @@ export function parseSavedNicFailoverState(value: unknown, now: Ms): SavedNicFai
   const { cluster, node, nets, locks, floating, linksUp, providerConfirmed } = value;
   if (typeof cluster !== 'string' || typeof node !== 'string' || !isRecord(nets) || !isRecord(locks)) return null;
   if (!Object.values(nets).every(isSavedNetState) || !Object.values(locks).every(isLock)) return null;
-  if (!optional(floating, isFloatingRecord)) return null;
+  if (!optional(floating, isFloatingRecord) || !optional(value['suppliedAddresses'], isTexts)) return null;
   if (!optional(linksUp, (links) => isRecord(links) && Object.values(links).every(isCount))) return null;
   if (!optional(providerConfirmed, (epochs) => isRecord(epochs) && isTexts(Object.values(epochs)))) return null;
   const read = value as unknown as SavedNicFailoverState;

@@ -7,6 +7,7 @@ import type { ClusterNode, Net, NodeNet } from '../../config/cluster.js';
 import type { Input, NicObservation } from '../input.js';
 import type { NodeContext } from '../world.js';
 import type { TakeoverContext } from './context.js';
+import { addressKey } from './identity.js';
 
 export const primaryAndStandbyNics = memoizeByObject((own: NodeNet): readonly string[] => [
   own.primary,
@@ -69,4 +70,11 @@ export function activeNicForNet(
   const nic = known.change?.kind === 'switch' ? known.change.to : known.active;
   const observed = world.host[nic];
   return observed !== undefined && describePortMembership(observed) === null ? nic : null;
+}
+
+/** Returns the keys (`addressKey`) of the addresses that the configuration gives this node on the network. */
+export function configuredAddressKeys({ addresses }: NodeNet): string[] {
+  return addresses.map(({ family, address: local, prefixLength }) =>
+    addressKey({ family, local, prefixLength, scope: 0, flags: 0 }),
+  );
 }

@@ -3,12 +3,14 @@
  * directory. The files are written before every kernel change, so that the next daemon finds what a killed one was
  * about to do. `earlier-run.ts` reads them back.
  */
+import type { ClusterNode } from '../../config/cluster.js';
 import type { RunDirectoryRecord } from '../action.js';
 import type { TakeoverContext } from './context.js';
 import type { SavedFloatingAddresses, SavedNetState, SavedNicFailoverState } from './earlier-run.js';
 import { floatingAddresses } from './floating-address.js';
 import { ownedResourcesAfterSteps, type OwnedResources } from './owned-resources.js';
-import { primaryNicNames } from './own-nets.js';
+import { addressKey, BATON_ADDRESS_PROTOCOL } from './identity.js';
+import { configuredAddressKeys, primaryNicNames } from './own-nets.js';
 import { floatingInterfaceNames } from './floating-interfaces.js';
 
 type RecordContext = Pick<TakeoverContext, 'world' | 'state' | 'now' | 'out'>;
@@ -36,13 +38,24 @@ export function buildRunDirectoryRecord({ world, state, now }: RecordContext): R
     locks[nic] = until === undefined ? { owner, reason } : { owner, reason, leftMs: Math.max(0, until - now) };
   }
   const floating = buildSavedFloatingAddresses(world, state.former);
+  const suppliedAddresses = listSuppliedAddresses(world.self, state);
   const record: SavedNicFailoverState = {
     ...{ version: 1, cluster: world.cluster.name, node: world.self.name, nets, locks },
     ...(floating.addresses.length > 0 && { floating }),
+    ...(suppliedAddresses.length > 0 && { suppliedAddresses }),
     ...(state.linksUp && { linksUp: { ...state.linksUp } }),
     ...(state.provider && { providerConfirmed: { ...state.provider.confirmed } }),
   };
   return { switch: record, ledger: ownedResourcesIncludingPending(world, state) };
+}
+
+/** Returns the keys of the node's own addresses that baton added under this or an earlier configuration. */
+export function listSuppliedAddresses(self: ClusterNode, state: TakeoverContext['state']): string[] {
+  const configured = self.nets.flatMap(configuredAddressKeys);
+  const tagged = Object.values(state.nets).flatMap(({ portfolio }) =>
+    portfolio.addresses.filter(({ protocol }) => protocol === BATON_ADDRESS_PROTOCOL).map(addressKey),
+  );
+  return [...new Set([...(state.suppliedAddresses ?? []), ...tagged.filter((key) => configured.includes(key))])];
 }
 
 export function ownedResourcesIncludingPending(

@@ -41,6 +41,8 @@ export interface TakeoverState {
    * absent if the daemon started with its current file.
    */
   newNets?: string[];
+  /** The keys of the node's own addresses that baton added under an earlier configuration or in an earlier run. */
+  suppliedAddresses?: string[];
   /**
    * The time at which the daemon restarts even if the coordinator has not granted it a grace period without failover
    * (rule U1).

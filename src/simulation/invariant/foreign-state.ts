@@ -26,6 +26,8 @@ class ManagedScope {
   readonly self: ClusterNode;
   /** The NICs and macvlans on which baton may have left something under an earlier configuration. */
   readonly #left: ReadonlySet<string>;
+  /** The node's own addresses in this and all earlier configurations. */
+  readonly everStationary: ReadonlySet<string>;
 
   constructor(cluster: Cluster, node: string, before: ManagedScope | undefined) {
     this.self = cluster.nodes.find(({ name }) => name === node)!;
@@ -38,6 +40,7 @@ class ManagedScope {
     const stationary = this.self.nets.flatMap(({ addresses }) => addresses.map(({ address }) => address));
     this.floating = new Set([...floatingAddressStrings(cluster), ...(before?.floating ?? [])]);
     this.#left = new Set(before === undefined ? [] : [...before.nics, ...before.macvlans, ...before.#left]);
+    this.everStationary = new Set([...stationary, ...(before?.everStationary ?? [])]);
     this.ours = new Set([...stationary, ...this.floating]);
   }
 
@@ -66,6 +69,7 @@ class ManagedScope {
  */
 function isForeign(address: Address, scope: ManagedScope): boolean {
   if (scope.ours.has(address.local)) return false;
+  if (scope.everStationary.has(address.local) && address.protocol === BATON_ADDRESS_PROTOCOL) return false;
   return address.family === 6 ? !/^fe[89ab]/i.test(address.local) : !address.local.startsWith('169.254.');
 }
 
@@ -167,7 +171,9 @@ export class UnownedStateUntouchedInvariant implements Invariant {
     const known = this.#foreign.get(node) ?? there;
     const lost = this.#lost.get(node) ?? new Set<string>();
     const changedByWorker = this.#changedByWorker.delete(node);
-    for (const address of known) if (!there.has(address) && changedByWorker) lost.add(address);
+    // An address stops being foreign when a new configuration lists it.
+    for (const address of known)
+      if (!there.has(address) && changedByWorker && !scope.ours.has(address.split('/')[0]!)) lost.add(address);
     for (const address of lost) if (there.has(address)) lost.delete(address);
     this.#lost.set(node, lost);
     this.#foreign.set(node, new Set([...there, ...lost]));

@@ -1,5 +1,7 @@
 import type { NodeKernelState } from '../../../drivers/lab.js';
 import type { KernelNetworkChange } from '../../core/action.js';
+import type { Input } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
 import { maxKernelChangeMs } from './bounds.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
@@ -44,6 +46,18 @@ export class StationaryAddressInvariant implements Invariant {
     this.#overdue = new ConditionTimeLimitTracker(facts, maxKernelChangeMs());
     for (const node of facts.cluster.nodes)
       for (const { addresses } of node.nets) for (const { address } of addresses) this.#owner.set(address, node.name);
+  }
+
+  /** Follows the node's own addresses through a change of its configuration. */
+  stepping(node: string, input: Input, machine: Node): void {
+    if (input.kind !== 'started' && input.kind !== 'file-taken') return;
+    const { nodes } = input.kind === 'started' ? machine.cluster : input.cluster;
+    const own = nodes
+      .find(({ name }) => name === node)!
+      .nets.flatMap(({ addresses }) => addresses.map(({ address }) => address));
+    for (const [address, owner] of this.#owner)
+      if (owner === node && !own.includes(address)) this.#owner.delete(address);
+    for (const address of own) this.#owner.set(address, node);
   }
 
   made(node: string, step: KernelNetworkChange): void {

@@ -43,6 +43,7 @@ import {
   standbyCarrierDeadline,
   cancelFailoverIfStandbyFailed,
 } from './mac-follow.js';
+import { removeFormerOwnAddresses } from './renumbering.js';
 import { repairNicConfigIfNeeded } from './repair.js';
 import { routesRefusedOn } from './refused-routes.js';
 import { markLinkLost, restoreAfterLinkLoss, linkLossRestoreAt, removeRestoredAddresses } from './link-loss.js';
@@ -118,6 +119,7 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (hasMisplacedMac(context, own, net)) return completeUnfinishedMove(context, own, net, net.active);
   if (restoreAfterLinkLoss(context, own, net, active)) return;
   if (repairNicConfigIfNeeded(context, own, net, active)) return;
+  if (removeFormerOwnAddresses(context, own, net, active)) return;
   if ((failureAlarmExpiresAt(context, net) ?? Infinity) <= now) clearTakeoverAlarm(context, `switch-failed ${net.net}`);
   if (verdict.health === 'up') {
     if (net.dirty || (nextNicConfigRemovalSettlesAt(net) ?? now) <= now) learnNicConfig(context, own, net, active);

@@ -22,7 +22,7 @@ import {
   canonicalRouteText,
   sortedJson,
 } from '../identity.js';
-import { netsOfNic, primaryAndStandbyNics } from '../own-nets.js';
+import { configuredAddressKeys, netsOfNic, primaryAndStandbyNics } from '../own-nets.js';
 import {
   withAgedLifetimes,
   routeHandlingOnFailover,
@@ -60,7 +60,7 @@ function addressFromPrefix({ family, address, prefixLength }: IpPrefix): Address
 export function managedAddressKeys({ state }: TakeoverContext, own: NodeNet): Set<string> {
   const mine = primaryAndStandbyNics(own);
   const moved = state.ledger.addresses.filter((x) => mine.includes(x.nic)).map((x) => addressKey(x.address));
-  return new Set([...own.addresses.map((prefix) => addressKey(addressFromPrefix(prefix))), ...moved]);
+  return new Set([...configuredAddressKeys(own), ...moved]);
 }
 
 /** Returns the interface configuration with every address from the configuration file added to it. */

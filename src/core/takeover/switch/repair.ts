@@ -12,8 +12,15 @@ import { routeForNic } from '../advertised-routes.js';
 import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { isFormerFloatingAddress } from '../former-address.js';
-import { addressKey, hasFailedDad, routeKey, routeOnNic, canonicalRouteText } from '../identity.js';
-import { otherObservedNics } from '../own-nets.js';
+import {
+  addressKey,
+  BATON_ADDRESS_PROTOCOL,
+  hasFailedDad,
+  routeKey,
+  routeOnNic,
+  canonicalRouteText,
+} from '../identity.js';
+import { configuredAddressKeys, otherObservedNics } from '../own-nets.js';
 import { withAgedLifetimes, type NicConfig } from '../nic-config.js';
 import { beginNetChange } from './net-change.js';
 import { isDadRetryDue, duplicateAddressesOfNet, reportDuplicateAddresses } from './duplicate.js';
@@ -94,9 +101,19 @@ export function repairNicConfigIfNeeded(
     ...found.late,
   ];
   if (byOthers.length + notByOthers.length === 0 || now < repairs.holdUntil || now < net.retryAt) return false;
-  net.portfolio = known;
+  const supplied = found.missing.filter(
+    (key) => configuredAddressKeys(own).includes(key) && !found.astray.includes(key),
+  );
+  net.portfolio = withTaggedAddresses(known, supplied);
   const cause = causeOf(found, net);
-  const request = { kind: 'mend', to: active, cause, portfolio: wanted, evidence: {}, operator: null } as const;
+  const request = {
+    kind: 'mend',
+    to: active,
+    cause,
+    portfolio: withTaggedAddresses(wanted, supplied),
+    evidence: {},
+    operator: null,
+  } as const;
   if (!beginNetChange(context, own, net, request)) {
     // Nothing is left to do, so another program must have added the routes that were rejected earlier.
     if (found.refused.length > 0) pruneRefusedRoutes(context, own, net, active.nic, now);
@@ -104,6 +121,15 @@ export function repairNicConfigIfNeeded(
   }
   if (net.served && byOthers.length > 0) countInterference(context, net, byOthers);
   return true;
+}
+
+/** Marks addresses that the host no longer provides as baton's own, so that they go when the node is renumbered. */
+function withTaggedAddresses(config: NicConfig, keys: readonly string[]): NicConfig {
+  if (keys.length === 0) return config;
+  const addresses = config.addresses.map((address) =>
+    keys.includes(addressKey(address)) ? { ...address, protocol: BATON_ADDRESS_PROTOCOL } : address,
+  );
+  return { ...config, addresses };
 }
 
 function readdWithoutDad(context: TakeoverContext, own: NodeNet, net: NetState, active: NicObservation): boolean {

@@ -1,0 +1,64 @@
+/**
+ * Removes an address that the configuration no longer lists for this node, if baton had added it because the host lacked
+ * it. Such an address carries baton's protocol tag on the primary interface. Any other address belongs to the host, and
+ * stays (invariant S6).
+ */
+import type { NodeNet } from '../../../config/cluster.js';
+import type { Address, NicObservation } from '../../input.js';
+import type { TakeoverContext } from '../context.js';
+import {
+  detachRoutesFromLeavingSources,
+  enablePromoteSecondaries,
+  endangersSecondaries,
+} from '../dependent-addresses.js';
+import { addressKey, BATON_ADDRESS_PROTOCOL } from '../identity.js';
+import { hasPendingChange } from '../pending-changes.js';
+import { configuredAddressKeys } from '../own-nets.js';
+import { beginNetChange } from './net-change.js';
+import { KernelChangePlan } from './plan-draft.js';
+import type { NetState } from './state.js';
+
+/** Returns whether the network must wait for the removal. Call it only if the interface `active` needs no repair. */
+export function removeFormerOwnAddresses(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  active: NicObservation,
+): boolean {
+  const { world, state } = context;
+  if (state.suppliedAddresses === undefined) return false;
+  const configured = world.self.nets.flatMap(configuredAddressKeys);
+  const former = state.suppliedAddresses.filter((key) => !configured.includes(key));
+  const recorded = net.portfolio.addresses.filter((address) => former.includes(addressKey(address)));
+  if (recorded.length === 0) return false;
+  // The kernel drops an interface's routes with its last address, so the new addresses must be there first.
+  const present = active.addresses.map(addressKey);
+  if (!configuredAddressKeys(own).every((key) => present.includes(key))) return false;
+  const keys = recorded.filter(isTagged).map(addressKey);
+  const leaving = active.addresses.filter((address) => isTagged(address) && keys.includes(addressKey(address)));
+  if (leaving.length === 0) {
+    const isGone = (address: Address): boolean =>
+      keys.includes(addressKey(address)) && !present.includes(addressKey(address));
+    net.portfolio = { ...net.portfolio, addresses: net.portfolio.addresses.filter((address) => !isGone(address)) };
+    state.suppliedAddresses = state.suppliedAddresses.filter((key) => !recorded.map(addressKey).includes(key));
+    if (state.suppliedAddresses.length === 0) delete state.suppliedAddresses;
+    return false;
+  }
+  const { nic } = active;
+  for (const address of leaving) enablePromoteSecondaries(context, nic, address);
+  if (hasPendingChange(state, (requester) => requester.for === 'settings')) return true;
+  if (leaving.some((address) => endangersSecondaries(context, active, address))) return false;
+  const staying = active.addresses.filter((address) => !leaving.includes(address)).map(({ local }) => local);
+  detachRoutesFromLeavingSources(
+    context,
+    new Set(leaving.map(({ local }) => local).filter((it) => !staying.includes(it))),
+  );
+  const plan = new KernelChangePlan();
+  for (const address of leaving) plan.push({ do: 'delete-address', nic, address }, { do: 'add-address', nic, address });
+  const request = { kind: 'mend', to: active, cause: 'left-by-former-file', evidence: {}, operator: null } as const;
+  return beginNetChange(context, own, net, { ...request, portfolio: net.portfolio }, plan);
+}
+
+function isTagged({ protocol }: Address): boolean {
+  return protocol === BATON_ADDRESS_PROTOCOL;
+}
