@@ -365,6 +365,7 @@ export class LinuxDriver implements Driver {
         return this.#options.agents ? this.#options.agents.post(action) : this.#drop('agent-nowhere');
       case 'read-file':
       case 'take-file':
+      case 'take-draft':
       case 'note-file':
       case 'journal':
       case 'answer-operator':

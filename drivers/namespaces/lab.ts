@@ -10,6 +10,7 @@ import { stringify } from 'yaml';
 import { floatingAddressesBySwitch, getNamedConfig } from '../scenario/floating.js';
 import { isReachabilityFault, isRoutingFault, parseFault, type ArbiterFault, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { installLaterFile } from './later-file.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type {
   ObservedAnnouncement,
@@ -389,12 +390,9 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'copy-key':
         await this.#keys!.copy(fault.from, fault.to);
         return null;
-      case 'new-file': {
-        const replace = this.#laterFiles.get(fault.node);
-        if (!replace) throw new Error(`the scenario defines no replacement configuration file for ${fault.node}`);
-        await replace();
-        return null;
-      }
+      case 'new-file':
+      case 'draft-file':
+        return installLaterFile(fault, this.#laterFiles.get(fault.node), this.pathOf(fault.node, 'state'));
       case 'duplicate':
       case 'reorder':
         return injectDuplicationOrReordering(this.#wire, fault);

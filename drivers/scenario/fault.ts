@@ -280,6 +280,8 @@ const FAULTS = {
    * start.
    */
   'new-file': [node],
+  /** Like `new-file`, but the next daemon treats the file as an edit that was never applied (rules F8 and F9). */
+  'draft-file': [node],
   /** Copies the key file from one node to another. */
   'copy-key': [
     requiredArg('from', anyStringParser('the node to copy from')),

@@ -4,6 +4,7 @@
  */
 import { computeConfigChange, whyChangeIsRefused } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
+import { describeDraft } from '../../src/config/draft.js';
 import { ClusterFileError } from '../../src/config/problem.js';
 import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../src/core/revision.js';
 import {
@@ -22,6 +23,9 @@ import type { Host } from './host.js';
 export class SimulatedConfigStore {
   /** The text of the configuration file on disk. */
   onDisk: string;
+  /** Whether a starting daemon prefers the configuration that the node last ran to an edited file (rule F8). */
+  isDraft = false;
+  #lastRun: string | null = null;
   readonly #files: ScenarioConfigFiles;
   readonly #host: Host;
   readonly #disk: SimulatedStateDisk;
@@ -41,6 +45,7 @@ export class SimulatedConfigStore {
 
   /** Whether a restarted daemon would run the same configuration as the current one. */
   get isUnchanged(): boolean {
+    if (this.isDraft) return true;
     const stored = this.#storedRecord ?? initialRevisionRecord(configTextId(this.onDisk));
     return selectStartupConfig(stored, configTextId(this.onDisk)).id === this.#record.running.id;
   }
@@ -48,17 +53,22 @@ export class SimulatedConfigStore {
   /** Returns the configuration that a starting daemon runs. */
   start(): { cluster: Cluster; file: RunningConfig } {
     this.#texts.clear();
-    const diskId = this.addText(this.onDisk);
+    const active = this.isDraft ? this.#lastRun : null;
+    const edited = active !== null && active !== this.onDisk;
+    const draft = edited ? describeDraft(this.#files.read(active), this.#files.read(this.onDisk)) : null;
+    const diskId = this.addText(draft === null ? this.onDisk : active!);
     const record = this.#storedRecord ?? initialRevisionRecord(diskId);
     const file = selectStartupConfig(record, diskId);
     this.#record = { ...record, running: file };
-    return { cluster: this.clusterOf(file.id), file };
+    this.#lastRun = this.#textOf(file.id)!;
+    return { cluster: this.clusterOf(file.id), file: { ...file, ...(draft && { draft }) } };
   }
 
   /** Empties the state directory. */
   lose(): void {
     this.#stored.clear();
     this.#storedRecord = null;
+    this.#lastRun = null;
   }
 
   /** Keeps a configuration text that an operator passes to the daemon, and returns its ID. */
@@ -100,6 +110,7 @@ export class SimulatedConfigStore {
       this.#record.onDisk = file.id;
     }
     this.#storedRecord = this.#record;
+    this.#lastRun = this.#textOf(file.id)!;
   }
 
   #textOf(id: ConfigTextId): string | undefined {

@@ -256,7 +256,8 @@ export class Daemon {
   }
 
   /** Replaces the configuration file that the daemon reads at its next start. */
-  replaceFile(): void {
+  replaceFile(isDraft = false): void {
+    this.files.isDraft = isDraft;
     this.files.onDisk = this.#options.files.textForNode(this.host.name, true);
   }
 
@@ -377,7 +378,12 @@ export class Daemon {
       run.answers.get(action.id)?.(action.answer);
       run.answers.delete(action.id);
     }
-    if (action.kind === 'read-file' || action.kind === 'take-file' || action.kind === 'note-file')
+    if (
+      action.kind === 'read-file' ||
+      action.kind === 'take-file' ||
+      action.kind === 'take-draft' ||
+      action.kind === 'note-file'
+    )
       this.#file(run, action);
   }
 
@@ -389,15 +395,23 @@ export class Daemon {
         this.#handleInput({ kind: 'file-read', id, reading: this.files.read(id, parcel, this.#cluster) }),
       );
     }
+    if (action.kind === 'take-draft') {
+      this.files.isDraft = false;
+      return driver.later(APPLY_MS, () => this.#restartWithOtherConfig());
+    }
     const { file, restarts } = action;
     const cluster = this.files.clusterOf(file.id);
     driver.later(APPLY_MS, () => {
       this.files.recordRunningFile(file);
       if (!restarts) return this.#applyConfig(driver, cluster, file);
-      this.#onExit = () => this.startSoon();
-      this.#ending = true;
-      this.#handleInput({ kind: 'stop-asked', how: 'restart' });
+      this.#restartWithOtherConfig();
     });
+  }
+
+  #restartWithOtherConfig(): void {
+    this.#onExit = () => this.startSoon();
+    this.#ending = true;
+    this.#handleInput({ kind: 'stop-asked', how: 'restart' });
   }
 
   #applyConfig(driver: SimulatorDriver, cluster: Cluster, file: RunningConfig): void {

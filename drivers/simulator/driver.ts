@@ -308,6 +308,7 @@ export class SimulatorDriver implements Driver {
           break;
         case 'read-file':
         case 'take-file':
+        case 'take-draft':
         case 'note-file':
         case 'journal':
         case 'answer-operator':

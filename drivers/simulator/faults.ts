@@ -114,6 +114,7 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
     case 'disk-frozen':
     case 'kernel-slow':
     case 'new-file':
+    case 'draft-file':
     case 'flush-firewall':
     case 'close-port':
     case 'service-off':

@@ -23,6 +23,7 @@ export type HostFault = Extract<
       | `disk-${string}`
       | 'kernel-slow'
       | 'new-file'
+      | 'draft-file'
       | 'flush-firewall'
       | 'close-port'
       | 'service-off'
@@ -99,7 +100,8 @@ export function injectHostFault(network: Network, daemon: Daemon, fault: HostFau
       daemon.loseDisk();
       return null;
     case 'new-file':
-      daemon.replaceFile();
+    case 'draft-file':
+      daemon.replaceFile(fault.fault === 'draft-file');
       return null;
     case 'flush-firewall':
       host.gate.flush();

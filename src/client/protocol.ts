@@ -48,7 +48,7 @@ export type MoveNotification = { is: 'listening' } | PlannedMoveNotice;
 export type ConfigFileCommand =
   | { does: 'plan'; text: string }
   | { does: 'apply'; text: string; cold?: boolean; confirmMs?: number }
-  | { does: 'keep' | 'rewrite' };
+  | { does: 'keep' | 'rewrite' | 'restart' };
 
 export type ControlAnswer =
   | { id: number; status: DaemonStatus }

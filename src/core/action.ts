@@ -142,6 +142,8 @@ export type ConfigFileAction =
    * restart of the daemon with that text.
    */
   | { kind: 'take-file'; file: RunningConfig; restarts: boolean }
+  /** Restarts the daemon with the edited file on disk (rule F9). */
+  | { kind: 'take-draft' }
   /** Updates the stored metadata of the running configuration without changing its text. */
   | { kind: 'note-file'; file: RunningConfig };
 

@@ -339,6 +339,7 @@ export type DaemonAlarm =
   | 'keeper'
   | 'file-not-written'
   | 'file-unsafe'
+  | 'file-not-applied'
   | 'companion'
   | CompanionServiceName;
 

@@ -406,6 +406,8 @@ export type Input =
   | { kind: 'operator-asked'; id: number; request: OperatorRequest }
   /** The result of `read-file`. `reading` is null if the text is not on this node or the transferred payload is damaged. */
   | { kind: 'file-read'; id: ConfigTextId; reading: ConfigReadResult | null }
+  /** The file on disk is no longer the draft that the daemon found at startup. */
+  | { kind: 'draft-withdrawn' }
   /**
    * The result of a `take-file` action, which activates a new configuration. The sockets, the netlink worker and the
    * nftables rules are ready for this configuration, which is active from now on.

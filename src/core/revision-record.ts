@@ -3,7 +3,7 @@
  * disk is replaced. It does no I/O, so that batond and the simulator can share it.
  */
 import { createHash } from 'node:crypto';
-import type { RevisionOrigin, RunningConfig, ConfigTextId } from './revision.js';
+import { withoutDraft, type RevisionOrigin, type RunningConfig, type ConfigTextId } from './revision.js';
 
 /** Matches the `key:` line, which may differ between nodes because each chooses where to store its key. */
 const KEY_LINE = /^key\s*:.*$/m;
@@ -70,7 +70,7 @@ export function withRunningConfig(record: RevisionRecord, file: RunningConfig, t
   const isNew = number !== undefined && file.departs === undefined && log.at(-1)?.number !== number;
   return {
     ...record,
-    running: file,
+    running: withoutDraft(file),
     ...(running.fallback !== undefined && file.id !== running.id && { rejected: running.id }),
     log: isNew
       ? [...log, { number, id: file.id, ...(time !== undefined && { time }), ...file.origin }].slice(-LOG_KEPT)

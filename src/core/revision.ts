@@ -43,6 +43,17 @@ export interface RunningConfig {
   origin?: RevisionOrigin;
   /** The revision that removed this node from the cluster. */
   leftWith?: Revision;
+  /** The edited file that the daemon found at startup and did not activate. It is not stored. */
+  draft?: Draft;
+}
+
+/** A valid configuration file that waits until enough nodes have been restarted with it (rule F9). */
+export interface Draft {
+  digest: string;
+  /** The nodes that both the active configuration and the draft list. */
+  nodes: string[];
+  /** How many of these nodes must have the draft, including this one. */
+  needed: number;
 }
 
 /** Describes the effects on the cluster of switching from the active configuration to a new one. */
@@ -110,4 +121,10 @@ export function compareRevisions(a: Revision | null | undefined, b: Revision | n
 /** Returns whether the node runs exactly that revision. */
 export function runsRevision(file: RunningConfig, revision: Revision | null): boolean {
   return file.departs === undefined && compareRevisions(file.revision, revision) === 0;
+}
+
+export function withoutDraft(file: RunningConfig): RunningConfig {
+  const rest = { ...file };
+  delete rest.draft;
+  return rest;
 }

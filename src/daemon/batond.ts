@@ -45,7 +45,8 @@ import { watchKeyFile } from './key-file.js';
 import { logEvent, openLog } from './logging/log.js';
 import { V8OptimizerScheduler } from './startup/optimizer.js';
 import { checkUdpPort } from '../host/network/port-holder.js';
-import { preflight, type DaemonOptions, type PreflightResult } from './startup/preflight.js';
+import type { DaemonOptions } from './startup/preflight.js';
+import { preflight, type PreflightResult } from './startup/startup-config.js';
 import { FlightRecorder } from './logging/recorder.js';
 import { MainThreadActionRunner } from './runners.js';
 import { isSystemdService, delayBeforeFailedExit, notifySystemd } from './startup/systemd-notify.js';
@@ -227,6 +228,7 @@ class Daemon {
       keepCodeInMemory();
     };
     this.#journal.follow(() => pace.noteActivity());
+    this.#journal.follow(({ to }) => to === 'alive' && this.#files.markTested());
     // The event log is flushed before each reply, so that a client can find the events that led to the reply.
     engine.beforeAnswer = () => this.#journal.flush();
     engine.onPeerService = (entry) => this.#journal.addToUptimeLog(entry);
@@ -281,6 +283,8 @@ class Daemon {
       trouble: this.#alarmReporter('file-not-written', unwritten),
       unsafeFiles: (text) =>
         text === null ? this.#alarms.clear('file-unsafe') : this.#alarms.raise('file-unsafe', text),
+      unapplied: (text) =>
+        text === null ? this.#alarms.clear('file-not-applied') : this.#alarms.raise('file-not-applied', text),
     });
   }
 
@@ -335,8 +339,10 @@ class Daemon {
     this.#stopTimers.push(timer.unref());
     // Before a restart, check whether the configuration file on disk has changed. A daemon that restarts with a
     // different one cannot take part in the cluster, so the other nodes should not wait for it.
-    const disk = how === 'restart' && then === 'exit' ? await this.#files.onDisk() : null;
-    this.#engine.send({ ask: 'stop', how, ...(disk !== null && !disk.runsAtRestart && { asksForTime: true }) });
+    const isRestart = how === 'restart' && then === 'exit';
+    const disk = isRestart ? await this.#files.onDisk() : null;
+    const asksForTime = isRestart && (this.#files.survivesRestart || (disk !== null && !disk.runsAtRestart));
+    this.#engine.send({ ask: 'stop', how, ...(asksForTime && { asksForTime }) });
   }
 
   #openLog({ log: settings }: Cluster): ReturnType<typeof openLog> & { settings: Cluster['log'] } {
@@ -358,12 +364,12 @@ function engineSettings(
   ready: PreflightResult,
   earlier: Pick<EngineSettings, 'runs' | 'hookStates'>,
 ): EngineSettings {
-  const { cluster, node, keys, record, inherited } = ready;
+  const { cluster, node, keys, record, inherited, draft } = ready;
   const random = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };
   const host = { runDir, stateDir, shadow, ...earlier, version: packageVersion(), ...readBootId() };
   return {
     cluster,
-    file: record.running,
+    file: { ...record.running, ...(draft && { draft }) },
     node,
     keys: keysById(keys),
     ...random,

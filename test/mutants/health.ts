@@ -139,6 +139,20 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     seed: 1,
   },
   {
+    name: 'lone-draft-activated',
+    plants: 'a node activates its edited file although no other node was restarted with it (rules F8, F9)',
+    edits: [
+      {
+        file: 'src/core/reconfig/draft.ts',
+        find: 'agreeing.length + 1 < draft.needed',
+        replace: 'agreeing.length + 2 < draft.needed',
+      },
+    ],
+    caughtBy: ['L1', 'L3'],
+    aim: 'lone-draft',
+    seed: 1,
+  },
+  {
     name: 'long-frames-unheeded',
     plants: 'an interface that drops large frames counts as healthy',
     edits: [

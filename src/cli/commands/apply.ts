@@ -52,14 +52,20 @@ export default class Apply extends ApplyConfigCommand {
         "Apply this node's own file, as systemctl reload does. Refused if a newer revision arrived after the file was edited",
       exclusive: ['confirm', 'revision', 'cold'],
     }),
+    local: Flags.boolean({
+      description:
+        "Restart batond with this node's own file, without the other nodes. Use it only if they cannot be reached",
+      exclusive: ['confirm', 'keep', 'revision', 'reload', 'cold'],
+    }),
     force: Flags.boolean({
       description: 'Apply the file even if baton cannot show what it would change on other nodes',
     }),
     ...applyConfigFlags,
   };
 
-  async run(): Promise<ApplyResult> {
+  async run(): Promise<ApplyResult | { file: string }> {
     const { args, flags } = await this.parse(Apply);
+    if (flags.local) return this.restartWithOwnFile(args.file, flags);
     if (args.file !== undefined && (flags.keep || flags.reload || flags.revision !== undefined))
       throw new CommandFailure(
         `the file argument ${args.file} cannot be combined with --keep, --reload or --revision`,
@@ -81,6 +87,18 @@ export default class Apply extends ApplyConfigCommand {
     if (flags.reload && state === 'settled') await this.save(flags['run-dir']);
     this.log(applyResultText(revision, state));
     return { revision, state, ...(plan && { plan }) };
+  }
+
+  private async restartWithOwnFile(named: string | undefined, flags: ApplyFlags): Promise<{ file: string }> {
+    if (named !== undefined)
+      throw new CommandFailure(`the file argument ${named} cannot be combined with --local`, EXIT.usage);
+    return this.withDaemon(flags['run-dir'], async (control) => {
+      const { path } = await control.clusterFile();
+      await readTrustedClusterFile(path, flags['state-dir']);
+      throwIfRefused(await control.file(flags['run-dir'], { does: 'restart' }));
+      this.log(`batond is restarting with ${path}. To see the result, run: baton status`);
+      return { file: path };
+    });
   }
 
   /**

@@ -28,7 +28,7 @@ export default class Daemon extends BatonCommand {
     const { flags } = await this.parse(Daemon);
     if (flags['gate-only']) {
       const { createClosedGate: makeGate } = await import('../../daemon/startup/gate-only.js');
-      this.log(await makeGate(flags.config, flags.node));
+      this.log(await makeGate(flags.config, flags.node, flags['state-dir']));
       return;
     }
     // Import the daemon lazily, so that the other commands start without loading it.

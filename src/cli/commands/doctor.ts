@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { Control, NoDaemon, Unresponsive } from '../../client/control.js';
 import type { DaemonStatus } from '../../client/document.js';
-import { readClusterFile } from '../../config/parse.js';
+import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
 import { serviceStates, servicesSummary } from '../../core/alarm/service-state.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
@@ -28,7 +28,7 @@ export default class Doctor extends BatonCommand {
 
   async run(): Promise<Diagnosis[]> {
     const { flags } = await this.parse(Doctor);
-    const { cluster } = readClusterFile(flags.config);
+    const { cluster, problem } = await readFileOrStoredCluster(flags.config, flags['state-dir']);
     const daemon = await statusIfAny(flags['run-dir']);
     const self = findOwnNode(cluster, flags.node ?? daemon?.status.node);
     const progress = new ProgressLine();
@@ -41,6 +41,12 @@ export default class Doctor extends BatonCommand {
     found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
     found.push(...diagnoseNodeVersion());
+    const fix = `correct the file, or restore the active configuration: baton file show > ${flags.config}`;
+    if (problem !== null) found.unshift({ what: 'file-not-applied', severity: 'error', text: problem, fix });
+    else if (daemon?.status.alarms.some(({ what }) => what === 'file-not-applied')) {
+      const text = `batond started without ${flags.config}, and runs the active configuration instead`;
+      found.unshift({ what: 'file-not-applied', severity: 'warning', text, fix: `run baton apply, or ${fix}` });
+    }
     const paint = colorizerFor(process.stdout);
     const colors = { error: paint.bad, warning: paint.warn, note: paint.dim };
     for (const { severity, text, fix } of found) {

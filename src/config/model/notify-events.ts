@@ -76,6 +76,7 @@ export const NOTIFY_TOPICS = {
       'file-stays',
       'file-not-written',
       'file-unsafe',
+      'file-not-applied',
     ],
     info: ['file-applied'],
   },

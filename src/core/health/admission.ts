@@ -25,6 +25,7 @@ import {
 import { CHECK_REPORT_PART_KIND, WEIGHTED_CHECK_REPORT_PART_KIND } from '../wire/check-report.js';
 import { CLOCK_PART_KIND } from '../wire/clock.js';
 import { decodeKeyReport } from '../wire/key-report.js';
+import { encodeDraftReport } from '../wire/draft-report.js';
 import { isConfigTransferPart, type HeartbeatPart } from '../wire/part.js';
 import type { Input } from '../input.js';
 import type { NodeContext } from '../world.js';
@@ -201,6 +202,10 @@ function acceptHeartbeat(
   if (!shortConfigDigest(world).startsWith(heartbeat.digest)) {
     peer.otherFileAt = now;
     for (const part of heartbeat.parts) if (isConfigTransferPart(part)) world.mail.push({ node: peer.node, part });
+    // Rule F9: a peer that already runs this node's draft counts like one that reports it.
+    const { draft } = world.file;
+    if (draft?.digest.startsWith(heartbeat.digest))
+      world.mail.push({ node: peer.node, part: encodeDraftReport(draft.digest) });
     return countDroppedInput(state, 'heartbeat-other-file');
   }
   // If the sender asks for a reply, answer on every path that delivers this heartbeat, because the path that delivered

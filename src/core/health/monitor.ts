@@ -235,6 +235,7 @@ export function handleInput(context: HealthContext, input: Input): void {
     case 'ping-answered':
     case 'handshakes-watched':
     case 'file-read':
+    case 'draft-withdrawn':
       return;
   }
 }

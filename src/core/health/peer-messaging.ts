@@ -21,14 +21,14 @@ export function setRecurringParts(state: HealthState, parts: readonly HeartbeatP
   replaceRecurringHeartbeatParts(
     state,
     parts,
-    (kind) => kind !== PART_KIND.revision && kind !== PART_KIND.reachability,
+    (kind) => kind !== PART_KIND.revision && kind !== PART_KIND.draft && kind !== PART_KIND.reachability,
   );
 }
 
 /** Sets or removes a recurring part that a stage other than membership owns. */
 export function setRecurringPart(
   state: HealthState,
-  kind: typeof PART_KIND.revision | typeof PART_KIND.reachability,
+  kind: typeof PART_KIND.revision | typeof PART_KIND.draft | typeof PART_KIND.reachability,
   part: HeartbeatPart | null,
 ): void {
   replaceRecurringHeartbeatParts(state, part === null ? [] : [part], (other) => other === kind);

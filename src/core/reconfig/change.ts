@@ -27,6 +27,7 @@ import {
   publishRevisionReport,
   logConfigActivated,
 } from './activation.js';
+import { advanceDraft, handleDraftReport, withdrawDraft } from './draft.js';
 import { handleConfirmRevisionMessage, handleProposeMessage } from './proposal.js';
 import { sendTransferMessage, type ReconfigState, type ReconfigContext } from './state.js';
 import { answerValidationRequests, handleValidationRequest, handleValidationResult } from './validation.js';
@@ -54,7 +55,7 @@ export function initialState(file: RunningConfig, now: Ms): ReconfigState {
     alarms: {},
     decisions: [],
     dropped: {},
-    isBusy: revision !== null,
+    isBusy: revision !== null || file.draft !== undefined,
     dueAt: null,
   };
 }
@@ -63,6 +64,7 @@ export function initialState(file: RunningConfig, now: Ms): ReconfigState {
 function hasWork({ world, state, now, membership: membershipState }: ReconfigContext, input: Input): boolean {
   if (isNicTrafficInput(input)) return false;
   if (state.isBusy || world.mail.length > 0 || now >= (state.dueAt ?? Infinity)) return true;
+  if (input.kind === 'draft-withdrawn') return true;
   return input.kind === 'operator-asked' || input.kind === 'file-read' || isChangeInProgress(state, membershipState);
 }
 
@@ -85,6 +87,7 @@ export function handleInput(context: ReconfigContext, input: Input): void {
   if (!hasWork(context, input)) return;
   const { world, state, now } = context;
   if (input.kind === 'file-read') handleConfigRead(context, input);
+  else if (input.kind === 'draft-withdrawn') withdrawDraft(context);
   else if (input.kind === 'file-taken') handleConfigActivated(context);
   else if (input.kind === 'operator-asked') {
     const { id, request } = input;
@@ -112,6 +115,7 @@ function handleConfigActivated(context: ReconfigContext): void {
 
 /** Decodes and handles one heartbeat part for this stage. Returns whether it contained new information. */
 function handlePart(context: ReconfigContext, node: string, part: HeartbeatPart): boolean {
+  if (part.kind === PART_KIND.draft) return handleDraftReport(context, node, part);
   const { dropped } = context.state;
   const message =
     part.kind === PART_KIND.revision
@@ -160,11 +164,13 @@ function advance(context: ReconfigContext): void {
   coordinateConfigChange(context);
   const follows = activateCommittedRevision(context);
   const isUnclear = publishRevisionReport(context);
+  const awaitsDraft = advanceDraft(context);
   advanceConfigRequests(context);
   state.isBusy =
     hasPendingValidations ||
     follows ||
     isUnclear ||
+    awaitsDraft ||
     state.pendingRequests.length > 0 ||
     isChangeInProgress(state, context.membership);
   const expiry = expireConfigTexts(context);

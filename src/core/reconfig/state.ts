@@ -107,6 +107,11 @@ export interface ReconfigState {
    * in the cluster state.
    */
   committedAt: Ms | null;
+  /**
+   * It is present while this node reports a draft (rule F9). `reportedAt` holds the time of each peer's last report of
+   * the same draft, and `agreedAt` the time since which enough nodes have it.
+   */
+  draft?: { reportedAt: Record<string, Ms>; agreedAt: Ms | null };
   /** Whether this node is in the middle of switching to a new configuration file (the `take-file` action). */
   isTaking: boolean;
   /**

@@ -165,6 +165,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
     case 'listeners-ready':
     case 'keys-read':
     case 'file-read':
+    case 'draft-withdrawn':
     case 'file-taken':
     case 'serial-changed':
     case 'serial-received':
@@ -238,6 +239,7 @@ function handleFirstObservation(context: TakeoverContext): void {
   const { newNets } = state;
   state.ready = true;
   delete state.newNets;
+  if (state.run?.suppliedAddresses) state.suppliedAddresses ??= state.run.suppliedAddresses;
   for (const own of world.self.nets) {
     const net = state.nets[own.net];
     if (net && (newNets?.includes(own.net) ?? true)) adoptNetAtStartup(context, own, net);

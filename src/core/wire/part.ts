@@ -39,6 +39,8 @@ export const PART_KIND = {
   leaf: 28,
   /** The message with which a coordinator passes its role to another node. */
   roleTransfer: 29,
+  /** The digest of the edited file with which the sender was restarted (rule F9). */
+  draft: 31,
   /** An operator's request that is forwarded to the coordinator, and its response. */
   request: 32,
   outcome: 33,
@@ -68,7 +70,7 @@ export type PartKind = number;
  * with a different configuration, because they do not depend on the order of anything in the file.
  */
 export function isConfigTransferPart({ kind }: HeartbeatPart): boolean {
-  return kind >= PART_KIND.revision && kind <= PART_KIND.leaf;
+  return (kind >= PART_KIND.revision && kind <= PART_KIND.leaf) || kind === PART_KIND.draft;
 }
 
 /** The maximum size of a part's content. One such part fits in a 1200-byte heartbeat together with the other fields. */

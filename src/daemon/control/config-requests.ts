@@ -41,6 +41,10 @@ export function createConfigRequestHandler(
       }
       case 'keep':
         return send({ ask: 'file-keep', by });
+      case 'restart': {
+        const problem = await files.restartWithFile();
+        return { ok: problem === null, text: problem ?? 'batond restarts with its own configuration file' };
+      }
       case 'rewrite': {
         const problem = await files.rewrite();
         if (problem === null) return { ok: true, text: 'the configuration file is up to date' };

@@ -11,7 +11,7 @@ type Kind = FieldType | 'bound' | 'count' | 'content' | 'action' | 'service' | '
 /** Maps each field name to its type. A name that ends in `?` is optional. */
 type Shape = Readonly<Record<string, Kind>>;
 
-const FILE_ACTIONS = ['plan', 'apply', 'keep', 'rewrite'];
+const FILE_ACTIONS = ['plan', 'apply', 'keep', 'rewrite', 'restart'];
 
 /**
  * The maximum JSON length of an event's details (`evidence`). It is limited because the event log keeps thousands of

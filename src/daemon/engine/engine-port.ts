@@ -55,7 +55,7 @@ export type MessageToEngine =
    * Delivers the result of the main thread's work on a configuration file, which the state machine requested with a
    * `read-file` or `take-file` action.
    */
-  | { ask: 'file'; input: Input & { kind: 'file-read' | 'file-taken' } }
+  | { ask: 'file'; input: Input & { kind: 'file-read' | 'file-taken' | 'draft-withdrawn' } }
   | { ask: 'listeners'; input: MoveListenerInput }
   | { ask: 'take'; input: AgentChannelInput }
   | { ask: 'take-answer'; input: ArbiterInput }

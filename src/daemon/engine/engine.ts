@@ -267,6 +267,7 @@ class Engine {
         break;
       case 'read-file':
       case 'take-file':
+      case 'take-draft':
       case 'note-file':
         this.#sendToMain({ say: 'file', action });
         break;

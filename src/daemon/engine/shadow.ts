@@ -46,6 +46,7 @@ export function suppressActionsInShadowMode(
       case 'persist':
       case 'read-file':
       case 'take-file':
+      case 'take-draft':
       case 'note-file':
       case 'send-datagram':
       case 'send-serial':

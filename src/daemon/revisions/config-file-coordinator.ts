@@ -22,12 +22,13 @@ import { CONFIG_PAYLOAD_MAX_BYTES } from '../../core/wire/transfer-message.js';
 import type { Input } from '../../core/input.js';
 import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../core/revision.js';
 import { cacheParsedConfig } from '../startup/config-cache.js';
-import type { PreflightResult } from '../startup/preflight.js';
+import type { PreflightResult } from '../startup/startup-config.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
 import { newPrivilegedSettings } from '../../config/privileged-settings.js';
 import { checkConfigFilePermissions, whyNewSettingsAreRefused } from '../../host/trust/unsafe-files.js';
 import { writeAcceptedConfig } from './accepted-config.js';
 import { watchFilePermissions } from './permission-watch.js';
+import { watchUnappliedFile } from './unapplied-file.js';
 import { listCredentials } from '../../config/redaction/secrets.js';
 import { readRegularFile } from '../../config/reading/bounded-file.js';
 
@@ -37,6 +38,7 @@ import { readRegularFile } from '../../config/reading/bounded-file.js';
  */
 const CACHED_TEXTS_MAX = 6;
 const DISK_READ_TIMEOUT_MS = 500;
+const WRITE_RETRY_MS = 1000;
 
 export interface ConfigFileCoordinatorOptions {
   config: string;
@@ -44,7 +46,7 @@ export interface ConfigFileCoordinatorOptions {
   stateDir: string;
   ready: PreflightResult;
   keys: () => readonly Uint8Array[];
-  take: (input: Input & { kind: 'file-read' | 'file-taken' }) => void;
+  take: (input: Input & { kind: 'file-read' | 'file-taken' | 'draft-withdrawn' }) => void;
   /** Applies the new configuration to the main thread's own components. */
   follow: (reading: ParsedConfigFile) => void;
   /** Restarts the daemon. */
@@ -53,6 +55,8 @@ export interface ConfigFileCoordinatorOptions {
   trouble: (error: Error | null) => void;
   /** Receives a description of the files that other users can change, or null if there are none. */
   unsafeFiles: (text: string | null) => void;
+  /** Receives the reason why the file on disk was not used at startup, or null once it matches again. */
+  unapplied: (text: string | null) => void;
 }
 
 export class ConfigFileCoordinator {
@@ -70,6 +74,9 @@ export class ConfigFileCoordinator {
   #writing: Promise<unknown> = Promise.resolve();
   readonly #stopPermissionWatch: () => void;
   #hasUnsafeFiles = false;
+  readonly #closing = new AbortController();
+  #isUntested: boolean;
+  #isTakingFile = false;
   /** Whether a restart would refuse the edited file. It is cached, because each status request asks. */
   #restartVerdict: { text: string; isRefused: Promise<boolean> } | null = null;
 
@@ -79,13 +86,26 @@ export class ConfigFileCoordinator {
     this.#revisionStore = new RevisionStore(options.stateDir);
     this.#record = record;
     this.reading = { cluster, text, shown };
+    this.#isUntested = options.ready.isUntested;
     // The previous daemon may have exited before it wrote the running revision to disk.
     if (record.running.revision !== null && shouldOverwriteConfigFile(record.running)) void this.#write();
     // The event log raises the alarm if the state directory cannot be written.
-    else
-      this.#enqueueWrite(() => writeAcceptedConfig(options.stateDir, { text, key: cluster.key })).catch(
-        () => undefined,
-      );
+    else this.#enqueueWrite(() => this.#writeAccepted()).catch(() => undefined);
+    void watchUnappliedFile(
+      {
+        path: options.config,
+        ready: options.ready,
+        diskText: () => this.#diskText(),
+        active: () => ({ record: this.#record, digest: this.reading.cluster.digest }),
+        report: (problem) => {
+          options.unapplied(problem);
+          // The record must note a restored file, or the next revision would take it for an edit and not replace it.
+          if (problem === null && this.#record.running.revision !== null) void this.#write();
+        },
+        withdrawDraft: () => options.take({ kind: 'draft-withdrawn' }),
+      },
+      this.#closing.signal,
+    );
     this.#stopPermissionWatch = watchFilePermissions(
       options.config,
       node,
@@ -112,7 +132,46 @@ export class ConfigFileCoordinator {
       const { id, parcel } = action;
       void this.#read(id, parcel).then((reading) => this.#options.take({ kind: 'file-read', id, reading }));
     } else if (action.kind === 'take-file') void this.#activate(action.file, action.restarts);
+    else if (action.kind === 'take-draft') void this.#takeDraft();
     else void this.#recordRunning(action.file);
+  }
+
+  /** Whether a restarted daemon would keep the running configuration, whatever the file on disk contains (rule F8). */
+  get survivesRestart(): boolean {
+    return !this.#isUntested && this.reading.cluster.nodes.length > 1;
+  }
+
+  /** Records that another node runs the same configuration. */
+  markTested(): void {
+    if (!this.#isUntested) return;
+    this.#isUntested = false;
+    this.#enqueueWrite(() => this.#writeAccepted()).catch(() => undefined);
+  }
+
+  /** Restarts the daemon with the file on disk, whatever the other nodes run. Returns the reason for a refusal, or null. */
+  async restartWithFile(): Promise<string | null> {
+    this.#isTakingFile = true;
+    try {
+      await this.#enqueueWrite(() => this.#writeAccepted());
+    } catch (error) {
+      this.#isTakingFile = false;
+      return `cannot write to the state directory: ${(error as Error).message}`;
+    }
+    this.#options.restart();
+    return null;
+  }
+
+  /** A restart before the write has succeeded would only find the same draft again. */
+  async #takeDraft(): Promise<void> {
+    while (!this.#closing.signal.aborted && (await this.restartWithFile()) !== null)
+      await sleep(WRITE_RETRY_MS, null, { ref: false });
+  }
+
+  /** Marking the running configuration as untested is what makes the next daemon prefer the file on disk. */
+  #writeAccepted(): Promise<void> {
+    const { text, cluster } = this.reading;
+    const isUntested = this.#isUntested || this.#isTakingFile;
+    return writeAcceptedConfig(this.#options.stateDir, { text, key: cluster.key, ...(isUntested && { isUntested }) });
   }
 
   /**
@@ -146,6 +205,7 @@ export class ConfigFileCoordinator {
   /** Resolves once all pending writes have finished. */
   async close(): Promise<void> {
     this.#stopPermissionWatch();
+    this.#closing.abort();
     await this.#writing;
   }
 
@@ -270,7 +330,7 @@ export class ConfigFileCoordinator {
     const { running } = this.#record;
     await this.#revisionStore.writeText(reading.text);
     await this.#revisionStore.writeRecord(this.#record);
-    await writeAcceptedConfig(this.#options.stateDir, { text: reading.text, key: reading.cluster.key });
+    await this.#writeAccepted();
     const found = await this.#diskText();
     if (found === null || !shouldOverwriteConfigFile(running) || this.#record.onDisk === running.id) return;
     const state = classifyConfigFileOnDisk({ ...this.#record, running }, configTextId(found));

@@ -4,7 +4,6 @@
  */
 import { GateTableWriter } from '../../../drivers/linux/gate/gatekeeper.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { readClusterFile } from '../../config/parse.js';
 import { ClusterFileError } from '../../config/problem.js';
 import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
@@ -12,13 +11,14 @@ import { listHostNics } from '../../host/host.js';
 import { findInheritedAddresses } from '../../host/network/inherited-addresses.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { StartupError } from '../../host/startup-error.js';
+import { readFileOrStoredCluster } from '../revisions/active-cluster.js';
 
 /**
  * Creates the gate (the nftables rules that block virtual IPs) and returns a message for the operator. An existing gate
  * is left unchanged, even if it is open. Throws `StartupError`.
  */
-export async function createClosedGate(config: string, node?: string): Promise<string> {
-  const cluster = readFile(config);
+export async function createClosedGate(config: string, node?: string, stateDir?: string): Promise<string> {
+  const cluster = await readFile(config, stateDir);
   const { fence } = cluster;
   if (fence !== 'gate') return `No gate was created, because the configuration has "fence: ${fence}".`;
   const addresses = floatingAddressStrings(cluster);
@@ -57,9 +57,9 @@ function candidateNodes(cluster: Cluster, node: string | undefined): readonly Cl
   }
 }
 
-function readFile(config: string): Cluster {
+async function readFile(config: string, stateDir: string | undefined): Promise<Cluster> {
   try {
-    return readClusterFile(config).cluster;
+    return (await readFileOrStoredCluster(config, stateDir)).cluster;
   } catch (error) {
     if (error instanceof ClusterFileError) throw new StartupError(error.message, 2);
     throw error;

@@ -1,8 +1,7 @@
 /**
  * The checks that must pass before batond starts: privileges, configuration file, key, directories, no other running
  * daemon, and usable NICs. A missing NIC or an unhealthy standby does not prevent startup, and is shown in the status
- * instead. A starting daemon runs the configuration file on disk, or the active revision if that was never written
- * there.
+ * instead. `startup-config.ts` chooses the configuration to which the checks are applied.
  */
 import { accessSync, constants, statSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -18,7 +17,7 @@ import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { KeyError, readClusterKeys } from '../../config/key.js';
 import { checkArbiterCertificates } from '../../host/quorum/arbiter-readiness.js';
 import { makeFolder } from '../../host/folder.js';
-import { listHostNics, type HostNic } from '../../host/host.js';
+import type { HostNic } from '../../host/host.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
 import { findInheritedAddresses } from '../../host/network/inherited-addresses.js';
 import type { NicFinding } from '../../host/network/nic-finding.js';
@@ -27,7 +26,6 @@ import { checkProcessPrivileges } from '../../host/privileges.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
 import { anotherBatondError, StartupError, unusableDirectoryError } from '../../host/startup-error.js';
 import { RevisionStore } from '../revisions/revision-store.js';
-import { cacheParsedConfig, readCachedConfig } from './config-cache.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from './reader.js';
 import { selectTrustedConfig } from './trusted-config.js';
 
@@ -40,7 +38,7 @@ export interface DaemonOptions {
   shadow: boolean;
 }
 
-export interface PreflightResult extends ParsedConfigFile {
+export interface CheckedStartup extends ParsedConfigFile {
   /** The revision record, whose `running` field describes the configuration that was read. */
   record: RevisionRecord;
   node: string;
@@ -54,13 +52,15 @@ export interface PreflightResult extends ParsedConfigFile {
   refused: Cluster | null;
 }
 
-/** Runs all startup checks and returns the configuration to run. Throws `StartupError`. */
-export async function preflight(options: DaemonOptions): Promise<PreflightResult> {
-  const known = readCachedConfig(options.runDir, options.config);
-  const [written, host] = await Promise.all([
-    known ?? runConfigReaderProcess({ ask: 'file', path: options.config }),
-    listHostNics().catch((error: Error) => error),
-  ]);
+/**
+ * Runs all startup checks for a configuration text. The result has the active revision instead if that has replaced the
+ * text. Throws `StartupError`.
+ */
+export async function checkStartup(
+  options: DaemonOptions,
+  written: ParsedConfigFile,
+  host: HostNic[] | Error,
+): Promise<CheckedStartup> {
   const listed = findOwnNode(written.cluster, options.node);
   const { reading: onDisk, refusal } = await selectTrustedConfig(options, written, listed.name);
   const keys = loadClusterKeys(onDisk.cluster);
@@ -79,7 +79,6 @@ export async function preflight(options: DaemonOptions): Promise<PreflightResult
   const open = checkWorldReadableSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const warnings = [...privileges, ...open, ...arbiter, ...checkNics(cluster, self, host)];
   if (refusal !== null) warnings.push(`batond starts with its previous configuration, because ${refusal}`);
-  else if (known === null) cacheParsedConfig(options.runDir, onDisk);
   const inherited = host instanceof Error ? [] : await findInheritedAddresses(cluster, host);
   const refused = refusal === null ? null : written.cluster;
   return { ...reading, record, node: self.name, keys, warnings, inherited, refused };

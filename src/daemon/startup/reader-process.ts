@@ -3,7 +3,7 @@
  * fence agents' metadata. It handles one request and exits, so that the YAML, schema and XML libraries do not stay in
  * the daemon's memory.
  */
-import { readClusterFile } from '../../config/parse.js';
+import { parseClusterFile, readClusterFile } from '../../config/parse.js';
 import { ClusterFileError } from '../../config/problem.js';
 import type { ConfigReaderResults, ConfigReaderRequest, ConfigReaderReply } from './reader.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
@@ -12,7 +12,8 @@ async function handleRequest(request: ConfigReaderRequest): Promise<ConfigReader
   if (request.ask === 'agents')
     return (await import('../../host/quorum/fence-readiness.js')).checkFenceAgents(request.cluster);
   if (request.ask === 'check') return (await import('./config-text-check.js')).checkConfigText(request);
-  const { cluster, text } = readClusterFile(request.path);
+  const { cluster, text } =
+    request.ask === 'file' ? readClusterFile(request.path) : parseClusterFile(request.text, 'the stored configuration');
   return { cluster, text, shown: textWithoutSecrets(text) };
 }
 

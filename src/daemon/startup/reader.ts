@@ -33,10 +33,14 @@ export type ConfigCheckResult = NodeConfigValidation & {
 };
 
 export type ConfigReaderRequest =
-  { ask: 'file'; path: string } | { ask: 'agents'; cluster: Cluster } | ConfigCheckRequest;
+  | { ask: 'file'; path: string }
+  | { ask: 'text'; text: string }
+  | { ask: 'agents'; cluster: Cluster }
+  | ConfigCheckRequest;
 
 export interface ConfigReaderResults {
   file: ParsedConfigFile;
+  text: ParsedConfigFile;
   agents: FenceAgentCheckResult;
   check: ConfigCheckResult;
 }

@@ -60,6 +60,7 @@ const MOMENTARY: readonly string[] = [
     'claim-silently',
     'copy-key',
     'new-file',
+    'draft-file',
   ],
   ...['arbiter-forget', 'arbiter-backup', 'arbiter-restore', 'disk-lost', 'rtnl-busy', 'rename', 'provider-reassign'],
 ];

@@ -76,7 +76,7 @@ export function validateUserFault(situation: WhatIfClusterInput, text: string): 
 
 /** The faults that do not apply to a running cluster, or that need the kernel lab or a scenario file. */
 const SCENARIO_ONLY_FAULTS: readonly Fault['fault'][] = [
-  ...(['rtnl-busy', 'cpu-busy', 'firewall-busy', 'new-file', 'copy-key', 'provider-late'] as const),
+  ...(['rtnl-busy', 'cpu-busy', 'firewall-busy', 'new-file', 'draft-file', 'copy-key', 'provider-late'] as const),
   ...(['replay', 'claim', 'claim-silently', 'arbiter-backup', 'arbiter-restore', 'certificate-over'] as const),
   ...(['ignore-announcements', 'static-neighbor', 'stale-route', 'swap-provider-ids'] as const),
 ];

@@ -1,4 +1,5 @@
 import { Args } from '@oclif/core';
+import { readAcceptedConfig } from '../../../daemon/revisions/accepted-config.js';
 import { BatonCommand } from '../../command.js';
 import { RevisionHistory } from '../../history.js';
 
@@ -14,9 +15,12 @@ export default class FileShow extends BatonCommand {
   async run(): Promise<{ revision: number; text: string }> {
     const { args, flags } = await this.parse(FileShow);
     const history = new RevisionHistory(flags['state-dir']);
-    const revision = history.revision(args.revision);
-    const text = await history.text(revision);
+    // Until a file is applied, the text that the daemon started with is revision 1.
+    const isFirst = history.revisions.length === 0 && (args.revision ?? 1) === 1;
+    const first = isFirst ? await readAcceptedConfig(flags['state-dir']) : null;
+    const revision = first === null ? history.revision(args.revision).number : 1;
+    const text = first?.text ?? (await history.text(history.revision(revision)));
     this.logLines(text.replace(/\n$/, ''));
-    return { revision: revision.number, text };
+    return { revision, text };
   }
 }

@@ -47,6 +47,15 @@ export const CONFIGURATION_ALARMS = {
       'Review the file for unauthorized changes, and correct its owner or mode. `baton doctor` lists every such file with its fix.',
     page: 'docs/operating/security.md',
   },
+  'file-not-applied': {
+    title: 'Configuration file not in use',
+    meaning:
+      'When batond started, its configuration file was missing, was invalid, or had edits that were never applied. The node runs the active configuration from its state directory instead.',
+    effect: 'Clients are not affected. The settings in the file are not in force.',
+    action:
+      'Correct the file, and run `baton apply` if you want its edits. `baton file diff` shows the edits, and `baton file show` prints the active configuration.',
+    page: 'docs/operating/changing-configuration.md',
+  },
   'node-removed': {
     title: 'Node removed from the cluster',
     meaning: 'The active revision of the configuration no longer contains this node.',

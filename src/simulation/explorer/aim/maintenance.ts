@@ -187,6 +187,25 @@ function otherFile(random: Random): GeneratedClusterAndSchedule {
   };
 }
 
+/** Restarts one node with a draft, which must not become active, and then disturbs another node. */
+function loneDraft(random: Random): GeneratedClusterAndSchedule {
+  const later = { timing: { ...FAST_ELECTION_TIMING, margin: '35ms' } };
+  const drawn = buildClusterFromSpec('lone-draft', { nodes: 3, story: { later } });
+  const [editor, other] = pick(random, [
+    ['first', 'second'],
+    ['third', 'first'],
+  ]);
+  return {
+    drawn,
+    schedule: buildSchedule([
+      movePackageAt(CLUSTER_FORMED_BY_MS, 'first'),
+      faultAt(FIRST_INJECTION_MS, `draft-file ${editor}`),
+      faultAt(FIRST_INJECTION_MS + 1, `${pick(random, ['kill', 'power-off'])} ${editor}`, random.between(1, 800)),
+      faultAt(FIRST_INJECTION_MS + random.between(400, 2000), `isolate ${other}`, 2500),
+    ]),
+  };
+}
+
 /**
  * Gives the owner a configuration in which its addresses belong to another package or to none. The other nodes get that
  * file later.
@@ -404,6 +423,7 @@ export const MAINTENANCE_STRATEGIES: Record<string, FaultInjectionStrategy> = {
     draw: moveToAFullDisk,
   },
   replayed: { tries: 'frames are replayed or corrupted', draw: replayed },
+  'lone-draft': { tries: 'one node restarts with an edited file that was never applied', draw: loneDraft },
   'other-file': { tries: 'only a node with a different configuration could complete a majority', draw: otherFile },
   'addresses-change': {
     tries: 'the active node returns with a configuration that has different addresses',

@@ -1,0 +1,60 @@
+/** Watches a configuration file that batond did not use at startup, for the alarm `file-not-applied` (rule F8). */
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { configTextId, type RevisionRecord } from '../../core/revision-record.js';
+import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
+import type { PreflightResult } from '../startup/startup-config.js';
+
+const CHECK_INTERVAL_MS = 500;
+
+export interface UnappliedFileWatch {
+  path: string;
+  ready: PreflightResult;
+  diskText: () => Promise<string | null>;
+  active: () => { record: RevisionRecord; digest: string };
+  /** Receives the text of the alarm, or null. */
+  report: (text: string | null) => void;
+  withdrawDraft: () => void;
+}
+
+/** Reports the file until it matches the active configuration, or until `signal` is aborted. */
+export async function watchUnappliedFile(watch: UnappliedFileWatch, signal: AbortSignal): Promise<void> {
+  const { path, ready, report } = watch;
+  if (ready.unapplied === undefined) return;
+  report(alarmText(path, ready.unapplied));
+  let { draft } = ready;
+  let seen: { text: string | null; digest: string | null } | null = null;
+  let problem = ready.unapplied;
+  let wasApplied = false;
+  while (!signal.aborted) {
+    const text = await watch.diskText();
+    if (seen === null || text !== seen.text) {
+      const reading: ParsedConfigFile | null =
+        text === null ? null : await runConfigReaderProcess({ ask: 'text', text }).catch(() => null);
+      const hasChanged = seen !== null;
+      seen = { text, digest: reading?.cluster.digest ?? null };
+      if (hasChanged) problem = reading === null ? 'unusable' : 'edited';
+      // The digest leaves out the path of the key file, which may be what made the file unusable.
+      if (reading !== null && !existsSync(reading.cluster.key)) [problem, seen.digest] = ['unusable', null];
+    }
+    if (signal.aborted) return;
+    if (draft !== undefined && seen.digest !== draft.digest) {
+      draft = undefined;
+      watch.withdrawDraft();
+    }
+    const { record, digest } = watch.active();
+    const isApplied = seen.digest !== null && (seen.digest === digest || configTextId(text!) === record.onDisk);
+    if (!isApplied || !wasApplied) report(isApplied ? null : alarmText(path, problem));
+    wasApplied = isApplied;
+    // A revision on probation may still be rolled back, which leaves the file unapplied again.
+    if (isApplied && record.running.fallback === undefined) return;
+    await sleep(CHECK_INTERVAL_MS, null, { ref: false });
+  }
+}
+
+function alarmText(path: string, problem: NonNullable<PreflightResult['unapplied']>): string {
+  const restore = `To restore the file, run: baton file show > ${path}`;
+  return problem === 'unusable'
+    ? `the configuration file ${path} is missing or invalid, so this node runs the active configuration from its state directory. To see the error, run: baton check --host. ${restore}`
+    : `the configuration file ${path} has edits that were never applied, so this node runs the active configuration from its state directory. To activate the edits, run: baton apply. ${restore}`;
+}
