@@ -31,6 +31,11 @@ describe('R6: the effect of each outcome of a command', () => {
       await it.strike(commandFault(node!, command!, end));
       if (fault.startsWith('package')) expect((await it.operate(fault)).code).toBe(after === 'beta' ? 0 : 1);
       else if (fault !== '') await it.strike(fault);
+      if (fault.startsWith('split')) {
+        // The node runs its stop command only when it learns that the package has moved (rule R7).
+        await it.wait(3000);
+        await it.heal(fault);
+      }
       await it.wait(8000);
       expect(it.holder() ?? 'disabled').toBe(after);
       expect(await it.web()).toMatchObject(
