@@ -79,6 +79,9 @@ export function advanceOutgoingRelay(context: TakeoverContext, name: string, rel
     return mayContinue(context, relay) && now < relay.since + forwardingMs(context.world.cluster, name);
   if (!mayContinue(context, relay) || job.failure !== undefined)
     return abandon(context, name, relay, whyNodeCannotContinue(context, relay));
+  // The destination node may have started under the new epoch, so the package must not start again under the old one.
+  if (job.state === 'suspended' && isBeforeSwitch(relay))
+    return abandon(context, name, relay, 'the gate of this node has closed');
   const problem = whyMoveCannotContinue(context, name, relay);
   if (problem !== null && isBeforeSwitch(relay)) return abandon(context, name, relay, problem);
   if (problem !== null && relay.step === 'draining') {

@@ -92,6 +92,17 @@ describe('a relayed move', () => {
     expect(one.owner()).toBe(to);
   });
 
+  test('S4: a source node whose gate closes before the switch releases the package', async () => {
+    const one = await cluster({ web: { drain: '3s' } });
+    await one.inflict('kernel-slow alpha 200ms');
+    await one.pass(900);
+    await one.do('beta', 'package move web --to beta');
+    expect(one.events('relay')).toMatchObject([
+      { node: 'alpha', cause: 'abandoned', evidence: { text: 'the gate of this node has closed' } },
+    ]);
+    expect(one.owner()).toBe('beta');
+  });
+
   test('is not used if the kernel of one of the two nodes lacks it, and status gives the reason', async () => {
     const one = await cluster({ topology: { noRelays: ['beta'] } });
     expect((await one.web('gamma')).moveFallback).toBe('the kernel of beta lacks the nftables features for forwarding');
