@@ -65,7 +65,7 @@ export function runTakeoverStep(context: TakeoverContext, input: Input): void {
   endHandoverIfDue(context);
   // Skip the floating addresses for inputs that only report NIC traffic, which most inputs do, unless a network was
   // just evaluated or other work is due.
-  if (looked || !isNicTrafficInput(input) || nextFloatingAddressWorkAt(world, state.floating) <= now)
+  if (looked || !isNicTrafficInput(input) || nextFloatingAddressWorkAt(world, state) <= now)
     advanceFloatingAddresses(context, input);
   advanceDaemonShutdown(context);
   sendDueAnnouncements(
@@ -93,8 +93,7 @@ export function nextTakeoverStepAt(world: NodeContext, state: TakeoverState): Ms
     nextLinkUpAt(state.linksDue),
     stopAt,
     announceDeadline(world, state.announcer),
-    nextFloatingAddressWorkAt(world, state.floating),
-    state.relays?.repeatAt ?? Infinity,
+    nextFloatingAddressWorkAt(world, state),
   );
 }
 

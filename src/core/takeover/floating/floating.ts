@@ -102,7 +102,7 @@ import {
 } from './placing.js';
 import { snapshotPermissionToServe } from './last-permission.js';
 import { nextReplyRouteAlarmAt, raiseMissingReplyRouteAlarms } from './reply-route.js';
-import type { FloatingAddressesState } from './state.js';
+import type { TakeoverState } from '../state.js';
 import { expireAddressTamperingRecords, recordLinkLoss, addressRepairBackOffDeadline } from './tampering.js';
 import { yieldToUnleasedPeer } from './unleased-peer.js';
 import { isListed } from '../../lookup.js';
@@ -460,9 +460,10 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   return next === Infinity ? null : next;
 }
 
-export function nextFloatingAddressWorkAt(world: NodeContext, floating: FloatingAddressesState): Ms {
+export function nextFloatingAddressWorkAt(world: NodeContext, { floating, relays }: TakeoverState): Ms {
   return Math.min(
     floating.lookAt ?? Infinity,
+    relays?.repeatAt ?? Infinity,
     nextPeriodicAnnouncementAt(floating.refresh),
     nextPeriodicAnnouncementAt(floating.seeking ?? {}),
     verificationDeadline(floating.verification, world),

@@ -260,8 +260,11 @@ function renewal(
     return null;
   const { metric } = metricField(context, floating);
   if (!mustRenewAddress(context, key, nic, address) && (metric === undefined || metric === address.metric)) return null;
+  const validS = addressLifetimeS(context);
+  // The kernel refuses a lifetime of zero. The next lease extension brings another evaluation.
+  if (validS <= 0) return null;
   const renewed = {
-    ...floatingKernelAddress(floating, addressLifetimeS(context), stationaryOn(context, floating)),
+    ...floatingKernelAddress(floating, validS, stationaryOn(context, floating)),
     ...labelField(context, floating, nic),
     ...metricField(context, floating),
   };

@@ -205,8 +205,7 @@ export class FloatingBench {
       this.now = at;
       if (at === beat) this.renew();
       else this.expire();
-      if (nextFloatingAddressWorkAt(this.world, this.state.floating) < this.now)
-        throw new Error('the deadline does not move');
+      if (nextFloatingAddressWorkAt(this.world, this.state) < this.now) throw new Error('the deadline does not move');
     }
     this.now = until;
     this.expire();

@@ -1,0 +1,33 @@
+/** S23: the work on floating addresses must not depend on the kind of input that happens to arrive. */
+import { expect, it } from 'vitest';
+import { FloatingBench, versionInFirstTerm } from './floating-bench.js';
+
+it('S23: an address is not renewed while less than a second of the lease is left', () => {
+  const bench = new FloatingBench({ fence: 'lifetime' }).start();
+  bench.grant({ web: 1 }, 1900);
+  expect(bench.addresses()).toHaveLength(2);
+  bench.now += 1600;
+  bench.orders.length = 0;
+  bench.observe();
+  expect(bench.orders).toEqual([]);
+  bench.renew(1900);
+  expect(bench.orders).toHaveLength(2);
+});
+
+it('S23: a relay report that is due is repeated on any input', () => {
+  const bench = new FloatingBench().start();
+  bench.grant({ web: 1 });
+  const giver = { node: 'alpha', epoch: versionInFirstTerm(1), relay: 'run' } as const;
+  bench.servingPermission.may = {};
+  bench.servingPermission.document = {
+    ...bench.servingPermission.document!,
+    digest: bench.world.cluster.digest,
+    version: versionInFirstTerm(2),
+    placements: { web: { node: 'beta', epoch: versionInFirstTerm(2), state: 'run', giver } },
+  };
+  bench.wake();
+  expect(bench.sentToPeers).toHaveLength(1);
+  bench.now = bench.state.relays!.repeatAt!;
+  bench.handleInput({ kind: 'frame-received', nic: 'eth0', bytes: new Uint8Array(60) });
+  expect(bench.sentToPeers).toHaveLength(2);
+});
