@@ -191,6 +191,8 @@ export interface ConnectivityMatrix {
   relation(by: NicKey, of: NicKey): ReceptionState;
   /** Returns the NICs from which the known NIC `by` receives frames. */
   heardOf(by: NicKey): NicKey[];
+  /** Returns whether `by`, which receives `of`, is known to have received a later frame from it than the local NIC. */
+  hasLaterFrame(by: NicKey, of: NicKey, local: NicKey): boolean;
 }
 
 export function buildConnectivityMatrix(
@@ -250,5 +252,7 @@ export function buildConnectivityMatrix(
     const named = own[by]?.hears ?? (report === undefined ? {} : receptionTimesInReport(report));
     return Object.keys(named).filter((of) => relation(by, of) === 'hears');
   };
-  return { known, relation, heardOf };
+  const hasLaterFrame = (by: NicKey, of: NicKey, local: NicKey): boolean =>
+    by in own || receptionTimesInReport(net.reports[by]!)[of]!.at > (own[local]!.hears[of]?.at ?? NEVER) + fullMs / 2;
+  return { known, relation, heardOf, hasLaterFrame };
 }

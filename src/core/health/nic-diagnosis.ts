@@ -88,11 +88,14 @@ function receivesThirdNic({ nic, hearing }: NicEvidence, observers: NicKey[]): b
   return observers.some((by) => by !== nic && hearing.heardOf(by).some((of) => of !== nic));
 }
 
-/** Returns whether another NIC receives a sender that the NIC being diagnosed should also receive but does not. */
+/**
+ * Returns whether another NIC receives a sender that the NIC being diagnosed should also receive but does not. A report
+ * from before the silence proves nothing, because the senders may have been cut off together with their reports.
+ */
 function missesWhatOthersReceive({ nic, hearing }: NicEvidence): boolean {
-  return hearing.known.some(
-    (by) => by !== nic && hearing.heardOf(by).some((of) => of !== nic && hearing.relation(nic, of) === 'not'),
-  );
+  const isMissed = (by: NicKey, of: NicKey): boolean =>
+    of !== nic && hearing.relation(nic, of) === 'not' && hearing.hasLaterFrame(by, of, nic);
+  return hearing.known.some((by) => by !== nic && hearing.heardOf(by).some((of) => isMissed(by, of)));
 }
 
 /**

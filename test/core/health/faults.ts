@@ -103,6 +103,7 @@ export function steadyStateVerdicts(it: FaultCase): VerdictsByNic {
       known,
       relation: (by, of) => (!known.includes(by) ? 'unknown' : hears[by]!.includes(of) ? 'hears' : 'not'),
       heardOf: (by) => (known.includes(by) ? hears[by]! : []),
+      hasLaterFrame: () => true,
     };
     for (const nic of own) {
       const elsewhere = known.some((key) => key !== nic && reach[key]);

@@ -33,6 +33,7 @@ function evidence(
     known,
     relation,
     heardOf: (by) => (known.includes(by) ? heard.filter(([a]) => a === by).map(([, b]) => b!) : []),
+    hasLaterFrame: () => true,
   };
   return { nic: 'x', hearing, target: 'none', proven: true, wholeWindow: true, ...rest };
 }
