@@ -226,10 +226,8 @@ export class PackageAvailabilityLogger {
 
   /** Returns the first sign that the fault had ended, if that preceded the verdict. */
   #recoveredAt({ one, since }: PackageTrack, where: string, { cause }: ServiceFault): Ms | null {
-    let at: Ms | null | undefined;
-    if (cause === 'unreachable') at = this.#node.serviceFacts(this.#now, one, where).reachability?.since;
-    else if (cause === 'check') at = findCheckOnset(this.#node, one, where, true, this.#now);
-    return at == null ? null : Math.max(since, at);
+    const at = cause === 'check' ? findCheckOnset(this.#node, one, where, true, this.#now) : null;
+    return at === null ? null : Math.max(since, at);
   }
 
   /**

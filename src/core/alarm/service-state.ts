@@ -181,8 +181,15 @@ function isStoppedByOperator(status: NodeStatus, one: PackageStatus, alarm: Alar
  * may be serving the package.
  */
 function assessWithoutQuorum(status: NodeStatus): Finding {
-  const { node, peers, membership } = status;
-  const silent = peers.filter(({ health }) => health === 'lost' || health === 'unheard').map((peer) => peer.node);
+  const { node, peers, paths, membership } = status;
+  // A peer whose heartbeats arrive acts without this node if it receives none in return.
+  const isOneWay = (name: string): boolean => {
+    const toPeer = paths.filter(({ peer }) => peer === name);
+    return toPeer.length > 0 && toPeer.every(({ state }) => state === 'down');
+  };
+  const silent = peers
+    .filter(({ node, health }) => health === 'lost' || health === 'unheard' || (health === 'alive' && isOneWay(node)))
+    .map((peer) => peer.node);
   const voters = membership?.voters ?? [];
   // A voter that this node's configuration no longer lists may still be running under the former one.
   const listed = [node, '@arbiter', ...peers.map((peer) => peer.node)];
