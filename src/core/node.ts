@@ -24,6 +24,7 @@ import { nextRandom } from './random.js';
 import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
 import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
+import { isNetStranded } from './membership/stranded-nets.js';
 import { packageChecksStatus } from './placement/check-results.js';
 import { clientNetsByPackage } from './client-nets.js';
 import { packagePrioritiesStatus } from './placement/priorities.js';
@@ -147,7 +148,8 @@ export class Node {
     return {
       node,
       netsDown: (clientNetsByPackage(world.cluster)[one.name] ?? []).filter(
-        (net) => health.isNetUp(world, state.health, node, net) === false,
+        (net) =>
+          health.isNetUp(world, state.health, node, net) === false || isNetStranded(world, state.membership, node, net),
       ),
       checks: failures && packageChecksStatus(failures, one),
       priorities: failures && packagePrioritiesStatus(failures, one),
@@ -319,10 +321,7 @@ export class Node {
     const { state } = this;
     const healthStatus = health.status(this.#world, state.health, now);
     const membershipStatus = membership.status(this.#world, state.membership, now);
-    const strandedNets = Object.values(state.takeover.nets).flatMap(({ net, active, refused }) =>
-      refused !== null && healthStatus.nics.some(({ name, health }) => name === active && health === 'down') ? net : [],
-    );
-    const run = packages.status(this.#context(state.packages, now, []), strandedNets);
+    const run = packages.status(this.#context(state.packages, now, []));
     const moved = takeover.status(this.#world, state.takeover, now, membership.clusterState(state.membership));
     const changed = change.status(this.#world, state.change, state.membership);
     const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];

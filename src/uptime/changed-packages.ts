@@ -44,7 +44,7 @@ export class ChangedPackageTracker {
   /** Returns the names of the packages that may have changed since the last call. */
   take(now: Ms, input: Input, isCutOff: boolean): string[] | 'all' {
     const { cluster, state } = this.#node;
-    const shared: unknown[] = [cluster, state.membership.record.document, isCutOff];
+    const shared: unknown[] = [cluster, state.membership.record.document, isCutOff, state.membership.strandedNets];
     const isHeartbeat = input.kind === 'datagram-received' || input.kind === 'serial-received';
     for (const name in state.health.peers) {
       const { health, heardAt } = state.health.peers[name]!;

@@ -76,8 +76,10 @@ function mayBeServedUnleased({ state, options }: Node, name: string): boolean {
   );
 }
 
-/** Returns the interfaces that this node has on the network. */
-export function ownNics({ cluster, options }: Node, net: string): string[] {
+/** Returns the interfaces that this node can use for the network. */
+export function ownNics({ cluster, options, state }: Node, net: string): string[] {
+  const { active, refused } = state.takeover.nets[net] ?? {};
+  if (refused === 'locked') return [active!];
   const own = cluster.nodes.find(({ name }) => name === options.node)?.nets.find((part) => part.net === net);
   return own === undefined ? [] : [own.primary, ...own.standby];
 }

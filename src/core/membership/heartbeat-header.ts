@@ -42,6 +42,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   if (healthFlags.seeksRole) facts.push('role');
   if (healthFlags.needsDepartingVotes) facts.push('votes');
   if (healthFlags.failedTests) facts.push(...healthFlags.failedTests);
+  if (healthFlags.strandedNets) facts.push(...healthFlags.strandedNets);
   if (state.relayError !== undefined) facts.push('no relay');
   for (const name in world.jobs) {
     const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null, provider } = world.jobs[name]!;

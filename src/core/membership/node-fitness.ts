@@ -49,6 +49,7 @@ export function localHealthFlags(world: NodeContext, state: MembershipState): No
   if (state.seeksRole) flags.seeksRole = true;
   if (state.election.role === 'coordinator' && state.election.needsDepartingVotes) flags.needsDepartingVotes = true;
   if (state.failedTests) flags.failedTests = state.failedTests;
+  if (state.strandedNets) flags.strandedNets = state.strandedNets;
   return flags;
 }
 

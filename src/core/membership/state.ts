@@ -310,6 +310,8 @@ export interface MembershipState {
   failedTests?: ReadinessTest[];
   /** The time that the latest successful disk write took. */
   writeTookMs?: Ms;
+  /** See `NodeHealthFlags.strandedNets`. The takeover stage sets it. */
+  strandedNets?: number[];
   /** The time at which a failed disk write is retried. */
   retryAt: Ms;
   /** Whether the disk had no valid record when the daemon started. */

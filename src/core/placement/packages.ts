@@ -14,6 +14,7 @@ import { retainEntries } from '../removed-names.js';
 import { FAR_FUTURE, NEVER } from '../health/state.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import * as membership from '../membership/member.js';
+import { isNetStranded } from '../membership/stranded-nets.js';
 import type { Alarm, DecisionExplanation, NodeStatus, PackageStatus } from '../status.js';
 import type { NodeContext } from '../world.js';
 import {
@@ -195,7 +196,7 @@ export function deadline(_world: NodeContext, state: PackagesState): Ms {
   return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
 }
 
-export function status(context: PlacementStageContext, strandedNets: readonly string[] = []): PackageStageStatus {
+export function status(context: PlacementStageContext): PackageStageStatus {
   const { world, state, membership: membershipState } = context;
   const { dropped, decisions } = state;
   const alarms = Object.values(state.alarms);
@@ -213,8 +214,8 @@ export function status(context: PlacementStageContext, strandedNets: readonly st
   };
   const snapshot = buildClusterSnapshot(context, document ?? blank, { since: {}, dueAt: FAR_FUTURE });
   // A network counts as up while any of its interfaces is, but clients are cut off if a lock keeps it on a failed one.
-  const own = snapshot.nodes[world.self.name]!;
-  own.nets = { ...own.nets, ...Object.fromEntries(strandedNets.map((net) => [net, false])) };
+  for (const [node, { nets }] of Object.entries(snapshot.nodes))
+    for (const net in nets) if (isNetStranded(world, membershipState, node, net)) nets[net] = false;
   const { orders } = snapshot.document;
   const names = world.cluster.nodes.map(({ name }) => name);
   const halted = names.filter(

@@ -4,6 +4,7 @@
  */
 import { publishHeartbeatHeader } from '../membership/heartbeat-header.js';
 import { mayPeerServeUnleased } from '../membership/last-node.js';
+import { setStrandedNets } from '../membership/stranded-nets.js';
 import * as member from '../membership/member.js';
 import type { Action } from '../action.js';
 import { MAC_LENGTH, readMac } from '../wire/mac.js';
@@ -82,12 +83,24 @@ function handleInputForHost(context: TakeoverStageContext, input: Input): void {
     return noteLeaseEnd(state, servingPermission);
   const { lastEvaluation } = state.floating;
   runTakeoverStep(buildStepContext(context, servingPermission), input);
+  reportStrandedNets(context);
   const dueAt = nextTakeoverStepAt(world, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
   // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
   // floating addresses. Only a step with a full evaluation can have changed that.
   if (state.floating.lastEvaluation === lastEvaluation) return;
   if (!isPermissionUnchanged(context, currentPermission(context, false))) state.floating.lastPermission = null;
+}
+
+function reportStrandedNets({ world, state, now, health, membership }: TakeoverStageContext): void {
+  if (world.cluster.packages.length === 0) return;
+  const stranded: number[] = [];
+  for (const [index, own] of world.self.nets.entries()) {
+    const net = state.nets[own.net];
+    if (net?.refused == null || nicVerdict(health, net.active).health !== 'down') continue;
+    if (isNetUp(world, health, world.self.name, own.net)) stranded.push(index);
+  }
+  setStrandedNets({ world, state: membership, now }, health, stranded);
 }
 
 /** Claims and verifies the provider addresses. It must follow `handleInputForHost`, whose package states it reads. */

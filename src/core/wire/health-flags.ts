@@ -1,6 +1,7 @@
 /**
  * Encodes the conditions that make a node a poor place for packages, and its requests to the other nodes, as one byte of
- * flags. If a readiness test fails, a second byte has one bit for each test. Later versions may add flags and append bytes.
+ * flags. If a readiness test fails, a second byte has one bit for each test. If networks are stranded, a third byte
+ * counts them, and their indexes follow. Later versions may add flags and append bytes.
  * The part is sent alongside the heartbeat header while any flag is set, and a header without it
  * means that none is set.
  */
@@ -38,6 +39,8 @@ export interface NodeHealthFlags {
   needsDepartingVotes?: true;
   /** Absent if no test fails. */
   failedTests?: ReadinessTest[];
+  /** The node's networks, by index, that stay on a failed interface although another one works. Absent if none does. */
+  strandedNets?: number[];
 }
 
 export const NO_HEALTH_FLAGS: NodeHealthFlags = { cannotStore: false, losesLease: false };
@@ -51,6 +54,7 @@ export function encodeHealthFlags({
   seeksRole,
   needsDepartingVotes,
   failedTests = [],
+  strandedNets,
 }: NodeHealthFlags): HeartbeatPart[] {
   const flags =
     (cannotStore ? CANNOT_STORE : 0) |
@@ -60,6 +64,8 @@ export function encodeHealthFlags({
     (seeksRole ? SEEKS_ROLE : 0) |
     (needsDepartingVotes ? NEEDS_DEPARTING_VOTES : 0);
   const tests = failedTests.reduce((bits, test) => bits | (1 << READINESS_TESTS.indexOf(test)), 0);
+  if (strandedNets)
+    return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests, strandedNets.length, ...strandedNets) }];
   if (tests !== 0) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests) }];
   return flags === 0 ? [] : [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags) }];
 }
@@ -68,7 +74,8 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
   const bytes = parts.find(({ kind }) => kind === PART_KIND.healthFlags)?.bytes;
   const flags = bytes?.[0] ?? 0;
   const tests = bytes?.[1] ?? 0;
-  if (flags === 0 && tests === 0) return NO_HEALTH_FLAGS;
+  const stranded = bytes?.[2] ?? 0;
+  if (flags === 0 && tests === 0 && stranded === 0) return NO_HEALTH_FLAGS;
   const failedTests = READINESS_TESTS.filter((_, bit) => (tests & (1 << bit)) !== 0);
   return {
     cannotStore: (flags & CANNOT_STORE) !== 0,
@@ -78,5 +85,6 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
     ...((flags & SEEKS_ROLE) !== 0 && { seeksRole: true }),
     ...((flags & NEEDS_DEPARTING_VOTES) !== 0 && { needsDepartingVotes: true }),
     ...(failedTests.length > 0 && { failedTests }),
+    ...(stranded > 0 && { strandedNets: [...bytes!.subarray(3, 3 + stranded)] }),
   };
 }

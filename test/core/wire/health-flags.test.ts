@@ -15,7 +15,13 @@ it('health flags are encoded to the expected bytes and decoded back', () => {
 });
 
 it('unknown health flags and extra bytes from a later version are ignored', () => {
-  const said = { kind: PART_KIND.healthFlags, bytes: Uint8Array.of(0x82, 0, 7, 7) };
+  const said = { kind: PART_KIND.healthFlags, bytes: Uint8Array.of(0x82, 0, 0, 7) };
   expect(decodeHealthFlags([said])).toEqual({ cannotStore: false, losesLease: true });
   expect(decodeHealthFlags([{ ...said, bytes: new Uint8Array() }])).toBe(NO_HEALTH_FLAGS);
+});
+
+it('stranded networks follow the readiness tests', () => {
+  const flags = { ...NO_HEALTH_FLAGS, strandedNets: [0, 9] };
+  expect(encodeHealthFlags(flags)[0]!.bytes).toEqual(Uint8Array.of(0, 0, 2, 0, 9));
+  expect(decodeHealthFlags(encodeHealthFlags(flags))).toEqual(flags);
 });

@@ -1,0 +1,85 @@
+/** The verdict and the report of a node that sees only a part of what happens. */
+import { expect, test } from 'vitest';
+import { scenarioSchema, type Fault } from '../../drivers/scenario/scenario.js';
+import { serviceStates } from '../../src/core/alarm/service-state.js';
+import { NODES, WEB_ADDRESS } from '../companion/drill/network.js';
+import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
+
+const PAIR = ['alpha', 'beta'];
+
+/** Starts a cluster with a private heartbeat network. Two nodes run without a quorum. */
+function start(nodes: string[], { web = {}, targets = ['10.77.0.254'], standby = [] as string[] } = {}) {
+  const each = (of: (n: number) => object): object => Object.fromEntries(nodes.map((name, i) => [name, of(i + 1)]));
+  const scenario = scenarioSchema.parse({
+    title: 'partial view',
+    topology: {
+      switches: ['left', 'blue'],
+      nodes: each(() => ({ eth0: 'left', ...(standby.length > 0 && { eth1: 'left' }), hb0: 'blue' })),
+      clients: { client: { switch: 'left', addresses: ['10.77.0.254/24'] } },
+    },
+    cluster: {
+      nets: { public: { heartbeat: 'public', targets, upDelay: '200ms' }, link: { heartbeat: 'private' } },
+      nodes: each((n) => ({
+        public: { primary: 'eth0', standby, address: `10.77.0.${n}/24` },
+        link: { primary: 'hb0', address: `10.91.0.${n}/24` },
+      })),
+      packages: { web: { nodes, resources: [{ address: WEB_ADDRESS, net: 'public' }], ...web } },
+      ...(nodes.length === 2 && { quorum: 'none' }),
+    },
+    steps: [],
+    until: '1s',
+  });
+  return SimulatedCluster.start({ ...scenario, name: 'partial-view' });
+}
+
+const verdict = async (cluster: SimulatedCluster, node: string) => serviceStates((await cluster.lab.status(node))!)[0]!;
+
+test('a confirmed outage stays in the report when the only observer is lost', async () => {
+  const web = { checks: [{ http: 'http://127.0.0.1/' }], reachability: { failover: false } };
+  const cluster = await start(PAIR, { web });
+  await cluster.pass(6000, false);
+  await cluster.lab.injectFault({ fault: 'block-service', node: 'alpha' });
+  await cluster.pass(10_000, false);
+  expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'down', cause: 'unreachable' });
+  await cluster.lab.injectFault({ fault: 'stop', node: 'beta' });
+  await cluster.pass(4000, false);
+  expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'unknown', cause: 'unreachable' });
+  expect(cluster.report('alpha').packages[0]!.outMs).toBeGreaterThan(8000);
+});
+
+test('S24: a node without quorum does not call a package down that a peer may serve without hearing it', async () => {
+  const cluster = await start(PAIR);
+  await cluster.lab.injectFault({ fault: 'close-port', node: 'alpha' });
+  await cluster.pass(3000, false);
+  await cluster.injectFor({ fault: 'split', groups: [['alpha'], ['beta']] }, 2000);
+  expect(cluster.lab.currentOwner(WEB_ADDRESS)).toBe('alpha');
+  expect(await verdict(cluster, 'beta')).toMatchObject({ state: 'unknown', cause: 'quorum' });
+});
+
+test('S24: a node that is briefly cut off from all peers does not blame its interface', async () => {
+  const cluster = await start(NODES, { targets: [] });
+  // Only during full polling is a peer's last report still valid when the measurement window ends.
+  await cluster.lab.injectFault({ fault: 'restart', node: 'gamma' });
+  await cluster.pass(900, false);
+  expect((await cluster.lab.status('alpha'))!.nets[0]!.polling).toBe('full');
+  await cluster.injectFor({ fault: 'split', groups: [['alpha'], ['beta', 'gamma']] }, 600);
+  for (const node of NODES) expect(cluster.report(node).packages[0]!.outages).toEqual([]);
+});
+
+test('every node counts the time for which a lock keeps the network on a failed interface', async () => {
+  const cluster = await start(NODES, { standby: ['eth1'] });
+  const fault: Fault = { fault: 'drop', direction: 'out', at: { node: 'alpha', nic: 'eth0' } };
+  expect((await cluster.lab.runCommand('alpha', ['link', 'lock', 'eth0'])).code).toBe(0);
+  await cluster.lab.injectFault(fault);
+  await cluster.pass(6000, false);
+  for (const node of NODES)
+    expect(await verdict(cluster, node)).toMatchObject({ state: 'down', cause: 'network', node: 'alpha' });
+  await cluster.lab.runCommand('alpha', ['link', 'unlock', 'eth0']);
+  await cluster.pass(3000, false);
+  for (const node of NODES) {
+    expect(await verdict(cluster, node)).toMatchObject({ state: 'up', node: 'alpha' });
+    const { outages, outMs, moves } = cluster.report(node).packages[0]!;
+    expect({ outages, moves }).toMatchObject({ outages: [{ cause: 'net-down' }], moves: [] });
+    expect(Math.abs(outMs - 6000)).toBeLessThan(1000);
+  }
+});
