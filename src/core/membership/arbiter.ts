@@ -443,7 +443,8 @@ function applyArbiterRecord(
   if (state.kind !== 'solo') {
     followHigherTerm(context, record.term);
     // The state that came with this candidate's own vote is not adopted, because it writes that state when it is elected.
-    const isOwnVote = answer.outcome === 'done' && question.purpose.for === 'vote' && state.election.role === 'candidate';
+    const isOwnVote =
+      answer.outcome === 'done' && question.purpose.for === 'vote' && state.election.role === 'candidate';
     if (state.election.role !== 'coordinator' && !isOwnVote && mayAdoptClusterState(context, record.document))
       adoptClusterState(context, record.document);
     resumeOffice(context, arbiter);
