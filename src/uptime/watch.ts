@@ -75,6 +75,8 @@ export class PackageAvailabilityLogger {
   #tracks = new Map<string, PackageTrack>();
   readonly #tracksByAddress = new Map<string, PackageTrack>();
   #aloneSince: Ms | null = null;
+  /** The term in which this node last had a coordinator. */
+  #term: number | null = null;
   #now: Ms = 0;
 
   constructor(node: Node) {
@@ -87,7 +89,7 @@ export class PackageAvailabilityLogger {
    * package availability. There are usually none.
    */
   observeStep(now: Ms, input: Input, actions: readonly Action[]): AvailabilityChangeEntry[] {
-    const { cluster, state } = this.#node;
+    const { cluster } = this.#node;
     this.#now = now;
     if (cluster.packages !== this.#packages) this.#applyConfig(cluster.packages);
     this.#changed.read(actions);
@@ -104,7 +106,7 @@ export class PackageAvailabilityLogger {
       if (repair !== null) this.#logRepair(repair);
     }
     if (!isNicTrafficInput(input) && !this.#node.wasOnlyRecorded) {
-      this.#aloneSince = knownCoordinator(state.membership) === null ? (this.#aloneSince ?? now) : null;
+      this.#followCoordinator();
       for (const track of this.#selectTracks(this.#changed.take(now, input, this.#isCutOff()))) {
         this.#updateTrack(track);
         const { name } = track.one;
@@ -121,6 +123,17 @@ export class PackageAvailabilityLogger {
       .map((name) => this.#tracks.get(name))
       .filter((track) => track !== undefined)
       .sort((a, b) => a.index - b.index);
+  }
+
+  #followCoordinator(): void {
+    const { membership } = this.#node.state;
+    if (knownCoordinator(membership) === null) return void (this.#aloneSince ??= this.#now);
+    // If no election took place, the cluster went on without this node, so the silence of an active node proves nothing.
+    if (this.#aloneSince !== null && this.#term === membership.record.term)
+      for (const track of this.#tracks.values())
+        if (track.isUnheard && isOutagePhase(track.phase)) this.#logPhase(track, 'unknown', 'no-quorum', this.#now);
+    this.#aloneSince = null;
+    this.#term = membership.record.term;
   }
 
   #isCutOff(): boolean {

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { scenarioSchema, type Fault } from '../../drivers/scenario/scenario.js';
 import { serviceStates } from '../../src/core/alarm/service-state.js';
+import { collectPackageHistories, packageAvailabilityIntervals } from '../../src/uptime/intervals.js';
 import { NODES, WEB_ADDRESS } from '../companion/drill/network.js';
 import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
 
@@ -64,6 +65,27 @@ test('S24: a node that is briefly cut off from all peers does not blame its inte
   expect((await cluster.lab.status('alpha'))!.nets[0]!.polling).toBe('full');
   await cluster.injectFor({ fault: 'split', groups: [['alpha'], ['beta', 'gamma']] }, 600);
   for (const node of NODES) expect(cluster.report(node).packages[0]!.outages).toEqual([]);
+});
+
+test('S24: a node that misses a planned move while it is cut off reports no outage', async () => {
+  const cluster = await start(NODES);
+  const from = (await cluster.lab.status('alpha'))!.membership!.coordinator!;
+  const [to, outsider] = NODES.filter((node) => node !== from) as [string, string];
+  await cluster.lab.runCommand(from, ['package', 'move', 'web', '--to', from]);
+  await cluster.pass(500, false);
+  const fault: Fault = { fault: 'block', from, to: outsider };
+  await cluster.lab.injectFault(fault);
+  await cluster.pass(2000, false);
+  expect((await cluster.lab.runCommand(from, ['package', 'move', 'web', '--to', to])).code).toBe(0);
+  await cluster.lab.clearFault(fault);
+  await cluster.pass(1000, false);
+  expect(cluster.journals[outsider]).toContainEqual(expect.objectContaining({ event: 'service', cause: 'unheard' }));
+  const histories = collectPackageHistories(
+    [{ from: 0, to: Infinity, lines: cluster.journals[outsider]!, received: [] }],
+    0,
+  );
+  const kinds = packageAvailabilityIntervals(histories.get('web')!, Infinity).map(({ kind }) => kind);
+  expect(kinds.slice(-3)).toEqual(['served', 'unknown', 'served']);
 });
 
 test('every node counts the time for which a lock keeps the network on a failed interface', async () => {
