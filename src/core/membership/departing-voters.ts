@@ -4,7 +4,7 @@
  *   departing node   reply that says so ──▶          waits while it is a voter and the flag is set ──▶ exits
  *   coordinator                            grant, `needsDepartingVotes` ──▶ joint state ──▶ final state
  */
-import { packageCountsByNode } from './role-transfer.js';
+import { packageCountsByNode } from './active-nodes.js';
 import { isVoter } from './quorum.js';
 import {
   otherNodeNames,
@@ -14,7 +14,7 @@ import {
   type MembershipState,
   type MembershipContextWithoutActions,
 } from './state.js';
-import { reachesMajority } from './status.js';
+import { reachesMajority } from './reachable-voters.js';
 import { answering, eligibleNodeNames, isDeparting, startVoterChangeIfPossible } from './voters.js';
 
 /** The voters stay as they are if no remaining node runs a package, so that any majority can start the cluster again. */

@@ -6,10 +6,10 @@
  *   coordinator                          grant, follower ──transfer──▶
  */
 import type { MembershipInputDropReason } from '../cause.js';
-import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { RoleTransferMessage } from '../wire/membership-message.js';
-import { compareVersions, type ClusterState } from './cluster-state.js';
+import { packageCountsByNode, runsAnyPackage } from './active-nodes.js';
+import { compareVersions } from './cluster-state.js';
 import { appendClusterState } from './commit.js';
 import { becomeCoordinator } from './coordinator.js';
 import { isRecordOnDisk } from './durable.js';
@@ -31,23 +31,10 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
-import { reachesMajority } from './status.js';
+import { reachesMajority } from './reachable-voters.js';
 
 /** A node that could not reach a majority with the role waits for this many `nodeTimeout`s before it asks again. */
 const RETRY_TIMEOUTS = 300;
-
-/** Counts the packages that should run on each node. Nodes without any are left out. */
-export const packageCountsByNode = memoizeByObject(({ placements }: ClusterState): ReadonlyMap<string, number> => {
-  const counts = new Map<string, number>();
-  for (const { node, state } of Object.values(placements))
-    if (node !== null && state === 'run') counts.set(node, (counts.get(node) ?? 0) + 1);
-  return counts;
-});
-
-export function runsAnyPackage({ world: { jobs } }: MembershipContextWithoutActions): boolean {
-  for (const name in jobs) if (jobs[name]!.state === 'running') return true;
-  return false;
-}
 
 /** Rule H1: returns whether this follower should ask for the role. */
 export function shouldSeekRole(context: MembershipContextWithoutActions): boolean {

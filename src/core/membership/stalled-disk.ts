@@ -1,9 +1,9 @@
 /** Keeps the active node in office while its own disk hangs or fails, as long as nothing has to move (rule D2). */
 import { compareVersions, type ClusterState } from './cluster-state.js';
 import { isRecordOnDisk } from './durable.js';
-import { runsAnyPackage } from './role-transfer.js';
+import { runsAnyPackage } from './active-nodes.js';
 import type { CoordinatorState, CoordinatorWork, MembershipContextWithoutActions } from './state.js';
-import { reachesMajority } from './status.js';
+import { reachesMajority } from './reachable-voters.js';
 
 export function decideWhetherToOutlastDisk(
   context: MembershipContextWithoutActions,

@@ -3,7 +3,7 @@ import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
 import type { MembershipStatus } from '../status.js';
 import type { NodeContext } from '../world.js';
-import { canArbiterVote, hasTieBreaker } from './arbiter.js';
+import { hasTieBreaker } from './arbiter.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { ARBITER_VOTER_NAME, formatStateVersion, type ClusterState } from './cluster-state.js';
 import { isWaitingForPeersAfterBoot } from './election.js';
@@ -12,6 +12,7 @@ import { failedTestsByNode, recordLeaseLoss, updateSlowNodeAlarm } from './node-
 import { nodesBlockingFormation } from './formation.js';
 import { findOldClusterOnArbiter, type FormerCluster } from './former-cluster.js';
 import { currentLeaseEnd } from './lease.js';
+import { absentVoters, allBut, isArbiterReached } from './reachable-voters.js';
 import { majorityLeaseEnd } from './role.js';
 import { isQuorum, isVoter, voterNames } from './quorum.js';
 import {
@@ -21,7 +22,6 @@ import {
   clusterStateVersionInRecord,
   type ArbiterState,
   type MembershipState,
-  type VoterKey,
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
@@ -80,10 +80,6 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): st
   return `waiting for ${names}, because only ${names} ${missing.length > 1 ? 'have' : 'has'} the latest cluster state`;
 }
 
-function allBut(names: readonly string[]): (voter: VoterKey) => boolean {
-  return (voter) => !names.includes(voter.slice(0, voter.lastIndexOf('/')));
-}
-
 /**
  * Returns whether losing that node now would cost the quorum, as far as this node knows. It is always false if the
  * configuration has fewer than three voters.
@@ -99,17 +95,6 @@ export function isNeededForQuorum(world: NodeContext, state: MembershipState, no
     if (tests.includes('arbiter') && (name !== node || !state.arbiter?.disk)) unable.push(ARBITER_VOTER_NAME);
   }
   return !isQuorum(document.voters, allBut(unable));
-}
-
-/** Returns whether the voters that this node can reach form a majority without the nodes in `except`. */
-export function reachesMajority(
-  { world, state }: MembershipContextWithoutActions,
-  document: ClusterState,
-  except: readonly string[] = [],
-): boolean {
-  const unable = [...absentVoters(world, state, document), ...except];
-  if (!canArbiterVote(state)) unable.push(ARBITER_VOTER_NAME);
-  return isQuorum(document.voters, allBut(unable));
 }
 
 /** Returns the voter's name for use in messages. */
@@ -131,28 +116,6 @@ function waitingToForm(context: MembershipContextWithoutActions): string {
   if (former !== null)
     return `waiting until the data of an earlier cluster is removed from the arbiter. Run: ${former.command}`;
   return 'waiting for the cluster to be formed';
-}
-
-/**
- * Returns the voters that are unreachable or whose storage ID differs from the one in the cluster state. During a voter
- * change, both the old and the new voters are considered.
- */
-function absentVoters(world: NodeContext, state: MembershipState, { voters }: ClusterState): string[] {
-  const absent = [...voters.next, ...(voters.previous ?? [])]
-    .filter(({ name, storageId }) => {
-      if (name === ARBITER_VOTER_NAME)
-        return state.arbiter?.seen?.record.storageId !== storageId || !isArbiterReached(state);
-      if (name === world.self.name) return storageId !== state.record.storageId;
-      const { health, standing } = state.peers[name] ?? {};
-      return health !== 'alive' || standing?.storageId !== storageId;
-    })
-    .map(({ name }) => name);
-  return [...new Set(absent)];
-}
-
-/** Returns whether the last request to the arbiter was answered or is not overdue yet. */
-function isArbiterReached({ arbiter }: MembershipState): boolean {
-  return arbiter !== null && arbiter.missed === 0 && arbiter.answeredAt !== NEVER;
 }
 
 /** Logs the changes of role, coordinator, lease and voters since the last step, and updates the alarms. */
