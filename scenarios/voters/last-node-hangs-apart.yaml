@@ -1,5 +1,13 @@
 # With `quorum: none`, both nodes serve during a partition, and neither needs a lease. alpha's daemon hangs before the
 # partition ends, so beta has to give way. It takes the address back when alpha is off.
+#
+#          client   router
+#            │        │
+#        ┌───┴────────┴───┐
+#        │ left           │
+#        └───┬────────┬───┘
+#           eth0     eth0
+#          alpha     beta
 title: both nodes serve during a partition, one daemon hangs, and the other node gives way (O7)
 labs: [simulator]
 why: it tests only membership rules, and maintenance mode tests the open gate on the kernel

@@ -1,5 +1,13 @@
 # With `quorum: none`, beta loses power. alpha keeps answering while the router is away, and while its own daemon is
 # frozen, dead or restarting. beta returns while alpha's daemon hangs, and takes the address only when alpha is off.
+#
+#          client   router
+#            │        │
+#        ┌───┴────────┴───┐
+#        │ left           │
+#        └───┬────────┬───┘
+#           eth0     eth0
+#          alpha     beta
 title: the last node of two keeps serving without its router and its daemon (O1, O2, O5, O6, O7)
 labs: [simulator]
 why: it tests only membership rules, and maintenance mode tests the open gate on the kernel

@@ -1,5 +1,13 @@
 # With `onArbiterLoss: keep`, alpha is the only voter after beta has stopped. It keeps answering while its daemon is
 # frozen or dead, even after beta is back. Once beta votes again, a frozen daemon causes an ordinary failover.
+#
+#          client   router   etcd
+#            │        │       │
+#        ┌───┴────────┴───────┴───┐
+#        │ left                   │
+#        └───┬────────┬───────────┘
+#           eth0     eth0
+#          alpha     beta
 title: the only voter keeps serving without its daemon, and returns to leases for its peer (O2, O3, O4, O5)
 labs: [simulator]
 why: it tests only membership rules, and maintenance mode tests the open gate on the kernel

@@ -41,7 +41,7 @@ async function formed(ground: StrategyClusterSpec): Promise<{ lab: SimulatorLab;
   const lab = new SimulatorLab({ seed: 1 });
   await lab.build(scenario);
   for (const name of nodes) await lab.startDaemon(name);
-  await lab.runUntil(4000);
+  await lab.runUntil(5000);
   const leads = (name: string): boolean =>
     lab.network.daemons.get(name)!.node!.state.membership.election.role === 'coordinator';
   const leader = nodes.find(leads)!;
