@@ -77,6 +77,7 @@ export class PackageAvailabilityLogger {
   #aloneSince: Ms | null = null;
   /** The term in which this node last had a coordinator. */
   #term: number | null = null;
+  #resumedAt: Ms | null = null;
   #now: Ms = 0;
 
   constructor(node: Node) {
@@ -94,8 +95,10 @@ export class PackageAvailabilityLogger {
     if (cluster.packages !== this.#packages) this.#applyConfig(cluster.packages);
     this.#changed.read(actions);
     // A node that was stalled for this long has missed what the other nodes did.
-    if (input.kind === 'stalled' && input.forMs >= cluster.timing.nodeTimeoutMs / 2)
+    if (input.kind === 'stalled' && input.forMs >= cluster.timing.nodeTimeoutMs / 2) {
       for (const track of this.#tracks.values()) this.#logPhase(track, 'unknown', 'own-stall', now - input.forMs);
+      this.#resumedAt = now;
+    }
     if (input.kind === 'frame-received') this.#noteAnnouncement(input.bytes);
     const restart =
       this.#quickRestarts.read(this.#node, now, input, actions) ??
@@ -105,7 +108,7 @@ export class PackageAvailabilityLogger {
       const repair = action.kind === 'journal' ? this.#repairs.read(action.entry) : null;
       if (repair !== null) this.#logRepair(repair);
     }
-    if (!isNicTrafficInput(input) && !this.#node.wasOnlyRecorded) {
+    if (!isNicTrafficInput(input) && !this.#node.wasOnlyRecorded && !this.#isCatchingUp()) {
       this.#followCoordinator();
       for (const track of this.#selectTracks(this.#changed.take(now, input, this.#isCutOff()))) {
         this.#updateTrack(track);
@@ -134,6 +137,15 @@ export class PackageAvailabilityLogger {
         if (track.isUnheard && isOutagePhase(track.phase)) this.#logPhase(track, 'unknown', 'no-quorum', this.#now);
     this.#aloneSince = null;
     this.#term = membership.record.term;
+  }
+
+  /** After a stall, the queued heartbeats and the stored cluster state describe the past until a new lease arrives. */
+  #isCatchingUp(): boolean {
+    if (this.#resumedAt === null) return false;
+    const { nodeTimeoutMs } = this.#node.cluster.timing;
+    const hasLease = this.#node.state.membership.lease.end > this.#resumedAt + nodeTimeoutMs / 2;
+    if (hasLease || this.#now - this.#resumedAt >= nodeTimeoutMs) this.#resumedAt = null;
+    return this.#resumedAt !== null;
   }
 
   #isCutOff(): boolean {

@@ -105,3 +105,38 @@ test('every node counts the time for which a lock keeps the network on a failed 
     expect(Math.abs(outMs - 6000)).toBeLessThan(1000);
   }
 });
+
+test('S24: a node that resumes from a long stall reports no outage from the heartbeats that waited for it', async () => {
+  const cluster = await start(NODES, { web: { nodes: ['beta', 'gamma'] } });
+  const frozen: Fault = { fault: 'freeze', node: 'alpha' };
+  const [away, deaf]: Fault[] = [
+    { fault: 'freeze', node: 'gamma' },
+    { fault: 'block', from: 'gamma', to: 'alpha' },
+  ];
+  for (const fault of [frozen, away!]) await cluster.lab.injectFault(fault);
+  await cluster.pass(2000, false);
+  await cluster.lab.injectFault(deaf!);
+  await cluster.lab.injectFault({ fault: 'block', from: 'beta', to: 'alpha' });
+  await cluster.lab.clearFault(away!);
+  await cluster.pass(3000, false);
+  await cluster.lab.clearFault(frozen);
+  await cluster.pass(300, false);
+  await cluster.lab.clearFault({ fault: 'block', from: 'beta', to: 'alpha' });
+  await cluster.pass(2000, false);
+  const phases = cluster.journals['alpha']!.filter(({ event }) => event === 'service').map(({ to }) => to);
+  expect(phases.slice(-3)).toEqual(['served', 'unknown', 'served']);
+});
+
+test('S24: a node does not blame its interfaces for a peer whose heartbeats are missing too', async () => {
+  const cluster = await start(NODES, { targets: [] });
+  const [ofBeta, ofGamma] = ['beta', 'gamma'].map((from): Fault => ({ fault: 'block', from, to: 'alpha' }));
+  await cluster.lab.injectFault(ofGamma!);
+  for (let forMs = 600; forMs < 800; forMs += 13) {
+    await cluster.lab.injectFault(ofBeta!);
+    await cluster.pass(forMs, false);
+    await cluster.lab.clearFault(ofBeta!);
+    await cluster.pass(300, false);
+  }
+  expect(cluster.journals['alpha']).toContainEqual(expect.objectContaining({ peer: 'beta', to: 'suspect' }));
+  expect(cluster.journals['alpha']!.filter(({ cause }) => cause === 'deaf')).toEqual([]);
+});

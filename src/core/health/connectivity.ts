@@ -252,7 +252,14 @@ export function buildConnectivityMatrix(
     const named = own[by]?.hears ?? (report === undefined ? {} : receptionTimesInReport(report));
     return Object.keys(named).filter((of) => relation(by, of) === 'hears');
   };
+  // If the sender's heartbeats have been missing on every network too, its silence is not the fault of one local NIC.
+  const wasAway = (of: NicKey): boolean => {
+    const peer = state.peers[of.slice(0, of.indexOf('/'))];
+    return peer !== undefined && peer.paths.length > 0 && (peer.health !== 'alive' || now - peer.since < windowMs);
+  };
   const hasLaterFrame = (by: NicKey, of: NicKey, local: NicKey): boolean =>
-    by in own || receptionTimesInReport(net.reports[by]!)[of]!.at > (own[local]!.hears[of]?.at ?? NEVER) + fullMs / 2;
+    by in own ||
+    (!wasAway(of) &&
+      receptionTimesInReport(net.reports[by]!)[of]!.at > (own[local]!.hears[of]?.at ?? NEVER) + fullMs / 2);
   return { known, relation, heardOf, hasLaterFrame };
 }
