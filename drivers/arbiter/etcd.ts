@@ -53,8 +53,9 @@ export class EtcdArbiter {
     const [path, body] = isRead
       ? ['/v3/kv/range', { key: this.#key }]
       : ['/v3/kv/txn', this.#transaction(request, text)];
-    // A write may be repeated too, because only one copy can pass the comparison.
-    const exchange = await this.#gateway.post(path, body, withinMs, true);
+    // A write may be repeated, because only one copy can pass the comparison. A repeated creation would give an unrelated
+    // etcd that is listed by mistake the same identity as a voter.
+    const exchange = await this.#gateway.post(path, body, withinMs, request.ask !== 'create');
     if (!exchange.ok) return unknown(formatEtcdFailure(exchange));
     return isRead
       ? this.#toAnswer(parseRangeResponse(exchange.body), 'done')

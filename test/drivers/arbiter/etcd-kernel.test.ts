@@ -69,7 +69,8 @@ describe.skipIf(!asRoot || !hasAll)(
         // write does not count in either case.
         'another etcd of the same revisions': expect.stringMatching(/^(?:refused 8|unknown)$/) as string,
         remembered: 'done 8',
-        round: 'done 1',
+        // The frozen endpoint may process its copy of the write when it resumes.
+        round: expect.stringMatching(/^done [12]$/) as string,
         'none left': 'unknown',
       });
     }, 60_000);

@@ -118,7 +118,7 @@ export async function endpoints(folder: string) {
     await one.freeze();
     // This write has a stale revision, so etcd refuses it even if it is processed later.
     const late = { ask: 'write' as const, expect: { created: '1', modified: '1' }, record: sampleArbiterRecord(9) };
-    said['frozen'] = show(await etcd.ask(late, 300));
+    said['frozen'] = show(await only(one.url).ask(late, 300));
     const write = { ask: 'write' as const, expect: stampOf(created), record: sampleArbiterRecord(2) };
     said['another etcd of the same revisions'] = show(await etcd.ask(write, SOON_MS));
     said['remembered'] = show(await etcd.ask({ ask: 'read' }, SOON_MS));
