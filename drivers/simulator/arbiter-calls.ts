@@ -31,6 +31,8 @@ export class SimulatedEtcdClient implements ArbiterConnection {
   readonly #caller: string;
   readonly #open = new Map<string, (answer: ArbiterRegisterResponse) => void>();
   #count = 0;
+  /** The value in the latest answer, which the real client compares too. */
+  #lastText: string | undefined;
 
   constructor(host: Host, address: string, caller: string) {
     this.#host = host;
@@ -42,7 +44,11 @@ export class SimulatedEtcdClient implements ArbiterConnection {
     if (request.ask === 'look' || request.ask === 'put')
       return onAnswer({ outcome: 'unknown', text: 'an etcd arbiter does not support disk requests' });
     const { clock } = this.#host.world;
-    const asked: ArbiterCall = { call: `${this.#caller} ${++this.#count}`, request: structuredClone(request) };
+    const asked: ArbiterCall = {
+      call: `${this.#caller} ${++this.#count}`,
+      request: structuredClone(request),
+      expectText: this.#lastText,
+    };
     this.#open.set(asked.call, onAnswer);
     const send = (): void => {
       if (!this.#open.has(asked.call)) return;
@@ -65,6 +71,7 @@ export class SimulatedEtcdClient implements ArbiterConnection {
   #close(call: string, answer: ArbiterRegisterResponse): void {
     const onAnswer = this.#open.get(call);
     this.#open.delete(call);
+    if (onAnswer && 'record' in answer) this.#lastText = JSON.stringify(answer.record);
     onAnswer?.(answer);
   }
 }

@@ -20,6 +20,8 @@ const SERVE_MS = { from: 0.2, to: 4 };
 export interface ArbiterCall {
   call: string;
   request: ArbiterRegisterRequest;
+  /** The value that a write expects. Revisions alone would match again after the arbiter has lost its data. */
+  expectText?: string | undefined;
 }
 
 export interface ArbiterReply {
@@ -102,7 +104,7 @@ export class Arbiter {
 
   #receive({ port, source, content }: Datagram): void {
     if (port !== ETCD_PORT || !this.#runs) return;
-    const { call, request } = content as ArbiterCall;
+    const { call, request, expectText } = content as ArbiterCall;
     const known = this.#replies.get(call);
     if (known) {
       this.host.routeDatagram(source, ETCD_PORT, known);
@@ -112,7 +114,7 @@ export class Arbiter {
     this.host.world.clock.after(this.slowMs + this.#random.between(SERVE_MS.from, SERVE_MS.to), () => {
       const serve = (): void => {
         if (starts !== this.#starts || this.#replies.has(call)) return;
-        const reply: ArbiterReply = { call, answer: this.#answer(request) };
+        const reply: ArbiterReply = { call, answer: this.#answer(request, expectText) };
         this.#replies.set(call, reply);
         if (this.#replies.size > CALLS_KEPT) this.#replies.delete(this.#replies.keys().next().value!);
         this.host.routeDatagram(source, ETCD_PORT, reply);
@@ -122,7 +124,7 @@ export class Arbiter {
     });
   }
 
-  #answer(request: ArbiterRegisterRequest): ArbiterRegisterResponse {
+  #answer(request: ArbiterRegisterRequest, expectText = this.#key?.text): ArbiterRegisterResponse {
     const key = this.#key;
     switch (request.ask) {
       case 'read':
@@ -133,7 +135,7 @@ export class Arbiter {
       case 'write': {
         if (key === null) return { outcome: 'missing' };
         const { created, modified } = request.expect;
-        if (created !== String(key.created) || modified !== String(key.modified))
+        if (created !== String(key.created) || modified !== String(key.modified) || expectText !== key.text)
           return { outcome: 'refused', ...toStampedRecord(key) };
         return { outcome: 'done', ...toStampedRecord(this.#put(request.record)) };
       }
