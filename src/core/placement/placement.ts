@@ -355,13 +355,15 @@ function leaveFailing(one: PackagePlacementInputs, node: string, failing: string
 }
 
 /**
- * Moves a package from a node that keeps losing its lease to one that does not. The condition must persist, because a
- * cluster-wide problem does not end all leases at the same moment.
+ * Moves a package from a node that keeps losing its lease to one that does not. The difference must persist, because a
+ * cluster-wide problem neither begins nor ends on all nodes at the same moment.
  */
 function leaveUnstableLease(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, candidate } = one;
-  if (picture.nodes[node]!.keepsLease || !picture.lasts(`loses-lease ${candidate.name}@${node}`, picture.netDownMs))
-    return null;
+  const { picture, candidate, allowed } = one;
+  const isBetter = (other: string): boolean =>
+    picture.nodes[other]?.health === 'alive' && picture.nodes[other].keepsLease;
+  if (picture.nodes[node]!.keepsLease || !allowed.some(isBetter)) return null;
+  if (!picture.lasts(`loses-lease ${candidate.name}@${node}`, picture.netDownMs)) return null;
   const verdict = decidePackageMoveOffNode(one, node, 'loses-lease', [`${node} keeps losing its lease`]);
   return verdict.alarm !== undefined || (verdict.to === 'node' && verdict.node !== node) ? verdict : null;
 }

@@ -175,3 +175,18 @@ test('A8: a coordinator that fails a required check leaves the arbiter to the no
   await wait(8);
   expect(lab.currentOwner(VIP)).toBe('alpha');
 });
+
+test('S25: a package stays when all nodes have kept losing their leases, whichever recovers first', async () => {
+  const { lab, inject, heal, wait } = await start('three nodes');
+  for (let i = 0; i < 3; i++) {
+    await inject('switch-mute left');
+    await wait(1);
+    await heal('switch-mute left');
+    await wait(2);
+  }
+  await wait(12);
+  expect(lab.journal().filter(({ event, cause }) => event === 'alarm-cleared' && cause === 'node-slow')).toHaveLength(
+    3,
+  );
+  expect(lab.journal().filter(({ cause }) => cause === 'loses-lease')).toEqual([]);
+});
