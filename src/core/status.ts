@@ -316,6 +316,8 @@ export interface MembershipStatus {
   voters: string[];
   /** During a voter change, the previous voters, of whom a majority is also required. */
   previousVoters?: string[];
+  /** Set while there is no quorum and an online peer has a newer cluster state, so that `voters` may be outdated. */
+  isBehind?: true;
   /**
    * The nodes that are fenced or due to be fenced by fence agents. The coordinator reports more detail than other
    * nodes.

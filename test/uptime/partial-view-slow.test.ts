@@ -140,3 +140,22 @@ test('S24: a node does not blame its interfaces for a peer whose heartbeats are 
   expect(cluster.journals['alpha']).toContainEqual(expect.objectContaining({ peer: 'beta', to: 'suspect' }));
   expect(cluster.journals['alpha']!.filter(({ cause }) => cause === 'deaf')).toEqual([]);
 });
+
+test('S24: a node whose list of voters is outdated makes no claim about the nodes that it cannot reach', async () => {
+  const cluster = await start([...NODES, 'delta']);
+  const off: Fault = { fault: 'power-off', node: 'gamma' };
+  await cluster.lab.injectFault(off);
+  await cluster.pass(4000, false);
+  await cluster.lab.injectFault({
+    fault: 'split',
+    groups: [
+      ['alpha', 'beta'],
+      ['gamma', 'delta'],
+    ],
+  });
+  await cluster.lab.clearFault(off);
+  await cluster.pass(4000, false);
+  const status = (await cluster.lab.status('gamma'))!;
+  expect([status.membership!.voters.length, cluster.lab.currentOwner(WEB_ADDRESS)]).toEqual([4, 'alpha']);
+  expect(serviceStates(status)[0]!.state).toBe('unknown');
+});

@@ -5,7 +5,7 @@ import type { MembershipStatus } from '../status.js';
 import type { NodeContext } from '../world.js';
 import { hasTieBreaker } from './arbiter.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
-import { ARBITER_VOTER_NAME, formatStateVersion, type ClusterState } from './cluster-state.js';
+import { ARBITER_VOTER_NAME, compareVersions, formatStateVersion, type ClusterState } from './cluster-state.js';
 import { isWaitingForPeersAfterBoot } from './election.js';
 import { fenceStatuses } from './fence.js';
 import { failedTestsByNode, recordLeaseLoss, updateSlowNodeAlarm } from './node-fitness.js';
@@ -21,6 +21,7 @@ import {
   selfVoter,
   clusterStateVersionInRecord,
   type ArbiterState,
+  type MembershipPeer,
   type MembershipState,
   type MembershipContext,
   type MembershipContextWithoutActions,
@@ -286,6 +287,10 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
   const end = currentLeaseEnd(context);
   const failedTests = failedTestsByNode(context.world, state);
   const waiting = describeQuorumWait(context);
+  const isAhead = ({ health, standing }: MembershipPeer): boolean =>
+    health === 'alive' &&
+    standing !== null &&
+    compareVersions(standing.version, clusterStateVersionInRecord(record)) > 0;
   return {
     coordinator: currentCoordinator(context),
     role: election.role,
@@ -298,6 +303,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
     ...(record.document?.voters.previous !== undefined && {
       previousVoters: voterNames(record.document.voters.previous),
     }),
+    ...(waiting !== undefined && Object.values(state.peers).some(isAhead) && { isBehind: true }),
     hasVote: state.kind === 'solo' || (record.document !== null && isVoter(record.document.voters, selfVoter(context))),
     fences: fenceStatuses(context),
     ...(Object.keys(failedTests).length > 0 && { failedTests }),
