@@ -31,12 +31,16 @@ export function mergeViews(views: readonly NodeView[]): MergedInterval[] {
       .reverse(),
   );
   const merged: MergedInterval[] = [];
+  const refuted = new Set<Observation>();
   const end = views[0]!.intervals.at(-1)!.to;
   for (let from: Ms = views[0]!.intervals[0]!.from; from < end;) {
     for (const stack of pending) while ((stack.at(-1)?.to ?? Infinity) <= from) stack.pop();
     const next = pending.flatMap((stack) => stack.at(-1) ?? []);
     const to = Math.min(...next.map((it) => (it.from > from ? it.from : it.to)));
-    const sources = decide(next.filter((it) => it.from <= from));
+    const sources = decide(
+      next.filter((it) => it.from <= from),
+      refuted,
+    );
     const { kind } = sources[0]!;
     const last = merged.at(-1);
     if (last?.kind === kind && (kind === 'out' || last.sources[0] === sources[0]))
@@ -47,9 +51,14 @@ export function mergeViews(views: readonly NodeView[]): MergedInterval[] {
   return merged;
 }
 
-/** Returns the observations that count, out of several simultaneous ones. */
-function decide(current: readonly Observation[]): Observation[] {
-  const outages = current.filter((it) => it.kind === 'out' && !current.some((other) => refutes(other, it)));
+/**
+ * Returns the observations that count, out of several simultaneous ones. The nodes' records end at different times, so a
+ * refuted outage stays refuted for as long as any node sees the package served.
+ */
+function decide(current: readonly Observation[], refuted: Set<Observation>): Observation[] {
+  for (const it of current) if (it.kind === 'out' && current.some((other) => refutes(other, it))) refuted.add(it);
+  const isServed = current.some(({ kind }) => kind === 'served');
+  const outages = current.filter((it) => it.kind === 'out' && !(isServed && refuted.has(it)));
   if (outages.length > 0) return outages;
   return [current.find(({ kind }) => kind === 'served' || kind === 'halted') ?? current[0]!];
 }
