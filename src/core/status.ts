@@ -316,8 +316,10 @@ export interface MembershipStatus {
   voters: string[];
   /** During a voter change, the previous voters, of whom a majority is also required. */
   previousVoters?: string[];
-  /** Set while there is no quorum and an online peer has a newer cluster state, so that `voters` may be outdated. */
-  isBehind?: true;
+  /** Set while this node has no quorum, but an online peer has a newer cluster state or answers a coordinator. */
+  isLeftOut?: true;
+  /** Set if this daemon has won an election, as opposed to taking the role over or never having it. */
+  wasElected?: true;
   /**
    * The nodes that are fenced or due to be fenced by fence agents. The coordinator reports more detail than other
    * nodes.

@@ -180,11 +180,12 @@ export class Notifier {
     const due = held.filter(({ at, crash }) => elapsedWallMs(at, now) >= (crash ? REJOINS_MS : GROUPING_DELAY_MS));
     this.#grouping.held = held.filter((it) => !due.includes(it));
     const { name: speaker, isLed } = nodeThatSendsNotifications(status);
+    const isOwnTurn = status.membership === null ? speaker === status.node : status.membership.wasElected === true;
     // The other nodes have already reported the absence of a node that rebooted or lost its packages, unless they were
     // down as well.
     const wasNoticed = ({ hasRebooted, ran }: { hasRebooted: boolean; ran: string[] }): boolean =>
       isLed &&
-      speaker !== status.node &&
+      !isOwnTurn &&
       (hasRebooted || status.packages.some(({ name, node }) => ran.includes(name) && node !== status.node));
     return due.filter(({ crash }) => crash === undefined || !wasNoticed(crash));
   }

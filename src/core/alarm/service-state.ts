@@ -196,9 +196,9 @@ function assessWithoutQuorum(status: NodeStatus): Finding {
   silent.push(...voters.filter((name) => !listed.includes(name)));
   const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
   // With at most two voters, the unreachable node may be serving alone, which the setting `quorum: none` allows.
-  // Otherwise the unreachable nodes need a majority, of voters that may have changed if this node is behind.
+  // Otherwise the unreachable nodes need a majority, or the support of nodes that this one does reach.
   const mayServe =
-    silent.length > 0 && (voters.length <= 2 || membership?.isBehind === true || 2 * votes > voters.length);
+    silent.length > 0 && (voters.length <= 2 || membership?.isLeftOut === true || 2 * votes > voters.length);
   if (!mayServe) return down('quorum', 'the cluster has no quorum');
   if (membership?.voters?.length === 0 && !hasNodeAlarm(status, 'state-lost'))
     return outsideCluster(`${node} has not joined the cluster yet, and cannot reach ${silent.join(', ')}`);

@@ -87,7 +87,9 @@ export function becomeCoordinator(
   state.append = null;
   state.answerOwed = false;
   delete state.roleOffer;
-  if (document !== null) appendClusterState(context, state.election, document, 'elected');
+  if (document === null) return state.election;
+  state.wasElected = true;
+  appendClusterState(context, state.election, document, 'elected');
   return state.election;
 }
 

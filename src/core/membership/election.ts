@@ -167,13 +167,15 @@ function handlePreVoteRequest(
 }
 
 export function handleVoteReply(context: MembershipContext, node: string, message: VoteReplyMessage): void {
-  const { state, now } = context;
+  const { world, state, now } = context;
   const { pre, yes, term, storageId, round, ageMs } = message;
   if (term > state.record.term) return followHigherTerm(context, term);
   const { election } = state;
   const voter = voterKey({ name: node, storageId });
   if (pre) {
     if (yes && election.role === 'pre-candidate' && round === election.round) election.yes[voter] = true;
+    if (!yes && round > 0 && now - ageMs > state.heardAt + minElectionTimeoutMs(world))
+      state.peerAnsweredCoordinatorAt = now - ageMs;
     return;
   }
   const candidacy = undecidedCandidacy(state);

@@ -325,6 +325,10 @@ export interface MembershipState {
    */
   answeredAt: Ms;
   electAt: Ms;
+  /** When a voter that refused a pre-vote last answered a coordinator that this node no longer hears. */
+  peerAnsweredCoordinatorAt?: Ms;
+  /** Set once this daemon has won an election. */
+  wasElected?: true;
   /** The number of election attempts since the last message from a coordinator. */
   tries: number;
   /** The time at which the first cluster state is next sent to voters without state. */

@@ -21,7 +21,6 @@ import {
   selfVoter,
   clusterStateVersionInRecord,
   type ArbiterState,
-  type MembershipPeer,
   type MembershipState,
   type MembershipContext,
   type MembershipContextWithoutActions,
@@ -287,10 +286,6 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
   const end = currentLeaseEnd(context);
   const failedTests = failedTestsByNode(context.world, state);
   const waiting = describeQuorumWait(context);
-  const isAhead = ({ health, standing }: MembershipPeer): boolean =>
-    health === 'alive' &&
-    standing !== null &&
-    compareVersions(standing.version, clusterStateVersionInRecord(record)) > 0;
   return {
     coordinator: currentCoordinator(context),
     role: election.role,
@@ -303,7 +298,8 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
     ...(record.document?.voters.previous !== undefined && {
       previousVoters: voterNames(record.document.voters.previous),
     }),
-    ...(waiting !== undefined && Object.values(state.peers).some(isAhead) && { isBehind: true }),
+    ...(waiting !== undefined && isLeftOut(context) && { isLeftOut: true }),
+    ...(state.wasElected && { wasElected: true }),
     hasVote: state.kind === 'solo' || (record.document !== null && isVoter(record.document.voters, selfVoter(context))),
     fences: fenceStatuses(context),
     ...(Object.keys(failedTests).length > 0 && { failedTests }),
@@ -322,4 +318,14 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
 function committedText({ election, lease }: MembershipState): string | null {
   const version = election.role === 'coordinator' ? election.committed : lease.committed;
   return version.term < 0 ? null : formatStateVersion(version);
+}
+
+/** Returns whether the online peers show that the cluster may have gone on without this node. */
+function isLeftOut({ world, state, now }: MembershipContextWithoutActions): boolean {
+  // This node learns of that coordinator through pre-votes, which may be 1.5 times `nodeTimeout` apart.
+  if (now - (state.peerAnsweredCoordinatorAt ?? NEVER) < 3 * world.cluster.timing.nodeTimeoutMs) return true;
+  const version = clusterStateVersionInRecord(state.record);
+  return Object.values(state.peers).some(
+    ({ health, standing }) => health === 'alive' && standing !== null && compareVersions(standing.version, version) > 0,
+  );
 }

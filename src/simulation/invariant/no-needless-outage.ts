@@ -12,7 +12,7 @@ const SETTLE_TIMEOUTS = 4;
 const DISK_FAULTS: readonly Fault['fault'][] = ['disk-slow', 'disk-frozen', 'disk-full', 'disk-read-only'];
 const ORDERLY_STOPS: readonly Fault['fault'][] = ['stop', 'restart'];
 /** The causes of a failover that blame the active node. Any other move was due whatever the faults did. */
-const BLAMING_CAUSES = ['node-lost', 'no-answer', 'cannot-store', 'loses-lease', 'net-down'];
+const BLAMING_CAUSES = ['node-lost', 'no-answer', 'cannot-store', 'net-down'];
 
 /** An active node that must keep answering. */
 interface ProtectedNode {
@@ -123,7 +123,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
     const mayGiveUpVote = isInjected && ORDERLY_STOPS.includes(fault.fault) && now - this.#changedAt >= this.#settleMs;
     this.#changedAt = now;
     for (const [node, known] of this.#protected) {
-      const hadQuorum = this.#hasQuorum(node, known);
+      const hadQuorum = this.#hasQuorum(node, known, fault);
       const touched = this.#votersTouchedBy(fault, node);
       const untilMs = 'forMs' in fault ? fault.forMs : 0;
       for (const voter of touched ?? []) known.absentUntil.set(voter, now + untilMs + this.#settleMs);
@@ -138,11 +138,11 @@ export class NoNeedlessOutageInvariant implements Invariant {
     return !isOnlyActive && absentUntil.has(this.#machine(node)?.state.membership.coordinator ?? '');
   }
 
-  #hasQuorum(node: string, { absentUntil }: ProtectedNode): boolean {
+  #hasQuorum(node: string, { absentUntil }: ProtectedNode, ignored?: Fault): boolean {
     const document = this.#machine(node)?.state.membership.record.document;
     if (!document) return false;
     if (this.#facts.cluster.quorum === 'none') return true;
-    const failing = this.#lab.activeFaults.flatMap((fault) => this.#votersTouchedBy(fault, node) ?? []);
+    const failing = this.#lab.activeFaults.flatMap((it) => (it !== ignored && this.#votersTouchedBy(it, node)) || []);
     const isPresent = (name: string): boolean =>
       !failing.includes(name) && (absentUntil.get(name) ?? 0) <= this.#facts.now();
     return isQuorum(document.voters, (voter) => isPresent(voter.slice(0, voter.lastIndexOf('/'))));
