@@ -44,9 +44,9 @@ cluster:
 steps:
   - at: 5s
     fault: drift beta 5000
-  - at: 63s
+  - at: 60s
     expect:
-      within: 15s
+      within: 18s
       alarms: { alpha: [clock-rate], beta: [clock-rate] }
       events: { alpha alarm-raised: 1, beta alarm-raised: 1 }
       holder: { web: alpha }

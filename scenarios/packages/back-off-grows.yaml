@@ -25,12 +25,12 @@ cluster:
         - service: { command: [/lab/program, serve], restarts: 0 }
         - { address: 10.77.0.100, net: public }
 steps:
-  - { at: 0s, expect: { within: 4s, holder: { web: alpha }, coordinator: beta } }
+  - { at: 0s, expect: { within: 4s, holder: { web: alpha } } }
   - { at: 4s, fault: program-fail alpha web start 2 }
   - { at: 4s, fault: program-fail gamma web start 2 }
   - { at: 5s, fault: program-die alpha web 1 }
-  - { at: 13s, expect: { within: 6s, events: { beta placed: 0 }, alarms: { beta: [too-many-moves] } } }
-  - { at: 19s, expect: { within: 2s, events: { beta placed: 2 } } }
+  - { at: 13s, expect: { within: 6s, events: { alpha placed: 0 }, alarms: { beta: [too-many-moves] } } }
+  - { at: 19s, expect: { within: 2s, events: { alpha placed: 2 } } }
   - { at: 22s, heal: program-fail alpha web start 2 }
   - { at: 22s, heal: program-fail gamma web start 2 }
   - { at: 22s, fault: kill beta, expect: { within: 6s, throughout: true, holder: { web: null } } }

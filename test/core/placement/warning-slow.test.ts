@@ -238,8 +238,9 @@ test('a dry run, a refused command and a disconnected subscriber cause no advanc
 });
 
 test('a new coordinator does not restart the time that a planned move waits for a subscribed application', async () => {
-  const elsewhere = { nodes: ['alpha', 'gamma'] };
-  const { lab, told, pass, listen, strike, coordinator } = await startCluster({ web: elsewhere, cache: elsewhere });
+  // The coordinator keeps its role only if it runs a package.
+  const packages = { web: { nodes: ['alpha', 'gamma'] }, cache: { nodes: ['beta'], dependsOn: [] } };
+  const { lab, told, pass, listen, strike, coordinator } = await startCluster(packages);
   expect(await coordinator()).toBe('beta');
   await listen('alpha', 'web', 4000);
   lab.startCommand('gamma', ['package', 'move', 'web']);

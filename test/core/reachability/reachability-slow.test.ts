@@ -196,8 +196,9 @@ test('500 addresses are all probed within the rate limit, and the loss of one is
   scenario.topology.clients['client']!.probes = [];
   const { wait, probes, inject, state } = await start(scenario);
   probes.length = 0;
-  await wait(35);
-  expect(probes.length).toBeLessThanOrEqual(35 * 20);
+  // A ping that coincides with the renewal of the addresses is repeated in the next round.
+  await wait(55);
+  expect(probes.length).toBeLessThanOrEqual(55 * 20);
   expect(probes.map((it) => 'source' in it && it.source)).toEqual(expect.arrayContaining(addresses));
   await inject(`static-neighbor client ${addresses[400]}`);
   await inject('power-off alpha');

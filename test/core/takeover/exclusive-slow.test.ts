@@ -138,6 +138,8 @@ test('a node that becomes coordinator while fenced from storage unfences itself'
   await it.heal('power-off alpha');
   await it.wait(3000);
   const coordinator = async () => (await it.lab.status('alpha'))!.membership!.coordinator;
+  // The role would return to an active node.
+  await it.operate('package halt web');
   for (let tries = 0; tries < 10 && (await coordinator()) !== 'alpha'; tries++) {
     await it.strike(`freeze-for ${await coordinator()} 700ms`);
     await it.wait(2000);
