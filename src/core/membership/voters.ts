@@ -135,14 +135,11 @@ export function startVoterChangeIfDue(context: MembershipContext, election: Coor
     election.wanted = key;
     election.wantedSince = now;
   }
-  const isDue =
-    key !== keysOfListed(next) &&
-    now >= changeAt(world, election) &&
-    !wanted.some(({ name }) => isSuspect(state, name));
-  if (isDue) startVoterChangeIfPossible(context, election, wanted);
+  if (key !== keysOfListed(next) && now >= changeAt(world, election))
+    startVoterChangeIfPossible(context, election, wanted);
 }
 
-/** Starts the voter change, unless another change is in progress or a new voter is not ready. */
+/** Starts the voter change, unless another change is in progress or a voter is suspect or not ready. */
 export function startVoterChangeIfPossible(
   context: MembershipContext,
   election: CoordinatorState,
@@ -150,6 +147,7 @@ export function startVoterChangeIfPossible(
 ): void {
   const document = clusterStateIfChangeable(context);
   if (document === null || document.voters.previous !== undefined) return;
+  if (wanted.some(({ name }) => isSuspect(context.state, name))) return;
   if (haveStoredCommittedState(context.world, election, document.voters.next, wanted))
     startVoterChange(context, election, document, wanted);
 }

@@ -139,6 +139,15 @@ describe('V5: a node that leaves in order gives up its vote', () => {
     expect([(await membership()).voters, outages()]).toEqual([['alpha', 'beta', 'gamma'], []]);
   });
 
+  test('and a node that has just failed is not among the remaining voters', async () => {
+    const { inject, wait, membership, outages } = await start('three nodes');
+    await inject('power-off gamma');
+    await wait(0.7);
+    await inject('stop alpha');
+    await wait(8);
+    expect([(await membership()).voters, outages()]).toEqual([['beta'], []]);
+  });
+
   test('also if it is the active node', async () => {
     const { lab, inject, wait, membership } = await start('etcd');
     await inject('arbiter-off');
