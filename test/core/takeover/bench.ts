@@ -322,6 +322,7 @@ export class TakeoverBench {
       case 'run-check':
       case 'read-file':
       case 'take-file':
+      case 'take-draft':
       case 'note-file':
       case 'tell-listeners':
       case 'end-agent':

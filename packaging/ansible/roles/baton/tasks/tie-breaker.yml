@@ -24,5 +24,14 @@
 
 - name: Wait until the tie-breaker answers
   ansible.builtin.command:
-    argv: [baton, arbiter, set, '{{ _baton_config.quorum.arbiter.baton.address }}', --dry-run, --config, '{{ _baton_staged_path }}']
+    argv:
+      [
+        baton,
+        arbiter,
+        set,
+        '{{ _baton_config.quorum.arbiter.baton.address }}',
+        --dry-run,
+        --config,
+        '{{ _baton_staged_path }}',
+      ]
   changed_when: false
