@@ -53,6 +53,6 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S25'],
     aim: 'bystanders',
-    seed: 1,
+    seed: 14,
   },
 ];

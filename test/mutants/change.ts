@@ -16,7 +16,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1'],
     aim: 'quorum-begins',
-    seed: 10,
+    seed: 12,
   },
   {
     name: 'no-bar',
@@ -52,7 +52,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S8', 'S11'],
     aim: 'owner-changes',
-    seed: 9,
+    seed: 5,
   },
   {
     name: 'said-before-dropped',
@@ -66,7 +66,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S8', 'S11'],
     aim: 'owner-changes',
-    seed: 8,
+    seed: 3,
   },
   {
     name: 'old-coordinator-forgotten',
@@ -80,7 +80,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S8', 'S11'],
     aim: 'owner-changes',
-    seed: 3,
+    seed: 6,
   },
   {
     name: 'old-lease-forgotten',
@@ -94,7 +94,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S8', 'S11'],
     aim: 'owner-changes',
-    seed: 26,
+    seed: 7,
   },
   {
     name: 'taken-uncommitted',
@@ -168,7 +168,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
         replace: 'encodeHeartbeatHeader(standing, Object.keys(world.jobs)),',
       },
     ],
-    caughtBy: ['S1', 'S8', 'S11', 'S15', 'L1', 'L3', 'L5'],
+    caughtBy: ['S1', 'S8', 'S11', 'S15', 'S24', 'L1', 'L3', 'L5'],
     aim: 'apply',
     seed: 2,
   },
@@ -184,7 +184,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S2', 'S9'],
     aim: 'owner-changes',
-    seed: 9,
+    seed: 142,
   },
   {
     name: 'sequences-from-0',
@@ -236,7 +236,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S8'],
     aim: 'owner-changes',
-    seed: 7,
+    seed: 5,
   },
   {
     name: 'restart-not-awaited',

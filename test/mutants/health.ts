@@ -164,6 +164,6 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L6'],
     aim: 'small-frames-only',
-    seed: 3,
+    seed: 1,
   },
 ];

@@ -28,7 +28,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S4', 'L3', 'S9', 'S11'],
     aim: 'promise-forgotten',
-    seed: 11,
+    seed: 10,
   },
   {
     name: 'old-document-elected',
@@ -57,7 +57,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S4', 'S9', 'S11'],
     aim: 'voters-shrink',
-    seed: 4,
+    seed: 7,
   },
   {
     name: 'no-wait-after-election',
@@ -232,7 +232,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],
     aim: 'slow-arbiter',
-    seed: 2,
+    seed: 3,
   },
   {
     name: 'vote-kept-without-clients',
@@ -304,7 +304,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1'],
     aim: 'heartbeats-kept-out',
-    seed: 7,
+    seed: 1,
   },
   {
     name: 'looking-shuts',
@@ -318,7 +318,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S9', 'S11'],
     aim: 'looked-around',
-    seed: 5,
+    seed: 1,
   },
   {
     name: 'receiver-told-early',

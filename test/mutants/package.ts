@@ -14,7 +14,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L6'],
     aim: 'services-die',
-    seed: 12,
+    seed: 9,
   },
   {
     name: 'halt-and-start-overlap',
@@ -28,7 +28,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S9', 'S11'],
     aim: 'moves-with-stops',
-    seed: 2,
+    seed: 1,
   },
   {
     name: 'let-go-not-heard',
@@ -123,7 +123,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L6'],
     aim: 'move-to-a-full-disk',
-    seed: 4,
+    seed: 1,
   },
   {
     name: 'served-in-fragments',
@@ -188,7 +188,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L6'],
     aim: 'primary-keeps-failing',
-    seed: 1,
+    seed: 4,
   },
   {
     name: 'required-check-last-resort',
@@ -203,19 +203,5 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     caughtBy: ['S17'],
     aim: 'stale-standby',
     seed: 2,
-  },
-  {
-    name: 'required-check-after-reboot',
-    plants: 'after a reboot, the active node serves its package before it has run the required checks',
-    edits: [
-      {
-        file: 'src/core/takeover/serving-permission.ts',
-        find: 'context.servingPermission.passesRequiredChecks(name)',
-        replace: 'true',
-      },
-    ],
-    caughtBy: ['S17'],
-    aim: 'stale-standby',
-    seed: 28,
   },
 ];

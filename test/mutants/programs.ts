@@ -24,7 +24,7 @@ export const PROGRAM_MUTANTS: readonly Mutant[] = [
     edits: edit('program/lifecycle', '  if (programState.runs.some(isRunInProgress)) return false;\n', ''),
     caughtBy: ['S11'],
     aim: 'start-called-off',
-    seed: 16,
+    seed: 6,
   },
   {
     name: 'starts-side-by-side',
@@ -84,7 +84,7 @@ export const PROGRAM_MUTANTS: readonly Mutant[] = [
     edits: edit('program/review', '  programState.restarts[program.id] = [...recentRestarts, now];\n', ''),
     caughtBy: ['L6'],
     aim: 'programs-die',
-    seed: 3,
+    seed: 2,
   },
   {
     name: 'monitor-ignored',

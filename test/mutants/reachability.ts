@@ -17,20 +17,6 @@ export const REACHABILITY_MUTANTS: readonly Mutant[] = [
     seed: 30,
   },
   {
-    name: 'move-forgets-failure',
-    plants: 'a failed outside check is forgotten in the moment after a move in which no node can repeat it',
-    edits: [
-      {
-        file: 'src/core/reachability/finding.ts',
-        find: 'OBSERVER_WAIT_MS: Ms = 2000',
-        replace: 'OBSERVER_WAIT_MS: Ms = 0',
-      },
-    ],
-    caughtBy: ['L12'],
-    aim: 'unreachable',
-    seed: 53,
-  },
-  {
     name: 'filtered-probe-believed',
     plants: 'the failure of an outside check counts as an outage, although only one node has seen it',
     edits: [

@@ -30,7 +30,7 @@ export const ROUTED_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L11'],
     aim: 'providers',
-    seed: 8,
+    seed: 20,
   },
   {
     name: 'claimed-by-former-node',

@@ -28,7 +28,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S14'],
     aim: 'storage',
-    seed: 242,
+    seed: 30,
   },
   {
     name: 'ports-are-enough',
@@ -42,7 +42,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S14'],
     aim: 'storage',
-    seed: 32,
+    seed: 30,
   },
   {
     name: 'failed-is-halted',

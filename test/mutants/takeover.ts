@@ -90,7 +90,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S6', 'S3', 'S7'],
     aim: 'foreign-and-stop',
-    seed: 3,
+    seed: 2,
   },
   {
     name: 'settings-not-put-back',
@@ -118,7 +118,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S8'],
     aim: 'mac-follows',
-    seed: 10,
+    seed: 1,
   },
   {
     name: 'restart-not-adopted',
@@ -231,6 +231,6 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S9'],
     aim: 'stranger-answers',
-    seed: 4,
+    seed: 2,
   },
 ];

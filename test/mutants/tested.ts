@@ -95,4 +95,30 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     edits: [{ file: 'src/core/membership/election.ts', find: ', ...(candidacy && { candidacy }) }', replace: ' }' }],
     test: { file: 'test/core/membership/role-transfer.test.ts', name: 'a vote that arrives after' },
   },
+  {
+    name: 'required-check-after-reboot',
+    plants: 'after a reboot, the active node serves its package before it has run the required checks',
+    because: 'a simulated check always fails before the rebooted node has a lease',
+    edits: [
+      {
+        file: 'src/core/takeover/serving-permission.ts',
+        find: 'context.servingPermission.passesRequiredChecks(name)',
+        replace: 'true',
+      },
+    ],
+    test: { file: 'test/core/takeover/floating/floating.test.ts', name: 'waits for its required checks' },
+  },
+  {
+    name: 'move-forgets-failure',
+    plants: 'a failed outside check is forgotten in the moment after a move in which no node can repeat it',
+    because: 'the former node has to return within 2 s of a failover that happens during an outage',
+    edits: [
+      {
+        file: 'src/core/reachability/finding.ts',
+        find: 'OBSERVER_WAIT_MS: Ms = 2000',
+        replace: 'OBSERVER_WAIT_MS: Ms = 0',
+      },
+    ],
+    test: { file: 'test/core/reachability/reachability-slow.test.ts', name: 'the failure is not forgotten' },
+  },
 ];

@@ -74,6 +74,21 @@ describe('a probe that used to succeed fails', () => {
     expect((await web()).ready).toEqual({ ok: true, why: [] });
   });
 
+  test('the failure is not forgotten while the former node is not yet an observer', async () => {
+    const { inject, heal, wait, state, web } = await start(network());
+    for (const node of ['alpha', 'beta']) await inject(`block-service ${node}`);
+    await wait(20);
+    await inject('freeze beta');
+    await wait(1.5);
+    await heal('freeze beta');
+    const states = new Set();
+    for (let i = 0; i < 200; i++) {
+      await wait(0.05);
+      states.add(await state());
+    }
+    expect([(await web()).node, [...states]]).toEqual(['alpha', ['unreachable']]);
+  });
+
   test('the package does not fail back to the old node until an operator resets it', async () => {
     const { inject, heal, wait, moves, run, web } = await start(network({ failback: 'automatic' }));
     await inject('block-service alpha');

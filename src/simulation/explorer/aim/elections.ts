@@ -1,7 +1,7 @@
 /** Defines strategies for elections, votes and changes of voters at the worst moments. */
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { FaultInjectionStrategy } from './fixture.js';
-import { pick, shuffled } from '../sampling.js';
+import { pick } from '../sampling.js';
 import { movePackageAt } from './partitions.js';
 import { faultAt } from '../injection.js';
 import {
@@ -87,21 +87,20 @@ function promiseForgotten(random: Random): GeneratedClusterAndSchedule {
   const timing = { ...FAST_ELECTION_TIMING, nodeTimeout: '3s' };
   const drawn = buildClusterFromSpec('promise-forgotten', { nodes: 3, timing });
   const dies = FIRST_INJECTION_MS + random.between(450, 1100);
-  const [one, other] = shuffled(random, ['second', 'third']);
+  // The voter is the node whose name sorts last, because that node withdraws in favor of any other candidate (rule E4).
   return {
     drawn,
     schedule: buildSchedule([
-      movePackageAt(CLUSTER_FORMED_BY_MS, pick(random, ['first', 'second'])),
-      faultAt(FIRST_INJECTION_MS, 'split second|third', FAULT_DURATION_UNTIL_RECOVERY_MS),
-      faultAt(FIRST_INJECTION_MS, 'kill first', 1),
-      faultAt(FIRST_INJECTION_MS, 'disk-slow first 300', dies + 200 - FIRST_INJECTION_MS),
-      faultAt(dies, 'kill first', 1),
-      faultAt(dies, `block ${one} first`, Math.round(random.between(400, 1200))),
-      faultAt(FIRST_INJECTION_MS, `block first ${other}`, dies - FIRST_INJECTION_MS),
+      faultAt(FIRST_INJECTION_MS, 'split alpha|beta', FAULT_DURATION_UNTIL_RECOVERY_MS),
+      // alpha returns just before the voter, so that it campaigns first.
+      faultAt(FIRST_INJECTION_MS, 'kill alpha', dies - FIRST_INJECTION_MS - random.between(5, 40)),
+      faultAt(FIRST_INJECTION_MS, 'disk-slow gamma 300', dies + 200 - FIRST_INJECTION_MS),
+      faultAt(dies, 'kill gamma', 1),
+      faultAt(dies, 'block beta gamma', Math.round(random.between(400, 1200))),
       // Send conflicting commands to the two nodes that may both be coordinator in the same term.
       ...[1400, 1800, 2300].flatMap((after) => [
-        { ...movePackageAt(dies + after, 'second'), node: 'second' },
-        { ...movePackageAt(dies + after + 1, 'third'), node: 'third' },
+        { ...movePackageAt(dies + after, 'beta'), node: 'beta' },
+        { ...movePackageAt(dies + after + 1, 'gamma'), node: 'alpha' },
       ]),
     ]),
   };

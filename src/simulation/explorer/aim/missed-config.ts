@@ -45,6 +45,7 @@ function withMove(ground: StrategyClusterSpec, source: string, destination: stri
       ...ground,
       timing: CONFIG_CHANGE_TIMING,
       packages: {
+        ...ground.packages,
         web: { nodes: [source, destination], addresses: ['10.77.0.100', ...web] },
         mail: { nodes: [destination, source], addresses: ['10.77.0.110', ...mail] },
       },
@@ -73,7 +74,9 @@ function commitWithoutState(random: Random): GeneratedClusterAndSchedule {
     string,
     string,
   ];
-  const drawn = withMove({ nodes: 5 }, source, destination);
+  // With a package of its own, alpha remains the coordinator.
+  const packages = { files: { nodes: ['alpha', slow], addresses: ['10.77.0.120'] } };
+  const drawn = withMove({ nodes: 5, packages }, source, destination);
   const earlier = chance(random, 0.5) ? applying(CONFIG_CHANGE_AT_MS, COORDINATOR_PLACEHOLDER, 'more') : [];
   const at = CONFIG_CHANGE_AT_MS + (earlier.length > 0 ? PROBATION_OVER_MS : 0) + random.between(0, 200);
   const injections = [
