@@ -130,12 +130,13 @@ export function wouldArbiterGrantVote(context: MembershipContextWithoutActions):
   return isArbiterUnusedByCoordinators(context, seen) && isUpToDate(state, seen.record);
 }
 
-/** A slow arbiter seems idle between two answers even while a coordinator writes, so two answers must agree (rule A9). */
 function needsAnotherRead(context: MembershipContextWithoutActions, seenSince: Ms): boolean {
-  const arbiter = context.state.arbiter!;
-  return (
-    isTieBreakerReadTooOld(context) || (wasLastAnswerSlow(context.world, arbiter) && arbiter.answeredAt <= seenSince)
-  );
+  const { world, state } = context;
+  const arbiter = state.arbiter!;
+  // A node that is cut off would begin terms that it cannot win, and depose the coordinator when it returns.
+  if (arbiter.missed > 0 || arbiter.answeredAt < state.heardAt + replyTimeoutMs(world)) return true;
+  // Rule A9: a slow arbiter seems idle between two answers even while a coordinator writes, so two answers must agree.
+  return isTieBreakerReadTooOld(context) || (wasLastAnswerSlow(world, arbiter) && arbiter.answeredAt <= seenSince);
 }
 
 /**

@@ -114,6 +114,16 @@ test.each<[Kind, number]>([
   expect(lab.currentOwner(VIP)).toBe(owner);
 });
 
+test('A4: a standby that is cut off from the arbiter begins no term', async () => {
+  const { inject, heal, wait, membership, term, outages } = await start('etcd');
+  await inject('disk-frozen beta');
+  await inject('cut alpha.eth0');
+  await wait(4);
+  await heal('cut alpha.eth0');
+  await wait(4);
+  expect([(await membership('alpha')).term, outages()]).toEqual([term, []]);
+});
+
 describe('V5: a node that leaves in order gives up its vote', () => {
   test.each<[Kind, string, string]>([
     ['etcd', 'arbiter-off', 'stop alpha'],
