@@ -29,7 +29,8 @@ export async function delayTieBreaker(site: OutageSite, byMs: number): Promise<v
   const namespace = site.lab.namespaceOf(host);
   await site.ip(host, 'tuntap add dev late mode tap', 'link set late up');
   await NetworkProbeProcess.start(await compileProber(), namespace, host, ['relay', 'late', 'eth0', `${byMs}-${byMs}`]);
-  const chain = 'type filter hook egress device "eth0" priority 0; ether type ip fwd to "late";';
+  // The delayed packet passes the same hook again, and is recognized by its DSCP value.
+  const chain = 'type filter hook egress device "eth0" priority 0; ip dscp != cs1 ip dscp set cs1 fwd to "late";';
   await loadNftRules(namespace, `table netdev late { chain out { ${chain} }; }\n`);
 }
 
