@@ -22,8 +22,11 @@ export function peerOf({ world, state }: MembershipContextWithoutActions): Membe
 
 /** Rule O1: records whether this node knows that its peer is gone, and that it is not itself the one that is cut off. */
 export function updateLastNode(context: MembershipContextWithoutActions, health: HealthState): void {
-  const { world, state } = context;
+  const { world, state, now } = context;
   const peer = peerOf(context);
+  if (state.isLastNode && isAliveWithoutHeartbeats(world, health, otherNodeNames(world)[0] ?? '', now))
+    state.peerReturningSince ??= now;
+  else delete state.peerReturningSince;
   if (peer?.health === 'alive' || peer?.health === 'suspect') return void delete state.isLastNode;
   // Rule O5: the previous daemon was the last node, or it would not have served without a lease.
   if (state.lease.term < 0 && Object.values(world.jobs).some(({ wasUnleased }) => wasUnleased)) {
@@ -34,6 +37,14 @@ export function updateLastNode(context: MembershipContextWithoutActions, health:
   const heardAt = Math.max(peer?.heardAt ?? NEVER, peer?.otherFileAt ?? NEVER, state.startedAt);
   const lostAt = heardAt + world.cluster.timing.nodeTimeoutMs;
   if (peer === undefined || peer.health === 'left' || hasTargetRepliedSince(health, lostAt)) state.isLastNode = true;
+}
+
+/**
+ * Rule O1: returns whether the heartbeats of a returning peer may still follow its first poll frames. The wait ends
+ * before a daemon that has just started could lead alone.
+ */
+export function isAwaitingReturningPeer({ world, state, now }: MembershipContextWithoutActions): boolean {
+  return now - (state.peerReturningSince ?? NEVER) < world.cluster.timing.nodeTimeoutMs / 2;
 }
 
 /** Rule O1: returns whether this node may lead although no ping target answers. Without a link, it serves nobody. */

@@ -16,7 +16,7 @@ import { compareVersions, type ClusterState } from './cluster-state.js';
 import { updateDurableRecord, isRecordOnDisk } from './durable.js';
 import { fenceRaceDelayMs } from './fence.js';
 import { initialClusterState } from './formation.js';
-import { mayLeadWithoutTarget, peerOf, updateLastNode } from './last-node.js';
+import { isAwaitingReturningPeer, mayLeadWithoutTarget, peerOf, updateLastNode } from './last-node.js';
 import { becomeFollower, followHigherTerm } from './role.js';
 import {
   randomBetween,
@@ -59,14 +59,18 @@ export function electCoordinatorWithoutQuorum(
       // A peer that stays coordinator despite its lower term evidently does not receive this node's messages, so this
       // node steps down instead.
       else if (now - state.alarms['dual']!.since >= world.cluster.timing.nodeTimeoutMs) becomeFollower(context);
-    } else if (!isPeerOnline && (mayBeCutOff(context, health) || shouldYieldToPeer(context, health)))
-      becomeFollower(context);
+    } else if (!isPeerOnline && shouldStepDownAlone(context, health)) becomeFollower(context);
     else clearMembershipAlarm(state, 'dual', now, out);
     return;
   }
   if (state.coordinator !== null || !isPeerOnline) clearMembershipAlarm(state, 'dual', now, out);
   if (!mayJudgeSilence || !isRecordOnDisk(state) || otherCoordinator !== null || isLaterClone(health)) return;
   if (isPeerOnline ? shouldLeadWithPeer(context) : shouldLeadAlone(context, health)) takeOverAsCoordinator(context);
+}
+
+/** Returns whether a coordinator that does not hear its peer must give up. */
+function shouldStepDownAlone(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  return !isAwaitingReturningPeer(context) && (mayBeCutOff(context, health) || shouldYieldToPeer(context, health));
 }
 
 /** Returns whether this node may be the one that is isolated. With `now`, only a recent reply of a ping target counts. */

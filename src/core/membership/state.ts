@@ -363,6 +363,8 @@ export interface MembershipState {
   yields: boolean;
   /** With `quorum: none`, set while this node knows that its peer is gone and that it is not cut off (rule O1). */
   isLastNode?: true;
+  /** The time since which the last node has received poll frames, but no heartbeats, from its peer (rule O1). */
+  peerReturningSince?: Ms;
   /**
    * It is `on` while this node, as the sole voter, keeps its gate open without a lease (rule O2), and `ending` until the
    * kernel has confirmed an ordinary lease again (rule O4).

@@ -124,6 +124,34 @@ test('A4: a standby that is cut off from the arbiter begins no term', async () =
   expect([(await membership('alpha')).term, outages()]).toEqual([term, []]);
 });
 
+describe('O1: the poll frames of a returning first node arrive before its heartbeats', () => {
+  async function startReturn() {
+    const cluster = await start('quorum: none');
+    await cluster.inject('power-off alpha');
+    await cluster.wait(4);
+    await cluster.inject('close-port beta');
+    await cluster.heal('power-off alpha');
+    while (!cluster.lab.network.daemons.get('alpha')!.node) await cluster.wait(0.01);
+    return cluster;
+  }
+
+  test('the last node keeps serving', async () => {
+    const { heal, wait, outages } = await startReturn();
+    await wait(0.2);
+    await heal('close-port beta');
+    await wait(5);
+    expect(outages()).toEqual([]);
+  });
+
+  test('it gives way if the heartbeats stay blocked', async () => {
+    const { lab, wait } = await startReturn();
+    await wait(0.9);
+    expect(lab.watcher.answering(VIP)).toEqual([]);
+    await wait(5);
+    expect(lab.watcher.answering(VIP)).toEqual(['alpha']);
+  });
+});
+
 describe('V5: a node that leaves in order gives up its vote', () => {
   test.each<[Kind, string, string]>([
     ['etcd', 'arbiter-off', 'stop alpha'],
