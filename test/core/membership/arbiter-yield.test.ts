@@ -114,7 +114,7 @@ test.each([
       });
       const record = { storageId: 'f'.repeat(32), term, votedFor: null, document, beat: 1 };
       const seen = { record, stamp: { created: '1', modified: '1' }, since: 1000 };
-      Object.assign(stand.state.arbiter!, { reach, seen });
+      Object.assign(stand.state.arbiter!, { reach, seen, answeredAt: 1000 + sinceMs });
       return wouldArbiterGrantVote({ world: stand.world, state: stand.state, now: 1000 + sinceMs });
     };
     expect(arbiterOf(silentMs - 1)).toBe(false);

@@ -396,7 +396,7 @@ describe('the arbiter', () => {
   });
 
   test('A9: only a write overtakes an overdue read, and a node retries after an unknown outcome', () => {
-    const stand = withRegister();
+    const stand = calmUntil(withRegister(), 1320);
     const count = stand.asked.length;
     stand.wakeUntil(1500);
     expect(stand.asked.slice(count).map(({ request }) => request.ask)).toEqual(['read', 'write']);
