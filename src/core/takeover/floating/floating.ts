@@ -272,6 +272,8 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
   ];
   if (servingPermission.unleased) facts.push(servingPermission.unleased);
   if (state.floating.firstClaims && context.peers.mayServeUnleased()) facts.push('peer unleased');
+  // A peer's report that it has started the package ends the probe and its alarm.
+  for (const name in state.floating.firstClaims?.probes) facts.push(state.floating.firstClaims.served[name] === true);
   for (const { net } of world.self.nets)
     facts.push(activeNicForNet(context, net), isWaitingForHostScripts(state.nets[net]!, context.now));
   for (const name in servingPermission.may)
