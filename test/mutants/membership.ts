@@ -179,7 +179,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'drivers/simulator/arbiter.ts',
-        find: '        if (created !== String(key.created) || modified !== String(key.modified))',
+        find: '        if (created !== String(key.created) || modified !== String(key.modified) || expectText !== key.text)',
         replace: '        if (created !== String(key.created) && modified === String(key.created))',
       },
     ],

@@ -1,7 +1,6 @@
 /** Defines strategies for elections, votes and changes of voters at the worst moments. */
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { FaultInjectionStrategy } from './fixture.js';
-import { pick } from '../sampling.js';
 import { movePackageAt } from './partitions.js';
 import { faultAt } from '../injection.js';
 import {
