@@ -440,6 +440,13 @@ export class Arena {
   trackClusterStates(node: SimNode): void {
     const { election, record } = node.state;
     if (record.document !== null) this.#parents[formatStateVersion(record.document.version)] ??= null;
+    // Rule A10: a vote can carry a copy of the candidate's cluster state, which remains even if the answer is lost.
+    const request = node.state.arbiter?.question?.request;
+    if (election.role === 'candidate' && request?.ask === 'write' && record.document !== null) {
+      const { version } = request.record.document;
+      if (version.term === record.term && version.revision === record.document.version.revision + 1)
+        this.#parents[formatStateVersion(version)] ??= formatStateVersion(record.document.version);
+    }
     if (election.role !== 'coordinator' || record.document === null) return;
     if (record.document.voters.previous !== undefined && this.atJoint !== null) {
       this.atJoint(node);
