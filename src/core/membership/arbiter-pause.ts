@@ -18,7 +18,7 @@ import {
 
 /**
  * Remembers the coordinator's state when its majority lease expires. A coordinator that has had no majority since it was
- * elected or resumed gives up for good, or an arbiter that can only be read would keep it in office.
+ * elected or resumed does not resume, or an arbiter that can only be read would let it remain coordinator.
  */
 export function suspendOffice({ world, state }: MembershipContextWithoutActions, election: CoordinatorState): void {
   const { arbiter, record, heardAt } = state;

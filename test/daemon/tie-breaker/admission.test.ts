@@ -22,8 +22,8 @@ it.each<[string, () => Admission<string>, (i: number) => string]>([
 ])("a node's new connection outlasts a flood from %s", (_, create, addressOf) => {
   const admission = create();
   admission.add('new', NODE);
-  const closed = Array.from({ length: 3 * CONNECTIONS_MAX }, (__, i) => admission.add(`stranger ${i}`, addressOf(i)));
-  expect(closed.filter((name) => name !== undefined && !name.startsWith('stranger'))).toEqual([]);
+  const closed = Array.from({ length: 3 * CONNECTIONS_MAX }, (__, i) => admission.add(`unknown ${i}`, addressOf(i)));
+  expect(closed.filter((name) => name !== undefined && !name.startsWith('unknown'))).toEqual([]);
   expect(admission.connections).toHaveLength(CONNECTIONS_MAX);
 });
 

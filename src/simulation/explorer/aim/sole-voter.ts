@@ -28,7 +28,7 @@ function betaAwayUntil(random: Random, backAt: Ms): Injection[] {
 
 /**
  * Lets beta return to a sole voter whose daemon stalls, restarts, or cannot update its gate at that moment. alpha then
- * fails for good, at any time before or after beta has its vote back.
+ * fails permanently, at any time before or after beta has its vote back.
  */
 function peerReturnsToSoleVoter(random: Random): GeneratedClusterAndSchedule {
   const drawn = buildClusterFromSpec('sole-voter', { nodes: 2, arbiter: 'etcd', quorum: { onArbiterLoss: 'keep' } });
