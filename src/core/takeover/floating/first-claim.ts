@@ -9,6 +9,7 @@
  *
  * `baton cutover` gives the address a lifetime once it has ended keepalived.
  */
+import type { DecisionInputs } from '../../equality.js';
 import { findPackage } from '../../lookup.js';
 import { isRoutedNet } from '../../routed.js';
 import { buildAddressProbeFrame } from '../../health/target.js';
@@ -105,10 +106,24 @@ export function ungatedAddresses(claims: FirstClaimsState | undefined): string[]
   return Object.values(claims?.inherited ?? {}).flatMap(({ addresses }) => addresses);
 }
 
-export function nextFirstClaimProbeAt(claims: FirstClaimsState | undefined, now: Ms): Ms {
-  // A peer's report can make a probe necessary without causing an evaluation, so a package that waits is polled.
-  const latest = claims?.isAwaitingStart ? now + WATCH_INTERVAL_MS : Infinity;
-  return Object.values(claims?.probes ?? {}).reduce((at, { dueAt }) => Math.min(at, dueAt), latest);
+export function nextFirstClaimProbeAt(claims: FirstClaimsState | undefined): Ms {
+  return Object.values(claims?.probes ?? {}).reduce((at, { dueAt }) => Math.min(at, dueAt), Infinity);
+}
+
+/** Adds the peers' reports that begin or end a probe to the values that cause an evaluation. */
+export function addFirstClaimInputs({ state, peers, servingPermission }: TakeoverContext, facts: DecisionInputs): void {
+  const claims = state.floating.firstClaims;
+  if (claims === undefined) return;
+  facts.push(peers.mayServeUnleased());
+  for (const name of claims.waiting ?? []) {
+    const node = servingPermission.document?.placements[name]?.node;
+    facts.push(name in claims.served, node != null && peers.reportsHalted(node, name));
+  }
+}
+
+/** Returns whether a package with inherited addresses now runs, so that the gate must begin to guard them. */
+export function hasAdoptedAddresses({ world, state }: TakeoverContext): boolean {
+  return Object.keys(state.floating.firstClaims?.inherited ?? {}).some((name) => world.jobs[name]?.state === 'running');
 }
 
 /** Decides for each package whether it may be started, and sends the probes that are due. */
@@ -118,7 +133,7 @@ export function advanceFirstClaims(context: TakeoverContext): void {
   if (claims === undefined) return;
   const orders = servingPermission.document?.orders;
   claims.isAllServed = true;
-  claims.isAwaitingStart = false;
+  claims.waiting = [];
   for (const name of Object.keys({ ...claims.probes, ...claims.inherited }))
     if (!(name in world.jobs)) forgetPackage(context, claims, name);
   for (const [name, job] of Object.entries(world.jobs)) {
@@ -130,9 +145,8 @@ export function advanceFirstClaims(context: TakeoverContext): void {
     const contested = isContested(context, name);
     if (claims.served[name] && isSettled && !contested) continue;
     claims.isAllServed &&= name in claims.served;
-    claims.isAwaitingStart ||=
-      name in claims.inherited ||
-      (!claims.served[name] && servingPermission.document?.placements[name]?.state === 'run');
+    if (name in claims.inherited || servingPermission.document?.placements[name]?.state === 'run')
+      claims.waiting.push(name);
     // Silence from before the lease proves nothing, because this node may have been cut off then.
     const needsProbe = contested ? hasValidLease(context) : !claims.served[name];
     if (needsProbe && shouldProbe(context, claims, name)) advanceProbe(context, claims, name);

@@ -57,7 +57,9 @@ import { advanceRelays, applyInputToRelays, nextRelayStepAt, reportRelayProgress
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import {
+  addFirstClaimInputs,
   advanceFirstClaims,
+  hasAdoptedAddresses,
   isProbingFirstClaims,
   nextFirstClaimProbeAt,
   probeAgainIfForced,
@@ -271,9 +273,7 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
     servingPermission.isKept === true,
   ];
   if (servingPermission.unleased) facts.push(servingPermission.unleased);
-  if (state.floating.firstClaims && context.peers.mayServeUnleased()) facts.push('peer unleased');
-  // A peer's report that it has started the package ends the probe and its alarm.
-  for (const name in state.floating.firstClaims?.probes) facts.push(state.floating.firstClaims.served[name] === true);
+  addFirstClaimInputs(context, facts);
   for (const { net } of world.self.nets)
     facts.push(activeNicForNet(context, net), isWaitingForHostScripts(state.nets[net]!, context.now));
   for (const name in servingPermission.may)
@@ -383,7 +383,7 @@ function reconcileAll(context: TakeoverContext): void {
     held: addressesForGate(context, servedPackages(world)),
     programsDueAt: nextProgramDeadline(context),
   };
-  floating.lookAt = hasPackageAwaitingStart(context) ? context.now : nextEvaluationAt(context);
+  floating.lookAt = hasPackageAwaitingStart(context) || hasAdoptedAddresses(context) ? now : nextEvaluationAt(context);
 }
 
 function advanceAllPrograms(context: TakeoverContext): void {
@@ -458,7 +458,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   wait(gateDeadline(gate, now));
   wait(gateBlocksPackagesAt(context));
   wait(nextRelayStepAt(context));
-  wait(nextFirstClaimProbeAt(state.floating.firstClaims, now));
+  wait(nextFirstClaimProbeAt(state.floating.firstClaims));
   return next === Infinity ? null : next;
 }
 

@@ -85,8 +85,8 @@ export interface FirstClaimsState {
   /** The packages that a baton node has started, and that no operator has stopped since. */
   served: Record<string, true>;
   isAllServed: boolean;
-  /** Whether a package is placed on a node but has not been served yet. */
-  isAwaitingStart?: boolean;
+  /** The packages whose start waits for a probe, for a peer or for `baton cutover`. */
+  waiting?: string[];
   probes: Record<string, FirstClaimProbe>;
   /**
    * The addresses that other software was serving on this host at startup. `wasSeen` means that they are on one of

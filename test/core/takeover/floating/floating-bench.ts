@@ -60,6 +60,7 @@ export interface GateOrder {
   id: number;
   held: string[];
   leaseEnd: Ms | null;
+  ungated?: string[];
 }
 
 export class FloatingBench {
@@ -122,7 +123,7 @@ export class FloatingBench {
   }
 
   /** Starts a new run of the daemon. The gate and the kernel keep their state. */
-  start(): this {
+  start(inherited?: string[]): this {
     for (const name of Object.keys(this.world.jobs)) delete this.world.jobs[name];
     for (const nic of Object.keys(this.world.host)) delete (this.world.host as Record<string, unknown>)[nic];
     this.pendingChanges.length = 0;
@@ -131,7 +132,15 @@ export class FloatingBench {
     Object.assign(this.servingPermission, { may: {}, leaseEnd: null, mayGo: false });
     initializePackageJobs(this.world, this.now);
     this.state = initialTakeoverState(this.world, this.now);
-    this.handleInput({ kind: 'started', run: this.run, durable: null, damaged: false, hostUpMs: 0 });
+    const { run } = this;
+    this.handleInput({
+      kind: 'started',
+      run,
+      durable: null,
+      damaged: false,
+      hostUpMs: 0,
+      ...(inherited && { inherited }),
+    });
     this.observe();
     this.work();
     return this;
