@@ -120,9 +120,12 @@ function classifyGap(marks: readonly PackageHistoryPoint[], hasStayed: boolean):
   // The gap may not be an outage. An active node that went silent and returned with the package may have served it all
   // along, and the same is true if this node was cut off from the active node.
   const isInDoubt = isOnlySilence && (hasStayed || marks.some(({ phase }) => phase === 'unknown'));
-  return marks.map(({ phase, cause }) => {
+  // This node's own daemon may also have ended before it learned what the silence meant.
+  const firstNews = marks.findIndex(({ unheard }) => !unheard);
+  const unexplained = marks[firstNews]?.cause === 'no-daemon' ? firstNews : 0;
+  return marks.map(({ phase, cause }, i) => {
     if (phase === 'halted') return 'halted';
-    if (isOutagePhase(phase)) return isInDoubt ? 'unknown' : 'out';
+    if (isOutagePhase(phase)) return isInDoubt || i < unexplained ? 'unknown' : 'out';
     // If the active node had stopped and no other node took over, the package was down for as long as there was no
     // quorum.
     return cause === 'no-quorum' && hasStayed && !isOnlySilence ? 'out' : 'unknown';

@@ -5,6 +5,7 @@ import { serviceStates } from '../../core/alarm/service-state.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { collectPackageHistories, packageAvailabilityIntervals } from '../../uptime/intervals.js';
+import { mergeViews } from '../../uptime/merge.js';
 import type { DaemonRun } from '../../uptime/timeline.js';
 import { PackageAvailabilityLogger } from '../../uptime/watch.js';
 import { maxPromptCheckDetectionMs } from './bounds.js';
@@ -16,6 +17,7 @@ const LASTING_MS: Ms = 3000;
 const VERDICT_EVERY_MS: Ms = 1000;
 /** The time that links and probes need to notice a repair, beyond the health checks and heartbeats. */
 const RECOVERY_MS: Ms = 2000;
+const NOT_SEEN_YET = { at: -Infinity, phase: 'unknown', cause: 'not-seen-yet' } as const;
 
 /** The present run of a node's daemon, with the logger that batond runs beside its state machine. */
 interface ObservedDaemon {
@@ -71,11 +73,18 @@ export class NoFalseDowntimeInvariant implements Invariant {
 
   ended(): void {
     const now = this.#facts.now();
-    for (const [node, { runs }] of this.#daemons) {
-      const histories = collectPackageHistories(runs, now);
-      for (const one of this.#clients.packages)
-        for (const { kind, from, to, marks } of packageAvailabilityIntervals(histories.get(one.name) ?? [], now)) {
-          if (kind !== 'out' || to <= from || !this.#wasServed(one, from, to)) continue;
+    const histories = [...this.#daemons].map(([node, { runs }]) => ({ node, of: collectPackageHistories(runs, now) }));
+    for (const one of this.#clients.packages) {
+      const views = histories.map(({ node, of }) => ({
+        node,
+        intervals: packageAvailabilityIntervals([NOT_SEEN_YET, ...(of.get(one.name) ?? [])], now),
+      }));
+      // As in `baton report`, the record of the active node can refute an outage that only a cut-off node saw.
+      const outages = views.length === 0 ? [] : mergeViews(views).filter(({ kind }) => kind === 'out');
+      for (const { node, intervals } of views)
+        for (const { kind, from, to, marks } of intervals) {
+          const isReported = kind === 'out' && outages.some((it) => it.from < to && it.to > from);
+          if (!isReported || to <= from || !this.#wasServed(one, from, to)) continue;
           const outage = `${(to - from).toFixed(1)} ms from ${this.#lab.toScenarioTime(from).toFixed(0)} ms`;
           const causes = [...new Set(marks.map(({ cause }) => cause))].join(', ');
           this.#violated(`${node} reports that package ${one.name} was down for ${outage} (${causes})`);
