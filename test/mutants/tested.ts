@@ -121,4 +121,70 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     ],
     test: { file: 'test/core/reachability/reachability-slow.test.ts', name: 'the failure is not forgotten' },
   },
+  {
+    name: 'forced-start-without-probe',
+    plants: 'a forced start takes an address without probing it',
+    because: 'the explorer never forces a start, because that gives up the guarantee of one active node',
+    edits: [{ file: 'src/core/takeover/floating/first-claim.ts', find: '  claims.served = {};\n', replace: '' }],
+    test: { file: 'test/core/takeover/floating/first-claim.test.ts', name: 'O8' },
+  },
+  {
+    name: 'switch-with-node-offline',
+    plants: 'a switch to a quorum begins while a node is offline',
+    because: 'the probation then fails and rolls the change back, so only the refusal is missing',
+    edits: [
+      {
+        file: 'src/core/reconfig/proposal.ts',
+        find: '  if (quorum === undefined) return null;\n  for (',
+        replace: '  if (quorum !== null) return null;\n  for (',
+      },
+    ],
+    test: { file: 'test/core/reconfig/quorum-switch-slow.test.ts', name: 'F10: the switch is refused' },
+  },
+  {
+    name: 'switch-without-voters',
+    plants: 'a new quorum passes its probation although one of its nodes never answered',
+    because: 'the rules of `quorum: none` then stay in force, which violates no invariant',
+    edits: [{ file: 'src/core/membership/quorum-switch.ts', find: 'if (absent !== undefined)', replace: 'if (false)' }],
+    test: { file: 'test/core/reconfig/quorum-switch-slow.test.ts', name: 'if the third node does not answer' },
+  },
+  {
+    name: 'voters-outlast-quorum',
+    plants: 'the coordinator keeps the old voters after a change to `quorum: none`',
+    because: 'the explorer switches only to a quorum',
+    edits: [
+      {
+        file: 'src/core/membership/quorum-switch.ts',
+        find: '{ ...document, voters, alone: true }',
+        replace: '{ ...document, alone: true }',
+      },
+    ],
+    test: { file: 'test/core/reconfig/quorum-switch-slow.test.ts', name: 'a pair gets an arbiter and gives it up' },
+  },
+  {
+    name: 'programs-stop-with-lease',
+    plants: 'a node without a lease stops the programs of a package that is not exclusive',
+    because: 'clients are cut off during the fault in any case, and the restart is within the limits of L1',
+    edits: [
+      {
+        file: 'src/core/takeover/program/lifecycle.ts',
+        find: ' && mayOutlastLease(context, name)) return Infinity;',
+        replace: ' && false) return Infinity;',
+      },
+    ],
+    test: { file: 'test/core/takeover/programs-slow.test.ts', name: 'with exclusive: false, a partition' },
+  },
+  {
+    name: 'relay-outlasts-gate',
+    plants: 'a source node whose gate has closed before the switch goes on with the relayed move',
+    because: 'the gate has to close while the lease is valid, in the short time before the switch',
+    edits: [
+      {
+        file: 'src/core/takeover/relay/source.ts',
+        find: "job.state === 'suspended' && isBeforeSwitch(relay)",
+        replace: 'false',
+      },
+    ],
+    test: { file: 'test/core/takeover/relay/relay-slow.test.ts', name: 'whose gate closes before the switch' },
+  },
 ];
