@@ -95,6 +95,7 @@ function noteJobs(facts: DecisionInputs, jobs: membership.CoordinatorViewOfNode[
       isUnclean,
       failure,
       'servedByOther' in jobs[name]!,
+      'wasUnleased' in jobs[name]!,
       jobs[name]!.provider ?? null,
     );
   }

@@ -50,6 +50,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
   }
 
   journalled({ event, cause = '', from = '' }: NodeEvent): void {
+    if (event === 'switch-started' && cause === 'switch-back' && this.#hasVirtualMacs()) this.#excuseAll();
     if (event !== 'placed') return;
     if (!BLAMING_CAUSES.includes(cause)) this.#excuseAll();
     else if (!this.#protected.has(from)) this.#changedAt = this.#facts.now();
@@ -68,6 +69,10 @@ export class NoNeedlessOutageInvariant implements Invariant {
 
   get #settleMs(): Ms {
     return SETTLE_TIMEOUTS * this.#facts.cluster.timing.nodeTimeoutMs;
+  }
+
+  #hasVirtualMacs(): boolean {
+    return this.#clients.packages.some(({ resources }) => resources.some((it) => it.kind === 'address' && it.mac));
   }
 
   #excuseAll(): void {
