@@ -238,6 +238,10 @@ export function buildConnectivityMatrix(
     if (said < report.at - TURNS_MAX * (isLight(by) ? world.cluster.timing.pollMs : fullMs)) return 'unknown';
     const since = own[of]?.windowFrom ?? windowFrom;
     if (said - at < spanOf(of) && at >= since - fullMs / 2) return 'hears';
+    // A peer drops the frames of a restarted daemon until the two have come into contact.
+    const peer = state.peers[by.slice(0, by.indexOf('/'))];
+    if (own[of] && at < state.startedAt && peer?.health === 'alive' && said - peer.since < spanOf(of))
+      return silence(of, false);
     // Allow some slack, because a peer switches to fast polling only when our first fast poll reaches it, so its polls
     // lag behind ours.
     return silence(of, said - Math.max(at, since) >= spanOf(of) - fullMs / 4);

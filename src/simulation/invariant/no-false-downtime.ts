@@ -82,9 +82,12 @@ export class NoFalseDowntimeInvariant implements Invariant {
       // As in `baton report`, the record of the active node can refute an outage that only a cut-off node saw.
       const outages = views.length === 0 ? [] : mergeViews(views).filter(({ kind }) => kind === 'out');
       for (const { node, intervals } of views)
-        for (const { kind, from, to, marks } of intervals) {
+        for (const [i, { kind, from, to, marks }] of intervals.entries()) {
           const isReported = kind === 'out' && outages.some((it) => it.from < to && it.to > from);
-          if (!isReported || to <= from || !this.#wasServed(one, from, to)) continue;
+          // A planned stop counts from its first command, and the observer may stall before that command takes effect.
+          const isCutShort = marks[0]!.phase === 'halting' && intervals[i + 1]?.kind === 'unknown';
+          const until = isCutShort ? to + this.#facts.cluster.timing.nodeTimeoutMs : to;
+          if (!isReported || to <= from || !this.#wasServed(one, from, until)) continue;
           const outage = `${(to - from).toFixed(1)} ms from ${this.#lab.toScenarioTime(from).toFixed(0)} ms`;
           const causes = [...new Set(marks.map(({ cause }) => cause))].join(', ');
           this.#violated(`${node} reports that package ${one.name} was down for ${outage} (${causes})`);
