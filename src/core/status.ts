@@ -5,6 +5,7 @@ import type { JournalEvent } from './event-catalog.js';
 
 export type { DownReason, HealthReason, SuspectReason, NicUpCaveat } from './cause.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
+import type { LinkDetails, LinkQualityStatus } from './link-status.js';
 import type { RevisionOrigin } from './revision.js';
 
 export type NicHealth = 'up' | 'suspect' | 'down';
@@ -72,6 +73,10 @@ export interface NicStatus {
   heardBy: Record<string, Ms>;
   /** The ports of a bond or team, or of the bond or team beneath a VLAN. */
   ports?: LagPort[];
+  /** The speed, error counters and switch port. It is absent in an older batond. */
+  link?: LinkDetails;
+  /** The time before which addresses do not return to this NIC, because it has lost frames or flapped. */
+  heldUntil?: Ms;
   /**
    * For each ping target, whether it answers, how long ago it last did, and the round-trip time of its latest timely
    * reply.
@@ -102,6 +107,8 @@ export interface NetStatus {
    * many milliseconds ago.
    */
   hearing: { from: string; to: string; agoMs: Ms }[];
+  /** The loss and latency between the network's NICs. It is absent in an older batond. */
+  quality?: LinkQualityStatus;
 }
 
 /**
@@ -142,6 +149,8 @@ export interface PeerStatus {
    * report.
    */
   nics?: Record<string, string>;
+  /** The details that the peer has reported for its NICs, without error counters. `isActive` marks those with addresses. */
+  links?: Record<string, LinkDetails & { isActive?: true }>;
   /**
    * The heartbeat round-trip time, measured every two seconds. It is absent before the first measurement and while the
    * peer is not alive.
