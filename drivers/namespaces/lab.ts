@@ -438,6 +438,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'clog':
       case 'clog-trunk':
       case 'corrupt':
+      case 'saturate':
       case 'delay':
       case 'disk-read-only':
       case 'disk-torn':

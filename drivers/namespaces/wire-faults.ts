@@ -2,7 +2,7 @@
  * Injects faults into cables, ports, trunks and switches. Each injection returns a function that undoes it. Links are
  * cut and frames are dropped at the switch's end, so nothing changes in the node's own namespace.
  */
-import type { Fault } from '../scenario/scenario.js';
+import type { Fault, LossFault } from '../scenario/scenario.js';
 import { SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
 import { runIpBatch, loadNftRules } from './shell.js';
 import type { NamespaceResolver } from './topology.js';
@@ -61,6 +61,9 @@ interface Filter {
 }
 
 const BOTH: readonly Hook[] = ['ingress', 'egress'];
+
+/** The hooks of a switch port for each direction, which is named as the other end of the cable sees it. */
+const HOOKS: Record<'in' | 'out' | 'both', readonly Hook[]> = { in: ['egress'], out: ['ingress'], both: BOTH };
 
 let tables = 0;
 
@@ -163,15 +166,55 @@ function splitFilters(wire: LabNetwork, groups: readonly string[][]): Filter[] {
   });
 }
 
-function lossFilters(wire: LabNetwork, fault: Extract<Fault, { fault: 'loss' }>): Filter[] {
-  // nft accepts only 0 to 99 in this comparison, so 100 percent omits it.
-  const rule = fault.percent === 100 ? 'drop' : `numgen random mod 100 < ${fault.percent} drop`;
-  if (fault.at) return [{ port: cableAtNic(wire.wiring, fault.at).port, hooks: BOTH, rule }];
+function lossRule({ percent, frames }: LossFault): string {
+  const size = frames === 'large' ? `meta length > ${SMALL_FRAME_MAX_BYTES} ` : '';
+  const ppm = Math.round(percent * 10_000);
+  // nft accepts only numbers below the modulus in this comparison, so 100 percent omits it.
+  return `${size}${ppm === 1_000_000 ? '' : `numgen random mod 1000000 < ${ppm} `}drop`;
+}
+
+/** Returns the port through which the second switch of `A-B` is connected to the first. Either order names a trunk. */
+function farPortOfTrunk({ trunks }: CablingPlan, name: string): SwitchPort {
+  const [near, far] = name.split('-');
+  const ends = trunks.find((trunk) => [name, `${far}-${near}`].includes(trunk.name))?.ends;
+  if (!ends) throw new Error(`the topology has no trunk "${name}"`);
+  return ends.find((port) => port.switch === far)!;
+}
+
+function lossFilters(wire: LabNetwork, fault: LossFault): Filter[] {
+  const [rule, hooks] = [lossRule(fault), HOOKS[fault.direction ?? 'both']];
+  if (fault.at) return [{ port: cableAtNic(wire.wiring, fault.at).port, hooks, rule }];
+  if (fault.trunk !== undefined) return [{ port: farPortOfTrunk(wire.wiring, fault.trunk), hooks, rule }];
   return [
-    ...nodeAndClientCables(wire).map((cable) => ({ port: cable.port, hooks: BOTH, rule })),
-    // Both ends of a trunk are switch ports, so one filter at each end applies the packet loss once per direction.
-    ...wire.wiring.trunks.flatMap((trunk) => trunk.ends.map((port): Filter => ({ port, hooks: ['ingress'], rule }))),
+    ...nodeAndClientCables(wire).map((cable) => ({ port: cable.port, hooks, rule })),
+    ...wire.wiring.trunks.map(({ ends: [port] }) => ({ port, hooks, rule })),
   ];
+}
+
+async function injectLoss(wire: LabNetwork, fault: LossFault): Promise<UndoFault | null> {
+  const { forMs, everyMs } = fault;
+  const filters = lossFilters(wire, fault);
+  let endBurst = await filter(wire, filters);
+  if (forMs === undefined) return endBurst;
+  const healed = new AbortController();
+  const signal = AbortSignal.any([wire.signal, healed.signal]);
+  const runBursts = async (): Promise<void> => {
+    for (let begunAt = performance.now(); ;) {
+      await until(begunAt + forMs, signal);
+      if (wire.signal.aborted) return;
+      await endBurst();
+      if (everyMs === undefined) return;
+      await until((begunAt += everyMs), signal);
+      if (signal.aborted) return;
+      endBurst = await filter(wire, filters);
+    }
+  };
+  const finished = runBursts().catch(wire.onFailure);
+  if (everyMs === undefined) return null;
+  return () => {
+    healed.abort();
+    return finished;
+  };
 }
 
 /** Resolves at the monotonic time `at`, or immediately when the signal is aborted. */
@@ -206,10 +249,8 @@ export async function injectWireFault(wire: LabNetwork, fault: WireFault): Promi
   switch (fault.fault) {
     case 'cut':
       return powerOff(wire, [cableAtNic(wiring, fault.at).port]);
-    case 'drop': {
-      const hooks: Record<typeof fault.direction, readonly Hook[]> = { in: ['egress'], out: ['ingress'], both: BOTH };
-      return filter(wire, [{ port: cableAtNic(wiring, fault.at).port, hooks: hooks[fault.direction], rule: 'drop' }]);
-    }
+    case 'drop':
+      return filter(wire, [{ port: cableAtNic(wiring, fault.at).port, hooks: HOOKS[fault.direction], rule: 'drop' }]);
     case 'bind-port': {
       const { port, mac } = cableAtNic(wiring, fault.at);
       return filter(wire, [{ port, hooks: ['ingress'], rule: `ether saddr != ${mac} drop` }]);
@@ -223,7 +264,7 @@ export async function injectWireFault(wire: LabNetwork, fault: WireFault): Promi
       return filter(wire, [{ port: cable.port, hooks: BOTH, rule: 'drop' }]);
     }
     case 'loss':
-      return filter(wire, lossFilters(wire, fault));
+      return injectLoss(wire, fault);
     case 'trunk': {
       const trunk = wiring.trunks.find((t) => t.name === fault.trunk);
       if (!trunk) throw new Error(`the topology has no trunk "${fault.trunk}"`);

@@ -23,6 +23,10 @@ export interface FaultArgument<Field extends string = string, Value = unknown, O
   field: Field;
   read: ArgumentParser<Value>;
   isOptional: Optional;
+  /** If it is set, the argument counts as omitted unless the next word matches. */
+  form?: RegExp;
+  /** The word that precedes the value, such as `for` in `for 1s`. Without it, the argument counts as omitted. */
+  keyword?: string;
 }
 
 export function requiredArg<const Field extends string, Value>(
@@ -35,8 +39,9 @@ export function requiredArg<const Field extends string, Value>(
 export function optionalArg<const Field extends string, Value>(
   field: Field,
   read: ArgumentParser<Value>,
+  recognizedBy: Pick<FaultArgument, 'form' | 'keyword'> = {},
 ): FaultArgument<Field, Value, true> {
-  return { field, read, isOptional: true };
+  return { field, read, isOptional: true, ...recognizedBy };
 }
 
 /** Matches NODE.INTERFACE, with the same naming rules as in a configuration file. */
@@ -77,6 +82,9 @@ export const parseDurationArg: ArgumentParser<Ms> = (text = '') => {
   if (!read.success) throw new Error(`"${text}" is not a valid time. Use a duration such as 250ms, 2s or 1m.`);
   return read.data;
 };
+
+/** Matches a percentage that may have a fraction, such as `0.1%`. */
+export const FRACTIONAL_PERCENTAGE = /^(\d{1,3}(?:\.\d+)?)%$/;
 
 export function percentageParser(form = /^(\d{1,3})%$/): ArgumentParser<number> {
   return (text = '', verb) => {

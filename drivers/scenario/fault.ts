@@ -1,5 +1,6 @@
 /** Defines every fault of the scenario language, with its arguments. */
 import { unknownNameMessage } from '../../src/config/problem.js';
+import type { Ms } from '../../src/core/input.js';
 import {
   positiveIntegerParser,
   requiredArg,
@@ -9,6 +10,7 @@ import {
   parseNicRef,
   oneOf,
   percentageParser,
+  FRACTIONAL_PERCENTAGE,
   parsePpm,
   parseDurationArg,
   type FaultArgument,
@@ -17,6 +19,7 @@ import {
 const nic = requiredArg('at', parseNicRef);
 /** An optional NIC argument. If it is omitted, the fault affects every cable. */
 const maybeNic = optionalArg('at', parseNicRef);
+const direction = requiredArg('direction', oneOf('in', 'out', 'both'));
 const node = requiredArg('node', anyStringParser('the node'));
 const client = requiredArg('client', anyStringParser('the client'));
 const address = requiredArg('address', anyStringParser('the address'));
@@ -53,11 +56,28 @@ const FAULTS = {
   /** Unplugs the cable, so that the node loses the carrier. */
   cut: [nic],
   /** Drops frames while the carrier stays up. `in` means toward the node. */
-  drop: [requiredArg('direction', oneOf('in', 'out', 'both')), nic],
+  drop: [direction, nic],
   /** Enables port security: the switch port accepts only frames from the NIC's own MAC. */
   'bind-port': [nic],
-  /** Drops frames at random in both directions. */
-  loss: [requiredArg('percent', percentageParser()), maybeNic],
+  /**
+   * Drops frames at random on the cable of a NIC, on a trunk, or on every cable. `in` means toward the node, or toward
+   * the trunk's first switch. `large` spares frames of up to `SMALL_FRAME_MAX_BYTES`. With `for`, the fault is one burst
+   * and ends by itself, unless `every` repeats it.
+   */
+  loss: [
+    requiredArg('percent', percentageParser(FRACTIONAL_PERCENTAGE)),
+    optionalArg('at', parseNicRef, { form: /\./ }),
+    optionalArg('trunk', trunk.read, { form: /-/ }),
+    optionalArg('direction', direction.read, { form: /^(in|out|both)$/ }),
+    optionalArg('frames', () => 'large' as const, { form: /^large$/ }),
+    optionalArg('forMs', parseDurationArg, { keyword: 'for' }),
+    optionalArg('everyMs', parseDurationArg, { keyword: 'every' }),
+  ],
+  /**
+   * Fills the queue of the cable, so that frames wait for about 20 ms and some are dropped. It works only in the
+   * simulator.
+   */
+  saturate: [direction, nic],
   trunk: [trunk],
   /** Drops all frames from the first switch of the trunk to the second. It works only in the simulator. */
   'drop-trunk': [trunk],
@@ -166,7 +186,7 @@ const FAULTS = {
   /** Unplugs the node's serial adapter, so that its device disappears. */
   'serial-unplug': [node],
   /** Makes the given percentage of serial bytes arrive corrupted, get lost, or be followed by a spurious byte. */
-  'serial-noise': [requiredArg('percent', percentageParser(/^(\d{1,3}(?:\.\d+)?)%$/))],
+  'serial-noise': [requiredArg('percent', percentageParser(FRACTIONAL_PERCENTAGE))],
   /** Stops etcd, or the given etcd member. Healing starts it again with its data. */
   'arbiter-off': [optionalArg('member', anyStringParser('the etcd member'))],
   'arbiter-freeze': [optionalArg('member', anyStringParser('the etcd member'))],
@@ -367,7 +387,9 @@ export function isReachabilityFault(fault: Fault): fault is ReachabilityFault {
 /** A fault of the serial line. */
 export type SerialFault = Extract<Fault, { fault: `serial-${string}` }>;
 
-/** The largest frame, in bytes, that passes a cable with the `small-frames` fault. */
+export type LossFault = Extract<Fault, { fault: 'loss' }>;
+
+/** The largest frame, in bytes, that the faults `small-frames` and `loss ... large` spare. */
 export const SMALL_FRAME_MAX_BYTES = 1000;
 
 /** Parses a fault such as `drop in alpha.eth0`. Throws an Error that says what is wrong. */
@@ -375,13 +397,41 @@ export function parseFault(text: string): Fault {
   const [verb = '', ...words] = text.trim().split(/\s+/);
   if (!isVerb(verb)) throw new Error(unknownNameMessage('fault', verb, Object.keys(FAULTS)));
   const wanted: readonly FaultArgument[] = FAULTS[verb];
+  const fields: Record<string, unknown> = { fault: verb };
+  for (const argument of wanted) {
+    if (isOmitted(argument, words[0])) continue;
+    if (argument.keyword !== undefined) words.shift();
+    fields[argument.field] = argument.read(words.shift(), verb);
+  }
+  const fault = fields as Fault;
+  if (fault.fault === 'loss') checkLossFault(fault, words);
   // Reject extra arguments, because ignoring them would inject a different fault than the author intended.
-  const surplus = words.slice(wanted.length).join(' ');
-  if (surplus !== '') throw new Error(`unexpected argument "${surplus}". Specify only one fault in each step.`);
-  const fault: Record<string, unknown> = { fault: verb };
-  for (const [i, { field, read, isOptional }] of wanted.entries())
-    if (words[i] !== undefined || !isOptional) fault[field] = read(words[i], verb);
-  return fault as Fault;
+  if (words.length > 0)
+    throw new Error(`unexpected argument "${words.join(' ')}". Specify only one fault in each step.`);
+  return fault;
+}
+
+function isOmitted({ isOptional, form, keyword }: FaultArgument, word: string | undefined): boolean {
+  if (word === undefined) return isOptional;
+  return keyword === undefined ? form?.test(word) === false : word !== keyword;
+}
+
+function checkLossFault({ at, trunk, direction, forMs, everyMs }: LossFault, surplus: readonly string[]): void {
+  if (surplus.length > 0)
+    throw new Error(
+      `unexpected argument "${surplus.join(' ')}". Use the form loss N% [NODE.INTERFACE|TRUNK] [in|out|both] [large] [for TIME [every TIME]].`,
+    );
+  if (at !== undefined && trunk !== undefined) throw new Error('loss takes an interface or a trunk, but not both');
+  if (direction !== undefined && (at ?? trunk) === undefined)
+    throw new Error(`loss needs an interface or a trunk before "${direction}"`);
+  if (everyMs !== undefined && (forMs === undefined || forMs >= everyMs))
+    throw new Error('a repeated burst must be shorter than its period, as in "for 1s every 30s"');
+}
+
+/** Returns how long a fault that ends by itself keeps disturbing a cable, or 0 for any other fault. */
+export function cableFaultDurationMs(fault: Fault): Ms {
+  if (fault.fault === 'flap') return fault.times * (fault.downMs + fault.upMs);
+  return fault.fault === 'loss' && fault.everyMs === undefined ? (fault.forMs ?? 0) : 0;
 }
 
 function isVerb(word: string): word is Verb {

@@ -5,14 +5,30 @@
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../src/core/wire/ethernet.js';
 import { POLL_LENGTH_MAX } from '../../src/core/wire/poll.js';
 import type { Ms } from '../../src/core/input.js';
+import { SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
 import type { Random } from './random.js';
-import { HOPS_MAX, type Frame, type SimulationEnvironment } from './wire.js';
+import { HOPS_MAX, type Frame, type HealFault, type SimulationEnvironment } from './wire.js';
 
 /** The delay of a frame that is reordered or duplicated. */
 const REORDER_DELAY_MS: { from: Ms; to: Ms } = { from: 0.05, to: 20 };
 
 /** The number of frames that a switch buffers for one port. Further frames are dropped. */
 const CLOGGED_MAX = 5000;
+
+/** The time that a frame waits in a saturated queue, and the share of frames for which the queue has no room. */
+const SATURATED = { fromMs: 16, toMs: 22, lossPercent: 5 };
+
+/** The length of the Ethernet, IPv4 and UDP headers. */
+const DATAGRAM_HEADERS_BYTES = 42;
+
+/** The index of one of a cable's two ends. */
+export type EndIndex = 0 | 1;
+
+interface RandomLoss {
+  percent: number;
+  towards: readonly EndIndex[];
+  isOnlyLarge: boolean;
+}
 
 /** An endpoint that a cable can be plugged into: a NIC or a bridge port. */
 export interface CableEnd {
@@ -44,7 +60,12 @@ export class Cable {
   readonly #randomOfProbes: Random;
   /** Injected fault: the frames that are queued in a congested cable. It is null if the cable is not congested. */
   #clogged: { frame: Frame; end: CableEnd; hops: number }[] | null = null;
-  #lossPercent = 0;
+  /** Injected faults. Each one drops frames independently of the others. */
+  #losses: readonly RandomLoss[] = [];
+  /** Injected fault: for each end, the number of faults that saturate the queue toward it. */
+  readonly #saturations: [number, number] = [0, 0];
+  /** For each end, the time at which the last frame in the saturated queue arrives. */
+  readonly #queuedUntil: [Ms, Ms] = [0, 0];
   #corruptPercent = 0;
   #duplicatePercent = 0;
   #reorderPercent = 0;
@@ -87,9 +108,23 @@ export class Cable {
     this.#world.changed();
   }
 
-  lose(percent: number): void {
-    this.#lossPercent = percent;
+  lose(percent: number, towards: readonly EndIndex[] = [0, 1], isOnlyLarge = false): HealFault {
+    const loss: RandomLoss = { percent, towards, isOnlyLarge };
+    this.#losses = [...this.#losses, loss];
     this.#world.changed();
+    return () => {
+      this.#losses = this.#losses.filter((other) => other !== loss);
+      this.#world.changed();
+    };
+  }
+
+  saturate(towards: readonly EndIndex[]): HealFault {
+    for (const end of towards) this.#saturations[end]++;
+    const healLoss = this.lose(SATURATED.lossPercent, towards);
+    return () => {
+      for (const end of towards) this.#saturations[end]--;
+      healLoss();
+    };
   }
 
   corrupt(percent: number): void {
@@ -134,10 +169,26 @@ export class Cable {
     if (!this.#carrier || this.drops[towards] || hops >= HOPS_MAX) return;
     if (towards === 1 && this.bound !== null && frame.source !== this.bound) return;
     if (frame.bytes.length > this.longest) return;
-    if (this.#lossPercent > 0 && this.#loses(frame)) return;
+    if (this.#losses.length > 0 && this.#loses(frame, towards)) return;
     const end = this.ends[towards];
-    if (frame.packet === undefined && this.#isDisturbed()) this.#sendDisturbed(end, frame, hops + 1);
-    else end.receive(frame, hops + 1);
+    if (frame.packet !== undefined) end.receive(frame, hops + 1);
+    else if (this.#saturations[towards] > 0) this.#enqueue(towards, frame, hops + 1);
+    else this.#deliver(end, frame, hops + 1);
+  }
+
+  /** Delays the frame in a saturated queue, which keeps the order of its frames. */
+  #enqueue(towards: EndIndex, frame: Frame, hops: number): void {
+    const { clock } = this.#world;
+    const waitMs = this.#randomFor(frame).between(SATURATED.fromMs, SATURATED.toMs);
+    this.#queuedUntil[towards] = Math.max(this.#queuedUntil[towards], clock.now + waitMs);
+    clock.at(this.#queuedUntil[towards], () => {
+      if (this.#carrier) this.#deliver(this.ends[towards], frame, hops);
+    });
+  }
+
+  #deliver(end: CableEnd, frame: Frame, hops: number): void {
+    if (this.#isDisturbed()) this.#sendDisturbed(end, frame, hops);
+    else end.receive(frame, hops);
   }
 
   #isDisturbed(): boolean {
@@ -178,13 +229,23 @@ export class Cable {
     });
   }
 
-  #loses(frame: Frame): boolean {
-    const passes = 1 - this.#lossPercent / 100;
+  #loses(frame: Frame, end: EndIndex): boolean {
+    let passes = 1;
+    for (const { percent, towards, isOnlyLarge } of this.#losses)
+      if (towards.includes(end) && (!isOnlyLarge || isLarge(frame))) passes *= 1 - percent / 100;
+    if (passes === 1) return false;
     const trace = frame.packet?.trace;
     if (trace === undefined || trace.chance === null) return this.#randomFor(frame).unit() >= passes;
     trace.chance *= passes;
     return false;
   }
+}
+
+/** The packets of applications have no length in the simulator, and count as small. */
+function isLarge({ bytes, datagram }: Frame): boolean {
+  const content = datagram?.content;
+  const length = content instanceof Uint8Array ? DATAGRAM_HEADERS_BYTES + content.length : bytes.length;
+  return length > SMALL_FRAME_MAX_BYTES;
 }
 
 function occursWithChance(random: Random, percent: number): boolean {

@@ -2,12 +2,18 @@
  * Injects each fault of the scenario language into the simulated world. Each injection returns a function that heals
  * the fault, or null if the fault ends by itself.
  */
-import { isReachabilityFault, SMALL_FRAME_MAX_BYTES, type Fault, type NicRef } from '../scenario/scenario.js';
+import {
+  isReachabilityFault,
+  SMALL_FRAME_MAX_BYTES,
+  type Fault,
+  type LossFault,
+  type NicRef,
+} from '../scenario/scenario.js';
 import type { Ms } from '../../src/core/input.js';
 import { programsOfPackage } from '../../src/core/takeover/program/stack.js';
 import { setNicAdminDown, setNicAdminUp } from './addresses.js';
 import { injectFenceFault } from './fence-programs.js';
-import type { Cable } from './cable.js';
+import type { Cable, EndIndex } from './cable.js';
 import type { Bridge } from './bridge.js';
 import type { Host } from './host.js';
 import { ifdown } from './ifupdown.js';
@@ -29,6 +35,8 @@ import type { HealFault } from './wire.js';
 /** The indexes of the two ends of a cable between a NIC and a switch port. The NIC is the first end. */
 const AT_NIC = 0;
 const AT_PORT = 1;
+
+type Direction = 'in' | 'out' | 'both';
 
 function getOrThrow<T>(map: Map<string, T>, name: string, what: string): T {
   const found = map.get(name);
@@ -71,7 +79,9 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
     case 'delay':
       return delay(fault.at ? [cableAt(network, fault.at)] : allCables(network), fault.byMs);
     case 'loss':
-      return lose(fault.at ? [cableAt(network, fault.at)] : allCables(network), fault.percent);
+      return injectLoss(network, fault);
+    case 'saturate':
+      return cableAt(network, fault.at).saturate(endsFacing(fault.direction));
     case 'trunk':
       return cut(getOrThrow(network.trunks, fault.trunk, 'trunk'));
     case 'switch-off':
@@ -214,10 +224,13 @@ function cut(cable: Cable): HealFault {
   return () => (cable.cut = false);
 }
 
-function drop(cable: Cable, direction: 'in' | 'out' | 'both'): HealFault {
-  const ends = ([AT_NIC, AT_PORT] as const).filter(
-    (end) => direction === 'both' || (end === AT_NIC) === (direction === 'in'),
-  );
+/** Returns the ends at which frames in that direction arrive. `in` means toward the end `near`. */
+function endsFacing(direction: Direction, near: EndIndex = AT_NIC): EndIndex[] {
+  return ([AT_NIC, AT_PORT] as const).filter((end) => direction === 'both' || (end === near) === (direction === 'in'));
+}
+
+function drop(cable: Cable, direction: Direction): HealFault {
+  const ends = endsFacing(direction);
   for (const end of ends) cable.drop(end, true);
   return () => {
     for (const end of ends) cable.drop(end, false);
@@ -236,12 +249,18 @@ function killRoutingDaemon({ router }: Network, name: string): HealFault {
   return () => heals.forEach((heal) => heal());
 }
 
-/** Drops frames in one direction on a trunk. The name `left-right` means from left to right. */
-function dropBetween(network: Network, trunk: string): HealFault {
+/** Finds a trunk by its switches in either order. `near` is the end at the switch that is named first. */
+function trunkBetween(network: Network, trunk: string): { cable: Cable; near: EndIndex } {
   const [from, to] = trunk.split('-') as [string, string];
   const straight = network.trunks.get(trunk);
-  const cable = straight ?? getOrThrow(network.trunks, `${to}-${from}`, 'trunk');
-  const towards = straight ? 1 : 0;
+  if (straight) return { cable: straight, near: 0 };
+  return { cable: getOrThrow(network.trunks, `${to}-${from}`, 'trunk'), near: 1 };
+}
+
+/** Drops frames in one direction on a trunk. The name `left-right` means from left to right. */
+function dropBetween(network: Network, trunk: string): HealFault {
+  const { cable, near } = trunkBetween(network, trunk);
+  const towards = near === 0 ? 1 : 0;
   cable.drop(towards, true);
   return () => cable.drop(towards, false);
 }
@@ -253,10 +272,34 @@ function delay(cables: Cable[], byMs: Ms): HealFault {
   };
 }
 
-function lose(cables: Cable[], percent: number): HealFault {
-  for (const cable of cables) cable.lose(percent);
+function injectLoss(network: Network, fault: LossFault): HealFault | null {
+  const { at, percent, direction = 'both', forMs, everyMs } = fault;
+  const trunk = fault.trunk === undefined ? undefined : trunkBetween(network, fault.trunk);
+  const cables = trunk ? [trunk.cable] : at ? [cableAt(network, at)] : allCables(network);
+  const lose = (): HealFault => {
+    const towards = endsFacing(direction, trunk?.near);
+    const heals = cables.map((cable) => cable.lose(percent, towards, fault.frames === 'large'));
+    return () => heals.forEach((heal) => heal());
+  };
+  if (forMs === undefined) return lose();
+  if (everyMs !== undefined) return repeatBursts(network, lose, forMs, everyMs);
+  network.world.clock.after(forMs, lose());
+  return null;
+}
+
+function repeatBursts({ world: { clock } }: Network, inject: () => HealFault, forMs: Ms, everyMs: Ms): HealFault {
+  let isHealed = false;
+  let endBurst: HealFault;
+  const beginBurst = (): void => {
+    if (isHealed) return;
+    endBurst = inject();
+    clock.after(forMs, endBurst);
+    clock.after(everyMs, beginBurst);
+  };
+  beginBurst();
   return () => {
-    for (const cable of cables) cable.lose(0);
+    isHealed = true;
+    endBurst();
   };
 }
 

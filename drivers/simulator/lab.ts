@@ -10,7 +10,7 @@
  */
 import type { Cluster } from '../../src/config/cluster.js';
 import { parseOperatorCommand } from '../scenario/operate.js';
-import { isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
+import { cableFaultDurationMs, isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
 import type { Ms, Route } from '../../src/core/input.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
@@ -550,5 +550,5 @@ function isHarmless(fault: Fault): boolean {
 /** Returns the duration of a fault that ends by itself. */
 function faultDurationMs(fault: Fault): Ms {
   if (fault.fault === 'freeze-for') return fault.forMs;
-  return fault.fault === 'flap' ? fault.times * (fault.downMs + fault.upMs) : 0;
+  return cableFaultDurationMs(fault);
 }

@@ -48,7 +48,7 @@ function findUnknownNames(topology: Scenario['topology'], fault: Fault): string[
   if ('node' in fault) named.push(['node', fault.node, Object.keys(nodes)]);
   if ('switch' in fault) named.push(['switch', fault.switch, switches]);
   // A one-way fault names a trunk in its direction of travel, so accept both orders.
-  if ('trunk' in fault)
+  if ('trunk' in fault && fault.trunk !== undefined)
     named.push(['trunk', fault.trunk, [...trunks, ...trunks.map((one) => one.split('-').reverse().join('-'))]]);
   if ('client' in fault) named.push(['client', fault.client, Object.keys(clients)]);
   if ('host' in fault) named.push(['host', fault.host, [...Object.keys(clients), ...(router ? ['router'] : [])]]);

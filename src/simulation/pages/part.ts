@@ -1,6 +1,6 @@
 /** Identifies the parts of the topology diagram that faults affect, and the resulting state of each part. */
 import type { Ms } from '../../core/input.js';
-import { parseFault, type Fault } from '../../../drivers/scenario/fault.js';
+import { cableFaultDurationMs, parseFault, type Fault } from '../../../drivers/scenario/fault.js';
 
 export type TopologyDiagramElement =
   | { kind: 'cable' | 'nic'; node: string; nic: string }
@@ -35,7 +35,7 @@ export function diagramElementsAffectedBy(fault: Fault): TopologyDiagramElement[
   if (fault.fault.startsWith('arbiter-'))
     return [{ kind: 'arbiter', ...('member' in fault && { name: fault.member }) }];
   if (fault.fault.startsWith('serial-')) return [{ kind: 'serial' }];
-  if ('trunk' in fault) return [{ kind: 'trunk', name: fault.trunk }];
+  if ('trunk' in fault && fault.trunk !== undefined) return [{ kind: 'trunk', name: fault.trunk }];
   if ('switch' in fault) return [{ kind: 'switch', name: fault.switch }];
   if ('client' in fault) return [{ kind: 'client', name: fault.client }];
   if ('groups' in fault) return fault.groups.flat().map(memberPart);
@@ -51,7 +51,6 @@ function memberPart(name: string): TopologyDiagramElement {
 const MOMENTARY: readonly string[] = [
   ...[
     'restart',
-    'flap',
     'freeze-for',
     'remove-address',
     'flush-firewall',
@@ -99,7 +98,8 @@ export function buildFaultPeriods(before: readonly string[], acts: readonly Char
 
 function createFaultPeriod(number: number | null, what: string, from: Ms): FaultPeriod {
   const fault = parseFault(what);
-  return { number, what, fault, from, to: MOMENTARY.includes(fault.fault) ? from : Infinity };
+  const isMomentary = MOMENTARY.includes(fault.fault) || cableFaultDurationMs(fault) > 0;
+  return { number, what, fault, from, to: isMomentary ? from : Infinity };
 }
 
 /** The mark of a part on the topology diagram. */

@@ -3,6 +3,7 @@ import { nodesHostingArbiter } from '../../config/rules/arbiter-hosts.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { Ms } from '../../core/input.js';
 import {
+  cableFaultDurationMs,
   isArbiterFault,
   isDiskOnlyFault,
   isProviderFault,
@@ -120,7 +121,7 @@ function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string |
   if ('at' in fault && fault.at !== undefined) return nic(fault.at);
   if ('node' in fault) return among('node', fault.node, 'nodes');
   if ('switch' in fault) return among('switch', fault.switch, 'switches');
-  if ('trunk' in fault && !(fault.trunk in wiring.trunks))
+  if ('trunk' in fault && fault.trunk !== undefined && !(fault.trunk in wiring.trunks))
     return known['trunks']
       ? unknownNameMessage('trunk', fault.trunk, known['trunks'])
       : 'this cluster has no trunk between switches, because no network is known to have more than one switch';
@@ -141,7 +142,9 @@ export function toLabFaults(
 ): string[] {
   const fault = parseFault(text);
   if ('switch' in fault) return wiring.switches[fault.switch]!.bridges.map((bridge) => `${fault.fault} ${bridge}`);
-  if ('trunk' in fault) return wiring.trunks[fault.trunk]!.map((trunk) => `${fault.fault} ${trunk}`);
+  const trunk = 'trunk' in fault ? fault.trunk : undefined;
+  if (trunk !== undefined)
+    return wiring.trunks[trunk]!.map((cable) => text.replace(/\S+/g, (word) => (word === trunk ? cable : word)));
   if (fault.fault === 'client-off') return [`client-off ${targets[fault.client]!}`];
   if (fault.fault === 'bgp-off') return [text, ...routingDaemonCheckFaults(cluster, fault.node)];
   if (fault.fault === 'power-off' && nodesHostingArbiter(cluster).includes(fault.node)) return [text, 'arbiter-off'];
@@ -150,8 +153,7 @@ export function toLabFaults(
 
 /** Returns how long a fault that ends by itself keeps disturbing the cluster. */
 export function transientFaultDurationMs(fault: Fault): Ms {
-  if (fault.fault === 'flap') return fault.times * (fault.downMs + fault.upMs);
   // A slow API delays a claim, and then the question that confirms it.
   if (fault.fault === 'provider-slow') return 2 * fault.byMs;
-  return fault.fault === 'freeze-for' || fault.fault === 'slow-restart' ? fault.forMs : 0;
+  return fault.fault === 'freeze-for' || fault.fault === 'slow-restart' ? fault.forMs : cableFaultDurationMs(fault);
 }

@@ -143,6 +143,46 @@ describe.skipIf(!asRoot)('the network namespace lab (needs root)', () => {
     await until(reaches);
   });
 
+  /** Pings the client from alpha, and returns which of the two directions worked. */
+  async function pingClient(nic: string, bytes: number): Promise<string> {
+    const countRequests = async (): Promise<string> =>
+      /IcmpInEchos +(\d+)/.exec(
+        await runOrThrow('ip', ['netns', 'exec', lab.namespaceOf('probe'), 'nstat', '-asz']),
+      )![1]!;
+    const before = await countRequests();
+    const ping = ['ping', '-c1', '-W0.2', `-s${bytes}`, '-I', nic, '10.77.0.254'];
+    if ((await runUnchecked('ip', ['netns', 'exec', alpha(), ...ping])).code === 0) return 'answered';
+    return (await countRequests()) === before ? 'request lost' : 'reply lost';
+  }
+
+  it('the fault `loss` selects frames by cable, direction and size', async () => {
+    await build();
+    await runOrThrow('ip', ['netns', 'exec', alpha(), 'sysctl', '-q', '-w', 'net.ipv4.conf.all.arp_ignore=1']);
+    await runOrThrow('ip', ['-n', alpha(), 'address', 'add', '10.77.0.9/24', 'dev', 'eth1']);
+    for (const [fault, nic, outcome] of [
+      ['loss 100% alpha.eth0 out large', 'eth0', 'request lost'],
+      ['loss 100% alpha.eth0 in large', 'eth0', 'reply lost'],
+      ['loss 100% left-right out large', 'eth1', 'reply lost'],
+      ['loss 100% right-left out large', 'eth1', 'request lost'],
+      ['loss 0.001% large', 'eth1', 'answered'],
+    ] as const) {
+      await inject(fault);
+      expect([await pingClient(nic, 56), await pingClient(nic, 1400)], fault).toEqual(['answered', outcome]);
+      await heal(fault);
+    }
+  });
+
+  it('a single burst of loss ends by itself, and periodic bursts end when they are healed', async () => {
+    await build();
+    const countGaps = (): number => lab.probes()[0]!.gaps.filter((gap) => gap.toMs - gap.fromMs > 150).length;
+    await inject('loss 100% alpha.eth0 for 300ms');
+    await until(() => countGaps() >= 1 && answers('10.77.0.1'));
+    await inject('loss 100% alpha.eth0 for 300ms every 600ms');
+    await until(() => countGaps() >= 3);
+    await heal('loss 100% alpha.eth0 for 300ms every 600ms');
+    expect(await runOrThrow('ip', ['netns', 'exec', lab.namespaceOf('left'), 'nft', 'list', 'tables'])).toBe('');
+  });
+
   it('a deleted NIC is restored with the same name, MAC and switch port', async () => {
     await build();
     const macOf = async (): Promise<string | undefined> =>

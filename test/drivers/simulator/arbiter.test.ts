@@ -92,7 +92,7 @@ test('the simulated etcd keeps its data across a restart, and loses it after `fo
 test('a lost request to the simulated etcd is retransmitted and applied only once', () => {
   const { cable } = node.nics.get('eth0')!;
   ask({ ask: 'read' });
-  cable!.lose(60);
+  let heal = cable!.lose(60);
   let done = 0;
   for (let i = 0; i < 20; i++) {
     const before = arbiter.record;
@@ -105,9 +105,9 @@ test('a lost request to the simulated etcd is retransmitted and applied only onc
   expect(done).toBeGreaterThan(3);
 
   function stampOf(): { created: string; modified: string } {
-    cable!.lose(0);
+    heal();
     const read = ask({ ask: 'read' });
-    cable!.lose(60);
+    heal = cable!.lose(60);
     if (read.outcome !== 'done') throw new Error(read.outcome);
     return read.stamp;
   }

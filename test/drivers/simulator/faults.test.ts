@@ -90,6 +90,68 @@ describe('simulated datagrams', () => {
   });
 });
 
+describe('simulated loss and saturation', () => {
+  const countBothWays = (count: number): number[] => [
+    sendAndCollect('eth0', count).length,
+    sendAndCollect('eth0', count, beta, alpha).length,
+  ];
+
+  // This resolves the neighbors, so that a lost ARP frame does not count.
+  beforeEach(() => void countBothWays(1));
+
+  test.each([
+    ['loss 100% alpha.eth0', [0, 0]],
+    ['loss 100% alpha.eth0 out', [0, 10]],
+    ['loss 100% alpha.eth0 in', [10, 0]],
+    ['loss 100% alpha.eth0 large', [10, 10]],
+  ])('with `%s`, %j of ten small frames arrive from and at alpha', async (fault, arrived) => {
+    await during(fault, () => expect(countBothWays(10)).toEqual(arrived));
+    expect(countBothWays(10)).toEqual([10, 10]);
+  });
+
+  test('`large` drops a datagram only if its frame is longer than 1,000 bytes', async () => {
+    const lengths: number[] = [];
+    beta.onUdp = (_, { port, content }) => void (port === 1 && lengths.push((content as Uint8Array).length));
+    await lab.injectFault(parseFault('loss 100% alpha.eth0 large'));
+    for (const content of [new Uint8Array(958), new Uint8Array(959)])
+      alpha.sendDatagram('eth0', { family: 4, source: '10.77.0.1', destination: '10.77.0.2', port: 1, content });
+    await lab.runUntil(lab.now() + 1);
+    expect(lengths).toEqual([958]);
+  });
+
+  test('healing one loss fault leaves another one on the same cable in force', async () => {
+    await lab.injectFault(parseFault('loss 100% alpha.eth0 out'));
+    await during('loss 0.1%', () => {});
+    expect(countBothWays(1)).toEqual([0, 1]);
+  });
+
+  test('a single burst ends by itself, and periodic bursts end when they are healed', async () => {
+    await lab.injectFault(parseFault('loss 100% alpha.eth0 for 2.5ms'));
+    expect(sendAndCollect('eth0', 5)).toEqual(['eth0 3', 'eth0 4']);
+    expect(lab.activeFaults).toEqual([]);
+    await during('loss 100% alpha.eth0 for 1.2ms every 3.5ms', () =>
+      expect(sendAndCollect('eth0', 7)).toEqual(['eth0 2', 'eth0 3', 'eth0 5', 'eth0 6']),
+    );
+    expect(sendAndCollect('eth0', 7)).toHaveLength(7);
+  });
+
+  test('`saturate` delays and drops frames in one direction, and keeps their order', async () => {
+    await lab.injectFault(parseFault('saturate out alpha.eth0'));
+    const heard = sendAndCollect('eth0', 400).map((text) => Number(text.slice(5)));
+    expect(heard).toEqual([...heard].sort((a, b) => a - b));
+    expect(heard.length).toBeGreaterThan(360);
+    expect(heard.length).toBeLessThan(395);
+    expect(sendAndCollect('eth0', 400, beta, alpha)).toHaveLength(400);
+
+    const sentAt = lab.now();
+    let tookMs = 0;
+    beta.onUdp = (_, { port }) => void (port === 1 && (tookMs = lab.now() - sentAt));
+    alpha.sendDatagram('eth0', { family: 4, source: '10.77.0.1', destination: '10.77.0.2', port: 1, content: '' });
+    await lab.runUntil(sentAt + 30);
+    expect(tookMs).toBeGreaterThan(15);
+  });
+});
+
 describe('simulated network faults', () => {
   test('the `duplicate` fault delivers frames more than once, and the `reorder` fault changes their order', async () => {
     await during('duplicate 100%', () => expect(sendAndCollect('eth0', 3).length).toBeGreaterThan(6));
