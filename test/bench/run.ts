@@ -33,12 +33,14 @@ import { movesBench } from './moves.js';
 import { memoryBench } from './memory.js';
 import { routedBench } from './routed.js';
 import { latencyBench } from './latency.js';
+import { linkQualityBench } from './link-quality/bench.js';
 
 const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
   outages: outagesBench,
+  'link-quality': linkQualityBench,
   crash: crashBench,
   moves: movesBench,
   routed: routedBench,
