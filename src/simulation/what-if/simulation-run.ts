@@ -11,7 +11,13 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { runScenario } from '../scenario-run.js';
 import { WHAT_IF_SCENARIO_NAME, type ScenarioReport } from '../report.js';
-import { parseFault, scenarioSchema, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
+import {
+  cableFaultDurationMs,
+  parseFault,
+  scenarioSchema,
+  type Fault,
+  type Scenario,
+} from '../../../drivers/scenario/scenario.js';
 import {
   reproduceClusterState,
   failingCheckFault,
@@ -57,6 +63,8 @@ const LEAD_MS: Ms = 1000;
 const STEPS_PER_PROGRESS_REPORT = 20;
 const OBSERVE_MS: Ms = 6000;
 const OBSERVE_BRIEFLY_MS: Ms = 2000;
+/** Random loss takes longer to prove than any failure. This is enough for 1% in most runs. */
+const OBSERVE_LOSS_MS: Ms = 90_000;
 
 /**
  * Builds the scenario for the faults. The returned `before` lists the faults that are already present. They are not
@@ -82,6 +90,7 @@ export function buildWhatIfScenario(
   const checksMs = steps.some(({ fault }) => fault.startsWith('service-off'))
     ? maxHealthCheckDetectionMs(situation.cluster)
     : 0;
+  const lossMs = steps.some(({ fault }) => isLastingLoss(parseFault(fault))) ? OBSERVE_LOSS_MS : 0;
   const always = scenarioSchema.shape.always.parse({ tcp: false });
   return {
     fromMs,
@@ -99,7 +108,7 @@ export function buildWhatIfScenario(
       steps: steps.filter(
         ({ fault }, i) => !isAlreadyActive(fault, [...before, ...steps.slice(0, i).map((one) => one.fault)]),
       ),
-      until: fromMs + last + checksMs + horizonMs(situation.cluster, false),
+      until: fromMs + last + checksMs + lossMs + horizonMs(situation.cluster, false),
       always,
     },
   };
@@ -110,7 +119,6 @@ const MOMENTARY: readonly Fault['fault'][] = [
   'restart',
   'slow-restart',
   'start',
-  'flap',
   'freeze-for',
   'pause',
   'flush-firewall',
@@ -125,7 +133,12 @@ const MOMENTARY: readonly Fault['fault'][] = [
 /** Returns whether the fault is already active, in which case it cannot be injected again. */
 function isAlreadyActive(text: string, earlier: readonly string[]): boolean {
   const fault = parseFault(text);
-  return !MOMENTARY.includes(fault.fault) && earlier.some((one) => isDeepStrictEqual(parseFault(one), fault));
+  const isMomentary = MOMENTARY.includes(fault.fault) || cableFaultDurationMs(fault) > 0;
+  return !isMomentary && earlier.some((one) => isDeepStrictEqual(parseFault(one), fault));
+}
+
+function isLastingLoss(fault: Fault): boolean {
+  return ['loss', 'small-frames', 'saturate'].includes(fault.fault) && cableFaultDurationMs(fault) === 0;
 }
 
 /** Returns how long to keep simulating after the last fault, so that all its effects can play out. */

@@ -10,6 +10,9 @@ describe('fault descriptions entered by a user', () => {
     ['drop in alpha.hb0'],
     ['switch-mute right'],
     ['trunk left-core'],
+    ['loss 0.5% alpha.eth0 out large'],
+    ['loss 20% left-core'],
+    ['saturate in beta.eth0'],
     ['client-off 10.77.0.254'],
     ['arbiter-freeze'],
     ['split alpha,arbiter|beta'],
@@ -23,6 +26,8 @@ describe('fault descriptions entered by a user', () => {
     ['cut alpha.eth7', /unknown interface "alpha\.eth7"/],
     ['switch-off lefd', /did you mean "left"\?/],
     ['trunk left-right', /unknown trunk/],
+    ['loss 5% left-right', /unknown trunk/],
+    ['loss 5% alpha', /Use the form loss N%/],
     ['client-off 10.77.0.1', /unknown target/],
     ['serial-cut', /no serial line/],
     ['arbiter-torn alpha', /needs a disk arbiter, but this cluster uses etcd/],
@@ -42,6 +47,17 @@ describe('fault descriptions entered by a user', () => {
     expect(() => validateUserFault(sampleSituation(), 'power-off nobody')).toThrow(
       /nodes: alpha, beta\n +interfaces: alpha\.eth0, .*\n +switches: left, right, private1\n +trunks: left-core, right-core\n +targets: 10\.77\.0\.254\n +arbiter: etcd/,
     );
+  });
+
+  it('loss on an uplink keeps its other arguments, and applies to each network that the uplink carries', () => {
+    const one = sampleSituation(TWO_SWITCH_CONFIG, [
+      /^switches: .*$/m,
+      'switches: { a: [alpha.eth0, alpha.eth1, alpha.hb0], b: [beta.eth0, beta.eth1, beta.hb0] }',
+    ]);
+    expect(toLabFaults(one, {}, 'loss 5% a-core in large')).toEqual([
+      'loss 5% a/public-core/public in large',
+      'loss 5% a/private1-core/private1 in large',
+    ]);
   });
 
   it('a fault on a switch that carries several networks expands to one fault per bridge', () => {
