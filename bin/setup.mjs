@@ -64,6 +64,7 @@ const TO_TEST = {
   chromium: 'chromium',
   haproxy: 'haproxy',
   keepalived: 'keepalived',
+  lldpd: 'lldpd',
   bird: 'bird2',
   vtysh: 'frr',
   nginx: 'nginx-light',

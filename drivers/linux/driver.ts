@@ -340,6 +340,7 @@ export class LinuxDriver implements Driver {
       case 'change-host':
       case 'persist':
       case 'observe':
+      case 'read-links':
         return this.#options.hands.post(action);
       case 'send-datagram':
         return this.#wire.datagrams.send(action.nic, action.from, action.to, action.bytes, action.confirms);

@@ -76,17 +76,29 @@ export class LinkTable implements InterfaceNameLookup {
    * any other link.
    */
   lagPorts(link: Link): LagPort[] | undefined {
+    return this.lagPortLinks(link)?.map((port) => ({ nic: port.name, state: portState(port) }));
+  }
+
+  /** Returns the links of the ports that `lagPorts` describes. */
+  lagPortLinks(link: Link): Link[] | undefined {
     const lag = this.findLag(link);
     if (lag === undefined) return undefined;
     const ports = [...this.#links.values()].filter(({ master }) => master === lag.ifindex);
-    return ports.map((port) => ({ nic: port.name, state: portState(port) })).sort((a, b) => (a.nic < b.nic ? -1 : 1));
+    return ports.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** Returns the link itself if it is a bond or team, or the bond or team under it if it is a VLAN. */
   findLag(link: Link): Link | undefined {
-    let lag: Link | undefined = link;
-    for (let depth = 0; lag?.kind === 'vlan' && depth < VLAN_DEPTH_MAX; depth++) lag = this.get(lag.below);
-    return lag?.kind !== undefined && LAG_KINDS.includes(lag.kind) ? lag : undefined;
+    const lag = this.underVlans(link);
+    return lag.kind !== undefined && LAG_KINDS.includes(lag.kind) ? lag : undefined;
+  }
+
+  /** Returns the device under a VLAN. Any other link, and a VLAN on a device of another namespace, is returned itself. */
+  underVlans(link: Link): Link {
+    let lower = link;
+    for (let depth = 0; lower.kind === 'vlan' && depth < VLAN_DEPTH_MAX; depth++)
+      lower = this.get(lower.below) ?? lower;
+    return lower;
   }
 
   /** Returns the sorted names of the links that are stacked on this link. */

@@ -1,18 +1,18 @@
 /**
  * The messages between the engine thread and the netlink worker (`netlink-worker.ts`).
  *
- *   engine ──NetlinkWorkerAction──▶ worker      change-host, persist, observe: performed in order
- *          ◀──NetlinkWorkerInput───             started, host-observed, host-changed, joined-results
+ *   engine ──NetlinkWorkerAction──▶ worker      change-host, persist, observe, read-links: performed in order
+ *          ◀──NetlinkWorkerInput───             started, host-observed, host-changed, joined-results, links-read
  */
 import type { MessagePort } from 'node:worker_threads';
 import type { Action, RunDirectoryRecord } from '../../src/core/action.js';
 import type { Input } from '../../src/core/input.js';
 import type { MessageFromThread, ThreadPort, MessageToThread } from './thread-port.js';
 
-export type NetlinkWorkerAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' }>;
+export type NetlinkWorkerAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' | 'read-links' }>;
 export type HostChanged = Extract<Input, { kind: 'host-changed' }>;
 export type NetlinkWorkerInput =
-  | Extract<Input, { kind: 'started' | 'host-observed' }>
+  | Extract<Input, { kind: 'started' | 'host-observed' | 'links-read' }>
   | HostChanged
   /** The results of the changes that `reportWithNext` has joined, in order. */
   | { kind: 'joined-results'; results: HostChanged[] };

@@ -18,6 +18,7 @@ import type {
   ToNetlinkWorker,
 } from './netlink-worker-port.js';
 import { KernelStateCache } from './kernel-state-cache.js';
+import { LinkReader } from './link-details/link-reader.js';
 import { MulticastMemberships } from './multicast.js';
 import { type NetlinkMessage, NetlinkError } from './netlink/message.js';
 import { NetlinkMonitor } from './netlink/monitor.js';
@@ -71,6 +72,7 @@ export class NetlinkWorker {
   readonly #session = new RtnetlinkSession();
   readonly #monitor: NetlinkMonitor;
   readonly #mirror: KernelStateCache;
+  readonly #linkReader: LinkReader;
   readonly #tools: KernelStepContext;
   /** The detector for IPVS real server addresses, or null if it is not needed. */
   readonly #realServer: LvsRealServerDetector | null;
@@ -91,6 +93,7 @@ export class NetlinkWorker {
     this.#post = post;
     this.#runDir = data.runDir;
     this.#mirror = new KernelStateCache(this.#session, data);
+    this.#linkReader = new LinkReader(this.#session, this.#mirror.links, () => this.#mirror.nics, post);
     const { realServer } = data;
     this.#realServer = realServer
       ? new LvsRealServerDetector(this.#session, this.#mirror.links, realServer.floating, (nic) =>
@@ -109,6 +112,7 @@ export class NetlinkWorker {
       heard: (message: NetlinkMessage) => {
         this.#mirror.handleNotification(message);
         this.#realServer?.handleNotification(message);
+        this.#linkReader.handleNotification(message);
       },
       lost: () => {
         this.#mirror.invalidateAll();
@@ -139,6 +143,8 @@ export class NetlinkWorker {
       case 'observe':
         this.#mirror.invalidateNics(message.nics);
         return this.#scanNow(message.nics);
+      case 'read-links':
+        return this.#linkReader.read();
       case 'watch-file':
         this.#realServer?.applyConfig(message.floating);
         return this.#mirror.applyConfig(message);
@@ -293,6 +299,7 @@ export class NetlinkWorker {
     this.#pollCursor = from + count >= nics.length ? 0 : from + count;
     this.#mirror.invalidatePolledState(nics.slice(from, from + count), !this.#monitor.reportsMulticastGroups);
     if (this.#scanTimer === undefined) this.#scanNow();
+    this.#linkReader.poll();
   }
 
   log(text: string): void {

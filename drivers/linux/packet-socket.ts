@@ -27,6 +27,8 @@ export interface PacketSocketOptions {
   /** The maximum frame length. Longer frames are dropped. */
   frameBytes: number;
   receiveBufferBytes?: number;
+  /** Whether a frame that arrives through a bond or team is reported with the ifindex of the port. */
+  reportsBondPort?: true;
 }
 
 const BATCH = 64;
@@ -51,6 +53,7 @@ export class PacketSocket {
     // frame arrives.
     this.#socket = openSocket(AF.packet, SOCK.raw, 0);
     if (options.filter) this.#socket.setFilter(assembleBpf(options.filter));
+    if (options.reportsBondPort) this.#socket.setOption(SOL.packet, PACKET_OPTION.originalDevice, 1);
     setSocketBufferSize(this.#socket, 'receive', options.receiveBufferBytes ?? 1 << 20);
     this.#inbox = new ReceiveBatch(this.#socket, BATCH, options.frameBytes);
     this.#socket.bind(packetAddress(0, options.etherType));
@@ -65,9 +68,9 @@ export class PacketSocket {
     });
   }
 
-  /** Delivers all frames that are waiting in the socket. */
-  drain(): void {
-    for (let i = 0; i < DRAIN_BATCHES_MAX; i++) {
+  /** Delivers the frames that are waiting in the socket. */
+  drain(batchesMax = DRAIN_BATCHES_MAX): void {
+    for (let i = 0; i < batchesMax; i++) {
       const result = this.#socket.receive();
       if (result === -ERRNO.EAGAIN) return;
       this.#deliver(result);

@@ -265,6 +265,9 @@ export class SimulatorDriver implements Driver {
         case 'observe':
           this.#netlinkWorker.post(action);
           break;
+        case 'read-links':
+          // Simulated NICs have no speed and no switch port.
+          break;
         case 'send-datagram':
           this.#send(action);
           break;

@@ -225,6 +225,8 @@ export type Action =
   | ConfigFileAction
   /** Reads the kernel state of these NICs again. */
   | { kind: 'observe'; nics: string[] }
+  /** Reads the speed and counters of the NICs now. The result is `links-read`. */
+  | { kind: 'read-links' }
   | { kind: 'journal'; entry: JournalEntry & { cause: Cause } }
   | { kind: 'answer-operator'; id: number; answer: OperatorAnswer }
   /**

@@ -262,6 +262,7 @@ type NodeAlarm =
   | 'key-file'
   | 'key-newer'
   | 'key-old'
+  | 'link-slow'
   | 'no-way-out'
   | 'node-copied'
   | 'node-lost'

@@ -8,6 +8,7 @@
  * line, and be read back.
  */
 import type { Cluster, PackageProgram } from '../config/cluster.js';
+import type { LinksReadInput } from './link-reading.js';
 import type { ArbiterAnswer } from './membership/arbiter-record.js';
 import type { ProbeInput } from './probe-io.js';
 import type { RelayInput } from './relay.js';
@@ -330,6 +331,7 @@ export type Input =
   | { kind: 'carrier-changed'; nic: string; state: 'up' | 'down' | 'admin' | 'missing' | 'blinked' }
   /** Reports the NIC counters, once per `poll` interval. */
   | { kind: 'counters-read'; counters: NicCounters[] }
+  | LinksReadInput
   /** Delivers one Ethernet frame, without FCS, of a protocol that baton listens for (poll frames, ARP or NDP). */
   | { kind: 'frame-received'; nic: string; bytes: Uint8Array }
   | { kind: 'echo-answered'; nic: string; target: string }
@@ -445,7 +447,7 @@ export type MoveListenerInput =
  * later stages see just the resulting changes in health.
  */
 export function isNicTrafficInput({ kind }: Input): boolean {
-  return kind === 'frame-received' || kind === 'counters-read' || kind === 'echo-answered';
+  return kind === 'frame-received' || kind === 'counters-read' || kind === 'links-read' || kind === 'echo-answered';
 }
 
 /** The routing protocol number that marks the routes that are resources of packages. */

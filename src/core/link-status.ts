@@ -1,5 +1,5 @@
 /** Defines the part of the node status that describes the quality of links. */
-import type { Ms } from './input.js';
+import type { Ms } from './time.js';
 
 /** The measurements of the frames from one NIC to another. Both are named like `alpha/eth0`. */
 export interface PathQualityStatus {

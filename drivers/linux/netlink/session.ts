@@ -121,6 +121,19 @@ export class RtnetlinkSession {
     });
   }
 
+  /** Requests one object and returns it decoded. A rejection throws a `NetlinkError`. */
+  get<T>(type: number, parts: readonly Uint8Array[], decode: (payload: Buffer) => T): T {
+    return this.#withRetries((deadline) => {
+      this.#send(type, 0, parts);
+      for (;;)
+        for (const message of this.#readReplies(deadline)) {
+          const error = message.type === NLMSG_ERROR ? decodeNetlinkError(message) : null;
+          if (error) throw error;
+          return decode(message.payload);
+        }
+    });
+  }
+
   /** Dumps a kernel table and returns every item that `decode` accepts. The dump is repeated until it is consistent. */
   dump<T>(type: number, parts: readonly Uint8Array[], decode: (payload: Buffer) => T | null): T[] {
     return this.#withRetries((deadline) => {

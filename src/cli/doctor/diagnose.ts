@@ -13,6 +13,7 @@ import { diagnosePeers } from './peers.js';
 import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } from './competing-software.js';
 import { diagnoseKeepalived, diagnoseLeftoverGate } from './keepalived.js';
 import { diagnoseKeyRotation } from './key-rotation.js';
+import { diagnoseSharedSwitches } from './switches.js';
 import { hasRunningButSilentPeer, diagnoseVoters } from './voters.js';
 
 function tools({ missingTools, packetSockets, nftables, cluster }: HostFacts): Diagnosis[] {
@@ -316,6 +317,7 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     foreignFrames,
     diagnoseKeyRotation,
     fabric,
+    diagnoseSharedSwitches,
     diagnosePeers,
     diagnoseVoters,
     diagnosePackages,

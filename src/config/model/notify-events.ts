@@ -44,6 +44,7 @@ export const NOTIFY_TOPICS = {
       'locked',
       'flapping',
       'cabling',
+      'link-slow',
       'no-way-out',
       'path-down',
       'rerouted',

@@ -25,6 +25,7 @@ import {
 import { CHECK_REPORT_PART_KIND, WEIGHTED_CHECK_REPORT_PART_KIND } from '../wire/check-report.js';
 import { CLOCK_PART_KIND } from '../wire/clock.js';
 import { decodeKeyReport } from '../wire/key-report.js';
+import { LINK_DETAILS_PART_KIND } from '../wire/link-details-report.js';
 import { encodeDraftReport } from '../wire/draft-report.js';
 import { isConfigTransferPart, type HeartbeatPart } from '../wire/part.js';
 import type { Input } from '../input.js';
@@ -43,6 +44,7 @@ import { CHECK_ONSET_PART_KIND } from '../wire/check-onset.js';
 import { recordClonedPeerDetected } from './cloned-node.js';
 import { updateHeartbeatDeadlineForPeer } from './heartbeat-schedule.js';
 import { handleKeyReport, acceptedKeys } from './keys.js';
+import { handleLinkDetailsReport } from './link-details/reports.js';
 import { updateHeartbeatPathHealth } from './path.js';
 import { recordPeerHeartbeat } from './peer.js';
 import { markReceived, isReplayed } from './replay.js';
@@ -269,6 +271,8 @@ function dispatchParts(
     else if (part.kind >= FIRST_NON_HEALTH_PART_KIND) parts.push(part);
     else if (part.kind === CHECK_REPORT_PART_KIND || part.kind === WEIGHTED_CHECK_REPORT_PART_KIND) {
       if (isNewest) handleCheckReport(context, peer.node, part.bytes, part.kind);
+    } else if (part.kind === LINK_DETAILS_PART_KIND) {
+      if (isNewest) handleLinkDetailsReport(context, peer.node, part.bytes);
     } else if (part.kind === CHECK_ONSET_PART_KIND) {
       if (isNewest) handleCheckOnsets(context, peer.node, part.bytes);
     } else if (part.kind === CLOCK_PART_KIND) handleClockReport(state, peer, part, answersUs, now, out);

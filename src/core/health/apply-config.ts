@@ -8,6 +8,7 @@ import { isDeepEqual } from '../equality.js';
 import { namesRemovedFromConfig, retainEntries } from '../removed-names.js';
 import { clearAlarm, clearAlarmsForRemovedSubjects } from '../journal.js';
 import { extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeat-schedule.js';
+import { retainConfiguredLinks } from './link-details/readings.js';
 import type { NetState, NicState } from './nic-state.js';
 import { recomputeNextPollDeadline } from './poll-schedule.js';
 import { configuredNicNames } from './nic-index.js';
@@ -26,6 +27,7 @@ export function applyConfig(context: HealthContext, before: Cluster): void {
   migrateChecks(context, fresh, before);
   for (const byNic of [state.macs, state.senders]) retainEntries<unknown>(byNic, (key) => key in state.netOf);
   retainEntries(state.cabling, (_, { nic, from }) => nic in state.nics && from in state.netOf);
+  retainConfiguredLinks(context);
   clearAlarmsForRemovedSubjects(context, namesRemovedFromConfig(before, world.cluster, world.self.name));
   // Clear the standby readiness of each primary NIC, which may have been a standby in the old configuration.
   for (const { net, primary } of world.self.nets) {

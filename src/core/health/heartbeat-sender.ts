@@ -19,6 +19,7 @@ import type { KeyId } from '../wire/crypto.js';
 import type { NodeContext } from '../world.js';
 import { buildClockReportForHeartbeat } from './clock-rate.js';
 import { keyForReply, buildAcceptedKeysHeartbeatPart, keyForPeer } from './keys.js';
+import { takeDueLinkDetailsReports } from './link-details/reports.js';
 import { HEARTBEATS_PER_IDLE_PATH_CHECK, isActiveHeartbeatPath } from './path.js';
 import { alignPollsWithHeartbeat } from './poll-schedule.js';
 import { memoizeByObject } from '../computed-once.js';
@@ -148,6 +149,8 @@ function batches(
   if (isReportDue || sinceMs >= 3 * batchIntervalMs(world.cluster))
     for (const part of [...buildCheckOnsets(context), ...buildCheckReports(context)])
       if (isReportDue || encodedPartLength(part) <= left) add(part);
+  if (!isReply)
+    for (const part of takeDueLinkDetailsReports(context, peer)) if (encodedPartLength(part) <= left) add(part);
   return all;
 }
 

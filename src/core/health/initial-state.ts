@@ -32,6 +32,7 @@ export function initialState(world: NodeContext, now: Ms): HealthState {
     dropped: {},
     nets: {},
     nics: {},
+    links: { own: {}, peers: {}, schedules: {} },
     netOf: {},
     macs: {},
     sessions: {},

@@ -43,6 +43,7 @@ import { evaluateLinkChange } from './nic-evaluation.js';
 import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './keys.js';
 import { handleLateMtuProbe, handleMtuProbe } from './mtu-probe.js';
 import { logPortChanges } from './lag-port.js';
+import { handleLinksRead, requestLinkReadingIfDue, updateSharedLinkDetails } from './link-details/readings.js';
 import { applyLinkObservation, applyCarrierPoll } from './link.js';
 import { updatePollDeadlineForNet, recomputeNextPollDeadline } from './poll-schedule.js';
 import { startFullPollingOnSuspicion, enterFullPolling, sendPollFrame } from './poller.js';
@@ -168,6 +169,9 @@ export function handleInput(context: HealthContext, input: Input): void {
     case 'counters-read':
       updateCounters(context, input.counters, world.cluster.timing.pollMs);
       return;
+    case 'links-read':
+      handleLinksRead(context, input);
+      return;
     case 'frame-received':
       handleFrame(context, input.nic, input.bytes);
       return;
@@ -209,6 +213,7 @@ export function handleInput(context: HealthContext, input: Input): void {
       runHeartbeatTimers(context);
       runDueChecks(context);
       advanceKeyRotationAndAlarms(context);
+      requestLinkReadingIfDue(context);
       return;
     case 'operator-asked':
       if (input.request.ask === 'poll-now') answerPollNow(context, input.id, input.request.net);
@@ -251,6 +256,7 @@ function handleObservation(context: HealthContext, name: string): void {
   const nic = state.nics[name];
   // A macvlan has no health of its own; it shares that of its parent NIC.
   if (nic === undefined) return isMacvlanName(name) ? undefined : countDroppedInput(state, 'unknown-nic');
+  updateSharedLinkDetails(context, name);
   logPortChanges(state, nic, world.host[name]?.ports, now, out);
   if (applyLinkObservation(nic, world.host[name], now)) linkChanged(context, nic);
   else updateStandbyNicReadiness(context, state.nets[nic.net]!);

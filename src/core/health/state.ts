@@ -10,6 +10,7 @@ import type { Ms } from '../input.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { PackageCheckResult } from '../wire/check-report.js';
 import type { ClusterKeyRotationState, HeartbeatPathState, PeerSession, PeerState, SerialState } from './peer-state.js';
+import type { LinkDetailsState } from './link-details/state.js';
 import type { NetState, NicKey, NicState } from './nic-state.js';
 
 /** The state of one health check on this node. */
@@ -123,6 +124,7 @@ export interface HealthState {
   dropped: Record<string, number>;
   nets: Record<string, NetState>;
   nics: Record<string, NicState>;
+  links: LinkDetailsState;
   /**
    * Maps every configured NIC in the cluster to its bridged network, which is the group of networks that share its
    * layer 2 segment.

@@ -14,6 +14,7 @@ import type { NodeContext } from '../world.js';
 import { bridgedNetConfig, bridgedNetName } from './bridged.js';
 import { receptionTimesInReport } from './connectivity.js';
 import { keysStatus } from './keys.js';
+import { describeLink } from './link-details/readings.js';
 import { configuredNicNames } from './nic-index.js';
 import { usesPublicHeartbeatFallback } from './reroute.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
@@ -44,7 +45,7 @@ export function status(world: NodeContext, state: HealthState, now: Ms): HealthS
     decisions: state.decisions,
     nics: nets.flatMap((net) => net.nics.map((name) => nicStatus(context, net, state.nics[name]!))),
     nets: world.self.nets.map(({ net }) => netStatus(context, net)),
-    peers: Object.values(state.peers).map((peer) => peerStatus(world, peer)),
+    peers: Object.values(state.peers).map((peer) => peerStatus(context, peer)),
     paths: Object.values(state.paths).map((path) => pathStatus(state, path)),
     dropped: state.dropped,
     keys: keysStatus(state),
@@ -62,7 +63,10 @@ function netStatus(context: HealthContextWithoutActions, name: string): HealthNe
   return { name, ...(routed && { routed }), polling: net.polling, hearing: matrix(context, net) };
 }
 
-function peerStatus(world: NodeContext, { node, health, since, nics, clock }: PeerState): PeerStatus {
+function peerStatus(
+  { world, state }: HealthContextWithoutActions,
+  { node, health, since, nics, clock }: PeerState,
+): PeerStatus {
   const self = world.cluster.nodes.find(({ name }) => name === node);
   const names = self === undefined ? [] : configuredNicNames(self);
   const reported = names.flatMap((nic, i): [string, string][] => {
@@ -72,11 +76,13 @@ function peerStatus(world: NodeContext, { node, health, since, nics, clock }: Pe
     return [[nic, reason === undefined ? unpackNicHealth(packed) : `${unpackNicHealth(packed)} ${reason}`]];
   });
   const { roundTripMs } = clock;
+  const links = state.links.peers[node];
   return {
     node,
     health,
     since,
     ...(reported.length > 0 && { nics: Object.fromEntries(reported) }),
+    ...(links && { links }),
     ...(health === 'alive' && roundTripMs !== undefined && { roundTripMs }),
   };
 }
@@ -106,6 +112,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
   const heardBy = hearing.filter((pair) => pair.from === nic.key).map((pair) => [pair.to, pair.agoMs]);
   const nets = world.self.nets.filter(({ primary, standby }) => [primary, ...standby].includes(nic.nic));
   const names = nets.map((part) => part.net);
+  const link = context.state.links.own[nic.nic];
   return {
     name: nic.nic,
     net: names[0] ?? net.name,
@@ -121,6 +128,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     hears: Object.fromEntries(hears) as Record<string, Ms>,
     heardBy: Object.fromEntries(heardBy) as Record<string, Ms>,
     ...(nic.ports === null ? {} : { ports: nic.ports }),
+    ...(link && { link: describeLink(link, true) }),
     targets: targetsStatus(context, nic),
     ...(nic.role === 'standby' ? { ready: { ok: nic.readiness.length === 0, why: nic.readiness } } : {}),
   };

@@ -140,6 +140,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
     case 'carrier-changed':
       return recordCarrierLoss(context, input);
     case 'counters-read':
+    case 'links-read':
     case 'frame-received':
     case 'echo-answered':
     case 'stalled':

@@ -155,6 +155,7 @@ export function recordResult(
 function mayBeIgnored(world: NodeContext, state: TakeoverState, input: Input): boolean {
   switch (input.kind) {
     case 'counters-read':
+    case 'links-read':
     case 'echo-answered':
     case 'woke':
     case 'persisted':

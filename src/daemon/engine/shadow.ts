@@ -35,6 +35,7 @@ export function suppressActionsInShadowMode(
       case 'journal':
         return isShadowRefusalEvent(action.entry) ? [] : [action];
       case 'observe':
+      case 'read-links':
       case 'answer-operator':
       case 'tell-listeners':
       case 'exit':

@@ -6,6 +6,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import { parseYamlDocument } from '../../config/reading/yaml-reader.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { describeCheck } from '../../core/health/check-text.js';
+import { findSharedSwitches, type SharedSwitch } from '../../core/shared-switch.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
 import { inferWiring, type InferredWiring } from './wiring.js';
@@ -72,6 +73,8 @@ export interface WhatIfClusterInput {
   wiring: InferredWiring;
   /** The nodes of the packages whose planned moves are not relayed, according to the status. */
   noRelays?: string[];
+  /** The redundant interfaces that are on one switch, according to LLDP. Only a daemon's status has them. */
+  sharedSwitches?: SharedSwitch[];
   standing: DeviationsFromHealthyCluster;
 }
 
@@ -133,6 +136,7 @@ export function whatIfInputFromStatus(text: string, path: string, status: NodeSt
     node: status.node,
     wiring: inferWiring(configured.cluster, hearing),
     ...(noRelays.length > 0 && { noRelays: [...new Set(noRelays)] }),
+    sharedSwitches: findSharedSwitches(configured.cluster, status),
     standing: conditionFromStatus(configured.cluster, status),
   };
 }

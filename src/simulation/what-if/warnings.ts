@@ -4,6 +4,7 @@ import { formatConfigDuration } from '../../config/values/duration.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../core/placement/programs.js';
 import { failedTestText } from '../../core/placement/readiness-tests.js';
 import { isRoutedNet } from '../../core/routed.js';
+import { SHARED_SWITCH_FIX } from '../../core/shared-switch.js';
 import { physicalNicName } from './components.js';
 import { BGP_CHECK_ADVICE, packagesBlindToBgpSessions, packagesUsingProvider } from './routing.js';
 import type { FailingCheck, WhatIfClusterInput } from './situation.js';
@@ -26,6 +27,7 @@ export function collectAuditWarnings(situation: WhatIfClusterInput, singles: rea
     ...packagesUsingProvider(cluster).map(providerWarning),
     ...cyclicPlans(cluster),
     ...sharedByHeartbeats(situation),
+    ...(situation.sharedSwitches ?? []).map(({ text }) => `${text}. ${SHARED_SWITCH_FIX}`),
     ...timeouts(cluster),
     ...evenHalves(cluster),
     ...movesForNic(situation, singles),

@@ -40,6 +40,15 @@ export const NETWORK_ALARMS = {
     page: 'docs/configuring/networks.md',
     explains: ['network'],
   },
+  'link-slow': {
+    title: 'Reduced link speed',
+    meaning:
+      'A physical interface runs at half duplex, or is slower than it was before, than another interface of this node on the same network, or than another port of its bond. This does not cause a failover.',
+    effect: 'Clients can still connect, but traffic through this interface has less bandwidth.',
+    action:
+      'Check the cable, the transceiver and the autonegotiation settings at both ends; `baton links` shows the speeds. If you lowered the speed of all these interfaces on purpose, restart batond.',
+    page: 'docs/configuring/networks.md',
+  },
   'no-way-out': {
     title: 'Default route lost',
     meaning:

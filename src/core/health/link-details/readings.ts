@@ -1,0 +1,106 @@
+/** Stores the driver's readings of the local NICs, and derives their load and the details that the status shows. */
+import { isDeepEqual } from '../../equality.js';
+import type { DeviceReading, LinksReadInput } from '../../link-reading.js';
+import type { LinkDetails, SwitchPort } from '../../link-status.js';
+import { retainEntries } from '../../removed-names.js';
+import type { Ms } from '../../time.js';
+import type { SharedLinkDetails } from '../../wire/link-details-report.js';
+import { isTestingLinks } from '../link-facts.js';
+import { NEVER, nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { isLinkLocal } from '../target.js';
+import { reportLinkDetailsSoon } from './reports.js';
+import { updateSpeedAlarms } from './speed-alarm.js';
+import type { DeviceState, OwnLinkState } from './state.js';
+
+const READ_WHILE_TESTING_MS: Ms = 1000;
+/** Many NICs update their counters on a timer, so a rate over a shorter time would be noise. */
+const RATE_INTERVAL_MIN_MS: Ms = 500;
+
+/** Asks for a reading every second while a loss test runs. At other times, the driver's own schedule is enough. */
+export function requestLinkReadingIfDue(context: HealthContext): void {
+  const { state, now, out } = context;
+  if (now - (state.links.askedAt ?? NEVER) < READ_WHILE_TESTING_MS || !isTestingLinks(context)) return;
+  state.links.askedAt = now;
+  out.push({ kind: 'read-links' });
+}
+
+export function handleLinksRead(context: HealthContext, { readAt, links }: LinksReadInput): void {
+  const { state } = context;
+  const { own } = state.links;
+  for (const { nic, device, ports } of links) {
+    if (state.nics[nic] === undefined) continue;
+    const known = own[nic];
+    const before = known === undefined ? [] : [known.device, ...(known.ports ?? [])];
+    const update = (reading: DeviceReading): DeviceState => {
+      const same = before.find((it) => it.reading.ifindex === reading.ifindex);
+      return nextDeviceState(same, withoutClusterNeighbor(context, reading), readAt);
+    };
+    own[nic] = {
+      device: update(device ?? { name: nic, ifindex: 0 }),
+      ...(ports && { ports: ports.map(update) }),
+      shared: known?.shared ?? {},
+    };
+    updateSharedLinkDetails(context, nic);
+  }
+  updateSpeedAlarms(context);
+}
+
+function nextDeviceState(before: DeviceState | undefined, reading: DeviceReading, readAt: Ms): DeviceState {
+  const highestMbps = Math.max(before?.highestMbps ?? 0, reading.speedMbps ?? 0);
+  const { bytes } = reading;
+  if (bytes === undefined) return { reading, highestMbps };
+  const next = { reading, highestMbps, counted: { ...bytes, readAt } };
+  const last = before?.counted;
+  // Some drivers reset their counters when the link is set down.
+  if (last === undefined || bytes.rx < last.rx || bytes.tx < last.tx) return next;
+  const elapsedMs = readAt - last.readAt;
+  if (elapsedMs < RATE_INTERVAL_MIN_MS) return { ...before, reading, highestMbps };
+  return { ...next, bitsPerSecond: (8000 * Math.max(bytes.rx - last.rx, bytes.tx - last.tx)) / elapsedMs };
+}
+
+/** Removes a neighbor that is a node of the cluster, whose lldpd is heard over a direct cable or an unmanaged switch. */
+function withoutClusterNeighbor(context: HealthContextWithoutActions, reading: DeviceReading): DeviceReading {
+  const { neighbor, ...rest } = reading;
+  return neighbor !== undefined && isClusterNode(context, neighbor) ? rest : reading;
+}
+
+function isClusterNode({ world, state }: HealthContextWithoutActions, neighbor: SwitchPort): boolean {
+  const isNamed = ({ name }: { name: string }): boolean => `${neighbor.switch}.`.startsWith(`${name}.`);
+  return world.cluster.nodes.some(isNamed) || Object.values(state.macs).includes(neighbor.chassisId);
+}
+
+/** Updates what the peers are told about a local NIC, after a reading or a change of its addresses. */
+export function updateSharedLinkDetails(context: HealthContextWithoutActions, nic: string): void {
+  const { world, state } = context;
+  const link = state.links.own[nic];
+  if (link === undefined) return;
+  const shared: SharedLinkDetails = describeLink(link, false);
+  const addresses = world.host[nic]?.addresses ?? [];
+  if (addresses.some(({ local }) => !isLinkLocal(local) && !local.startsWith('169.254.'))) shared.isActive = true;
+  if (isDeepEqual(shared, link.shared)) return;
+  link.shared = shared;
+  reportLinkDetailsSoon(context);
+}
+
+export function describeLink({ device, ports }: OwnLinkState, withErrors: boolean): LinkDetails {
+  const describe = ({ reading: { speedMbps, duplex, errors, neighbor } }: DeviceState): LinkDetails => ({
+    ...(speedMbps !== undefined && { speedMbps }),
+    ...(duplex && { duplex }),
+    ...(withErrors && errors && { errors }),
+    ...(neighbor && { neighbor }),
+  });
+  return {
+    ...describe(device),
+    ...(ports && { ports: Object.fromEntries(ports.map((port) => [port.reading.name, describe(port)])) }),
+  };
+}
+
+/** Forgets the NICs and nodes that a new configuration no longer has. */
+export function retainConfiguredLinks(context: HealthContext): void {
+  const { state } = context;
+  const { own, peers, schedules } = state.links;
+  retainEntries(own, (nic) => nic in state.nics);
+  for (const byNode of [peers, schedules]) retainEntries<unknown>(byNode, (node) => node in state.peers);
+  for (const [node, nics] of Object.entries(peers)) retainEntries(nics, (nic) => nicKey(node, nic) in state.netOf);
+  updateSpeedAlarms(context);
+}

@@ -1,0 +1,128 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { describeSwitchPort, nicLoad } from '../../../src/core/health/link-facts.js';
+import * as health from '../../../src/core/health/monitor.js';
+import type { HealthContext } from '../../../src/core/health/state.js';
+import type { DeviceReading } from '../../../src/core/link-reading.js';
+import { HeartbeatNetwork, type HeartbeatNode } from './heartbeat-network.js';
+
+const neighbor = { switch: 'sw-a', port: 'Gi1/0/7', chassisId: '02:00:00:00:00:aa' };
+const errors = { rx: 3, tx: 0, rxCrc: 2, rxDropped: 0, txDropped: 0 };
+let wire: HeartbeatNetwork;
+let alpha: HeartbeatNode;
+
+beforeEach(() => {
+  wire = new HeartbeatNetwork();
+  alpha = wire.peers['alpha']!;
+  wire.run(2000);
+});
+
+function contextOf(node: string): HealthContext {
+  const { world, state } = wire.peers[node]!;
+  return { world, state, now: wire.now, out: [] };
+}
+
+/** Reports alpha's eth1, with ports named p0, p1 and so on. */
+function read(device: Partial<DeviceReading>, ports?: Partial<DeviceReading>[]): void {
+  const named = ports?.map((port, i) => ({ name: `p${i}`, ifindex: 10 + i, ...port }));
+  const link = { nic: 'eth1', device: { name: 'eth1', ifindex: 3, ...device }, ...(named && { ports: named }) };
+  alpha.handleInput({ kind: 'links-read', readAt: wire.now, links: [link] });
+}
+
+describe('the load of a NIC', () => {
+  it('is the rate in the busier direction between the last two readings', () => {
+    read({ speedMbps: 100, bytes: { rx: 0, tx: 0 } });
+    expect(nicLoad(contextOf('alpha'), 'eth1')).toBeNull();
+    wire.run(2000);
+    read({ speedMbps: 100, bytes: { rx: 1000, tx: 12.5e6 } });
+    expect(nicLoad(contextOf('alpha'), 'eth1')).toEqual({ bitsPerSecond: 50e6, utilization: 0.5 });
+    wire.run(10);
+    read({ bytes: { rx: 1000, tx: 12.5e6 } });
+    expect(nicLoad(contextOf('alpha'), 'eth1')).toEqual({ bitsPerSecond: 50e6, utilization: null });
+    wire.run(1000);
+    read({ bytes: { rx: 0, tx: 0 } });
+    expect(nicLoad(contextOf('alpha'), 'eth1')).toBeNull();
+  });
+
+  it('of a bond has the utilization of the busiest port', () => {
+    for (const rx of [0, 12.5e6]) {
+      const bytes = { rx, tx: 0 };
+      read({ speedMbps: 200, bytes }, [{ speedMbps: 100, bytes }, { speedMbps: 100 }]);
+      wire.run(1000);
+    }
+    expect(nicLoad(contextOf('alpha'), 'eth1')).toEqual({ bitsPerSecond: 100e6, utilization: 1 });
+  });
+});
+
+describe('the alarm link-slow', () => {
+  const texts = (): string[] => alpha.status().alarms.flatMap(({ what, text }) => (what === 'link-slow' ? text : []));
+
+  it.each<[string, Partial<DeviceReading>, string[]]>([
+    ['a lower speed', { speedMbps: 100 }, ['eth1 runs at 100 Mbit/s, but ran at 1 Gbit/s before']],
+    ['half duplex', { speedMbps: 1000, duplex: 'half' }, ['eth1 runs at 1 Gbit/s and half duplex']],
+    ['an unknown speed', {}, []],
+    ['a new device', { speedMbps: 100, ifindex: 9 }, []],
+    ['a virtual NIC', { speedMbps: 10, duplex: 'half', isVirtual: true }, []],
+  ])('after %s', (_, device, expected) => {
+    read({ speedMbps: 1000 });
+    read({});
+    read(device);
+    expect(texts()).toEqual(expected);
+    read({ speedMbps: 1000 });
+    expect(texts()).toEqual([]);
+  });
+
+  it('names the slower port of a bond', () => {
+    read({ isVirtual: true }, [{ speedMbps: 2500 }, { speedMbps: 100 }]);
+    expect(texts()).toEqual(['p1, which carries eth1, runs at 100 Mbit/s, but p0 runs at 2.5 Gbit/s']);
+  });
+
+  it('compares a NIC with its standby, but not with other networks, and ends when the NIC is removed', () => {
+    const cluster = structuredClone(wire.cluster);
+    cluster.nodes[0]!.nets[1]!.standby = ['eth2'];
+    alpha = wire.boot('alpha', cluster);
+    const links = [100, 10_000, 1000].map((speedMbps, i) => ({
+      nic: `eth${i}`,
+      device: { name: `eth${i}`, ifindex: 2 + i, speedMbps },
+    }));
+    alpha.handleInput({ kind: 'links-read', readAt: 0, links });
+    expect(texts()).toEqual(['eth2 runs at 1 Gbit/s, but eth1 runs at 10 Gbit/s']);
+    const world = { ...alpha.world, cluster: wire.cluster, self: wire.cluster.nodes[0]! };
+    health.applyConfig({ ...contextOf('alpha'), world }, cluster);
+    expect(texts()).toEqual([]);
+  });
+});
+
+describe('the reports to peers', () => {
+  const seenByBeta = (): unknown => wire.peers['beta']!.status().peers[0]!.links;
+
+  it('carry everything but the error counters, and follow the addresses', () => {
+    read({ speedMbps: 1000, duplex: 'full', errors, neighbor });
+    wire.run(1000);
+    expect(alpha.status().nics[1]!.link).toEqual({ speedMbps: 1000, duplex: 'full', errors, neighbor });
+    expect(seenByBeta()).toEqual({ eth1: { speedMbps: 1000, duplex: 'full', neighbor, isActive: true } });
+    for (const node of ['alpha', 'beta'])
+      expect(describeSwitchPort(contextOf(node), 'alpha/eth1')).toBe('switch sw-a, port Gi1/0/7');
+    expect(describeSwitchPort(contextOf('alpha'), 'beta/eth1')).toBeNull();
+    wire.run(70_000);
+    alpha.host['eth1']!.addresses = [{ family: 6, local: 'fe80::1', prefixLength: 64, scope: 253, flags: 0 }];
+    alpha.observe();
+    wire.run(1500);
+    expect(seenByBeta()).toEqual({ eth1: { speedMbps: 1000, duplex: 'full', neighbor } });
+  });
+
+  it('become rare, but reach a restarted peer soon', () => {
+    read({ neighbor: { ...neighbor, switch: 'x'.repeat(64), port: 'y'.repeat(64), chassisId: 'z'.repeat(64) } });
+    wire.run(70_000);
+    wire.sent.length = 0;
+    wire.run(61_000);
+    expect(wire.sent.filter(({ nic, bytes }) => nic === 'eth0' && bytes.length > 300)).toHaveLength(2);
+    wire.boot('beta');
+    wire.run(2000);
+    expect(seenByBeta()).toHaveProperty('eth1.neighbor');
+  });
+});
+
+it('a node of the cluster is not a switch', () => {
+  read({ neighbor: { ...neighbor, switch: 'beta.example.com' } });
+  expect(alpha.status().nics[1]!.link).toEqual({});
+});
