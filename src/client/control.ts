@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperatorAnswer, OperatorRequest } from '../core/request.js';
 import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
 import { LineSplitter } from './lines.js';
+import type { LinkHistory, LinkHistoryQuery } from './link-history.js';
 import {
   ROOT_TOKEN_FILE_NAME,
   SOCKET_NAME,
@@ -107,6 +108,16 @@ export class Control {
     const answer = await this.#singleRequest({ ask: 'cluster-file' });
     if (!('clusterFile' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
     return answer.clusterFile;
+  }
+
+  /** Returns the loss and latency of the last day. Throws `Refused` if batond is too old to keep them. */
+  async linkHistory(query: LinkHistoryQuery = {}): Promise<LinkHistory> {
+    const answer = await this.#singleRequest({ ask: 'link-history', ...query }).catch((error: Error) => {
+      if (!error.message.startsWith('ask must be one of')) throw error;
+      throw new Refused('this batond is an older version, which keeps no history of links; restart it to upgrade it');
+    });
+    if (!('linkHistory' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
+    return this.#sanitize(answer.linkHistory);
   }
 
   async ask(request: OperatorRequest): Promise<OperatorAnswer> {

@@ -5,11 +5,13 @@
  */
 import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../core/request.js';
 import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
+import type { LinkHistory, LinkHistoryQuery } from './link-history.js';
 
 export type ControlRequest =
   | { id: number; ask: 'status' }
   /** Requests the configuration file that the daemon runs, with passwords redacted. */
   | { id: number; ask: 'cluster-file' }
+  | ({ id: number; ask: 'link-history' } & LinkHistoryQuery)
   | ({ id: number; ask: 'events' } & EventsQuery)
   /**
    * Subscribes to advance warnings of the package's planned moves. Each move then waits until this client sends
@@ -53,6 +55,7 @@ export type ConfigFileCommand =
 export type ControlAnswer =
   | { id: number; status: DaemonStatus }
   | { id: number; clusterFile: ConfigFileText }
+  | { id: number; linkHistory: LinkHistory }
   | { id: number; event: JournalLine }
   | { id: number; move: MoveNotification }
   | { id: number; end: true }

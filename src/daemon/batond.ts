@@ -41,6 +41,7 @@ import { REJECT_CONFIG_REQUESTS, createConfigRequestHandler } from './control/co
 import { HookRecords } from './hooks/hook-records.js';
 import { EARLIER_HOOKS_WAIT_MS, HookRunner, STOP_HOOKS_WAIT_MS } from './hooks/hook-runner.js';
 import { Journal } from './logging/journal.js';
+import { LinkHistoryLog } from './link-history/history-log.js';
 import { watchKeyFile } from './key-file.js';
 import { logEvent, openLog } from './logging/log.js';
 import { V8OptimizerScheduler } from './startup/optimizer.js';
@@ -107,6 +108,7 @@ class Daemon {
   readonly #hooks: HookRunner;
   readonly #engine: EngineHandle;
   readonly #recorder: FlightRecorder;
+  readonly #linkHistory: LinkHistoryLog;
   readonly #services: MainThreadServices;
   readonly #files: ConfigFileCoordinator;
   #logging: ReturnType<typeof openLog> & { settings: Cluster['log'] };
@@ -161,6 +163,7 @@ class Daemon {
       () => this.#engine.send({ ask: 'snapshot' }),
       this.#alarmReporter('recording', 'batond cannot write its diagnostic recording, and will keep retrying'),
     );
+    this.#linkHistory = new LinkHistoryLog(stateDir, async () => (await this.#engine.status(shadow)).status);
     const context = { ...options, node, engine: this.#engine, runners: this.#runners, alarms: this.#alarms };
     this.#services = new MainThreadServices({ ...context, keys: () => this.#keys, log: () => this.#log });
     this.#services.applyConfig(cluster);
@@ -205,7 +208,8 @@ class Daemon {
     await server.close();
     rmSync(join(runDir, SOCKET_NAME), { force: true });
     await hooksEnded;
-    await Promise.all([this.#journal.close(), this.#recorder.close(), this.#files.close(), this.#logging.close()]);
+    const writers = [this.#journal, this.#recorder, this.#linkHistory, this.#files, this.#logging];
+    await Promise.all(writers.map((writer) => writer.close()));
     if (this.#ending === 'anew') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
     if (code !== 0 && !engine.wasReady)
       await delayBeforeFailedExit('batond failed during startup; the log has the reason');
@@ -297,6 +301,7 @@ class Daemon {
     const server = await ControlServer.open(runDir, {
       status: () => this.#status(),
       clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
+      linkHistory: (query) => this.#linkHistory.read(query),
       ask,
       file: shadow ? REJECT_CONFIG_REQUESTS : createConfigRequestHandler(runDir, this.#files, ask),
       listeners: (input) => this.#engine.send({ ask: 'listeners', input }),

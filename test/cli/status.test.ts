@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { packageDetailText, heartbeatPathTable, peerDetailText } from '../../src/render/text/cluster-text.js';
 import { eventText, evidenceText } from '../../src/render/text/events-text.js';
-import { linksText, connectivityByNetwork, connectivityMatrixText } from '../../src/render/text/links-text.js';
+import { connectivityByNetwork } from '../../src/render/text/connectivity.js';
+import { linksText } from '../../src/render/text/links-text.js';
+import { connectivityMatrixText } from '../../src/render/text/matrix-text.js';
 import { ansiColors, colorizerFor, noColors } from '../../src/render/text/colors.js';
 import { problemTexts } from '../../src/render/diagnosis/diagnose.js';
 import { buildStatusDocument } from '../../src/cli/output/status-document.js';
@@ -145,8 +147,8 @@ test('the connectivity matrix has a row for a configured NIC that no other NIC r
     "network public, full polling
     sender ↓ receiver →  alpha/eth0  alpha/eth1  beta/eth0  beta/eth1
     alpha/eth0                    -        lost       lost       lost
-    alpha/eth1                 lost           -     130 ms       lost
-    beta/eth0                  lost      120 ms          -       lost
+    alpha/eth1                 lost           -         ok       lost
+    beta/eth0                  lost          ok          -       lost
     beta/eth1                  lost        lost       lost          -
     alpha/eth0 can neither send nor receive. Check the interface, its cable and its switch port.
     beta/eth1 can neither send nor receive. Check the interface, its cable and its switch port."

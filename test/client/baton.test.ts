@@ -28,6 +28,7 @@ async function open(): Promise<void> {
       asked.push(request);
       return hangs ? new Promise(() => {}) : { ok: true, text: 'done' };
     },
+    linkHistory: () => Promise.resolve({ until: 0, paths: [] }),
     clusterFile: () => ({ path: '', text: '' }),
     file: () => Promise.reject(new Error('no files')),
     listeners: (input) => {

@@ -1,39 +1,69 @@
 import { Flags } from '@oclif/core';
+import type { DaemonStatus } from '../../client/document.js';
+import type { LinkHistory } from '../../client/link-history.js';
 import type { Cluster } from '../../config/cluster.js';
+import type { LinkQualityStatus } from '../../core/link-status.js';
 import type { HeartbeatPathStatus } from '../../core/status.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { readConfigOrAskDaemon } from '../readable-config.js';
 import { measureConnectivity } from '../../render/text/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
-import { linksText, connectivityMatrixText, type NetworkConnectivity } from '../../render/text/links-text.js';
+import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';
+import { linksText } from '../../render/text/links-text.js';
+import { connectivityMatrixText } from '../../render/text/matrix-text.js';
+import { linkHistoryText } from '../output/link-history-text.js';
 import { nicsToJson, type NicJson } from '../output/status-document.js';
 import { colorizerFor } from '../../render/text/colors.js';
 
+interface LinksJson {
+  node: string;
+  nics: NicJson[];
+  paths: HeartbeatPathStatus[];
+  /** The measurements of each network, by its name. */
+  quality: Record<string, LinkQualityStatus>;
+  matrix?: NetworkConnectivity[];
+  history?: LinkHistory;
+}
+
+function linksToJson(daemon: DaemonStatus): LinksJson {
+  const { node, paths, nets } = daemon.status;
+  const quality = Object.fromEntries(nets.flatMap((net) => (net.quality ? [[net.name, net.quality]] : [])));
+  return { node, nics: nicsToJson(daemon, Date.now()), paths, quality };
+}
+
 export default class Links extends BatonCommand {
   static override summary = "Show details of this node's interfaces and heartbeat paths";
-  static override description = `With --matrix, every interface in the cluster briefly sends poll frames, and the command shows which interfaces receive from which. If frames are lost, it names the likely cause (an interface, one direction of a link, a switch or a trunk) and exits with code ${EXIT.degraded}.`;
-  static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --matrix'];
+  static override description = `Each interface is shown with its speed, error counters and switch port, and with the loss, round-trip time and jitter of its paths. With --matrix, every interface in the cluster briefly sends poll frames, and the command shows the loss and round-trip time between all interfaces. If frames are lost, it names the likely cause (an interface, one direction of a link, a switch or a trunk) and exits with code ${EXIT.degraded}.`;
+  static override examples = [
+    '<%= config.bin %> <%= command.id %>',
+    '<%= config.bin %> <%= command.id %> --matrix',
+    '<%= config.bin %> <%= command.id %> --history',
+  ];
   static override enableJsonFlag = true;
   static override flags = {
     matrix: Flags.boolean({ description: 'Test each network and show its connectivity matrix', default: false }),
+    history: Flags.boolean({
+      description: 'Show the loss and latency of each path in the last 24 hours',
+      exclusive: ['matrix'],
+    }),
   };
 
-  async run(): Promise<{
-    node: string;
-    nics: NicJson[];
-    paths: HeartbeatPathStatus[];
-    matrix?: NetworkConnectivity[];
-  }> {
+  async run(): Promise<LinksJson> {
     const { flags } = await this.parse(Links);
     const paint = colorizerFor(process.stdout);
     return this.withDaemon(flags['run-dir'], async (control) => {
+      if (flags.history) {
+        const history = await control.linkHistory();
+        for (const line of linkHistoryText(history, paint)) this.log(line);
+        return { ...linksToJson(await control.status()), history };
+      }
       if (!flags.matrix) {
         const daemon = await control.status();
         for (const line of linksText(daemon, paint)) this.log(line);
         const { paths } = daemon.status;
         if (paths.length > 0)
           for (const line of ['', ...heartbeatPathTable(paths, daemon.status.alarms, paint)]) this.log(line);
-        return { node: daemon.status.node, nics: nicsToJson(daemon, Date.now()), paths };
+        return linksToJson(daemon);
       }
       const cluster = await this.clusterFile(flags.config, flags['run-dir']);
       const { daemon, matrices: matrix } = await measureConnectivity(control, cluster);
@@ -41,8 +71,8 @@ export default class Links extends BatonCommand {
         if (i > 0) this.log('');
         for (const line of connectivityMatrixText(one, paint)) this.log(line);
       }
-      if (matrix.some(({ suspicions }) => suspicions.length > 0)) process.exitCode = EXIT.degraded;
-      return { node: daemon.status.node, nics: nicsToJson(daemon, Date.now()), paths: daemon.status.paths, matrix };
+      if (matrix.some(hasFault)) process.exitCode = EXIT.degraded;
+      return { ...linksToJson(daemon), matrix };
     });
   }
 

@@ -20,7 +20,8 @@ import { readConfigOrAskDaemon } from '../readable-config.js';
 import { measureConnectivity } from '../../render/text/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { pingTestText } from '../output/ping-test-text.js';
-import { connectivityMatrixText, type NetworkConnectivity } from '../../render/text/links-text.js';
+import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';
+import { connectivityMatrixText } from '../../render/text/matrix-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { requireTrustedCommands } from '../trusted-file.js';
@@ -110,7 +111,7 @@ export default class Test extends BatonCommand {
     const good =
       fencing.every(({ answers }) => answers !== false) &&
       connections.every(({ answers, largeAnswers }) => answers === true && largeAnswers === true) &&
-      hearing.every(({ suspicions }) => suspicions.length === 0) &&
+      !hearing.some(hasFault) &&
       paths.every(({ state }) => state === 'up');
     if (!good) process.exitCode = EXIT.refused;
     return { connections, hearing, paths, fencing };

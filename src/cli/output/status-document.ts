@@ -90,7 +90,8 @@ export interface NodeJson {
   paths: HeartbeatPathStatus[];
 }
 
-export interface NicJson extends Omit<NicStatus, 'since' | 'reason' | 'ready' | 'locked'> {
+export interface NicJson extends Omit<NicStatus, 'since' | 'reason' | 'ready' | 'locked' | 'heldUntil'> {
+  heldUntil?: string;
   reason: string | null;
   since: string;
   ready: { ok: boolean; why: string[] } | null;
@@ -138,8 +139,9 @@ export function isoTimeConverter({ status }: DaemonStatus, wallMs: number): (at:
 /** Returns all NICs of this node, in the order of the configuration file. */
 export function nicsToJson(daemon: DaemonStatus, wallMs: number): NicJson[] {
   const toIsoTime = isoTimeConverter(daemon, wallMs);
-  const nic = ({ since, reason, ready, locked, hears, heardBy, targets, ...rest }: NicStatus): NicJson => ({
+  const nic = ({ since, reason, ready, locked, hears, heardBy, targets, heldUntil, ...rest }: NicStatus): NicJson => ({
     ...rest,
+    ...(heldUntil !== undefined && { heldUntil: toIsoTime(heldUntil) }),
     hears: roundAges(hears),
     heardBy: roundAges(heardBy),
     targets: roundTargetAges(targets),

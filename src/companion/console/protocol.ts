@@ -8,7 +8,7 @@ export type AccessLevel = 'watch' | 'steer';
 
 /** The IDs of the page elements that the server renders. */
 export type PageRegionId =
-  'title' | 'watchers' | 'verdict' | 'facts' | 'drawing' | 'nodes' | 'packages' | 'hearing' | 'faults';
+  'title' | 'watchers' | 'verdict' | 'facts' | 'drawing' | 'nodes' | 'packages' | 'hearing' | 'path' | 'faults';
 
 /** One line of the response to `POST /live`. At least one is sent every second. */
 export interface LiveUpdate {
@@ -39,6 +39,16 @@ export interface TimelineRequest {
   /** Whether to include minor events and lanes without activity. */
   isAll: boolean;
   find: string;
+}
+
+/** The body of `POST /path`, which selects the chart of loss and latency. */
+export interface PathChartRequest {
+  /** The sender and the receiver, as in `alpha/eth0 beta/eth0`. If it is empty, the path with the most loss is shown. */
+  path: string;
+  spanMs: number;
+  widthPx: number;
+  /** The offset by which the user's time zone is ahead of UTC. */
+  zoneMs: number;
 }
 
 export interface TimelineResponse {

@@ -1,6 +1,12 @@
 /** Parses the body of a browser request and validates it field by field. */
+import { HOUR_MS, LINK_HISTORY_MS } from '../../client/link-history.js';
 import { HTTP_LIMITS } from './http/limits.js';
-import { ADMIN_ACTION_KINDS, type AdminActionRequest, type TimelineRequest } from './protocol.js';
+import {
+  ADMIN_ACTION_KINDS,
+  type AdminActionRequest,
+  type PathChartRequest,
+  type TimelineRequest,
+} from './protocol.js';
 
 /** An error that rejects a request. `status` is the HTTP status code, and the message is shown to the user. */
 export class HttpError extends Error {
@@ -15,7 +21,6 @@ export class HttpError extends Error {
 
 export type RequestBody = Readonly<Record<string, unknown>>;
 
-const HOUR_MS = 3_600_000;
 export const MAX_USER_NAME_LENGTH = 40;
 
 /** Parses the request body as a JSON object. Like every function in this file, it throws `HttpError` for invalid input. */
@@ -56,6 +61,15 @@ export function parseActionRequest(body: RequestBody): AdminActionRequest {
     to: readTextField(body, 'to'),
     reason: readTextField(body, 'reason'),
     lasts: readTextField(body, 'lasts'),
+  };
+}
+
+export function parsePathChartRequest(body: RequestBody): PathChartRequest {
+  return {
+    path: readTextField(body, 'path'),
+    spanMs: readNumberField(body, 'spanMs', 60_000, LINK_HISTORY_MS),
+    widthPx: readNumberField(body, 'widthPx', 100, 10_000),
+    zoneMs: readNumberField(body, 'zoneMs', -24 * HOUR_MS, 24 * HOUR_MS),
   };
 }
 

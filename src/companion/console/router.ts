@@ -15,6 +15,7 @@ import {
   MAX_USER_NAME_LENGTH,
   readNumberField,
   HttpError,
+  parsePathChartRequest,
   parseTimelineRequest,
   readTextField,
   type RequestBody,
@@ -26,6 +27,7 @@ import { AdminActions } from './admin-actions.js';
 import { TokenVerifier } from './token.js';
 import { eventDetailView, eventsView } from './view/events.js';
 import { connectivityView } from './view/connectivity.js';
+import { pathView } from './view/paths.js';
 import { timelineView } from './view/timeline.js';
 import type { AccessLevel, HtmlFragment, ActionResult, TimelineResponse } from './protocol.js';
 
@@ -36,6 +38,7 @@ export const ROUTES = {
   'POST /past': 'watch',
   'POST /cause': 'watch',
   'POST /hearing': 'watch',
+  'POST /path': 'watch',
   'POST /what-if': 'watch',
   'POST /audit': 'watch',
   'POST /dry-run': 'steer',
@@ -148,6 +151,8 @@ export class ConsoleRouter {
         const { matrices } = await measureConnectivity(controlFor(control, requester), cluster);
         return { html: connectivityView(matrices, true).source };
       }
+      case 'POST /path':
+        return { html: (await pathView(control, this.#snapshot().daemon.status, parsePathChartRequest(body))).source };
       case 'POST /what-if':
         return this.#simulations.whatIf(readTextField(body, 'faults', 1000), disconnected);
       case 'POST /audit':

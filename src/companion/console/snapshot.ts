@@ -2,7 +2,7 @@
  * Defines a snapshot of the cluster as this node sees it, and gives the state of each part as a label and a color. The
  * most recent failover is found in the event log. Planned moves and failbacks do not count.
  */
-import type { NetworkConnectivity } from '../../render/text/links-text.js';
+import type { NetworkConnectivity } from '../../render/text/connectivity.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { isNodeOnline } from '../../core/alarm/heard.js';
 import type { Severity } from '../../core/alarm/service-state.js';
@@ -13,6 +13,7 @@ import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { moveKindOf } from '../../core/cause.js';
 import type { NodeLogEntry } from '../../simulation/pages/absence.js';
 import type { Ms } from '../../core/input.js';
+import type { KnownCable } from './switch-map.js';
 
 /** The status that another node has reported, or a sentence that explains why it has not and how to fix that. */
 export type PeerStatusOrError = { status: NodeStatus } | { trouble: string };
@@ -23,6 +24,8 @@ export interface ConsoleSnapshot {
   /** The wall-clock time of the status, in milliseconds since 1970. */
   wallMs: number;
   wiring: InferredWiring;
+  /** The cables that LLDP has revealed, by `node.nic`. */
+  cables: ReadonlyMap<string, KnownCable[]>;
   matrices: NetworkConnectivity[];
   /**
    * The reports of the other online nodes. A node is missing while its report is being requested. The times in a report
@@ -152,7 +155,7 @@ export interface Failover {
 }
 
 /** Matches the event causes that mean that addresses were moved off an interface because it failed. */
-const INTERFACE_FAULT = /^(?:missing|admin|carrier|silent|deaf|mute|unreachable|small-frames|down)$/;
+const INTERFACE_FAULT = /^(?:missing|admin|carrier|silent|deaf|mute|unreachable|small-frames|lossy|down)$/;
 
 /** Returns the most recent failover, or null if there is none. `events` must be ordered oldest first. */
 export function lastFailover(events: readonly NodeLogEntry[]): Failover | null {

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nicsBySwitch, nicsByNetwork, fullPollWindowMs } from '../../render/text/full-polling.js';
 import { locateFaults, type SuspectedFault } from '../../render/text/fault-location.js';
-import { connectivityByNetwork, type NetworkConnectivity } from '../../render/text/links-text.js';
+import { connectivityByNetwork, type NetworkConnectivity } from '../../render/text/connectivity.js';
 import type { DaemonStatus, JournalLine } from '../../client/document.js';
 import { isNodeOnline } from '../../core/alarm/heard.js';
 import type { CompanionContext } from '../service.js';
@@ -15,6 +15,7 @@ import { nicStateClause } from '../../render/events/states.js';
 import type { NodeStatus } from '../../core/status.js';
 import { PeerPoller } from './peer-poller.js';
 import { lastFailover, type ConsoleSnapshot, nicHealthAndReason } from './snapshot.js';
+import { observedSwitches, SwitchMap } from './switch-map.js';
 import { EventHistory } from './event-history.js';
 import type { ConsoleErrorAlarmAggregator } from './combined-alarm.js';
 
@@ -46,6 +47,7 @@ export class StatusPoller {
   readonly #context: CompanionContext;
   readonly #problems: ConsoleErrorAlarmAggregator;
   readonly #peerPoller: PeerPoller;
+  readonly #switchMap = new SwitchMap();
   #pace = PACE_WITHOUT_VIEWERS;
   #timer: NodeJS.Timeout | undefined;
   #dueAt = Infinity;
@@ -139,11 +141,13 @@ export class StatusPoller {
     const judged = connectivityByNetwork(daemon, nicsByNetwork(cluster), nicsBySwitch(cluster)).map((matrix) =>
       this.#assessMatrix(matrix, daemon),
     );
-    const wiring = inferWiring(cluster, [...this.#splitMatrices.values()].flat());
+    const cables = this.#switchMap.update(daemon.status);
+    const switches = observedSwitches(cluster, cables);
+    const wiring = inferWiring({ ...cluster, switches }, [...this.#splitMatrices.values()].flat());
     if (this.#pace === PACE_WITH_VIEWERS) this.#peerPoller.pollDuePeers(daemon.status);
     const accounts = this.#peerPoller.currentReports(daemon.status);
     const failover = lastFailover(this.past.all);
-    this.sight = { cluster, daemon, wallMs: Date.now(), wiring, matrices: judged, accounts, failover };
+    this.sight = { cluster, daemon, wallMs: Date.now(), wiring, cables, matrices: judged, accounts, failover };
   }
 
   /**

@@ -15,7 +15,7 @@ type Executor = (request: ControlRequest) => Promise<void>;
 /** The approximate memory that a queued write needs in addition to its text. */
 const WRITE_OVERHEAD_BYTES = 256;
 const LINGER_MS = 1000;
-const READS: readonly ControlRequest['ask'][] = ['status', 'cluster-file', 'events'];
+const READS: readonly ControlRequest['ask'][] = ['status', 'cluster-file', 'events', 'link-history'];
 
 /** Sends a last error and closes the socket after a delay, because a client that is still writing would miss it. */
 export function closeWithError(socket: Socket, error: string, id = 0): void {

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readPeerCredentials, type PeerCredentials } from '../../../drivers/linux/peer-credentials.js';
 import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../../client/document.js';
+import type { LinkHistory, LinkHistoryQuery } from '../../client/link-history.js';
 import { SOCKET_NAME, type ControlRequest, type ConfigFileCommand } from '../../client/protocol.js';
 import type { MoveListenerInput } from '../../core/input.js';
 import { isClusterRequest } from '../../core/request-fields.js';
@@ -21,6 +22,7 @@ import { accessAdvice, GROUP_ROLES, type GroupRole, type Role } from './roles.js
 export interface ControlHandler {
   status(): Promise<DaemonStatus>;
   clusterFile(): ConfigFileText;
+  linkHistory(query: LinkHistoryQuery): Promise<LinkHistory>;
   ask(request: AuthoredRequest): Promise<OperatorAnswer>;
   /** Handles a request about the configuration file. Throws unless `pass` is the correct root-only token. */
   file(pass: string, order: ConfigFileCommand, by: string): Promise<OperatorAnswer>;
@@ -151,6 +153,8 @@ export class ControlServer {
         return client.reply({ id, status: await handler.status() });
       case 'cluster-file':
         return client.reply({ id, clusterFile: handler.clusterFile() });
+      case 'link-history':
+        return client.reply({ id, linkHistory: await handler.linkHistory(request) });
       case 'operator': {
         const by = ((client.isRoot && request.onBehalfOf) || client.user).slice(0, AUTHOR_MAX_LENGTH);
         return client.reply({ id, operator: await this.#sendOrder({ ...request.request, by }, client) });

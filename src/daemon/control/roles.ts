@@ -24,6 +24,7 @@ type RequestName = Exclude<ControlRequest['ask'], 'operator'> | OperatorRequest[
 const PERMITTED_ROLES: Readonly<Record<RequestName, readonly GroupRole[]>> = {
   status: ['operator', 'read-only'],
   'cluster-file': ['operator', 'read-only'],
+  'link-history': ['operator', 'read-only'],
   events: ['operator', 'read-only'],
   'agent-report': ['operator', 'agent'],
   // A subscriber delays planned moves, so this is more than reading.

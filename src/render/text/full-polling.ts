@@ -9,7 +9,7 @@ import type { Cluster, Timing } from '../../config/cluster.js';
 import { TIMING_PROFILES } from '../../config/timing.js';
 import type { Ms } from '../../core/input.js';
 import type { OperatorRequest } from '../../core/request.js';
-import { connectivityByNetwork, type NetworkConnectivity } from './links-text.js';
+import { connectivityByNetwork, type NetworkConnectivity } from './connectivity.js';
 
 /**
  * Returns how long to wait for a complete connectivity matrix: the time for `pollMisses` polls at four times the normal

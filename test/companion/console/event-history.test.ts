@@ -37,7 +37,16 @@ function consoleSnapshot(cluster: Cluster, status: NodeStatus): ConsoleSnapshot 
   };
   const calm = { ...status, alarms: [], nics: [], nets: [] };
   const accounts = new Map(status.peers.map(({ node }) => [node, { status: { ...calm, node } }]));
-  return { cluster, daemon, wallMs: 0, wiring: inferWiring(cluster), matrices: [], accounts, failover: null };
+  return {
+    cluster,
+    daemon,
+    wallMs: 0,
+    wiring: inferWiring(cluster),
+    matrices: [],
+    accounts,
+    cables: new Map(),
+    failover: null,
+  };
 }
 
 describe('a series of faults observed from gamma', () => {

@@ -16,6 +16,7 @@ const REQUESTS: Record<Route, [purpose: string, body?: object]> = {
   'POST /past': ['Read the history', { spanMs: 60_000, until: null, widthPx: 500, zoneMs: 0 }],
   'POST /cause': ['Read the details of an event', { id: 1 }],
   'POST /hearing': ['Test all interfaces', {}],
+  'POST /path': ['Read the loss and latency of a path', { spanMs: 60_000, widthPx: 500, zoneMs: 0 }],
   'POST /what-if': ['Simulate a fault', { faults: 'power-off alpha' }],
   'POST /audit': ['Find single points of failure', {}],
   'POST /dry-run': ['Preview a change', { kind: 'package-move', name: 'web', by: 'Ann' }],

@@ -9,6 +9,7 @@ const moves = (readyWithinMs: unknown): unknown => ({ id: 1, ask: 'moves', packa
 test.each([
   [{ id: 1, ask: 'status' }],
   [{ id: 1, ask: 'cluster-file' }],
+  [{ id: 1, ask: 'link-history', from: 'alpha/eth0', to: 'beta/eth0' }],
   [{ id: 1, ask: 'events', follow: true }],
   [{ id: 1, ask: 'events', follow: false, last: 0 }],
   [{ id: 1, ask: 'events', follow: true, after: { time: '2026-01-01T00:00:00.000Z' } }],
@@ -30,10 +31,10 @@ test.each([
   [null, 'a request must be a JSON object'],
   [[], 'a request must be a JSON object'],
   [{ ask: 'status' }, 'id must be a number'],
-  [{ id: 1 }, 'ask must be one of status, cluster-file, events, moves, ready, operator, note, file'],
+  [{ id: 1 }, 'ask must be one of status, cluster-file, events, moves, ready, operator, note, file, link-history'],
   [
     { id: 1, ask: 'constructor' },
-    'ask must be one of status, cluster-file, events, moves, ready, operator, note, file',
+    'ask must be one of status, cluster-file, events, moves, ready, operator, note, file, link-history',
   ],
   [{ id: 1, ask: 'status', more: 1 }, 'status does not accept these fields: more'],
   [{ id: 1, ask: 'status', request: {} }, 'status does not accept these fields: request'],

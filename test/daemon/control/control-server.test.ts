@@ -45,6 +45,7 @@ beforeEach(async () => {
   [asked, journal] = [[], []];
   handler = {
     status: () => Promise.resolve(STATUS),
+    linkHistory: () => Promise.resolve({ until: 0, paths: [] }),
     clusterFile: () => ({ path: '', text: 'x'.repeat(1 << 20) }),
     file: () => Promise.resolve(DONE),
     ask: (request) => Promise.resolve(asked.push(request)).then(() => DONE),

@@ -1,6 +1,7 @@
 /** Keeps the page up to date, and tells the user immediately when it cannot. */
 import type { LiveUpdate } from '../protocol.js';
 import { elementById, inputById, patchHtml, serverTime, refreshDisplayedTimestamps } from './dom.js';
+import { updatePathChart } from './path-chart.js';
 import { updateTimeline } from './timeline.js';
 import { streamLiveUpdates, hasToken, requestErrorText, ServerError } from './api.js';
 
@@ -72,4 +73,5 @@ function applyUpdate({ now, wallMs, title, isSilent, isLarge, maySteer, pastVers
   document.body.classList.toggle('may-steer', maySteer);
   setPageState(isSilent ? 'silent' : 'live', title);
   updateTimeline(pastVersion);
+  updatePathChart(pastVersion);
 }

@@ -7,6 +7,7 @@ import { openActionDialog, initActionDialog } from './action-dialog.js';
 import { elementById, inputById } from './dom.js';
 import { connectLiveUpdates } from './live.js';
 import { scrollTimelineBy, scrollTimelineTo, initTimeline } from './timeline.js';
+import { initPathChart, showPathChart } from './path-chart.js';
 import { storeToken } from './api.js';
 
 function setName(name: string): void {
@@ -69,10 +70,11 @@ const KEYS: Readonly<Record<string, () => void>> = {
 document.addEventListener('click', ({ target }) => {
   const button = (target as Element).closest('button');
   if (button === null) return;
-  const { deed, event, faults } = button.dataset;
+  const { deed, event, faults, path } = button.dataset;
   if (deed !== undefined) openActionDialog(button);
   else if (event !== undefined) void showQueryResult('Event details', 'Loading …', 'cause', { id: Number(event) });
   else if (faults !== undefined) whatIf(faults);
+  else if (path !== undefined) showPathChart(path);
   else BUTTONS[button.id]?.();
 });
 
@@ -99,5 +101,6 @@ elementById('name').addEventListener('change', () => setName(inputById('name').v
 document.addEventListener('visibilitychange', connectLiveUpdates);
 addEventListener('hashchange', connectLiveUpdates);
 initTimeline();
+initPathChart();
 initActionDialog(setName);
 connectLiveUpdates();

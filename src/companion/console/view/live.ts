@@ -9,6 +9,7 @@ import { topologyView } from './topology.js';
 import { connectivityView } from './connectivity.js';
 import { nodesView } from './nodes.js';
 import { packagesView } from './packages.js';
+import { pathOptionsView } from './paths.js';
 import { topologyNics } from './topology-model.js';
 import { summaryTilesView } from './tiles.js';
 import { unresponsiveBannerView, computeHealthBanner, healthBannerView } from './banner.js';
@@ -38,6 +39,7 @@ export function liveView(snapshot: ConsoleSnapshot, isSilent: boolean, viewers: 
       nodes: nodesView(snapshot).source,
       packages: packagesView(snapshot, services).source,
       hearing: connectivityView(snapshot.matrices).source,
+      path: pathOptionsView(snapshot).source,
       faults: markup`${suggestedFaults(snapshot).map((fault) => markup`<option value="${fault}"></option>`)}`.source,
     },
   };

@@ -3,6 +3,7 @@
  * block virtual IPs without a lease), and the heartbeat paths to it.
  */
 import { describeAlarms } from '../../../core/alarm/describe.js';
+import { formatSpeed, switchPortsOf } from '../../../render/text/link-words.js';
 import { pluralize } from '../../../render/text/words.js';
 import type { ClusterNode } from '../../../config/cluster.js';
 import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
@@ -112,6 +113,7 @@ function leaseLine({ membership, gate }: NodeStatus): MarkupContent[] {
 function nicLine(snapshot: ConsoleSnapshot, node: string, { name, net, role }: ScenarioLayoutNic): MarkupContent[] {
   const { status } = snapshot.daemon;
   const own = statusReportedBy(snapshot, node)?.nics.find((nic) => nic.name === name);
+  const link = own?.link ?? status.peers.find((peer) => peer.node === node)?.links?.[name] ?? {};
   const remarks = [
     own?.carrying.length
       ? `${own.carrying
@@ -119,6 +121,7 @@ function nicLine(snapshot: ConsoleSnapshot, node: string, { name, net, role }: S
           .slice(0, 4)
           .join(', ')}${own.carrying.length > 4 ? ', …' : ''}`
       : '',
+    [formatSpeed(link), ...switchPortsOf(link).map((one) => `${one.switch} ${one.port}`)].filter(Boolean).join(' · '),
     own?.ready?.ok === false && own.health === 'up' ? `not ready: ${own.ready.why.join(', ')}` : '',
     own?.locked ? `locked by ${own.locked.owner}: ${own.locked.reason}` : '',
     ...(own?.ports ?? []).map(({ nic, state }) => `port ${nic} ${state}`),

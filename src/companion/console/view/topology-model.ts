@@ -8,9 +8,15 @@ import type { ConsoleSnapshot } from '../snapshot.js';
 export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
   const { cluster, wiring, daemon } = snapshot;
   const arbiter = configuredArbiter(cluster);
-  const switches = Object.entries(wiring.switches).map(([name, { nets }]) => ({
+  const nodes = cluster.nodes.map((node) => ({ name: node.name, nics: topologyNics(snapshot, node), addresses: [] }));
+  const nics = nodes.flatMap((node) => node.nics);
+  // The further ports of a bond may lead to switches that the wiring does not have.
+  const switchesOf = (some: readonly ScenarioLayoutNic[]): string[] =>
+    some.flatMap(({ cables }) => cables.map((cable) => cable.switch));
+  const publicSwitches = switchesOf(nics.filter((nic) => !nic.private));
+  const switches = [...new Set([...Object.keys(wiring.switches), ...switchesOf(nics)])].map((name) => ({
     name,
-    private: nets.every((net) => isPrivate(snapshot, net)),
+    private: !publicSwitches.includes(name),
   }));
   const targets = cluster.nets.flatMap(({ name }) =>
     pingTargetsOf(cluster, daemon.status.node, name).map(({ address }) => pingTargetHost(snapshot, name, address)),
@@ -25,7 +31,7 @@ export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
   return {
     switches,
     trunks: trunks.map((ends) => ({ name: ends.join('-'), ends })),
-    nodes: cluster.nodes.map((node) => ({ name: node.name, nics: topologyNics(snapshot, node), addresses: [] })),
+    nodes,
     serial: cluster.nodes.filter(({ serial }) => serial !== undefined).map(({ name }) => name),
     clients: [...targets, ...(hosts ? [{ name: 'arbiter', switch: front, addresses: hosts, arbiter: true }] : [])],
     disks: arbiter?.kind === 'disk' ? arbiter.paths.length : 0,
@@ -50,7 +56,7 @@ export function topologyNics(snapshot: ConsoleSnapshot, { name: node, nets }: Cl
   const all = nets.flatMap(({ net, primary, standby }) =>
     [primary, ...standby].map((name): ScenarioLayoutNic => ({
       name,
-      cables: [{ card: name, switch: switchForNic(snapshot, node, name) }],
+      cables: snapshot.cables.get(`${node}.${name}`) ?? [{ card: name, switch: switchForNic(snapshot, node, name) }],
       net,
       role: name === primary ? 'primary' : 'standby',
       private: isPrivate(snapshot, net),

@@ -17,6 +17,7 @@ import {
   type ConsoleSnapshot,
 } from '../snapshot.js';
 import { statusChip, nodeDisplayColor } from './widgets.js';
+import { isActiveNic, linkMarks } from './link-marks.js';
 import { buildTopologyModel } from './topology-model.js';
 
 /** The NIC states for which the cable is as likely to be at fault as the NIC. */
@@ -38,6 +39,8 @@ export function topologyView(snapshot: ConsoleSnapshot): Markup {
     ),
     nicState: (node, { name, role }) => {
       const { tone, short } = nicDisplayState(nicHealthAndReason(status, node, name));
+      if (isActiveNic(snapshot, node, name) && tone !== 'bad')
+        return { tone, text: `● ${tone === 'good' ? 'active' : short}` };
       return { tone, text: tone === 'good' ? (role ?? short) : short };
     },
   };
@@ -70,11 +73,13 @@ function switchChips({ wiring, daemon: { status } }: ConsoleSnapshot): Markup[] 
   });
 }
 
-function faultMarks(
-  { daemon: { status }, matrices, wiring }: ConsoleSnapshot,
-  setting: ScenarioLayout,
-): Map<string, DiagramElementMark> {
-  const marks = new Map<string, DiagramElementMark>();
+function faultMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<string, DiagramElementMark> {
+  const {
+    daemon: { status },
+    matrices,
+    wiring,
+  } = snapshot;
+  const marks = new Map(linkMarks(snapshot, setting).map(([part, found]) => [diagramElementKey(part), found]));
   const mark = (
     part: TopologyDiagramElement,
     text: string,
@@ -84,11 +89,12 @@ function faultMarks(
   for (const { name: node, nics } of setting.nodes) {
     const { tone, text } = nodeDisplayState(status, node);
     if (tone !== 'good') mark({ kind: 'node', name: node }, text, [text], tone === 'bad' ? 'broken' : 'noted');
-    for (const { name: nic } of nics) {
+    for (const { name: nic, cables } of nics) {
       const verdict = nicHealthAndReason(status, node, nic);
       const state = nicDisplayState(verdict);
       mark({ kind: 'nic', node, nic }, state.text, [], state.tone === 'bad' ? 'broken' : 'noted');
-      if (POSSIBLE_CABLE_FAULT.test(verdict)) mark({ kind: 'cable', node, nic }, state.text);
+      if (POSSIBLE_CABLE_FAULT.test(verdict))
+        for (const { card } of cables) mark({ kind: 'cable', node, nic: card }, state.text);
     }
   }
   for (const { net, suspicions, heard } of matrices) {

@@ -1,0 +1,101 @@
+/** Formats a network's connectivity matrix: the loss and round-trip time of each path, the NICs' links, and the faults. */
+import type { PathQualityStatus } from '../../core/link-status.js';
+import type { Colorizer } from './colors.js';
+import { pathLookup, type NetworkConnectivity } from './connectivity.js';
+import { formatLatency, formatLoss, formatSpeed } from './link-words.js';
+import { lossCaveat, lossFindings } from './loss-findings.js';
+import { formatTable, visibleWidth } from './table.js';
+import { LINE_WIDTH, wrapWords } from './wrap.js';
+
+const CORNER = 'sender ↓ receiver →';
+
+export function connectivityMatrixText(matrix: NetworkConnectivity, paint: Colorizer): string[] {
+  const pathOf = pathLookup(matrix);
+  const heard = new Set(matrix.heard.map(({ from, to }) => `${from} ${to}`));
+  const loss = (from: string, to: string): string => {
+    const [path, isHeard] = [pathOf(from, to), heard.has(`${from} ${to}`)];
+    if (!isHeard && matrix.polling === 'full') return paint.bad('lost');
+    if (path !== undefined) return lossText(path, paint);
+    return isHeard ? paint.good('ok') : paint.dim('.');
+  };
+  const roundTrip = (from: string, to: string): string => {
+    const ms = pathOf(from, to)?.roundTripMs;
+    return ms === undefined ? paint.dim('.') : formatLatency(ms);
+  };
+  const paths = matrix.quality?.paths ?? [];
+  const sections = [
+    [...(paths.length > 0 ? ['Loss'] : []), ...grid(matrix.nics, loss, paint)],
+    paths.some(({ roundTripMs }) => roundTripMs !== undefined)
+      ? ['Round-trip time', ...grid(matrix.nics, roundTrip, paint)]
+      : [],
+    linkTable(matrix, paint),
+  ].filter((lines) => lines.length > 0);
+  return [
+    paint.bold(`network ${matrix.net}, ${matrix.routed ? 'routed' : `${matrix.polling} polling`}`),
+    ...sections.flatMap((lines) => (sections.length > 1 ? [...lines, ''] : lines)),
+    ...conclusion(matrix, paint),
+  ];
+}
+
+export function lossText({ state, lossRatio }: PathQualityStatus, paint: Colorizer): string {
+  const loss = formatLoss(lossRatio);
+  if (state === 'congested') return paint.warn(`${loss} congested`);
+  return state === 'lossy' ? paint.bad(loss) : paint.good(loss);
+}
+
+/** Formats a table of senders and receivers. Columns that do not fit on a line continue in another table. */
+function grid(nics: readonly string[], cell: (from: string, to: string) => string, paint: Colorizer): string[] {
+  const labelWidth = Math.max(...[CORNER, ...nics].map(visibleWidth));
+  const blocks: { title: string; cells: string[] }[][] = [];
+  let used = Infinity;
+  for (const to of nics) {
+    const cells = nics.map((from) => (from === to ? paint.dim('-') : cell(from, to)));
+    const width = 2 + Math.max(...[to, ...cells].map(visibleWidth));
+    if (used + width > LINE_WIDTH) {
+      blocks.push([]);
+      used = labelWidth;
+    }
+    blocks.at(-1)!.push({ title: to, cells });
+    used += width;
+  }
+  return blocks.flatMap((block) =>
+    formatTable(
+      [{ title: CORNER }, ...block.map(({ title }) => ({ title, align: 'right' as const }))],
+      nics.map((from, row) => [from, ...block.map(({ cells }) => cells[row]!)]),
+      paint.dim,
+    ),
+  );
+}
+
+function linkTable({ nics, links = {} }: NetworkConnectivity, paint: Colorizer): string[] {
+  const rows = nics.flatMap((nic) => {
+    const link = links[nic] ?? {};
+    const ports = Object.entries(link.ports ?? {}).map(([name, port]) => [`  ${name}`, port] as const);
+    return [[nic, link] as const, ...ports].map(([name, one]) => [
+      name,
+      formatSpeed(one),
+      one.neighbor?.switch ?? '',
+      one.neighbor?.port ?? '',
+    ]);
+  });
+  if (rows.every(([, ...details]) => details.join('') === '')) return [];
+  return formatTable(
+    ['interface', 'speed', 'switch', 'port'].map((title) => ({ title })),
+    rows.map((row) => row.map((text) => text || paint.dim('.'))),
+    paint.dim,
+  );
+}
+
+function conclusion(matrix: NetworkConnectivity, paint: Colorizer): string[] {
+  const say = (text: string, color: Colorizer['good']): string[] => wrapWords(text).map(color);
+  const faults = [...matrix.suspicions.map(({ text }) => text), ...lossFindings(matrix)];
+  if (faults.length > 0) return faults.flatMap((text) => say(text, paint.bad));
+  if (matrix.polling === 'light' && !matrix.routed)
+    return say(
+      'While no fault is suspected, only one interface per node sends poll frames, so an empty cell does not indicate a fault.',
+      paint.dim,
+    );
+  const claim = matrix.routed ? 'No measured path is lossy' : 'Every interface can reach every other interface';
+  const caveat = lossCaveat(matrix);
+  return caveat === null ? say(`${claim}.`, paint.good) : say(`${claim}, but ${caveat}.`, paint.warn);
+}
