@@ -41,7 +41,7 @@ groups:
           description: 'Clients are affected, or split brain is possible. Run baton status on {{ $labels.node }}.'
       - alert: BatonAlarm
         expr: >-
-          baton_alarms{alarm!~"no-quorum|node-lost|package-down|path-down|arbiter-unreachable"} > 0
+          baton_alarms{alarm!~"no-quorum|node-lost|package-down|path-down|arbiter-unreachable|link-degraded|path-degraded"} > 0
           unless baton_critical_alarms > 0
         for: 2m
         labels: { severity: warning }
@@ -149,15 +149,29 @@ groups:
         annotations:
           summary: 'Interface {{ $labels.nic }} on {{ $labels.node }} is down'
           description: 'Check its cable and switch port, and run baton why {{ $labels.nic }} on {{ $labels.node }}.'
-      - alert: BatonPollsLost
+      # The first half adds the switch and its port, if LLDP has reported them.
+      - alert: BatonNicLosesFrames
         expr: >-
-          rate(baton_nic_polls_lost_total[5m])
-          / (rate(baton_nic_polls_lost_total[5m]) + rate(baton_nic_polls_heard_total[5m])) > 0.01
-        for: 10m
+          (baton_nic_blamed == 1) * on (job, instance, nic) group_left (switch, switch_port) baton_nic_switch_info{port=""}
+          or on (job, instance, nic) baton_nic_blamed == 1
+        for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'Interface {{ $labels.nic }} on {{ $labels.node }} is losing {{ $value | humanizePercentage }} of its poll frames'
-          description: 'Client traffic is probably being lost too. Check the cable and the error counters of the switch port.'
+          summary: 'Interface {{ $labels.nic }} on {{ $labels.node }} is losing frames{{ if $labels.switch }} (switch {{ $labels.switch }}, port {{ $labels.switch_port }}){{ end }}'
+          description: 'Check the interface, its cable and its switch port. Run baton links on {{ $labels.node }} to see the loss in each direction.'
+      # A faulty interface makes all its paths lossy, so this alert covers only the paths that no blamed interface explains.
+      - alert: BatonPathsLoseFrames
+        expr: >-
+          count by (job, cluster, net) (
+            baton_link_state{state="lossy"} == 1
+            unless on (job, cluster, sender) label_join(baton_nic_blamed == 1, "sender", "/", "node", "nic")
+            unless on (job, cluster, receiver) label_join(baton_nic_blamed == 1, "receiver", "/", "node", "nic")
+          )
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Frames are lost on {{ $value }} of the paths of the network {{ $labels.net }}'
+          description: 'No single interface is at fault. Run baton links --matrix to see the paths, and check the trunks between the switches.'
       - alert: BatonPathDown
         expr: baton_path_up == 0 and on (job, cluster, node, peer) baton_peer_health{health="alive"} == 1
         for: 2m

@@ -4,7 +4,9 @@
  */
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { DaemonStatus, JournalLine } from '../../client/document.js';
+import { ProbeCounters } from '../../render/measured-paths.js';
 import type { CompanionContext } from '../service.js';
+import { LINK_METRICS, withMonotonicLoss } from './link-metrics.js';
 import { NIC_METRICS } from './nic-metrics.js';
 import { NODE_METRICS } from './node-metrics.js';
 import { PACKAGE_METRICS } from './package-metrics.js';
@@ -17,7 +19,7 @@ export interface Metrics {
   text(): Promise<string>;
 }
 
-export const STATUS_METRICS = [...NODE_METRICS, ...NIC_METRICS, ...PACKAGE_METRICS];
+export const STATUS_METRICS = [...NODE_METRICS, ...NIC_METRICS, ...LINK_METRICS, ...PACKAGE_METRICS];
 
 /**
  * The timeout for the status request. It is well within Prometheus's scrape timeout, which is 10 s or the scrape
@@ -30,8 +32,10 @@ export function startPrometheusMetrics(context: CompanionContext): Metrics {
   const counters = new EventCounters(context.cluster, context.node);
   // This fails only if the daemon is gone, which every scrape reports anyway.
   countEvents(context, counters).catch(() => undefined);
+  const probes = new ProbeCounters();
   const text = async (): Promise<string> => {
-    const daemon = await statusWithTimeout(context);
+    const answer = await statusWithTimeout(context);
+    const daemon = answer && withMonotonicLoss(answer, probes);
     const registry = Registry.merge([counters.registry]);
     registry.setDefaultLabels({ cluster: context.cluster.name, node: context.node });
     register(registry, 'baton_up', '1 if batond responded during this scrape.', [[{}, daemon !== null]]);

@@ -7,6 +7,7 @@ import { startPrometheusMetrics, STATUS_METRICS } from '../../../src/companion/m
 import { EventCounters } from '../../../src/companion/metrics/event-counters.js';
 import type { JournalEntry, NodeStatus, PackageStatus } from '../../../src/core/status.js';
 import { emptyNodeStatus } from '../../cli/bare-status.js';
+import { daemonWithQuality, LOSSY } from '../../render/text/lossy-status.js';
 import { DASHBOARD_QUERIES, ALERT_RULES } from './samples.js';
 
 const { cluster } = readClusterFile('src/config/reference.yaml');
@@ -92,6 +93,36 @@ test('a package that waits for its provider is not available', async () => {
       'baton_package_provider_state{package="web",state="waiting"} 1',
     ]),
   );
+});
+
+test('a node exports the paths that end on it once, blames the sender, and describes its links', async () => {
+  const { status } = daemonWithQuality(LOSSY);
+  const series = await scrape({ ...status, nets: [...status.nets, { ...status.nets[0]!, name: 'shares-standby' }] });
+  expect(series.filter((line) => line.startsWith('baton_link_loss_ratio'))).toHaveLength(6);
+  expect(series).toEqual(
+    expect.arrayContaining([
+      'baton_link_loss_ratio{net="public",sender="alpha/eth0",receiver="alpha/eth1"} 0.05',
+      'baton_link_round_trip_seconds{net="public",sender="beta/eth0",receiver="alpha/eth1"} 0.00020999999999999998',
+      'baton_nic_blamed{net="public",nic="eth0"} 1',
+      'baton_nic_blamed{net="public",nic="eth1"} 0',
+      'baton_nic_speed_bytes{net="public",nic="eth0",port=""} 1250000000',
+      'baton_nic_full_duplex{net="public",nic="eth1",port="ens1"} 0',
+      'baton_nic_errors_total{net="public",nic="eth1",port="ens1",kind="rx_crc"} 1200',
+      'baton_nic_switch_info{net="public",nic="eth0",port="",switch="sw-a",switch_port="Gi1/0/7",chassis_id="id-sw-a"} 1',
+    ]),
+  );
+});
+
+test('the counter of lost probes falls when it restarts, but not when a late frame arrives', async () => {
+  const path = LOSSY.paths[0]!;
+  const metrics = metricsOf(() => Promise.resolve(daemonWithQuality({ ...LOSSY, paths: [{ ...path, ...counts }] })));
+  let counts = { sent: 100, lost: 5 };
+  const lost = async (): Promise<string> => /^baton_link_probes_lost_total.* (\d+)$/m.exec(await metrics.text())![1]!;
+  expect(await lost()).toBe('5');
+  counts = { sent: 110, lost: 4 };
+  expect(await lost()).toBe('5');
+  counts = { sent: 10, lost: 1 };
+  expect(await lost()).toBe('1');
 });
 
 const START = { event: 'package', package: 'web', from: 'halted', to: 'starting', cause: 'placed' } as const;

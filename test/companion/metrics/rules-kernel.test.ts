@@ -23,9 +23,10 @@ const HELD = 'baton_package_held{@,package="web"}';
 const ISOLATED = { 'baton_quorum{@}': OFF, [`baton_quorum{${OTHER}}`]: ON };
 const ALIVE = 'baton_peer_health{@,peer="gamma",health="alive"}';
 const PATH = 'baton_path_up{@,peer="gamma",net="heart"}';
-const polls = (lost: string): Series => ({
-  'baton_nic_polls_heard_total{@,nic="eth0"}': '0+600x20',
-  'baton_nic_polls_lost_total{@,nic="eth0"}': lost,
+const BLAMED = 'baton_nic_blamed{@,net="public",nic="eth0"}';
+const SWITCH_PORT = { 'baton_nic_switch_info{@,net="public",nic="eth0",switch="sw-a",switch_port="7"}': ON };
+const lossy = (sender: string, receiver: string): Series => ({
+  [`baton_link_state{${OTHER},net="public",sender="${sender}",receiver="${receiver}",state="lossy"}`]: ON,
 });
 const moves = (cause: string): Series => ({
   [`baton_package_moves_total{@,package="web",cause="${cause}"}`]: '0x14 1x5',
@@ -119,7 +120,22 @@ const CASES: [alert: string, fires: Series[], quiet: Series[], atMinute?: number
     [{ 'baton_nic_health{@,nic="eth0",health="down"}': ON }],
     [{ 'baton_nic_health{@,nic="eth0",health="down"}': OFF, 'baton_nic_health{@,nic="eth0",health="up"}': ON }],
   ],
-  ['BatonPollsLost', [polls('0+12x20')], [polls('0+3x20')]],
+  [
+    'BatonNicLosesFrames',
+    [{ [BLAMED]: ON }, { [BLAMED]: ON, ...SWITCH_PORT }],
+    [{ [BLAMED]: OFF, ...SWITCH_PORT, ...lossy('beta/eth0', 'alpha/eth0') }],
+  ],
+  [
+    'BatonPathsLoseFrames',
+    [
+      { ...lossy('alpha/eth0', 'beta/eth0'), [BLAMED]: OFF },
+      { ...lossy('alpha/eth1', 'beta/eth0'), [BLAMED]: ON },
+    ],
+    [
+      { ...lossy('alpha/eth0', 'beta/eth0'), [BLAMED]: ON },
+      { ...lossy('beta/eth0', 'alpha/eth0'), [BLAMED]: ON },
+    ],
+  ],
   ['BatonPathDown', [{ [PATH]: OFF, [ALIVE]: ON }], [{ [PATH]: OFF, [ALIVE]: OFF }]],
 ];
 
