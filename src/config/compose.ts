@@ -44,7 +44,7 @@ function omitUndefined<T extends object>(object: T): Present<T> {
 }
 
 function composeNet(name: string, net: NetOfFile): Net {
-  const { upDelay, flapWindow, announceEvery, routed, ...rest } = net;
+  const { upDelay, flapWindow, announceEvery, routed, quality, ...rest } = net;
   return omitUndefined({
     name,
     ...rest,
@@ -52,6 +52,13 @@ function composeNet(name: string, net: NetOfFile): Net {
     upDelayMs: upDelay,
     flapWindowMs: flapWindow,
     announceEveryMs: announceEvery,
+    quality:
+      quality &&
+      omitUndefined({
+        lossRatio: quality.loss,
+        latencyMs: quality.latency,
+        reportOnly: quality.reportOnly || undefined,
+      }),
   });
 }
 

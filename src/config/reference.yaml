@@ -93,6 +93,14 @@ nets:
     # probeBeforeClaim: Whether baton probes for a virtual IP before the cluster first takes it, and waits while another
     #   host answers. Set this to `false` if a router answers for the virtual IPs with proxy ARP. Default: `true`.
     probeBeforeClaim: true
+    # quality: The thresholds for loss and latency between the interfaces of this network.
+    quality:
+      # loss: The share of lost frames at which a path counts as lossy, from `0.5%` to `50%`. Default: `1%`.
+      loss: 1%
+      # latency: The round-trip time above which baton warns. Default: 50 ms more than the shortest that it has seen.
+      latency: 20ms
+      # reportOnly: Whether loss only raises alarms, and moves neither addresses nor packages. Default: `false`.
+      reportOnly: false
   private1:
     heartbeat: private
 

@@ -164,6 +164,7 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
 const NET_FIELDS: SecrecyRulesByField = {
   ...publicFields('heartbeat', 'targets', 'failureDetection', 'mac', 'autoSwitchBack', 'upDelay'),
   ...publicFields('flapMax', 'flapWindow', 'announceEvery', 'announceRate', 'probeBeforeClaim', 'routed'),
+  quality: publicFields('loss', 'latency', 'reportOnly'),
 };
 
 const NODE_FIELDS: SecrecyRulesByField = {

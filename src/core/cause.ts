@@ -7,7 +7,7 @@ import type { OperatorRequest } from './request.js';
 
 /** The reasons why a NIC is down. `NicUpCaveat` lists the caveats for a NIC that is up. */
 export type DownReason = 'missing' | 'admin' | 'carrier' | 'silent' | 'deaf' | 'mute' | 'unreachable';
-export type NicUpCaveat = 'split' | 'one-way' | 'isolated' | 'unproven' | 'small-frames';
+export type NicUpCaveat = 'split' | 'one-way' | 'isolated' | 'unproven' | 'small-frames' | 'lossy';
 /**
  * The reasons why a NIC is suspect. `waiting` means that carrier is back, but frames have not yet been received for
  * `upDelay`. `missed` means that an expected test frame did not arrive, and the NIC is now being tested at a faster
@@ -50,6 +50,8 @@ export type PlacementCause =
   /** A reachability probe fails: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
   | 'probe-failed'
   | 'moved-back'
+  /** The package's node loses frames on a client network, and another node does not. */
+  | 'lossy-link'
   | 'failback'
   | 'operator'
   | 'follows'
@@ -80,6 +82,7 @@ const MOVE_KINDS: Readonly<Record<PlacementCause, MoveKind>> = {
   locked: 'planned',
   kept: 'planned',
   failback: 'planned',
+  'lossy-link': 'planned',
   operator: 'planned',
   resumed: 'planned',
   'cluster-halted': 'planned',
@@ -126,6 +129,8 @@ type HealthCause =
   | 'heard-again'
   | 'heard-both-ways'
   | 'long-frames-pass'
+  | 'loss-ended'
+  | 'loss-test'
   | 'no-line'
   | 'no-nic'
   | 'not-heard-there'
@@ -263,13 +268,16 @@ type NodeAlarm =
   | 'key-newer'
   | 'key-old'
   | 'link-slow'
+  | 'link-degraded'
   | 'no-way-out'
   | 'node-copied'
   | 'node-lost'
   | 'other-cluster'
   | 'other-file'
   | 'other-key'
+  | 'path-degraded'
   | 'path-down'
+  | 'path-slow'
   | 'rerouted'
   | 'standby-unfit';
 
@@ -382,6 +390,9 @@ export type HealthInputDropReason =
   | 'poll-unknown-sender'
   | 'poll-unproven'
   | 'poll-version'
+  | 'probe-misdirected'
+  | 'probe-stale'
+  | 'probe-unproven'
   | 'serial-busy'
   | 'serial-looped'
   | 'serial-magic'

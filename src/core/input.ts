@@ -426,6 +426,8 @@ export type Input =
    * stall.
    */
   | { kind: 'stalled'; forMs: Ms }
+  /** Reports that the kernel has dropped frames or heartbeats because a socket's buffer was full. */
+  | { kind: 'receive-overflowed' }
   /** Reports that the deadline has been reached. Every socket was drained first. */
   | { kind: 'woke' };
 

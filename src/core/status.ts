@@ -241,6 +241,8 @@ export interface PackageStatus {
   isServedByOther?: true;
   /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
   netsDown?: string[];
+  /** The package's networks on which its node loses frames. Absent if there are none. */
+  netsLossy?: string[];
   /**
    * `ok` says whether the package would run elsewhere if its node died now. `why` gives the reasons why it would not
    * or, if `ok` is true, why the node that would take it is not healthy. The field is absent if the package does not

@@ -56,6 +56,7 @@ const SHORT_REASONS: Readonly<Record<string, string>> = {
   unreachable: 'no ping',
   unproven: 'unverified',
   'small-frames': 'MTU fault',
+  lossy: 'loses frames',
   missed: 'suspect',
   waiting: 'recovering',
 };

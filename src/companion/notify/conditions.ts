@@ -29,6 +29,8 @@ const SHARED: readonly AlarmName[] = [
   'fencing-failed',
   'unfencing-failed',
   'path-down',
+  'path-degraded',
+  'path-slow',
   'rerouted',
   'cabling',
   'arbiter-unreachable',

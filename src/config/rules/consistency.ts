@@ -74,12 +74,13 @@ function checkNodeNics(node: ClusterNode): ConfigFinding[] {
  * The network settings that NIC monitoring applies to a NIC as a whole. Networks that share a NIC must therefore have
  * equal values for them.
  */
-const PER_NIC_SETTINGS = ['failureDetection', 'upDelayMs', 'flapMax', 'flapWindowMs'] as const;
+const PER_NIC_SETTINGS = ['failureDetection', 'upDelayMs', 'flapMax', 'flapWindowMs', 'quality'] as const;
 const CONFIG_KEYS = {
   failureDetection: 'failureDetection',
   upDelayMs: 'upDelay',
   flapMax: 'flapMax',
   flapWindowMs: 'flapWindow',
+  quality: 'quality',
 };
 
 /**
@@ -113,7 +114,9 @@ function checkSharedSettings(
 ): ConfigFinding[] {
   const [one, other] = names.map((name) => cluster.nets.find((net) => net.name === name));
   if (!one || !other) return [];
-  const found: ConfigFinding[] = PER_NIC_SETTINGS.filter((key) => one[key] !== other[key]).map((key) => ({
+  const found: ConfigFinding[] = PER_NIC_SETTINGS.filter(
+    (key) => JSON.stringify(one[key]) !== JSON.stringify(other[key]),
+  ).map((key) => ({
     path,
     text: `${nic} is a standby for the networks ${one.name} and ${other.name}, which have different values for ${CONFIG_KEYS[key]}; use the same value in both`,
   }));

@@ -36,6 +36,11 @@ export const interval = parsedString('a duration of 100ms or more, such as 500ms
   const ms = parseDuration(text);
   return ms !== null && ms >= 100 ? ms : null;
 });
+/** The schema for a percentage of lost frames, whose value is a fraction. A test is too short to measure less than 0.5%. */
+export const lossThreshold = parsedString('a percentage from 0.5% to 50%', (text) => {
+  const percent = Number(/^(\d+(?:\.\d+)?)%$/.exec(text)?.[1]);
+  return percent >= 0.5 && percent <= 50 ? percent / 100 : null;
+});
 export const plainAddress = parsedString(
   'an IPv4 or IPv6 address without prefix length, such as 10.77.0.254',
   parseAddress,

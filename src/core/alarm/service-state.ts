@@ -233,6 +233,10 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
     return { state: 'degraded', severity: 'critical', cause: 'unreachable', reason: reachability.text };
   if (reachability?.state === 'doubtful')
     return { state: 'unknown', severity: 'warning', cause: 'unreachable', reason: reachability.text };
+  if (one.netsLossy !== undefined) {
+    const reason = `${node} loses frames on network ${one.netsLossy.join(', ')}`;
+    return { state: 'degraded', severity: 'warning', cause: 'network', reason };
+  }
   const degraded = programs.find(({ state }) => state === 'degraded');
   if (degraded) {
     const reason = `its program ${degraded.name} is degraded`;

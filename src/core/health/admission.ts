@@ -24,6 +24,8 @@ import {
 } from '../wire/serial-heartbeat.js';
 import { CHECK_REPORT_PART_KIND, WEIGHTED_CHECK_REPORT_PART_KIND } from '../wire/check-report.js';
 import { CLOCK_PART_KIND } from '../wire/clock.js';
+import { LINK_PROBE_PART_KIND } from '../wire/link-probe.js';
+import { LOSSY_NETS_PART_KIND } from '../wire/lossy-nets.js';
 import { decodeKeyReport } from '../wire/key-report.js';
 import { LINK_DETAILS_PART_KIND } from '../wire/link-details-report.js';
 import { encodeDraftReport } from '../wire/draft-report.js';
@@ -58,6 +60,9 @@ import {
 import { countDroppedInput, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import { handleLinkReport } from './link-report.js';
+import { handleLossyNetsReport } from './quality/lossy-nets.js';
+import { noteLostHeartbeats } from './quality/rate.js';
+import { handleProbePart } from './quality/receiver.js';
 
 export type DatagramInput = Extract<Input, { kind: 'datagram-received' }>;
 
@@ -235,6 +240,7 @@ function recordPathActivity(
   heartbeat: Heartbeat,
 ): void {
   const { world, now } = context;
+  if (sequence > path.seen.highest + 1) noteLostHeartbeats(context, peer, path, sequence - path.seen.highest - 1);
   markReceived(path.seen, sequence);
   path.heardAt = now;
   path.silentFrom = now;
@@ -275,7 +281,10 @@ function dispatchParts(
       if (isNewest) handleLinkDetailsReport(context, peer.node, part.bytes);
     } else if (part.kind === CHECK_ONSET_PART_KIND) {
       if (isNewest) handleCheckOnsets(context, peer.node, part.bytes);
-    } else if (part.kind === CLOCK_PART_KIND) handleClockReport(state, peer, part, answersUs, now, out);
+    } else if (part.kind === LOSSY_NETS_PART_KIND) {
+      if (isNewest) handleLossyNetsReport(context, peer.node, part.bytes);
+    } else if (part.kind === LINK_PROBE_PART_KIND) handleProbePart(context, peer.node, part.bytes);
+    else if (part.kind === CLOCK_PART_KIND) handleClockReport(state, peer, part, answersUs, now, out);
     else handleLinkReport(context, peer, part);
   world.heard.push({ node: peer.node, incarnation, sequence, parts });
 }

@@ -13,6 +13,7 @@ import type { NetState, NicState } from './nic-state.js';
 import { recomputeNextPollDeadline } from './poll-schedule.js';
 import { configuredNicNames } from './nic-index.js';
 import { raiseNicSequenceNumbersToMax } from './session.js';
+import { retainConfiguredQuality } from './quality/quality.js';
 import { initialState } from './initial-state.js';
 import { nicKey, type HealthContext, type HealthState } from './state.js';
 import { findPackage } from '../lookup.js';
@@ -25,6 +26,7 @@ export function applyConfig(context: HealthContext, before: Cluster): void {
   migratePeers(context, fresh, before);
   migrateNics(context, fresh, before);
   migrateChecks(context, fresh, before);
+  retainConfiguredQuality(context);
   for (const byNic of [state.macs, state.senders]) retainEntries<unknown>(byNic, (key) => key in state.netOf);
   retainEntries(state.cabling, (_, { nic, from }) => nic in state.nics && from in state.netOf);
   retainConfiguredLinks(context);
@@ -95,8 +97,7 @@ function migrateNic({ world, state }: HealthContext, known: NicState, { role, ne
   const lists = [...world.cluster.nets, ...world.self.nets];
   const targets = lists.flatMap((one) => (one.targets ?? []).map(({ address }) => address));
   retainEntries(known.targets, (address) => targets.includes(address));
-  for (const byNic of [known.hears, known.expects, known.long?.of ?? {}])
-    retainEntries<unknown>(byNic, (key) => state.netOf[key] === net);
+  for (const byNic of [known.hears, known.expects]) retainEntries<unknown>(byNic, (key) => state.netOf[key] === net);
   return { ...known, role };
 }
 

@@ -49,6 +49,28 @@ export function recordPollFrame(
   return isNew;
 }
 
+/** A longer silence, in poll intervals, is an outage and not a loss of single frames. */
+const LOSS_SILENCE_POLLS = 25;
+
+/** Returns how many poll frames from that sender did not arrive before this one. Call it before `recordPollFrame`. */
+export function countMissingPolls(
+  { world, now }: HealthContextWithoutActions,
+  net: NetState,
+  nic: NicState,
+  key: NicKey,
+  poll: PollFrame,
+): number {
+  const heard = nic.hears[key];
+  if (heard === undefined || heard.round === 0 || heard.at < (nic.linkAt ?? NEVER)) return 0;
+  const { pollMs } = world.cluster.timing;
+  const silentMs = now - heard.at;
+  if (silentMs > LOSS_SILENCE_POLLS * pollMs) return 0;
+  if (poll.kind !== 'answer' && poll.round > heard.round + 1) return poll.round - heard.round - 1;
+  // Answers have no round, but the polling NIC receives every frame of its siblings. Sequence numbers also jump at times.
+  const isSibling = poll.node === world.self.name && nic.nic === net.poller;
+  return isSibling && poll.sequence === heard.sequence + 2 && silentMs > pollMs ? 1 : 0;
+}
+
 /**
  * A peer's report about a NIC stays valid for this many further frames that do not mention the NIC, because on a large
  * network a frame has room for only some NICs, which take turns.

@@ -33,6 +33,6 @@ export function describeSwitchPort({ world, state }: HealthContextWithoutActions
 }
 
 /** Returns whether a loss test is running, during which the load must be read every second. */
-export function isTestingLinks(_context: HealthContextWithoutActions): boolean {
-  return false;
+export function isTestingLinks({ state }: HealthContextWithoutActions): boolean {
+  return Object.keys(state.quality?.testing ?? {}).length > 0;
 }

@@ -28,6 +28,7 @@ import {
 import type { Ms } from '../input.js';
 import { bridgedNetConfig, bridgedNetName, hasPingTargets } from './bridged.js';
 import { storePeerConnectivityRows, buildConnectivityRows } from './connectivity.js';
+import { buildLossyNetsReport } from './quality/lossy-nets.js';
 import { configuredNicNames } from './nic-index.js';
 import { countDroppedInput, NEVER, nicKey, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState } from './peer-state.js';
@@ -43,6 +44,8 @@ export function buildLinkReports(context: HealthContextWithoutActions, sequence:
   const { world, state, now } = context;
   const parts = [nicReport(context, sequence)];
   if (hasPingTargets(world)) parts.push(targetReport(context, sequence));
+  const lossyNets = buildLossyNetsReport(context);
+  if (lossyNets !== null) parts.push(lossyNets);
   // The frames that waited during a stall look new. A peer that has yet to receive this node's next poll frame would
   // conclude that everyone else hears their senders, and call its own NIC deaf.
   if (now - (state.resumedAt ?? NEVER) < world.cluster.timing.pollMs) return parts;

@@ -40,7 +40,7 @@ function setLinkState(nic: NicState, link: LinkState, now: Ms): boolean {
   nic.expects = {};
   if (link === 'up') {
     nic.proven = false;
-    nic.windowFrom = now;
+    nic.windowFrom = nic.linkAt = now;
   }
   return true;
 }

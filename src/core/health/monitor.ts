@@ -6,7 +6,7 @@
  *   frame-received ─▶ session ─▶ connectivity ─▶ evaluation ─▶ verdict ─▶ flap, readiness, poller
  *                        └▶ cabling                  ▲
  *   echo-answered, probe replies ─▶ target ──────────┘
- *   woke ─▶ round ─▶ poller (light, full), expectation (a missed poll), evaluation
+ *   woke ─▶ round ─▶ poller (light, full), expectation (a missed poll), evaluation, quality (loss and latency)
  *
  *   datagram-received, serial-received ─▶ admission ─▶ session, path, reroute, peer ─▶ world.heard, link reports
  *   woke ─▶ heartbeat timers ─▶ peer (suspect, lost), reroute, path, foreign senders ─▶ heartbeat
@@ -18,6 +18,7 @@
  * which direction. Silence alone proves nothing.
  */
 import { ETHERTYPE_POLL, readEtherType } from '../wire/ethernet.js';
+import { LINK_PROBE_VERSION } from '../wire/link-probe.js';
 import { isMacvlanName } from '../wire/macvlan.js';
 import { decodePoll, POLL_LENGTH_MAX, readClaimedSenderNic, type PollDropReason } from '../wire/poll.js';
 import type { PollFrame } from '../wire/poll-content.js';
@@ -38,10 +39,18 @@ import { setNextPollFrameDeadline, postponeExpectedPolls } from './expectation.j
 import { bridgedNetName } from './bridged.js';
 import { runHeartbeatTimers, extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeat-schedule.js';
 import { updateHeartbeatPathInterfaces } from './path.js';
-import { recordPollFrame, storePeerConnectivityRows, lastTimeNodeReceivedFromNic } from './connectivity.js';
+import {
+  countMissingPolls,
+  recordPollFrame,
+  storePeerConnectivityRows,
+  lastTimeNodeReceivedFromNic,
+} from './connectivity.js';
 import { evaluateLinkChange } from './nic-evaluation.js';
 import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './keys.js';
-import { handleLateMtuProbe, handleMtuProbe } from './mtu-probe.js';
+import { qualityOf } from './quality/access.js';
+import { discardUnsteadySamples } from './quality/quality.js';
+import { noteLostFrames } from './quality/rate.js';
+import { handleProbeFrame } from './quality/receiver.js';
 import { logPortChanges } from './lag-port.js';
 import { handleLinksRead, requestLinkReadingIfDue, updateSharedLinkDetails } from './link-details/readings.js';
 import { applyLinkObservation, applyCarrierPoll } from './link.js';
@@ -80,6 +89,8 @@ export { packagesWithChecks, checkResultOnNode, ownPriority, passesRequiredCheck
 export { effectivePriority, weightedChecks } from './priority.js';
 export type { PackageCheckResult } from '../wire/check-report.js';
 export { isAliveWithoutHeartbeats, peerReachesNoTarget } from './sign-of-life.js';
+export { lossOnNet } from './quality/lossy-nets.js';
+export type { LossyNet } from './quality/state.js';
 export { isLaterClone } from './cloned-node.js';
 export { initialState } from './initial-state.js';
 export { applyConfig } from './apply-config.js';
@@ -202,11 +213,15 @@ export function handleInput(context: HealthContext, input: Input): void {
       return;
     case 'stalled':
       handleStall(context);
+      discardUnsteadySamples(context);
       // Repeating hundreds of checks after every short stall would add to the load that caused it.
       if (input.forMs >= Math.min(20 * batchIntervalMs(world.cluster), world.cluster.timing.nodeTimeoutMs))
         discardChecksAfterDaemonStall(context);
       extendPeerTimeoutsAfterStall(context, input.forMs);
       scheduleHeartbeats(context);
+      return;
+    case 'receive-overflowed':
+      discardUnsteadySamples(context);
       return;
     case 'woke':
       runPollTimers(context);
@@ -279,24 +294,23 @@ function handleFrame(context: HealthContext, name: string, bytes: Uint8Array): v
     if (target !== null) handleTargetReply(context, nic, target, 'probe');
     return;
   }
+  if (bytes[14] === LINK_PROBE_VERSION) return handleProbeFrame(context, nic, bytes);
+  // Daemons before version 0.4.0 test the MTU with padded poll frames.
+  if (bytes.length > POLL_LENGTH_MAX) return;
   const poll = readPoll(context, bytes);
   if (typeof poll === 'string') return countDroppedInput(state, poll);
   const key = nicKey(poll.node, poll.nic);
   if (state.netOf[key] === undefined) return countDroppedInput(state, 'poll-unknown-sender');
-  // Ignore a large test frame (MTU probe) until normal ones have arrived from its sender, because it cannot be
-  // distinguished from a replay before that.
-  if (bytes.length > POLL_LENGTH_MAX && nic.hears[key] === undefined) return;
   const refused = admitPollFrame(context, nic, key, poll);
   if (refused === 'poll-copied')
     recordClonedPeerDetected(context, poll.node, { nic: poll.nic, mac: readMac(bytes, 6) });
-  if (refused === 'poll-stale' && bytes.length > POLL_LENGTH_MAX) handleLateMtuProbe(context, nic, key, poll);
   if (refused === 'poll-foreign-incarnation') handlePollWithOwnName(context, poll, readMac(bytes, 6));
   if (refused !== null) return countDroppedInput(state, refused);
   handlePollKeyReport(context, poll);
   if (poll.net !== nic.net) return recordPollFromOtherNetwork(context, nic, poll);
   if (state.netOf[key] !== nic.net) return countDroppedInput(state, 'poll-unknown-sender');
   if (poll.node !== world.self.name) state.macs[key] = readMac(bytes, 6);
-  if (bytes.length > POLL_LENGTH_MAX) return handleMtuProbe(context, nic, key, poll, bytes.length);
+  if (poll.takesProbes) qualityOf(state).takers[poll.node] = poll.incarnation;
   handlePoll(context, nic, key, poll);
 }
 
@@ -334,6 +348,8 @@ function handlePoll(context: HealthContext, nic: NicState, key: string, poll: Po
   const { world, state, now } = context;
   const net = state.nets[nic.net]!;
   const { pollMs } = world.cluster.timing;
+  const lost = countMissingPolls(context, net, nic, key, poll);
+  if (lost > 0) noteLostFrames(context, nic, key, lost);
   const isNew = recordPollFrame(context, nic, key, poll);
   const isOwn = poll.node === world.self.name;
   if (!isOwn && poll.kind !== 'answer') handleRows(context, net, key, poll);

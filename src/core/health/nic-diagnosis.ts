@@ -20,7 +20,10 @@ export interface NicEvidence {
 
 /** The diagnosis of a NIC. `undecided` means that the window is not over yet. */
 export type NicFinding =
-  'up' | Exclude<DownReason, 'missing' | 'admin' | 'carrier'> | Exclude<NicUpCaveat, 'small-frames'> | 'undecided';
+  | 'up'
+  | Exclude<DownReason, 'missing' | 'admin' | 'carrier'>
+  | Exclude<NicUpCaveat, 'small-frames' | 'lossy'>
+  | 'undecided';
 
 /**
  * Lists which NICs this NIC receives and which do or do not receive it. The event log shows this as the evidence for a

@@ -9,7 +9,7 @@ import type { DownReason, NicUpCaveat } from '../status.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from './bridged.js';
 import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
 import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from './connectivity.js';
-import { caveatForFailedMtuProbes } from './mtu-probe.js';
+import { caveatForLoss } from './quality/caveat.js';
 import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
 import { diagnoseRoutedNic } from './routed-diagnosis.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
@@ -165,7 +165,7 @@ function markWorking(
   const cause = note ?? 'heard';
   if (health === 'down') return startWaiting(context, net, nic, cause, evidence);
   if (health === 'suspect' && reason === 'waiting') return false;
-  return setNicVerdict(context, net, nic, 'up', note ?? caveatForFailedMtuProbes(nic), cause, evidence);
+  return setNicVerdict(context, net, nic, 'up', note ?? caveatForLoss(context.state, nic), cause, evidence);
 }
 
 /** Marks the NICs up that have received frames for `upDelay`. Returns whether any verdict changed. */
@@ -188,7 +188,9 @@ export function markNicsUpAfterUpDelay(context: HealthContext, net: NetState): b
     // just as well that it works.
     const needsNoProof = routed === true && targetsOnBridgedNet(world, world.self.name, net.name).length === 0;
     const note =
-      receives || needsNoProof || hasAnsweringPingTarget(world, nic, now) ? caveatForFailedMtuProbes(nic) : 'unproven';
+      receives || needsNoProof || hasAnsweringPingTarget(world, nic, now)
+        ? caveatForLoss(context.state, nic)
+        : 'unproven';
     const evidence = { receivingForMs: now - since, upDelayMs };
     changed =
       setNicVerdict(context, bridgedNetConfig(world, net.name), nic, 'up', note, 'up-delay-over', evidence) || changed;

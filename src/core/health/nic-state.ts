@@ -3,31 +3,6 @@ import type { ConnectivityEntry, PollFrame, PingTargetState } from '../wire/poll
 import type { LagPort, Ms } from '../input.js';
 import type { NicHealth, HealthReason } from '../status.js';
 
-/** Tracks a local NIC's reception of the MTU probes from one sender. */
-export interface MtuProbeReception {
-  /** The time at which this NIC last received an MTU probe from the sender. */
-  at: Ms;
-  /** The sequence number of the sender's newest probe that any local NIC received. */
-  sequence: number;
-  /** The number of probes that another local NIC has received since this NIC last did. */
-  missed: number;
-}
-
-export interface MtuProbeState {
-  /** The number of consecutive probe intervals in which large frames passed in both directions, as far as is known. */
-  passed: number;
-  of: Record<NicKey, MtuProbeReception>;
-  /** The number of consecutive probes from this NIC that no other local NIC received, although one should have. */
-  unheard: number;
-  /** Whether another local NIC received this NIC's last probe. It is null if none was sent. */
-  echoed: boolean | null;
-  /**
-   * Set if the NIC passes only small frames. It gives the direction in which large frames fail and the NIC that
-   * provided the evidence.
-   */
-  fails: { way: 'in' | 'out'; of: NicKey; frames: number } | null;
-}
-
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */
 export type NicKey = string;
 
@@ -39,12 +14,17 @@ export interface NicHealthVerdict {
   since: Ms;
   /**
    * The health as a rank, where lower is better: 0 is up, 1 is up but has not yet received a test frame, 2 is up with a
-   * defect (one-way, isolated, split, small frames only, or a failure that is only reported), 3 is suspect and 4 is
+   * defect (one-way, isolated, split, lossy, small frames only, or a failure that is only reported), 3 is suspect and 4 is
    * down.
    */
   rank: number;
   /** The time until which failback to this NIC is held off because it is flapping. */
   holdUntil: Ms;
+  /**
+   * Set once the NIC has been left for its loss. `cleaner` lists the local NICs to which its addresses should move now,
+   * and `heldUntil` is the time before which they do not fail back to it.
+   */
+  loss?: { cleaner: string[]; heldUntil: Ms };
 }
 
 /** An estimate of random frame loss: the rate over recent frames, and the worst rate, which decays slowly. */
@@ -81,6 +61,10 @@ export interface PingTargetTracker extends LossEstimate {
    * may be configured to ignore pings.
    */
   shunsEchoes: boolean;
+  /** The time from which ARP or NDP probes are within their rate limit, apart from a first burst. */
+  probeCreditAt?: Ms;
+  /** During a loss test, whether the latest request of each kind was answered, and when any last was. */
+  witness?: Partial<Record<'echo' | 'probe', { isAnswered: boolean; answeredAt: Ms | null }>>;
 }
 
 export interface NicState {
@@ -136,8 +120,8 @@ export interface NicState {
   flapHoldMs: Ms;
   verdict: NicHealthVerdict;
   readiness: string[];
-  /** The results of the MTU probes. It is absent until there are any. */
-  long?: MtuProbeState;
+  /** The time at which the carrier last came up. */
+  linkAt?: Ms;
   /** The last observed ports of a bond or team. It is null for other NICs and before the first observation. */
   ports: LagPort[] | null;
 }
@@ -174,8 +158,6 @@ export interface NetState {
   leftFullAt: Ms;
   pollDueAt: Ms;
   checkDueAt: Ms;
-  /** The time at which the network's NICs send their next MTU probes. */
-  longDueAt?: Ms;
   /**
    * Whether the network must be evaluated although no fault is suspected, for example because a NIC is waiting for its
    * up delay.

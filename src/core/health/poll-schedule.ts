@@ -55,5 +55,5 @@ export function recomputeNextPollDeadline(state: HealthState): void {
 
 /** Makes the next polling wake-up earlier if this network is due before it. */
 export function updatePollDeadlineForNet(state: HealthState, net: NetState): void {
-  state.dueAt = Math.min(state.dueAt, net.pollDueAt, net.checkDueAt);
+  state.dueAt = Math.min(state.dueAt, net.pollDueAt, net.checkDueAt, state.quality?.testing[net.name] ?? FAR_FUTURE);
 }

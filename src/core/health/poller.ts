@@ -69,6 +69,7 @@ export function sendPollFrame(context: HealthContext, net: NetState, nic: NicSta
     kind,
     asks: net.polling === 'full' && now < net.doubtUntil,
     poller: nic.nic === net.poller,
+    takesProbes: true,
     incarnation: world.incarnation,
     sequence: nic.sequence,
     round: nic.round,

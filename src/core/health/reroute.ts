@@ -9,6 +9,7 @@ import type { Ms } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import type { PeerState } from './peer-state.js';
+import { arePrivatePathsLossy } from './quality/caveat.js';
 import type { HealthContext, HealthContextWithoutActions } from './state.js';
 
 const SILENT_INTERVALS = 1.5;
@@ -29,14 +30,15 @@ export function publicHeartbeatFallbackDueAt(world: NodeContext, peer: PeerState
 
 /**
  * Records a heartbeat on a private network path, and stops the fallback to the public networks once the private paths
- * have been stable for long enough.
+ * have been stable for long enough, and one of them is clean.
  */
 export function recordHeartbeatOnPrivatePath(context: HealthContext, peer: PeerState): void {
-  const { world, now } = context;
+  const { world, state, now } = context;
   const { heartbeatMs } = world.cluster.timing;
   if (now - peer.privateSilentFrom > SILENT_INTERVALS * heartbeatMs) peer.privateRunFrom = now;
   peer.privateSilentFrom = Math.max(peer.privateSilentFrom, now);
   if (peer.reroutedAt === null || now - peer.privateRunFrom < RECOVERY_INTERVALS * heartbeatMs) return;
+  if (arePrivatePathsLossy(state, peer)) return;
   const forMs = now - peer.reroutedAt;
   peer.reroutedAt = null;
   if (peer.rerouteTold) logReroute(context, peer, 'public', 'private', 'heard-again', { forMs });

@@ -10,7 +10,6 @@ import { updateCablingAlarms } from './cabling.js';
 import { collectOverduePolls, type MissedPoll } from './expectation.js';
 import { expireNicFlapHoldDown } from './flap.js';
 import { markNicsUpAfterUpDelay, evaluateNicHealthOnNet, evaluateRoutedNic } from './nic-evaluation.js';
-import { runMtuProbes } from './mtu-probe.js';
 import { lightPollIntervalMs, updatePollDeadlineForNet } from './poll-schedule.js';
 import {
   startFullPollingOnSuspicion,
@@ -19,6 +18,7 @@ import {
   sendFullPolls,
   sendLightPolls,
 } from './poller.js';
+import { runLinkProbes } from './quality/quality.js';
 import { updateStandbyNicReadiness } from './readiness.js';
 import { FAR_FUTURE, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
@@ -41,6 +41,8 @@ export function runPollTimers(context: HealthContext): void {
   state.dueAt = FAR_FUTURE;
   const next = nextLightPoll(context);
   for (const net of Object.values(state.nets)) {
+    const isProbeDue = now >= Math.min(net.pollDueAt, state.quality?.testing[net.name] ?? FAR_FUTURE);
+    if (isProbeDue && runLinkProbes(context, net)) handleNicHealthChange(context, net);
     if (now >= Math.min(net.pollDueAt, net.checkDueAt)) {
       if (net.polling === 'light') wakeLight(context, net, next);
       // This is not an `else`, because a missed test frame can switch the network from slow (`light`) to fast (`full`)
@@ -76,7 +78,6 @@ function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
   if (misses.length > 0) return handleMissedPolls(context, net, misses);
   if (now < net.pollDueAt) return;
   net.pollDueAt = Math.min(next, nextDue(net.pollDueAt, lightPollIntervalMs(world), now));
-  if (runMtuProbes(context, net)) handleNicHealthChange(context, net);
   // On a routed network, the evidence against a NIC comes with the peers' heartbeats, which start no full polling.
   if (bridgedNetConfig(world, net.name).routed && evaluateRoutedNic(context, net)) handleNicHealthChange(context, net);
   if (sendLightPolls(context, net)) {
@@ -125,7 +126,6 @@ function wakeFull(context: HealthContext, net: NetState): void {
   net.pollDueAt = nextDue(net.pollDueAt, fullMs, now);
   net.checkDueAt = now + fullMs / 2;
   sendFullPolls(context, net);
-  if (runMtuProbes(context, net)) handleNicHealthChange(context, net);
   expireDelaysAndHolds(context, net);
 }
 

@@ -180,6 +180,7 @@ export function isReplacedPeerIncarnation(state: HealthState, node: string, inca
 /** Discards the peer's NIC reports and sequence numbers, because they came from a daemon that is gone. */
 function forgetPeer(state: HealthState, node: string): void {
   resetPeerHeartbeatState(state, node);
+  delete state.quality?.lossyNets[node];
   const theirs = (key: string): boolean => key.startsWith(`${node}/`);
   for (const key of Object.keys(state.senders)) if (theirs(key)) delete state.senders[key];
   for (const net of Object.values(state.nets))

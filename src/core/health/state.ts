@@ -11,6 +11,7 @@ import type { Alarm, DecisionExplanation } from '../status.js';
 import type { PackageCheckResult } from '../wire/check-report.js';
 import type { ClusterKeyRotationState, HeartbeatPathState, PeerSession, PeerState, SerialState } from './peer-state.js';
 import type { LinkDetailsState } from './link-details/state.js';
+import type { QualityState } from './quality/state.js';
 import type { NetState, NicKey, NicState } from './nic-state.js';
 
 /** The state of one health check on this node. */
@@ -108,6 +109,8 @@ export interface HealthState {
   paths: Record<string, HeartbeatPathState>;
   serial: SerialState;
   checks: AllChecksState;
+  /** The loss and latency measurements. It is absent before the first poll. */
+  quality?: QualityState;
   /** The message parts that other stages attach to every heartbeat, stored as text with one character per byte. */
   words: { kind: number; text: string }[];
   /**

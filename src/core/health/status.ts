@@ -16,15 +16,16 @@ import { receptionTimesInReport } from './connectivity.js';
 import { keysStatus } from './keys.js';
 import { describeLink } from './link-details/readings.js';
 import { configuredNicNames } from './nic-index.js';
+import { linkQualityStatus } from './quality/quality.js';
 import { usesPublicHeartbeatFallback } from './reroute.js';
-import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
+import { FAR_FUTURE, NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import type { NetState, NicState } from './nic-state.js';
 import { isTargetAnswering, areArpOrNdpProbesFiltered } from './target.js';
 import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './window.js';
 
 export type HealthNicStatus = Omit<NicStatus, 'carrying' | 'locked'>;
-export type HealthNetStatus = Pick<NetStatus, 'name' | 'routed' | 'polling' | 'hearing'>;
+export type HealthNetStatus = Pick<NetStatus, 'name' | 'routed' | 'polling' | 'hearing' | 'quality'>;
 
 export interface HealthStatus {
   alarms: Alarm[];
@@ -60,7 +61,8 @@ function netStatus(context: HealthContextWithoutActions, name: string): HealthNe
   const { world, state } = context;
   const net = state.nets[bridgedNetName(world, name)]!;
   const { routed } = bridgedNetConfig(world, net.name);
-  return { name, ...(routed && { routed }), polling: net.polling, hearing: matrix(context, net) };
+  const quality = linkQualityStatus(context, net);
+  return { name, ...(routed && { routed }), polling: net.polling, hearing: matrix(context, net), quality };
 }
 
 function peerStatus(
@@ -107,7 +109,8 @@ function shownMs(context: HealthContextWithoutActions, net: NetState): Ms {
 function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: NicState): HealthNicStatus {
   const { world } = context;
   const hearing = matrix(context, net);
-  const { health, reason, since } = nic.verdict;
+  const { health, reason, since, holdUntil, loss } = nic.verdict;
+  const heldUntil = Math.max(holdUntil, loss?.heldUntil ?? NEVER);
   const hears = hearing.filter((pair) => pair.to === nic.key).map((pair) => [pair.from, pair.agoMs]);
   const heardBy = hearing.filter((pair) => pair.from === nic.key).map((pair) => [pair.to, pair.agoMs]);
   const nets = world.self.nets.filter(({ primary, standby }) => [primary, ...standby].includes(nic.nic));
@@ -121,6 +124,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     health,
     ...(reason === undefined ? {} : { reason }),
     since,
+    ...(heldUntil > context.now && heldUntil < FAR_FUTURE && { heldUntil }),
     poller: nic.nic === net.poller && !bridgedNetConfig(world, net.name).routed,
     rxPackets: Math.max(0, nic.rxPackets),
     txPackets: Math.max(0, nic.txPackets),

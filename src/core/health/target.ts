@@ -14,6 +14,7 @@ import type { NodeContext } from '../world.js';
 import { bridgesSeveralConfiguredNets, bridgedNetConfig, targetsOnBridgedNet } from './bridged.js';
 import { countDroppedInput, NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState, PingTargetTracker } from './nic-state.js';
+import { isUnderTest, recordWitnessReply, recordWitnessRequest } from './quality/witness.js';
 import { updateLossEstimate, missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from './window.js';
 
 /**
@@ -45,7 +46,8 @@ function linkLocalOf(observed: NicObservation): string | undefined {
  * Probes every ping target of the network once through that NIC. Returns whether a target that had been answering has
  * just missed a reply.
  */
-export function probePingTargets({ world, state, now, out }: HealthContext, nic: NicState): boolean {
+export function probePingTargets(context: HealthContext, nic: NicState): boolean {
+  const { world, state, now, out } = context;
   const observed = world.host[nic.nic];
   if (observed === undefined) return false;
   if (nic.nic in world.moving) {
@@ -69,28 +71,44 @@ export function probePingTargets({ world, state, now, out }: HealthContext, nic:
     // Skip a target that was probed only a moment ago. Fast polling may begin in the same step as a routine probe,
     // which must still get its time to be answered.
     if (now - target.askedAt < fullPollIntervalMs(world) / 2) continue;
+    const bytes = routed ? null : probeFrameFor(world, nic, observed, family, address);
+    const byProbe = bytes !== null;
+    if (byProbe && !takeProbeCredit(context, target)) continue;
     if (target.askedAt > target.answeredAt) {
       target.missed++;
       if (target.missed === 1 && target.answeredAt > NEVER) missed = true;
     }
     target.askedAt = now;
-    const bytes = routed ? null : probeFrameFor(world, nic, observed, family, address);
-    const byProbe = bytes !== null;
     // When a NIC loses its address and switches from ping to ARP or NDP probes, a target that was already silent
     // continues to count as silent.
     if (byProbe && !target.byProbe)
       target.owesProbes =
         target.answeredAt !== NEVER && (state.nets[nic.net]!.probesPass || !isTargetAnswering(world, target, now));
     target.byProbe = byProbe;
+    recordWitnessRequest(context, nic, target, byProbe ? 'probe' : 'echo');
     if (byProbe) out.push({ kind: 'send-frame', nic: nic.nic, bytes });
     else {
       out.push({ kind: 'send-echo', nic: nic.nic, target: address });
       target.shunsEchoes ||= target.missed > 0;
-      if (target.shunsEchoes && !routed)
-        out.push({ kind: 'send-frame', nic: nic.nic, bytes: buildAddressProbeFrame(observed, family, address) });
+      if (routed || !(target.shunsEchoes || isUnderTest(state, nic.net)) || !takeProbeCredit(context, target)) continue;
+      recordWitnessRequest(context, nic, target, 'probe');
+      out.push({ kind: 'send-frame', nic: nic.nic, bytes: buildAddressProbeFrame(observed, family, address) });
     }
   }
   return missed;
+}
+
+/**
+ * Returns whether another ARP or NDP probe may be sent now. After a burst that suffices to find a dead NIC, they are
+ * limited to one for each `poll`, because switches with ARP inspection shut a port that keeps sending more.
+ */
+function takeProbeCredit({ world, now }: HealthContextWithoutActions, target: PingTargetTracker): boolean {
+  const { pollMs, pollMisses } = world.cluster.timing;
+  const creditAt = Math.max(target.probeCreditAt ?? NEVER, now);
+  if (creditAt - now > 2 * pollMisses * pollMs) return false;
+  // The credit grows a little faster than light polling spends it.
+  target.probeCreditAt = creditAt + 0.8 * pollMs;
+  return true;
 }
 
 /** Caches the probe frame for each target. It depends only on the NIC observation, and is needed on every poll. */
@@ -151,6 +169,7 @@ export function recordTargetReply(
     countDroppedInput(state, 'target-unasked');
     return false;
   }
+  recordWitnessReply(target, to, now);
   const { missed } = target;
   if (target.answeredAt !== NEVER) updateLossEstimate(target, missed, LOST_MAX);
   const followsSilence = missed >= world.cluster.timing.pollMisses || target.answeredAt === NEVER;

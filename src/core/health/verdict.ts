@@ -35,9 +35,10 @@ export function setNicVerdict(
   const { now, out } = context;
   const old = nic.verdict;
   if (old.health === health && old.reason === reason) return false;
-  const { holdUntil } = old;
+  const { holdUntil, loss } = old;
   const since = old.health === health ? old.since : now;
   nic.verdict = { health, ...(reason === undefined ? {} : { reason }), since, rank: rankOf(health, reason), holdUntil };
+  if (loss !== undefined) nic.verdict.loss = loss;
   const from = verdictLabel(old);
   const to = verdictLabel(nic.verdict);
   const entry = { at: now, event: 'nic-health', net: nic.net, nic: nic.nic, from, to, cause, evidence } as const;
@@ -69,6 +70,7 @@ const REASON_TEXTS: Readonly<Record<HealthReason, string>> = {
   isolated: 'it reaches no other interface',
   unproven: 'not verified yet',
   'small-frames': 'only small frames pass',
+  lossy: 'it loses frames',
   missed: 'it missed a poll frame',
   waiting: 'its link has only just come up',
 };

@@ -1,7 +1,7 @@
 /** Chooses the best node for a package, according to its dependencies, node priorities and failover policy. */
 import type { Package } from '../../config/cluster.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
-import { whyPackageCannotRunOnNode, packageNamesPlacedOn, type Placements } from './eligibility.js';
+import { whyPackageCannotRunOnNode, lossyNetsOf, packageNamesPlacedOn, type Placements } from './eligibility.js';
 import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
 import { assumedPriority } from './priorities.js';
 import { describeFailedTest } from './readiness-tests.js';
@@ -25,6 +25,7 @@ export function chooseBestNode(
   }
   const orderings: ((node: string) => number)[] = [
     (node) => (describeFailedTest(snapshot, candidate, node) === null ? 0 : 1),
+    (node) => lossyNetsOf(snapshot, candidate, node).filter(({ isLossy }) => isLossy).length,
   ];
   // Prefer a node on which the packages that depend on this one can run too. This applies only to a package without
   // dependencies of its own, because any other must run where its dependencies do.

@@ -1,6 +1,7 @@
 /** Determines which nodes can receive a package and, for the others, gives the reason that is shown to operators. */
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
+import type { LossyNet } from '../health/monitor.js';
 import type { MoveSource, OperatorOverrides, PackageOverride, Placement } from '../membership/cluster-state.js';
 import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { bannedNodeText, isBannedOnNode } from './failed-programs.js';
@@ -52,6 +53,33 @@ export function packageNetsDownOrUnknown(
   up: false | null,
 ): string[] {
   return packageNets(snapshot, candidate).filter((net) => (snapshot.nodes[node]?.nets[net] ?? null) === up);
+}
+
+/** Returns the package's networks on which the node has no clean interface. */
+export function lossyNetsOf(
+  snapshot: ClusterSnapshot,
+  candidate: Package,
+  node: string,
+): (LossyNet & { net: string })[] {
+  const lossy = snapshot.nodes[node]?.lossyNets;
+  if (lossy === undefined) return [];
+  return packageNets(snapshot, candidate).flatMap((net) => (lossy[net] ? { ...lossy[net], net } : []));
+}
+
+/** Describes the loss that makes `node` a worse place than `from`. An operator need not wait for the end of a hold. */
+function describeLoss(
+  snapshot: ClusterSnapshot,
+  candidate: Package,
+  node: string,
+  from: string,
+  byOperator: boolean,
+): string | null {
+  const nets = lossyNetsOf(snapshot, candidate, node);
+  if (nets.length === 0) return null;
+  const isSourceLossy = lossyNetsOf(snapshot, candidate, from).some(({ isLossy }) => isLossy);
+  const lossy = nets.find(({ isLossy }) => isLossy);
+  if (lossy) return byOperator && isSourceLossy ? null : `${node} loses frames on network ${lossy.net}`;
+  return byOperator || isSourceLossy ? null : `${node} has recently lost frames on network ${nets[0]!.net}`;
 }
 
 /** Returns why no package at all can run on that node. Returns null if one can, or if that is not known yet. */
@@ -116,6 +144,7 @@ function whyTestsForbidMove(
   const why =
     describeFailedTest(snapshot, candidate, node) ??
     (isApiFailing ? failedTestText('provider', from) : null) ??
+    describeLoss(snapshot, candidate, node, from, byOperator) ??
     // For automatic moves, the configured weights decide.
     (byOperator ? describeWeightedFault(snapshot, candidate, node, from) : null);
   if (why === null || servingNode(snapshot, candidate) === null) return null;

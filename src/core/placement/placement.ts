@@ -38,6 +38,7 @@ import { assumedPriority, fullPriority, knownPriority } from './priorities.js';
 import { moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './voluntary-moves.js';
 import { decidePackageMoveOffNode } from './leaving.js';
 import { describeLock } from './locks.js';
+import { moveOffLossyLink } from './lossy-link.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
 import { mayRelay, nextPlacementDuringRelay } from './relayed-move.js';
 import type { ClusterSnapshot } from './state.js';
@@ -265,7 +266,10 @@ function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdi
   const failing = describeCheckFailure(picture, candidate, node);
   if (failing !== null) return leaveFailing(one, node, failing);
   const together =
-    moveIfDependentLacksNetwork(one, node) ?? leaveUnstableLease(one, node) ?? moveIfUnreachable(one, node);
+    moveIfDependentLacksNetwork(one, node) ??
+    leaveUnstableLease(one, node) ??
+    moveIfUnreachable(one, node) ??
+    moveOffLossyLink(one, node);
   if (together !== null) return together;
   if (placements[name]!.state === 'run')
     return moveIfBlockingOtherPackage(one, node) ?? moveToPreferredNode(one, node, stay);

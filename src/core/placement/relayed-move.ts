@@ -9,7 +9,13 @@ import type { ClusterSnapshot } from './state.js';
 import { isOperatorCause, type PlacementVerdict, type PlacementVerdictCause } from './verdict.js';
 
 /** The causes of moves that leave a working node, and that can therefore take their time. */
-const RELAYED_CAUSES: readonly PlacementVerdictCause[] = ['operator', 'failback', 'node-halted', 'node-leaving'];
+const RELAYED_CAUSES: readonly PlacementVerdictCause[] = [
+  'operator',
+  'failback',
+  'node-halted',
+  'node-leaving',
+  'lossy-link',
+];
 
 /**
  * Returns the longest time that drains can add to a move of these packages. A move first waits for a drain that is in

@@ -8,7 +8,7 @@ import * as membership from '../membership/member.js';
 import { isRelayed } from '../membership/relayed-move.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
 import type { LocalPackageState } from '../world.js';
-import { packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
+import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
 import { packageChecksStatus } from './check-results.js';
 import { prerequisiteProblems } from './prerequisites.js';
 import {
@@ -240,6 +240,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
     const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, one, node!, false) : [];
+    const netsLossy = lossyNetsOf(snapshot, one, node ?? '').flatMap(({ net, isLossy }) => (isLossy ? net : []));
     const reachability = snapshot.reachability?.[name]?.finding;
     const moveFallback = membership.describeMoveFallback(context.world, context.membership, one);
     return {
@@ -254,6 +255,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
       ...(state !== 'running' && isServedByOther(context, snapshot, name) && { isServedByOther: true as const }),
       ...(netsDown.length > 0 && { netsDown }),
+      ...(netsLossy.length > 0 && { netsLossy }),
       ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
       ...(checks !== undefined && { checks }),
       ...(reachability && { reachability }),

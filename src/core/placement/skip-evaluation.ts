@@ -5,7 +5,7 @@
  */
 import { isDeepEqual, type DecisionInputs } from '../equality.js';
 import { PART_KIND } from '../wire/part.js';
-import { packagesWithChecks, checkResultOnNode, isNetUp } from '../health/monitor.js';
+import { packagesWithChecks, checkResultOnNode, isNetUp, lossOnNet } from '../health/monitor.js';
 import * as membership from '../membership/member.js';
 import { relayedMoves } from '../membership/relayed-move.js';
 import type { Input } from '../input.js';
@@ -128,7 +128,8 @@ function noteNets(
   health: PlacementStageContext['health'],
   node: string,
 ): void {
-  for (const net of packageNetNames(world.cluster)) facts.push(isNetUp(world, health, node, net));
+  for (const net of packageNetNames(world.cluster))
+    facts.push(isNetUp(world, health, node, net), lossOnNet(world, health, node, net));
 }
 
 /**

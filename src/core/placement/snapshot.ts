@@ -95,6 +95,10 @@ function nodeSnapshot(
   const names = packageNetNames(world.cluster);
   const nets: NodeSnapshot['nets'] = {};
   for (const net of names) nets[net] = health.isNetUp(world, healthState, name, net);
+  const lossy = names.flatMap((net) => {
+    const loss = health.lossOnNet(world, healthState, name, net);
+    return loss === null ? [] : [[net, loss] as const];
+  });
   const checks: NodeSnapshot['checks'] = {};
   for (const one of health.packagesWithChecks(world.cluster)) {
     const verdict = health.checkResultOnNode(world, healthState, name, one.name);
@@ -106,6 +110,7 @@ function nodeSnapshot(
     health: isSelf ? 'alive' : view.health,
     jobs: isSelf ? world.jobs : view.jobs,
     nets,
+    ...(lossy.length > 0 && { lossyNets: Object.fromEntries(lossy) }),
     checks,
     isBehind: !view.hasStored && lasts(`behind ${name}`, world.cluster.timing.heartbeatMs),
     steady: names.filter((net) => nets[net] === true && lasts(`net-up ${net}@${name}`, steadyMs)),

@@ -1,4 +1,5 @@
 /** Defines the state of the placement stage, as plain data, and the snapshot on which it bases its decisions. */
+import type { LossyNet } from '../health/monitor.js';
 import type { Action } from '../action.js';
 import type { Package } from '../../config/cluster.js';
 import type { DecisionInputs } from '../equality.js';
@@ -239,6 +240,8 @@ export interface NodeSnapshot extends CoordinatorViewOfNode {
   checks: Record<string, PackageCheckResult>;
   /** The networks that have been up on the node for long enough that a package may move there because of them. */
   steady: string[];
+  /** The networks on which the node has no clean interface. It is absent if there are none. */
+  lossyNets?: Record<string, LossyNet>;
   /** Whether earlier program failures on this node are ignored, because there is no better node. */
   isPardoned?: true;
   /** Whether readiness tests, and checks that are not required, are ignored on this node for lack of a better one. */

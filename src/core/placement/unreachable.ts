@@ -18,7 +18,7 @@ const BACK_OFF_FIRST_MS: Ms = 300_000;
 const BACK_OFF_MAX_MS: Ms = 3_600_000;
 
 /** The causes of moves that can be undone. A node that shuts down does not get its packages back. */
-const REVERSIBLE_CAUSES: readonly string[] = ['operator', 'failback', 'node-halted'];
+const REVERSIBLE_CAUSES: readonly string[] = ['operator', 'failback', 'node-halted', 'lossy-link'];
 
 /** Returns the node that served the package before a planned move, until clients are known to be served after it. */
 export function sourceOfUnverifiedMove({ reachability, document }: ClusterSnapshot, name: string): string | null {
@@ -64,7 +64,7 @@ export function failedPlannedMove(snapshot: ClusterSnapshot, one: Package): { fr
 }
 
 /** A move restarts programs and remounts storage, which is too high a price for an attempt, unless the file asks for it. */
-function mayFailOver({ reachability }: Package, group: readonly Package[]): boolean {
+export function mayMoveOnSuspicion({ reachability }: Package, group: readonly Package[]): boolean {
   return reachability?.failover ?? group.every(({ resources }) => resources.every(({ kind }) => kind === 'address'));
 }
 
@@ -84,7 +84,7 @@ export function moveIfUnreachable(one: PackagePlacementInputs, node: string): Pl
     const back = failed && moveBack(one, failed.from, failed.why);
     if (back?.to === 'node' && back.node !== node) return back;
     const why = lastingFailure(picture, member, node);
-    if (why !== null && mayFailOver(member, group)) return failOver(one, node, why);
+    if (why !== null && mayMoveOnSuspicion(member, group)) return failOver(one, node, why);
   }
   return null;
 }

@@ -32,6 +32,7 @@ const REASONS: readonly HealthReason[] = [
   'missed',
   'waiting',
   'small-frames',
+  'lossy',
 ];
 
 export interface NicReport {

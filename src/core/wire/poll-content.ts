@@ -56,6 +56,8 @@ export interface PollFrame {
    * frame.
    */
   poller: boolean;
+  /** Set if the sender understands link probes. A daemon before version 0.4.0 would report them as foreign frames. */
+  takesProbes?: true;
   node: string;
   nic: string;
   net: string;

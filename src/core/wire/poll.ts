@@ -16,13 +16,13 @@
  *    .  HMAC over everything before it                               16
  *
  * A string is a length byte followed by that many bytes of Latin-1. Node index 0 is the sender's own node, and index i
- * is its i-th session. Padding follows the HMAC and carries no data. It is either Ethernet padding or belongs to a
- * frame that tests whether large frames get through. Such a frame exceeds `POLL_LENGTH_MAX`, so older daemons drop it.
+ * is its i-th session. Padding follows the HMAC and carries no data.
  */
 import type { KeyId, HmacFunction } from './crypto.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from './ethernet.js';
+import { FieldReader, FieldWriter } from './fields.js';
 import { keyHintByte, KEY_ID_LENGTH } from './key-report.js';
-import { allocateFromSlab, hexAt, hexDigitValue, putNumber } from './octet.js';
+import { allocateFromSlab } from './octet.js';
 import {
   POLL_KINDS,
   PING_TARGET_STATES,
@@ -50,6 +50,7 @@ const LENGTH_MIN = FIXED_LENGTH + 3 + 3 + POLL_HMAC_LENGTH;
 const FLAG_ASKS = 1;
 const FLAG_POLLER = 2;
 const FLAG_SETTLED = 4;
+const FLAG_TAKES_PROBES = 8;
 
 export type PollDropReason =
   | 'poll-short'
@@ -72,44 +73,6 @@ export function clusterNameHash(cluster: string): number {
 }
 
 /**
- * A shared buffer in which one frame at a time is encoded and then copied out. A new buffer per frame would burden the
- * garbage collector.
- */
-const scratchBuffer = new Uint8Array(POLL_LENGTH_MAX);
-
-/** Appends fields to a buffer of `POLL_LENGTH_MAX` bytes. `room` is the space that remains after reserving the HMAC. */
-class Writer {
-  readonly bytes = scratchBuffer;
-  at = 0;
-
-  get room(): number {
-    return POLL_LENGTH_MAX - POLL_HMAC_LENGTH - this.at;
-  }
-
-  number(value: number, length: number): void {
-    this.at = putNumber(this.bytes, this.at, value, length);
-  }
-
-  text(value: string): void {
-    const length = Math.min(value.length, 255);
-    this.bytes[this.at++] = length;
-    for (let i = 0; i < length; i++) this.bytes[this.at++] = value.charCodeAt(i);
-  }
-
-  /** Writes pairs of hex digits as bytes. Each pair starts `step` characters after the previous one. */
-  hex(digits: string, length: number, step: number): void {
-    for (let i = 0; i < length; i++) {
-      const at = i * step;
-      this.bytes[this.at++] = (hexDigitValue(digits.charCodeAt(at)) << 4) | hexDigitValue(digits.charCodeAt(at + 1));
-    }
-  }
-
-  incarnation(digits: string): void {
-    this.hex(digits, 8, 2);
-  }
-}
-
-/**
  * Encodes a complete poll frame, including its Ethernet header. Connectivity entries that do not fit are dropped from
  * the end of the last row, so the sending NIC's own row is truncated last. If the list of peers and that row alone are
  * too large, successive frames list different peers. `poll.keys` must be the key report for `key`.
@@ -122,18 +85,14 @@ export function encodePoll(
   seal: HmacFunction,
   key: KeyId,
 ): Uint8Array {
-  const writer = new Writer();
-  writer.hex(destination, 6, 3);
-  writer.hex(source, 6, 3);
-  writer.number(ETHERTYPE_POLL, 2);
-  writer.number(POLL_VERSION, 1);
-  writer.number(POLL_KINDS.indexOf(poll.kind), 1);
+  const writer = beginFrame(POLL_VERSION, cluster, destination, source, key);
   const { keys } = poll;
-  const flags = (poll.asks ? FLAG_ASKS : 0) | (poll.poller ? FLAG_POLLER : 0) | (keys.settled ? FLAG_SETTLED : 0);
-  writer.number(flags, 1);
-  writer.number(keyHintByte(key), 1);
-  writer.number(0, 2);
-  writer.number(clusterNameHash(cluster), 4);
+  writer.bytes[15] = POLL_KINDS.indexOf(poll.kind);
+  writer.bytes[16] =
+    (poll.asks ? FLAG_ASKS : 0) |
+    (poll.poller ? FLAG_POLLER : 0) |
+    (keys.settled ? FLAG_SETTLED : 0) |
+    (poll.takesProbes ? FLAG_TAKES_PROBES : 0);
   writer.incarnation(poll.incarnation);
   writer.number(poll.sequence, 6);
   writer.number(poll.round, 4);
@@ -151,16 +110,42 @@ export function encodePoll(
     writer.number(session.heard, 6);
   }
   writeRows(writer, poll, sessions);
+  return sealFrame(writer, seal, key);
+}
+
+/** Writes the first 24 bytes, which poll frames and link probes share. */
+export function beginFrame(
+  version: number,
+  cluster: string,
+  destination: string,
+  source: string,
+  key: KeyId,
+): FieldWriter {
+  const writer = new FieldWriter(POLL_LENGTH_MAX - POLL_HMAC_LENGTH);
+  writer.hex(destination, 6, 3);
+  writer.hex(source, 6, 3);
+  writer.number(ETHERTYPE_POLL, 2);
+  writer.number(version, 1);
+  writer.number(0, 2);
+  writer.number(keyHintByte(key), 1);
+  writer.number(0, 2);
+  writer.number(clusterNameHash(cluster), 4);
+  return writer;
+}
+
+/** Completes a frame with its length and HMAC, and pads it with zeros to `paddedLength`. */
+export function sealFrame(writer: FieldWriter, seal: HmacFunction, key: KeyId, paddedLength = 0): Uint8Array {
   const length = writer.at + POLL_HMAC_LENGTH - ETHERNET_HEADER_LENGTH;
   writer.bytes[18] = length >> 8;
   writer.bytes[19] = length & 0xff;
   writer.bytes.set(seal(writer.bytes.subarray(0, writer.at), key), writer.at);
-  const bytes = allocateFromSlab(writer.at + POLL_HMAC_LENGTH);
-  bytes.set(writer.bytes.subarray(0, bytes.length));
+  const end = writer.at + POLL_HMAC_LENGTH;
+  const bytes = paddedLength > end ? new Uint8Array(paddedLength) : allocateFromSlab(end);
+  bytes.set(writer.bytes.subarray(0, end));
   return bytes;
 }
 
-function writeRows(writer: Writer, poll: PollFrame, sessions: PollSession[]): void {
+function writeRows(writer: FieldWriter, poll: PollFrame, sessions: PollSession[]): void {
   const countAt = writer.at++;
   let rows = 0;
   for (const row of poll.rows) {
@@ -194,77 +179,29 @@ function sessionIndex(sessions: readonly PollSession[], node: string): number {
   return -1;
 }
 
-/**
- * Reads fields up to `end`. After the first read past the end, `broken` stays true and all further reads return empty
- * values.
- */
-class Reader {
-  broken = false;
-
-  constructor(
-    private readonly bytes: Uint8Array,
-    public at: number,
-    private readonly end: number,
-  ) {}
-
-  private canRead(length: number): boolean {
-    if (this.broken || this.at + length > this.end) {
-      this.broken = true;
-      return false;
-    }
-    return true;
-  }
-
-  number(length: number): number {
-    if (!this.canRead(length)) return 0;
-    let value = 0;
-    for (let i = 0; i < length; i++) value = value * 256 + this.bytes[this.at + i]!;
-    this.at += length;
-    return value;
-  }
-
-  text(): string {
-    const length = this.number(1);
-    if (!this.canRead(length)) return '';
-    let value = '';
-    for (let i = 0; i < length; i++) value += String.fromCharCode(this.bytes[this.at + i]!);
-    this.at += length;
-    return value;
-  }
-
-  incarnation(): string {
-    if (!this.canRead(8)) return '';
-    this.at += 8;
-    return hexAt(this.bytes, this.at - 8, 8);
-  }
-
-  keyId(): KeyId {
-    return this.number(KEY_ID_LENGTH)
-      .toString(16)
-      .padStart(2 * KEY_ID_LENGTH, '0');
-  }
-
-  word<T>(words: readonly T[]): T {
-    const word = words[this.number(1)];
-    if (word === undefined) this.broken = true;
-    return word ?? words[0]!;
-  }
-}
-
-/**
- * Decodes a poll frame that is authenticated by one of `keys`, or returns the reason to drop it. The cheap checks run
- * before the HMAC.
- */
+/** Decodes a poll frame that is authenticated by one of `keys`, or returns the reason to drop it. */
 export function decodePoll(
   bytes: Uint8Array,
   tag: number,
   seal: HmacFunction,
   keys: readonly KeyId[],
 ): PollFrame | PollDropReason {
+  const opened = authenticateFrame(bytes, POLL_VERSION, tag, seal, keys);
+  return typeof opened === 'string' ? opened : readPoll(new FieldReader(bytes, 15, opened.end), opened.end, opened.key);
+}
+
+/** Returns the key that authenticates the frame and the offset of its HMAC. The cheap checks run before the HMAC. */
+export function authenticateFrame(
+  bytes: Uint8Array,
+  version: number,
+  tag: number,
+  seal: HmacFunction,
+  keys: readonly KeyId[],
+): { key: KeyId; end: number } | PollDropReason {
   if (bytes.length < LENGTH_MIN) return 'poll-short';
   const word = (at: number): number => (bytes[at]! << 8) | bytes[at + 1]!;
   if (word(12) !== ETHERTYPE_POLL) return 'poll-type';
-  if (bytes[14] !== POLL_VERSION) return 'poll-version';
+  if (bytes[14] !== version) return 'poll-version';
   const end = ETHERNET_HEADER_LENGTH + word(18) - POLL_HMAC_LENGTH;
   if (end + POLL_HMAC_LENGTH > Math.min(bytes.length, POLL_LENGTH_MAX) || end + POLL_HMAC_LENGTH < LENGTH_MIN)
     return 'poll-length';
@@ -274,7 +211,7 @@ export function decodePoll(
   if (named.length === 0) return 'poll-key';
   const sealed = bytes.subarray(0, end);
   const key = named.find((key) => constantTimeEqual(seal(sealed, key), bytes.subarray(end, end + POLL_HMAC_LENGTH)));
-  return key === undefined ? 'poll-seal' : readPoll(new Reader(bytes, 15, end), end, key);
+  return key === undefined ? 'poll-seal' : { key, end };
 }
 
 /**
@@ -286,13 +223,6 @@ function isAllZero(bytes: Uint8Array, from: number): boolean {
   return true;
 }
 
-/** Returns a copy of the frame that is padded with zeros to `length`. */
-export function padPoll(bytes: Uint8Array, length: number): Uint8Array {
-  const padded = new Uint8Array(Math.max(length, bytes.length));
-  padded.set(bytes);
-  return padded;
-}
-
 /**
  * Returns the NIC that the frame names as its sender, or null if it names a different node. The frame is not
  * authenticated.
@@ -300,10 +230,10 @@ export function padPoll(bytes: Uint8Array, length: number): Uint8Array {
 export function readClaimedSenderNic(bytes: Uint8Array, node: string): string | null {
   if (bytes[FIXED_LENGTH] !== node.length) return null;
   for (let i = 0; i < node.length; i++) if (bytes[FIXED_LENGTH + 1 + i] !== node.charCodeAt(i)) return null;
-  return new Reader(bytes, FIXED_LENGTH + 1 + node.length, bytes.length).text();
+  return new FieldReader(bytes, FIXED_LENGTH + 1 + node.length, bytes.length).text();
 }
 
-function readPoll(reader: Reader, end: number, key: KeyId): PollFrame | PollDropReason {
+function readPoll(reader: FieldReader, end: number, key: KeyId): PollFrame | PollDropReason {
   const kind = reader.word(POLL_KINDS);
   const flags = reader.number(1);
   reader.at = 24;
@@ -311,6 +241,7 @@ function readPoll(reader: Reader, end: number, key: KeyId): PollFrame | PollDrop
     kind,
     asks: (flags & FLAG_ASKS) !== 0,
     poller: (flags & FLAG_POLLER) !== 0,
+    ...((flags & FLAG_TAKES_PROBES) !== 0 && { takesProbes: true }),
     incarnation: reader.incarnation(),
     sequence: reader.number(6),
     round: reader.number(4),
@@ -329,7 +260,7 @@ function readPoll(reader: Reader, end: number, key: KeyId): PollFrame | PollDrop
   return reader.broken || reader.at !== end ? 'poll-malformed' : poll;
 }
 
-function readRow(reader: Reader, poll: PollFrame): ConnectivityRow {
+function readRow(reader: FieldReader, poll: PollFrame): ConnectivityRow {
   const row: ConnectivityRow = {
     nic: reader.text(),
     target: reader.word(PING_TARGET_STATES),

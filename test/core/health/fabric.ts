@@ -53,6 +53,11 @@ interface FabricNic {
   dropIn: boolean;
   dropOut: boolean;
   loss: number;
+  /** The chance that a frame of that length is lost on its way into or out of the NIC, in addition to `loss`. */
+  lossIn?: (length: number) => number;
+  lossOut?: (length: number) => number;
+  /** The time that outgoing frames wait in a queue. */
+  queueMs?: number;
   /** Incoming and outgoing frames that are longer than these limits are lost. */
   longestIn: number;
   longestOut: number;
@@ -148,6 +153,10 @@ export class Fabric {
   readonly hosts: Record<string, FabricHost> = {};
   readonly random: () => number;
   trunk = true;
+  trunkLoss = 0;
+  /** Whether the target answers this echo request. */
+  answersEcho: (from: string) => boolean = () => true;
+  arpRequests = 0;
   targetAlive = true;
   loss = 0;
   jitterMs = 0;
@@ -295,7 +304,7 @@ export class Fabric {
 
   #joined(a: string, b: string): boolean {
     if (this.deadSwitches.has(a) || this.deadSwitches.has(b)) return false;
-    return a === b || this.trunk;
+    return a === b || (this.trunk && !(this.trunkLoss > 0 && this.random() < this.trunkLoss));
   }
 
   #later(inMs: number, run: () => void): void {
@@ -314,23 +323,27 @@ export class Fabric {
       case 'journal':
         host.journal.push(action.entry);
         return;
+      case 'read-links':
+        return;
       default:
         throw new Error(`the health stage asked for ${action.kind}`);
     }
   }
 
-  #lost(card: FabricNic): boolean {
-    const loss = Math.max(this.loss, card.loss);
+  #lost(card: FabricNic, way: 'lossIn' | 'lossOut', length = 64): boolean {
+    const loss = Math.max(this.loss, card.loss, card[way]?.(length) ?? 0);
     return loss > 0 && this.random() < loss;
   }
 
   #transmit(node: string, nic: string, bytes: Uint8Array): void {
     const from = this.card(`${node}/${nic}`);
     this.sent++;
-    if (!from.carrier || from.dropOut || bytes.length > from.longestOut || this.#lost(from)) return;
+    if (!from.carrier || from.dropOut || bytes.length > from.longestOut || this.#lost(from, 'lossOut', bytes.length))
+      return;
     const frame = decodeEthernet(bytes);
     if (typeof frame === 'string') throw new Error(frame);
     if (frame.etherType === ETHERTYPE_ARP || frame.etherType === ETHERTYPE_IPV6) {
+      this.arpRequests++;
       this.#askTarget(from, bytes);
       return;
     }
@@ -346,9 +359,16 @@ export class Fabric {
     if (this.recording) this.frames.push({ from, to: to.key, bytes, at: this.now });
     const times = this.duplicate > 0 && this.random() < this.duplicate ? 2 : 1;
     for (let i = 0; i < times; i++) {
-      if (!to.carrier || to.dropIn || bytes.length > Math.min(to.longestIn, 14 + to.mtu) || this.#lost(to)) continue;
+      if (
+        !to.carrier ||
+        to.dropIn ||
+        bytes.length > Math.min(to.longestIn, 14 + to.mtu) ||
+        this.#lost(to, 'lossIn', bytes.length)
+      )
+        continue;
       const late = bytes.length > POLL_LENGTH_MAX ? this.longLateMs : 0;
-      const delay = TRANSIT_MS + late + (this.jitterMs > 0 ? this.random() * this.jitterMs : 0);
+      const queueMs = this.cards.find(({ key }) => key === from)?.queueMs ?? 0;
+      const delay = TRANSIT_MS + late + queueMs + (this.jitterMs > 0 ? this.random() * this.jitterMs : 0);
       this.#later(delay, () => {
         if (!to.carrier) return;
         to.rxPackets++;
@@ -364,7 +384,8 @@ export class Fabric {
   #echo(host: FabricHost, nic: string, target: string): void {
     const card = this.card(`${host.name}/${nic}`);
     this.sent++;
-    if (!this.#reachesTarget(card) || card.dropIn || this.#lost(card) || this.#lost(card)) return;
+    if (!this.#reachesTarget(card) || card.dropIn || this.#lost(card, 'lossOut') || this.#lost(card, 'lossIn')) return;
+    if (!this.answersEcho(card.key)) return;
     this.#later(2 * TRANSIT_MS, () => host.handleInput({ kind: 'echo-answered', nic, target }));
   }
 

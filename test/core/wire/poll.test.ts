@@ -6,7 +6,6 @@ import {
   decodePoll,
   encodePoll,
   AGE_NO_FRAME_RECEIVED,
-  padPoll,
   POLL_MULTICAST_MAC,
   POLL_LENGTH_MAX,
 } from '../../../src/core/wire/poll.js';
@@ -15,6 +14,8 @@ import { KEY_ID } from '../../no-cipher.js';
 
 const seal = (bytes: Uint8Array): Uint8Array =>
   new Uint8Array(createHmac('sha256', 'test key').update(bytes).digest()).subarray(0, 16);
+const padPoll = (bytes: Uint8Array, length: number): Uint8Array =>
+  Uint8Array.from({ length: Math.max(length, bytes.length) }, (_, i) => bytes[i] ?? 0);
 const MAC = '02:00:00:00:00:01';
 const encode = (poll: PollFrame): Uint8Array => encodePoll(poll, 'shop', POLL_MULTICAST_MAC, MAC, seal, KEY_ID);
 const decode = (bytes: Uint8Array): PollFrame | string => decodePoll(bytes, clusterNameHash('shop'), seal, [KEY_ID]);

@@ -30,6 +30,32 @@ export const NETWORK_ALARMS = {
     action: 'Check the cable, the transceiver and the switch port of the interface.',
     page: 'docs/configuring/networks.md',
   },
+  'link-degraded': {
+    title: 'Interface loses frames',
+    meaning:
+      'An interface loses frames that the other interfaces do not. The alarm names the direction, the switch port if LLDP gives it, and where the traffic is now.',
+    effect: 'Clients are not affected once the traffic has moved. Until then, their transfers are slow.',
+    action:
+      'Check the cable, the transceiver and the switch port. If only full-size frames are lost, also check the MTU of that port. To see the loss on every path, run `baton links --matrix`.',
+    page: 'docs/configuring/link-quality.md',
+    explains: ['network'],
+  },
+  'path-degraded': {
+    title: 'Network path loses frames',
+    meaning:
+      'Frames are lost between interfaces, but no single interface is to blame. The alarm names the link between two switches if the evidence points to it, and otherwise the worst path.',
+    effect: 'Clients whose traffic takes that path have slow transfers.',
+    action: 'Run `baton links --matrix`, and check the cables and switch ports that the lossy paths share.',
+    page: 'docs/configuring/link-quality.md',
+  },
+  'path-slow': {
+    title: 'Network path is slow',
+    meaning: 'Every round trip between two interfaces has been too long for 10 s. baton moves nothing for this reason.',
+    effect: 'Clients whose traffic takes that path see the same delay.',
+    action:
+      'Look for a saturated link or a changed route. If the delay is normal, raise `quality.latency` for the network.',
+    page: 'docs/configuring/link-quality.md',
+  },
   cabling: {
     title: 'Cabling error',
     meaning:

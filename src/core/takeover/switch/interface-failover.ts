@@ -30,6 +30,7 @@ import {
   type ActiveNicDecision,
   chooseActiveNic,
   earliestFailbackAt,
+  failbackHeldUntil,
   FAILED_NIC_RETRY_DELAY_MS,
   startupGraceMs,
   healthWithReason,
@@ -59,11 +60,11 @@ export function canSkipNetEvaluation(
   now: Ms,
   own: NodeNet,
   net: NetState,
-  { health, reason }: NicHealthVerdict,
+  { health, reason, loss }: NicHealthVerdict,
 ): boolean {
   if (net.dirty || net.change !== null || net.following !== null || net.unseen.length > 0 || net.active !== own.primary)
     return false;
-  if (net.lookAt !== null && net.lookAt <= now) return false;
+  if ((net.lookAt !== null && net.lookAt <= now) || (loss?.cleaner.length ?? 0) > 0) return false;
   return health !== 'down' && health === net.health && (reason ?? '') === net.reason;
 }
 
@@ -267,7 +268,7 @@ function nextEvaluationAt(context: TakeoverContext, own: NodeNet, net: NetState)
       const unfit = state.unfit[nic];
       return unfit ? [unfit.since + FAILED_NIC_RETRY_DELAY_MS, unfit.until] : [];
     }),
-    ...(net.active === own.primary ? [] : [verdict(own.primary).holdUntil, earliestFailbackAt(context, own)]),
+    ...(net.active === own.primary ? [] : [failbackHeldUntil(verdict(own.primary)), earliestFailbackAt(context, own)]),
   ];
   const ahead = times.filter((at): at is Ms => at !== null && at > now && at < Infinity);
   return ahead.length === 0 ? null : Math.min(...ahead);

@@ -1,7 +1,7 @@
 /**
  * Chooses which interface should carry a network's addresses. The addresses leave an interface automatically in three
- * cases: it is down and another interface is strictly better; it passes only small frames and another interface is
- * fully healthy; or the primary interface is up again and takes them back. Verdicts such as split, one-way, isolated,
+ * cases: it is down and another interface is strictly better; it loses frames and another interface is
+ * measured to be clean; or the primary interface is up again and takes them back. Verdicts such as split, one-way, isolated,
  * unproven and suspect never cause a move.
  */
 import type { Cause } from '../../cause.js';
@@ -62,27 +62,26 @@ export function lockedByText(owner: string, reason: string): string {
 export function chooseActiveNic(context: TakeoverContext, own: NodeNet, net: NetState): ActiveNicDecision {
   const current = context.verdict(net.active);
   if (current.health === 'down') return leaveFailedNic(context, own, net, current);
-  return (
-    (current.reason === 'small-frames' && leaveForHealthyNic(context, own, net, current)) ||
-    considerFailback(context, own, net, current)
-  );
+  return leaveLossyNic(context, own, net, current) ?? considerFailback(context, own, net, current);
 }
 
 /**
- * Moves off an interface that passes only small frames, but only to a fully healthy one. The current interface still
- * serves some clients, although large replies hang, so a move to one that may be worse is not justified.
+ * Moves off an interface that loses frames, but only to a fully healthy one that is measured to be better. The current
+ * interface still serves its clients after a fashion, so a move to one that may be worse is not justified.
  */
-function leaveForHealthyNic(
+function leaveLossyNic(
   context: TakeoverContext,
   own: NodeNet,
   net: NetState,
   current: NicHealthVerdict,
 ): ActiveNicDecision | null {
-  if (net.manual || context.state.locks[net.active]) return null;
-  const { best } = bestAlternativeNic(context, own, net.active, Infinity, ({ rank }) => rank === 0);
+  const { cleaner = [] } = current.loss ?? {};
+  if (cleaner.length === 0 || net.manual || context.state.locks[net.active]) return null;
+  const isBetter = ({ rank }: NicHealthVerdict, nic: string): boolean => rank === 0 && cleaner.includes(nic);
+  const { best } = bestAlternativeNic(context, own, net.active, Infinity, isBetter);
   if (best === null) return null;
   const evidence = { [net.active]: healthWithReason(current), [best]: healthWithReason(context.verdict(best)) };
-  return { do: 'switch', to: best, cause: 'small-frames', evidence };
+  return { do: 'switch', to: best, cause: current.reason === 'small-frames' ? 'small-frames' : 'lossy', evidence };
 }
 
 function leaveFailedNic(
@@ -136,7 +135,7 @@ export function bestAlternativeNic(
   own: NodeNet,
   active: string,
   maxWaitMs: Ms,
-  accepts: (verdict: NicHealthVerdict) => boolean,
+  accepts: (verdict: NicHealthVerdict, nic: string) => boolean,
 ): { best: string | null; why: string[] } {
   const others = primaryAndStandbyNics(own).filter((candidate) => candidate !== active);
   const among = (wait: Ms): ReturnType<typeof bestAlternativeNic> => {
@@ -146,7 +145,7 @@ export function bestAlternativeNic(
       const verdict = context.verdict(nic);
       const reason =
         reasonNicCannotTakeAddresses(context, own, nic, wait) ??
-        (accepts(verdict) ? null : `is ${describeNicHealth(verdict)}`);
+        (accepts(verdict, nic) ? null : `is ${describeNicHealth(verdict)}`);
       if (reason === null) fit.push({ nic, rank: verdict.rank, load: activeNetCount(context, own, nic) });
       else why.push(`${nic} ${reason}`);
     }
@@ -178,10 +177,19 @@ function considerFailback(
   // addresses and routes that the failback adds.
   if (net.expectsIfup && net.configuredFrom !== null) return { do: 'stay' };
   const primary = context.verdict(own.primary);
-  if (!isPrimaryFitForFailback(context, own, net) || primary.holdUntil > context.now || context.state.locks[net.active])
+  if (
+    !isPrimaryFitForFailback(context, own, net) ||
+    failbackHeldUntil(primary) > context.now ||
+    context.state.locks[net.active]
+  )
     return { do: 'stay' };
   const evidence = { [own.primary]: healthWithReason(primary), [net.active]: healthWithReason(current) };
   return { do: 'switch', to: own.primary, cause: 'switch-back', evidence };
+}
+
+/** Returns the end of the hold that follows flapping or loss. */
+export function failbackHeldUntil({ holdUntil, loss }: NicHealthVerdict): Ms {
+  return Math.max(holdUntil, loss?.heldUntil ?? holdUntil);
 }
 
 /**

@@ -1,11 +1,11 @@
 /** Tests which NICs are flagged, and which are not, when a link passes only small frames. */
 import { describe, expect, it } from 'vitest';
-import { Fabric, FAST_TIMING } from './fabric.js';
+import { Fabric, FAST_TIMING } from '../fabric.js';
 
 const TWO = { alpha: { eth0: 'A', eth1: 'B' }, beta: { eth0: 'A', eth1: 'B' } };
 const SMALL = 1000;
-/** Enough time for detection. A full-size frame is sent every 25 polls, and several must be missed. */
-const DETECTION_MS = 200 * FAST_TIMING.pollMs;
+/** Enough time for a test, which needs 3 s of loss. */
+const DETECTION_MS = 5500;
 
 type Injection = (fabric: Fabric) => void;
 const limit =
@@ -30,7 +30,7 @@ const mtu =
 function verdicts(injection: Injection, nodes: Record<string, Record<string, string>> = TWO): Record<string, string> {
   const fabric = new Fabric({ nodes, timing: FAST_TIMING });
   // Full-size frames get through before the fault is injected.
-  fabric.run(100 * FAST_TIMING.pollMs);
+  fabric.run(30 * FAST_TIMING.pollMs);
   injection(fabric);
   fabric.run(DETECTION_MS);
   return Object.fromEntries(Object.entries(fabric.verdicts()).filter(([, verdict]) => verdict !== 'up'));
@@ -45,7 +45,7 @@ describe('NICs that pass only small frames', () => {
     ['a standby NIC that drops large frames', limit('both', 'alpha/eth1'), ['alpha/eth1']],
     ['one faulty NIC on each node', limit('both', 'alpha/eth0', 'beta/eth0'), ['alpha/eth0', 'beta/eth0']],
     ['no NIC when all NICs drop large frames', limit('both', 'alpha/eth0', 'alpha/eth1', 'beta/eth0', 'beta/eth1'), []],
-    ['no NIC when both NICs of one node drop large frames', limit('both', 'alpha/eth0', 'alpha/eth1'), []],
+    ['both NICs of one node', limit('both', 'alpha/eth0', 'alpha/eth1'), ['alpha/eth0', 'alpha/eth1']],
     ['no NIC when only one node uses jumbo frames', mtu(9000, 'beta/eth0', 'beta/eth1'), []],
     ['no NIC when all nodes use jumbo frames', mtu(9000, 'alpha/eth0', 'alpha/eth1', 'beta/eth0', 'beta/eth1'), []],
     ['no NIC when a standby has a smaller MTU than its primary', mtu(1400, 'alpha/eth1'), []],

@@ -1,0 +1,67 @@
+/** Creates the state of the measurements on first use, and says which NICs probe each other. */
+import type { Ms } from '../../input.js';
+import { memoizeByObject } from '../../computed-once.js';
+import type { NetState } from '../nic-state.js';
+import { NEVER, type HealthState } from '../state.js';
+import type { NetQuality, NicQuality, Pair, QualityState } from './state.js';
+
+export function qualityOf(state: HealthState): QualityState {
+  return (state.quality ??= { nets: {}, testing: {}, takers: {}, unsteadyUntil: NEVER, lossyNets: {} });
+}
+
+export function netQualityOf(state: HealthState, net: string): NetQuality {
+  return (qualityOf(state).nets[net] ??= {
+    nics: {},
+    rows: {},
+    wanted: { watch: NEVER, test: NEVER },
+    asked: { watch: NEVER, test: NEVER },
+    testSince: NEVER,
+    pauseMs: 0,
+    lossesAt: [],
+    rounds: 0,
+    sentAt: NEVER,
+    watchedAt: NEVER,
+    judgedAt: NEVER,
+    lastLeft: null,
+    faults: [],
+    unexplainedSince: null,
+  });
+}
+
+export function nicQualityOf(net: NetQuality, nic: string): NicQuality {
+  return (net.nics[nic] ??= {
+    pairs: {},
+    witness: [],
+    lossySince: {},
+    blame: {},
+    suspectedAt: {},
+    detour: null,
+    avoided: null,
+    isMtuFault: false,
+    holdMs: 0,
+    heldUntil: NEVER,
+  });
+}
+
+export function pairOf(nic: NicQuality, partner: string, now: Ms): Pair {
+  const series = Math.max(0, Math.floor(now));
+  return (nic.pairs[partner] ??= { series, small: 0, large: 0, reportedAt: NEVER, reception: null });
+}
+
+/** On a large network, a NIC probes only this many of the NICs before it, and as many after it, so a test has a bounded cost. */
+const NEIGHBORS_PER_SIDE = 4;
+
+const partnerLists = memoizeByObject((_: NetState['members']) => new Map<string, NetState['members']>());
+
+/** Returns the NICs with which a NIC exchanges probes. The relation is symmetric. */
+export function partnersOf({ members }: NetState, key: string): NetState['members'] {
+  const lists = partnerLists(members);
+  let partners = lists.get(key);
+  if (partners === undefined) {
+    const own = members.findIndex((member) => member.key === key);
+    const distance = (i: number): number => Math.min(Math.abs(i - own), members.length - Math.abs(i - own));
+    partners = members.filter((_, i) => i !== own && distance(i) <= NEIGHBORS_PER_SIDE);
+    lists.set(key, partners);
+  }
+  return partners;
+}

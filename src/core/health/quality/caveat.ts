@@ -1,0 +1,23 @@
+/** Gives the other parts of the health stage the result of the loss measurement. */
+import type { NicState } from '../nic-state.js';
+import type { PeerState } from '../peer-state.js';
+import type { HealthState } from '../state.js';
+
+/** Returns the qualifier for a NIC that is up, if it is blamed for loss. */
+export function caveatForLoss({ quality }: HealthState, { net, nic }: NicState): 'lossy' | 'small-frames' | undefined {
+  const own = quality?.nets[net]?.nics[nic];
+  if (own === undefined || (own.blame.sends ?? own.blame.receives) === undefined) return undefined;
+  return own.isMtuFault ? 'small-frames' : 'lossy';
+}
+
+/** Returns whether every dedicated heartbeat link from the peer loses frames. */
+export function arePrivatePathsLossy(state: HealthState, peer: PeerState): boolean {
+  return (
+    peer.paths.every((key) => {
+      const { kind, nic, state: health } = state.paths[key]!;
+      if (kind !== 'private' || health === 'down') return true;
+      const pairs = state.quality?.nets[state.nics[nic]?.net ?? '']?.nics[nic]?.pairs ?? {};
+      return Object.entries(pairs).some(([from, pair]) => from.startsWith(`${peer.node}/`) && pair.reception?.lossy);
+    }) && peer.paths.some((key) => state.paths[key]!.kind === 'private' && state.paths[key]!.state === 'up')
+  );
+}

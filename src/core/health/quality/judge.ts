@@ -1,0 +1,168 @@
+/**
+ * Turns the loss matrix into findings about the local NICs: which are blamed, which should give up their traffic and
+ * to whom, and until when traffic must not return. Each node judges only its own NICs.
+ */
+import type { Ms } from '../../input.js';
+import { bridgedNetConfig } from '../bridged.js';
+import type { NetState, NicState } from '../nic-state.js';
+import { FAR_FUTURE, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { setNicVerdict } from '../verdict.js';
+import { netQualityOf, nicQualityOf } from './access.js';
+import { caveatForLoss } from './caveat.js';
+import {
+  farEnd,
+  findBlame,
+  findCleanerNics,
+  isLossy,
+  losesOnlyLarge,
+  nearEnd,
+  reachesTargetsWorse,
+  touches,
+} from './locate.js';
+import type { LossMatrix, MeasuredPath } from './matrix.js';
+import { paceOf } from './pace.js';
+import { lossRatio, sumTallies } from './reception.js';
+import type { Blame, NetQuality, NicQuality } from './state.js';
+
+const FIRST_HOLD_MS: Ms = 300_000;
+const LONGEST_HOLD_MS: Ms = 64 * FIRST_HOLD_MS;
+/** Loss counts as a relapse if it returns within this time after a hold, or within another hold's length. */
+const RELAPSE_WITHIN_MS: Ms = 3_600_000;
+/** A NIC that loses this fraction of only its large frames has an MTU fault. That is repaired for good, so it gets no hold. */
+const MTU_FAULT_RATIO = 0.9;
+
+/** Returns whether the verdict of any local NIC changed. */
+export function judgeLocalNics(context: HealthContext, net: NetState, matrix: LossMatrix): boolean {
+  const { state } = context;
+  const quality = netQualityOf(state, net.name);
+  const nics = net.nics.map((name) => state.nics[name]!);
+  for (const nic of nics) updateFindings(context, nic, nicQualityOf(quality, nic.nic), matrix);
+  for (const nic of nics) updateAvoidance(context, nic, quality);
+  const avoided = avoidedNics(context, net, quality);
+  let hasChanged = false;
+  for (const nic of nics) {
+    const own = quality.nics[nic.nic]!;
+    if (own.avoided) own.avoided.cleaner = chooseCleanerNics(context, nic, own, matrix, avoided);
+    hasChanged = updateVerdict(context, nic, own) || hasChanged;
+  }
+  return hasChanged;
+}
+
+function updateFindings(
+  context: HealthContextWithoutActions,
+  nic: NicState,
+  own: NicQuality,
+  matrix: LossMatrix,
+): void {
+  const { key } = nic;
+  const blamed: MeasuredPath[] = [];
+  for (const way of ['sends', 'receives'] as const) {
+    const paths = matrix.paths.filter((path) => nearEnd(path, way) === key);
+    const remaining = paths.filter((path) => own.blame[way]?.partners.includes(farEnd(path, way)));
+    const lasts = remaining.length > 0 && remaining.every(isLossy);
+    const blame = lasts ? own.blame[way]! : confirm(context, own, way, findBlame(matrix, key, way));
+    if (blame === null) delete own.blame[way];
+    else own.blame[way] = blame;
+    if (blame !== null) blamed.push(...paths);
+  }
+  const large = sumTallies(blamed.map((path) => path.large));
+  // The share of lost frames falls after a repair, which must not turn an MTU fault into random loss.
+  if (blamed.length > 0 && own.avoided === null) own.isMtuFault = false;
+  own.isMtuFault ||= losesOnlyLarge(blamed) && lossRatio(large) >= MTU_FAULT_RATIO;
+  const lossy = matrix.paths.filter((path) => touches(path, key) && isLossy(path));
+  const partners = lossy.map(({ from, to }) => (from === key ? to : from));
+  own.lossySince = Object.fromEntries(partners.map((other) => [other, own.lossySince[other] ?? context.now]));
+  const better = (): string[] => Object.keys(matrix.witnesses).filter((it) => reachesTargetsWorse(matrix, key, it));
+  const stillCrosses = own.detour?.partners.some((other) => partners.includes(other)) === true;
+  if (blamed.length > 0 || lossy.length === 0) own.detour = confirm(context, own, 'detour', null);
+  else if (!stillCrosses) own.detour = confirm(context, own, 'detour', better());
+  else own.detour!.partners = [...new Set([...own.detour!.partners, ...better()])];
+}
+
+/** The rows of the matrix differ in age, so a finding counts only if it is made again a sample later. */
+function confirm(
+  { world, now }: HealthContextWithoutActions,
+  { suspectedAt }: NicQuality,
+  finding: keyof NicQuality['suspectedAt'],
+  partners: string[] | null,
+): Blame | null {
+  if (partners === null || partners.length === 0) {
+    delete suspectedAt[finding];
+    return null;
+  }
+  const since = (suspectedAt[finding] ??= now);
+  return now - since >= paceOf(world.cluster).sampleMs ? { since, partners } : null;
+}
+
+function updateAvoidance({ world, now }: HealthContextWithoutActions, nic: NicState, quality: NetQuality): void {
+  const own = quality.nics[nic.nic]!;
+  const isBad = own.blame.sends !== undefined || own.blame.receives !== undefined || own.detour !== null;
+  if (isBad === (own.avoided !== null)) return;
+  if (!isBad) {
+    own.avoided = null;
+    if (!own.isMtuFault) own.heldUntil = now + own.holdMs;
+    own.isMtuFault = false;
+    return;
+  }
+  const isRelapse = now < own.heldUntil + Math.max(RELAPSE_WITHIN_MS, own.holdMs);
+  own.holdMs = isRelapse ? Math.min(2 * own.holdMs, LONGEST_HOLD_MS) : FIRST_HOLD_MS;
+  const { sampleMs, windowMs } = paceOf(world.cluster);
+  const { nic: last = nic.key, at = now } = quality.lastLeft ?? {};
+  // Loss that began with the move cannot be found in less than a few samples.
+  const foundAt = Math.min(
+    now,
+    ...Object.entries(own.lossySince).flatMap(([other, since]) => (other === last ? [] : since)),
+  );
+  const hasFollowed = last !== nic.key && foundAt - at > 4 * sampleMs && now - at < 2 * windowMs;
+  own.avoided = { since: now, follows: hasFollowed ? last : null, cleaner: [] };
+  quality.lastLeft = { nic: nic.key, at: now };
+}
+
+function avoidedNics({ world, state, now }: HealthContextWithoutActions, net: NetState, quality: NetQuality): string[] {
+  const freshAfter = now - 2 * paceOf(world.cluster).outageMs;
+  return [
+    ...net.nics.filter((name) => quality.nics[name]!.avoided).map((name) => state.nics[name]!.key),
+    ...Object.entries(quality.rows).flatMap(([key, row]) => (row.isAvoided && row.at > freshAfter ? key : [])),
+  ];
+}
+
+function chooseCleanerNics(
+  { world, now }: HealthContextWithoutActions,
+  nic: NicState,
+  { avoided: state, detour }: NicQuality,
+  matrix: LossMatrix,
+  avoided: readonly string[],
+): string[] {
+  const { since, follows, cleaner } = state!;
+  // If the NIC that was left still loses frames without any traffic, the two faults are unrelated.
+  if (follows !== null && now - since > paceOf(world.cluster).windowMs && avoided.includes(follows))
+    state!.follows = null;
+  if (state!.follows !== null || bridgedNetConfig(world, nic.net).quality?.reportOnly) return [];
+  const proven = detour?.partners ?? findCleanerNics(matrix, nic.key, avoided);
+  // After the test, the evidence no longer suffices for a new proof, but it would still show a new loss.
+  const isStillClean = (other: string): boolean =>
+    other in matrix.witnesses &&
+    !matrix.paths.some(
+      (path) => isLossy(path) && touches(path, other) && !avoided.includes(path.from) && !avoided.includes(path.to),
+    );
+  const all = new Set([...proven, ...cleaner.filter(isStillClean)]);
+  return [...all].filter((other) => !avoided.includes(other)).sort();
+}
+
+function updateVerdict(context: HealthContext, nic: NicState, own: NicQuality): boolean {
+  const { world, state } = context;
+  const config = bridgedNetConfig(world, nic.net);
+  const { verdict } = nic;
+  const local = state.nets[nic.net]!.nics.filter((name) => own.avoided?.cleaner.includes(state.nics[name]!.key));
+  if (own.holdMs > 0 && !config.quality?.reportOnly)
+    verdict.loss = { cleaner: local, heldUntil: own.avoided ? FAR_FUTURE : own.heldUntil };
+  else delete verdict.loss;
+  const caveat = caveatForLoss(state, nic);
+  const { health, reason } = verdict;
+  const isOurs = reason === 'lossy' || reason === 'small-frames';
+  // Another defect is just as serious, and the NIC is evaluated again when it ends.
+  if (health !== 'up' || !(isOurs || (caveat !== undefined && (reason === undefined || reason === 'unproven'))))
+    return false;
+  const cause = caveat ?? (reason === 'small-frames' ? 'long-frames-pass' : 'loss-ended');
+  return setNicVerdict(context, config, nic, 'up', caveat, cause, { directions: Object.keys(own.blame) });
+}

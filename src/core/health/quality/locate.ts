@@ -1,0 +1,126 @@
+/**
+ * Finds where frames are lost, from the loss matrix. A NIC is blamed only by comparison: all of its paths in one
+ * direction lose frames, while the NICs at their far ends do clearly better with somebody else. Equal loss everywhere
+ * therefore blames nobody. The ping targets stand in for a third NIC, but never condemn a path that the probes find clean.
+ */
+import type { PathMeasurement, Tally } from '../../wire/link-probe.js';
+import type { LossMatrix, MeasuredPath } from './matrix.js';
+import { lossRatio, sumTallies } from './reception.js';
+import type { Direction } from './state.js';
+
+/** Two loss rates differ clearly if one is this many times the other, and chance does not explain it. */
+const CLEAR_FACTOR = 3;
+/** The values of the G-test that chance reaches with a probability of 4e-8 and 8e-6. */
+const SIGNIFICANT = { probes: 30, witness: 20 };
+/** A path says nothing before it has carried this many probes. */
+const PROBES_MIN = 40;
+const WITNESS_KINDS = ['echo', 'probe'] as const;
+
+/** Returns the G-test statistic for two loss counts, which is twice the log-likelihood ratio of different rates. */
+function gTest(a: Tally, b: Tally): number {
+  const common = lossRatio(sumTallies([a, b]));
+  const term = (observed: number, expected: number): number =>
+    observed === 0 ? 0 : observed * Math.log(observed / expected);
+  const of = ({ sent, lost }: Tally): number => term(lost, sent * common) + term(sent - lost, sent * (1 - common));
+  return 2 * (of(a) + of(b));
+}
+
+function isClearlyWorse(bad: Tally, good: Tally, significance: number): boolean {
+  return good.sent > 0 && lossRatio(bad) > CLEAR_FACTOR * lossRatio(good) && gTest(bad, good) >= significance;
+}
+
+export const isLossy = ({ state }: PathMeasurement): boolean => state === 'lossy';
+export const touches = ({ from, to }: MeasuredPath, nic: string): boolean => from === nic || to === nic;
+/** Returns the end of the path whose fault it would be in that direction, and the other end. */
+export const nearEnd = (path: MeasuredPath, way: Direction): string => (way === 'sends' ? path.from : path.to);
+export const farEnd = (path: MeasuredPath, way: Direction): string => (way === 'sends' ? path.to : path.from);
+
+const measuredPaths = ({ paths }: LossMatrix): MeasuredPath[] => paths.filter(({ sent }) => sent >= PROBES_MIN);
+const isGood = (path: MeasuredPath, rate: number): boolean => !isLossy(path) && lossRatio(path) < rate / CLEAR_FACTOR;
+
+/** Returns whether the paths lose full-size frames, and hardly any small ones. */
+export function losesOnlyLarge(paths: readonly PathMeasurement[]): boolean {
+  const [all, large] = [sumTallies(paths), sumTallies(paths.map((path) => path.large))];
+  const small = { sent: all.sent - large.sent, lost: all.lost - large.lost };
+  return lossRatio(large) > 2 * CLEAR_FACTOR * lossRatio(small) && gTest(large, small) >= SIGNIFICANT.witness / 2;
+}
+
+/** Returns the partners of the NIC's lossy paths if it is to blame for them, and null otherwise. */
+export function findBlame(matrix: LossMatrix, nic: string, way: Direction): string[] | null {
+  const measured = measuredPaths(matrix);
+  const own = measured.filter((path) => nearEnd(path, way) === nic);
+  if (!own.some(isLossy)) return null;
+  const bad = sumTallies(own);
+  const rate = lossRatio(bad);
+  if (own.some((path) => path.lost < 2 || isGood(path, rate))) return null;
+  const farEnds = own.map((path) => farEnd(path, way));
+  const controls = measured.filter(
+    (path) => !touches(path, nic) && farEnds.includes(farEnd(path, way)) && isGood(path, rate),
+  );
+  const isOutvoted =
+    new Set(controls.map((path) => farEnd(path, way))).size >= 2 &&
+    isClearlyWorse(bad, sumTallies(controls), SIGNIFICANT.probes) &&
+    (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
+  if (!isOutvoted && !farEnds.some((other) => reachesTargetsWorse(matrix, nic, other))) return null;
+  return own.filter(isLossy).map((path) => farEnd(path, way));
+}
+
+/** A NIC that is alone behind a lossy trunk looks faulty to all others. It is not, if it reaches its targets without loss. */
+function hasCleanWitness({ witnesses }: LossMatrix, nic: string): boolean {
+  const { sent, lost } = sumTallies(Object.values(witnesses[nic] ?? {}));
+  return sent > 0 && lost < 2;
+}
+
+/**
+ * Returns whether the NIC loses clearly more requests to the ping targets than `other`. A rate that its lossy paths
+ * cannot explain comes from a rate limit at the target.
+ */
+export function reachesTargetsWorse({ paths, witnesses }: LossMatrix, nic: string, other: string): boolean {
+  const [own, theirs] = [witnesses[nic], witnesses[other]];
+  if (own === undefined || theirs === undefined) return false;
+  const worst = (way: Direction): number =>
+    Math.max(0, ...paths.filter((path) => isLossy(path) && nearEnd(path, way) === nic).map((path) => path.lossRatio));
+  const explained = CLEAR_FACTOR * (worst('sends') + worst('receives'));
+  return WITNESS_KINDS.some(
+    (kind) => lossRatio(own[kind]) <= explained && isClearlyWorse(own[kind], theirs[kind], SIGNIFICANT.witness),
+  );
+}
+
+/** Returns the two groups of NICs that lose frames only between each other, or null if there are no such groups. */
+export function findLossyTrunk(paths: readonly MeasuredPath[]): [string[], string[]] | null {
+  const measured = paths.filter(({ sent }) => sent >= PROBES_MIN);
+  const lossy = measured.filter(isLossy);
+  if (lossy.length === 0) return null;
+  const rate = lossRatio(sumTallies(lossy));
+  const good = measured.filter((path) => isGood(path, rate));
+  const isCleanPair = (a: string, b: string): boolean =>
+    good.filter((path) => touches(path, a) && touches(path, b)).length === 2;
+  const nics = [...new Set(measured.map(({ to }) => to))].sort();
+  const groupOf = (first: string): string[] => {
+    const group = [first];
+    for (const member of group) group.push(...nics.filter((nic) => !group.includes(nic) && isCleanPair(member, nic)));
+    return group.sort();
+  };
+  const [one, other] = [groupOf(lossy[0]!.from), groupOf(lossy[0]!.to)];
+  if (one[0] === other[0] || one.length < 2 || other.length < 2 || one.length + other.length < nics.length) return null;
+  const crosses = ({ from, to }: MeasuredPath): boolean => one.includes(from) !== one.includes(to);
+  const within = measured.filter((path) => !crosses(path));
+  if (within.some(isLossy) || !isClearlyWorse(sumTallies(lossy), sumTallies(within), SIGNIFICANT.probes)) return null;
+  return one[0]! < other[0]! ? [one, other] : [other, one];
+}
+
+/** Returns the NICs that would serve clearly better than the blamed one. `avoided` lists all NICs that are known to be bad. */
+export function findCleanerNics(matrix: LossMatrix, nic: string, avoided: readonly string[]): string[] {
+  const measured = measuredPaths(matrix);
+  const bad = sumTallies(measured.filter((path) => touches(path, nic) && isLossy(path)));
+  const usable = measured.filter(({ from, to }) => !avoided.includes(from) && !avoided.includes(to));
+  const candidates = [...new Set(measured.map(({ to }) => to))].filter((other) => !avoided.includes(other));
+  return candidates.sort().filter((other) => {
+    const paths = usable.filter((path) => touches(path, other));
+    if (paths.length === 0) return reachesTargetsWorse(matrix, nic, other);
+    return (['sends', 'receives'] as const).every((way) => {
+      const inWay = paths.filter((path) => nearEnd(path, way) === other);
+      return !inWay.some(isLossy) && isClearlyWorse(bad, sumTallies(inWay), SIGNIFICANT.witness / 2);
+    });
+  });
+}

@@ -1,0 +1,61 @@
+/** Tells the placement stage on which networks a node has no clean NIC. Each node reports its own in its heartbeats. */
+import { isDeepEqual } from '../../equality.js';
+import { decodeLossyNets, encodeLossyNets } from '../../wire/lossy-nets.js';
+import type { HeartbeatPart } from '../../wire/part.js';
+import type { NodeContext } from '../../world.js';
+import { bridgedNetName } from '../bridged.js';
+import type { NetState } from '../nic-state.js';
+import { countDroppedInput, type HealthContextWithoutActions, type HealthState } from '../state.js';
+import { qualityOf } from './access.js';
+import type { LossyNet, NetQuality } from './state.js';
+
+/** Returns null if the node has a clean NIC on that network, or nothing is known. */
+export function lossOnNet(world: NodeContext, { quality }: HealthState, node: string, net: string): LossyNet | null {
+  return quality?.lossyNets[node]?.[bridgedNetName(world, net)] ?? null;
+}
+
+export function updateOwnLossyNet(
+  { world, state, now }: HealthContextWithoutActions,
+  net: NetState,
+  quality: NetQuality,
+): void {
+  const { name: self } = world.self;
+  const usable = net.nics.filter((name) => state.nics[name]!.verdict.health !== 'down');
+  const isHeld = (name: string): boolean => now < (state.nics[name]!.verdict.loss?.heldUntil ?? now);
+  const { lossyNets } = qualityOf(state);
+  if (usable.length === 0 || !usable.every(isHeld)) return void delete lossyNets[self]?.[net.name];
+  const avoided = usable.flatMap((name) => quality.nics[name]!.avoided ?? []);
+  const isLossy = avoided.length === usable.length;
+  const nodes = isLossy ? avoided.flatMap(({ cleaner }) => cleaner.map((key) => key.split('/')[0]!)) : [];
+  const entry = { isLossy, cleaner: [...new Set(nodes)].filter((node) => node !== self) };
+  // The entry is replaced and never changed, because the placement stage keeps the old one for comparison.
+  if (!isDeepEqual(lossyNets[self]?.[net.name], entry)) (lossyNets[self] ??= {})[net.name] = entry;
+}
+
+export function buildLossyNetsReport({ world, state }: HealthContextWithoutActions): HeartbeatPart | null {
+  const own = state.quality?.lossyNets[world.self.name];
+  if (own === undefined) return null;
+  const { nets, nodes } = world.cluster;
+  return encodeLossyNets(
+    Object.entries(own).map(([net, { isLossy, cleaner }]) => ({
+      net: nets.findIndex(({ name }) => name === net),
+      isLossy,
+      cleaner: cleaner.map((node) => nodes.findIndex(({ name }) => name === node)).filter((index) => index >= 0),
+    })),
+  );
+}
+
+export function handleLossyNetsReport(
+  { world, state }: HealthContextWithoutActions,
+  node: string,
+  bytes: Uint8Array,
+): void {
+  const entries = decodeLossyNets(bytes);
+  if (entries === null) return countDroppedInput(state, 'heartbeat-malformed');
+  const { nets, nodes } = world.cluster;
+  const reported: Record<string, LossyNet> = {};
+  for (const { net, isLossy, cleaner } of entries)
+    if (net < nets.length)
+      reported[nets[net]!.name] = { isLossy, cleaner: cleaner.flatMap((i) => nodes[i]?.name ?? []) };
+  qualityOf(state).lossyNets[node] = reported;
+}

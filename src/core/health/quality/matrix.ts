@@ -1,0 +1,55 @@
+/** Combines the measurements of the local NICs with the rows that the other NICs have reported. */
+import type { Cluster } from '../../../config/cluster.js';
+import type { PathMeasurement, WitnessTallies } from '../../wire/link-probe.js';
+import { bridgedNetConfig } from '../bridged.js';
+import type { NetState } from '../nic-state.js';
+import type { HealthContextWithoutActions } from '../state.js';
+import { paceOf } from './pace.js';
+import { measurePath, sumTallies, type PathLimits } from './reception.js';
+import type { NicQuality } from './state.js';
+
+const DEFAULT_LOSS_THRESHOLD = 0.01;
+
+export interface MeasuredPath extends PathMeasurement {
+  from: string;
+  to: string;
+}
+
+export interface LossMatrix {
+  paths: MeasuredPath[];
+  witnesses: Record<string, WitnessTallies>;
+}
+
+export function limitsOf(world: { cluster: Cluster }, net: string): PathLimits {
+  const { lossRatio = DEFAULT_LOSS_THRESHOLD, latencyMs } = bridgedNetConfig(world, net).quality ?? {};
+  return { pace: paceOf(world.cluster), lossRatio, latencyMs };
+}
+
+/** Returns the number that tells whether two nodes list the NICs of a network in the same order. */
+export const digestTag = ({ digest }: Cluster): number => parseInt(digest.slice(0, 8), 16) || 0;
+
+export function witnessTallies({ witness }: NicQuality): WitnessTallies {
+  return { echo: sumTallies(witness.map(({ echo }) => echo)), probe: sumTallies(witness.map(({ probe }) => probe)) };
+}
+
+/** Returns the paths from which a probe or a report has arrived recently. */
+export function buildLossMatrix({ world, state, now }: HealthContextWithoutActions, net: NetState): LossMatrix {
+  const pace = paceOf(world.cluster);
+  const freshAfter = now - 2 * pace.outageMs;
+  const { nics = {}, rows = {} } = state.quality?.nets[net.name] ?? {};
+  const matrix: LossMatrix = { paths: [], witnesses: {} };
+  for (const [name, nic] of Object.entries(nics)) {
+    const { key: to, link } = state.nics[name]!;
+    if (link !== 'up') continue;
+    matrix.witnesses[to] = witnessTallies(nic);
+    for (const [from, { reception }] of Object.entries(nic.pairs))
+      if (reception !== null && reception.at > freshAfter)
+        matrix.paths.push({ from, to, ...measurePath(reception, now, pace) });
+  }
+  for (const [to, row] of Object.entries(rows)) {
+    if (row.at <= freshAfter) continue;
+    matrix.witnesses[to] = row.witness;
+    for (const [from, measured] of Object.entries(row.paths)) matrix.paths.push({ from, to, ...measured });
+  }
+  return matrix;
+}

@@ -1,0 +1,126 @@
+/**
+ * The entry point of the loss and latency measurement, which runs with the polls of each network.
+ *
+ *   rate ─▶ sender ┄┄probes┄┄▶ receiver ─▶ reception ─▶ matrix ─▶ locate ─▶ judge ─▶ verdicts, lossy-nets
+ *    ▲                            │         witness ────▲                     └────▶ faults ─▶ alarms
+ *    └── a lost poll or probe ────┘
+ */
+import type { LinkQualityStatus } from '../../link-status.js';
+import { retainEntries } from '../../removed-names.js';
+import { bridgedNetConfig } from '../bridged.js';
+import type { NetState } from '../nic-state.js';
+import { enterFullPolling } from '../poller.js';
+import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { netQualityOf, qualityOf } from './access.js';
+import { updateLatencyAlarm, updateLossAlarms } from './alarms.js';
+import { listFaults } from './faults.js';
+import { judgeLocalNics } from './judge.js';
+import { updateOwnLossyNet } from './lossy-nets.js';
+import { buildLossMatrix } from './matrix.js';
+import { paceOf } from './pace.js';
+import { extendTest, startTest, updateProbeRate } from './rate.js';
+import { discardEvidence } from './reception.js';
+import { sendProbeRound } from './sender.js';
+import type { NetQuality, Reception } from './state.js';
+import { isUnderTest } from './witness.js';
+
+/** A test goes on while any path has a score above this, which one lost probe alone does not reach. */
+const OPEN_SCORE = 1.2;
+
+/**
+ * Sends the network's probes and evaluates them, as far as that is due. It must be called with each poll, and at the time
+ * in `testing`. Returns whether any verdict changed.
+ */
+export function runLinkProbes(context: HealthContext, net: NetState): boolean {
+  const { world, state, now } = context;
+  const quality = netQualityOf(state, net.name);
+  const { testing } = qualityOf(state);
+  const { idleMs, testMs, sampleMs } = paceOf(world.cluster);
+  const { dueAt } = state;
+  const rate = updateProbeRate(context, net.name);
+  // A test that begins here sends its first round now, and needs no wake-up for it.
+  state.dueAt = dueAt;
+  if (rate === 'test') {
+    if (now < testing[net.name]!) return false;
+    testing[net.name] = testing[net.name]! + testMs > now ? testing[net.name]! + testMs : now + testMs;
+    // Full polling also pings the targets more often, which the witness needs.
+    if (bridgedNetConfig(world, net.name).targets.length > 0) enterFullPolling(context, net, sampleMs, 'loss-test', {});
+  } else {
+    const intervalMs = rate === 'idle' ? idleMs : 0.9 * world.cluster.timing.pollMs;
+    if (now - (rate === 'idle' ? quality.sentAt : quality.watchedAt) < intervalMs) return false;
+    quality.watchedAt = now;
+  }
+  sendProbeRound(context, net, rate);
+  if (now - quality.judgedAt < sampleMs / 2) return false;
+  quality.judgedAt = now;
+  return evaluate(context, net, quality);
+}
+
+function receptions({ nics }: NetQuality): Reception[] {
+  return Object.values(nics).flatMap(({ pairs }) => Object.values(pairs).flatMap(({ reception }) => reception ?? []));
+}
+
+function evaluate(context: HealthContext, net: NetState, quality: NetQuality): boolean {
+  const { world, state, now } = context;
+  const { sampleMs, outageMs, windowMs } = paceOf(world.cluster);
+  updateLatencyAlarm(context, net, quality);
+  const paths = receptions(quality);
+  for (const path of paths) if (now - path.at > 2 * outageMs) discardEvidence(path);
+  for (const nic of Object.values(quality.nics))
+    if (now - (nic.witness.at(-1)?.at ?? now) > 2 * windowMs) nic.witness = [];
+  const isLossy = paths.some(({ lossy }) => lossy !== null);
+  if (paths.some(({ lossy, score }) => lossy === null && score > OPEN_SCORE)) extendTest(context, quality);
+  if (isLossy) quality.wanted.watch = Math.max(quality.wanted.watch, now + 8 * sampleMs);
+  const isQuiet =
+    !isLossy &&
+    quality.faults.length === 0 &&
+    net.nics.every((name) => state.nics[name]!.verdict.loss === undefined && !quality.nics[name]?.avoided) &&
+    Object.values(quality.rows).every((row) => Object.values(row.paths).every((path) => path.state !== 'lossy'));
+  if (isQuiet) return false;
+  const matrix = buildLossMatrix(context, net);
+  const hasChanged = judgeLocalNics(context, net, matrix);
+  quality.faults = listFaults(context, net, quality, matrix);
+  updateLossAlarms(context, net, quality);
+  updateOwnLossyNet(context, net, quality);
+  // Locating a fault, and finding a better way, both take the probes of a test.
+  const isOpen = (since: number): boolean => now - since < windowMs / 2;
+  const seeksWay = Object.values(quality.nics).some(
+    ({ avoided }) => avoided?.cleaner.length === 0 && isOpen(avoided.since),
+  );
+  const isTrunkNew = quality.faults.some(({ kind }) => kind === 'trunk') && isOpen(quality.unexplainedSince ?? NEVER);
+  if (seeksWay || isTrunkNew || quality.faults.some(({ kind }) => kind === 'path')) {
+    startTest(context, net.name, seeksWay || isOpen(quality.unexplainedSince ?? NEVER));
+    extendTest(context, quality);
+  }
+  return hasChanged;
+}
+
+/** Discards the samples of the last moments and the next, in which this daemon may have missed probes that arrived. */
+export function discardUnsteadySamples({ world, state, now }: HealthContextWithoutActions): void {
+  const quality = qualityOf(state);
+  quality.unsteadyUntil = now + paceOf(world.cluster).sampleMs / 2;
+  for (const net of Object.values(quality.nets)) for (const path of receptions(net)) path.open = null;
+}
+
+/** Forgets the NICs and networks that a new configuration no longer has. */
+export function retainConfiguredQuality(context: HealthContextWithoutActions): void {
+  const { state } = context;
+  const quality = qualityOf(state);
+  for (const byNet of [quality.nets, quality.testing, ...Object.values(quality.lossyNets)])
+    retainEntries<unknown>(byNet, (net) => net in state.nets);
+  for (const [name, net] of Object.entries(quality.nets)) {
+    retainEntries(net.nics, (nic) => state.nics[nic]?.net === name);
+    for (const byNic of [net.rows, ...Object.values(net.nics).map(({ pairs }) => pairs)])
+      retainEntries<unknown>(byNic, (key) => state.netOf[key] === name);
+  }
+  discardUnsteadySamples(context);
+}
+
+export function linkQualityStatus(context: HealthContextWithoutActions, net: NetState): LinkQualityStatus {
+  const { state } = context;
+  const paths = buildLossMatrix(context, net).paths.map(({ from, to, total, roundTripMs, jitterMs, ...measured }) => ({
+    ...{ from, to, state: measured.state, ...total, lossRatio: measured.lossRatio },
+    ...(roundTripMs !== null && jitterMs !== null && { roundTripMs, jitterMs }),
+  }));
+  return { isTesting: isUnderTest(state, net.name), paths, faults: state.quality?.nets[net.name]?.faults ?? [] };
+}

@@ -1,0 +1,111 @@
+/** Admits link probes, and passes them to the measurement of their path. */
+import type { HealthInputDropReason } from '../../cause.js';
+import {
+  decodeLinkProbeFrame,
+  decodeLinkProbePart,
+  type LinkProbe,
+  type QualityReport,
+} from '../../wire/link-probe.js';
+import { readMac } from '../../wire/mac.js';
+import { bridgedNetConfig } from '../bridged.js';
+import { acceptedKeys } from '../keys.js';
+import type { NicState } from '../nic-state.js';
+import { isReplayed, markReceived } from '../replay.js';
+import { countDroppedInput, nicKey, type HealthContextWithoutActions } from '../state.js';
+import { netQualityOf, nicQualityOf, pairOf, qualityOf } from './access.js';
+import { loadLevel } from './load.js';
+import { digestTag, limitsOf } from './matrix.js';
+import { startTest, updateProbeRate } from './rate.js';
+import { closeSampleIfDue, countLateProbe, countProbe, newReception, recordRoundTrip } from './reception.js';
+import type { Reception, RemoteRow } from './state.js';
+
+/** A path that has lost this many probes beyond the tolerated rate is tested without regard to the pause. */
+const URGENT_SCORE = 3;
+
+export function handleProbeFrame(context: HealthContextWithoutActions, nic: NicState, bytes: Uint8Array): void {
+  const { world, state } = context;
+  const probe = decodeLinkProbeFrame(bytes, state.clusterTag, world.seal, acceptedKeys(state));
+  if (typeof probe === 'string') return countDroppedInput(state, probe);
+  const refused = handleProbe(context, nic, probe);
+  if (refused !== null) countDroppedInput(state, refused);
+  else if (probe.node !== world.self.name) state.macs[nicKey(probe.node, probe.nic)] = readMac(bytes, 6);
+}
+
+/** Handles the probe in a heartbeat of `node`. */
+export function handleProbePart(context: HealthContextWithoutActions, node: string, bytes: Uint8Array): void {
+  const { state } = context;
+  const probe = decodeLinkProbePart(bytes);
+  const nic = state.nics[probe?.toNic ?? ''];
+  const refused = probe?.node === node && nic ? handleProbe(context, nic, probe) : 'heartbeat-malformed';
+  if (refused !== null) countDroppedInput(state, refused);
+}
+
+/** A probe names both daemons, so it cannot be replayed to or from another run of either. */
+function handleProbe(
+  context: HealthContextWithoutActions,
+  nic: NicState,
+  probe: LinkProbe,
+): HealthInputDropReason | null {
+  const { world, state, now } = context;
+  const from = nicKey(probe.node, probe.nic);
+  // A switch floods a frame whose destination it has forgotten.
+  if (state.netOf[from] !== nic.net || probe.toNic !== nic.nic) return 'probe-misdirected';
+  const accepted = probe.node === world.self.name ? world.incarnation : state.sessions[probe.node]?.accepted;
+  if (probe.toIncarnation !== world.incarnation) return 'probe-misdirected';
+  if (probe.incarnation !== accepted) return 'probe-unproven';
+  const sequence = probe.small + probe.large;
+  const known = state.quality?.nets[nic.net]?.nics[nic.nic]?.pairs[from]?.reception;
+  const isKnown = known?.incarnation === probe.incarnation && probe.series <= known.series;
+  if (isKnown && (probe.series < known.series || isReplayed(known.seen, sequence))) return 'probe-stale';
+  const quality = netQualityOf(state, nic.net);
+  const path = isKnown ? known : newReception(probe, now);
+  if (!isKnown) pairOf(nicQualityOf(quality, nic.nic), from, now).reception = path;
+  const isLate = sequence < path.seen.highest;
+  markReceived(path.seen, sequence);
+  if (isLate) countLateProbe(path, probe);
+  else if (isKnown) measure(context, nic, path, probe);
+  if (isLate || probe.node === world.self.name) return null;
+  if (probe.report !== null) storeRow(context, nic.net, from, probe.report);
+  if (probe.asks !== 'idle') {
+    quality.asked[probe.asks] = now + limitsOf(world, nic.net).pace.sampleMs * (probe.asks === 'test' ? 2 : 6);
+    updateProbeRate(context, nic.net);
+  }
+  return null;
+}
+
+function measure(context: HealthContextWithoutActions, nic: NicState, path: Reception, probe: LinkProbe): void {
+  const { world, state, now } = context;
+  const limits = limitsOf(world, nic.net);
+  const { small, large, mtu, load, time, echo, heldMs } = probe;
+  const loads = [load, loadLevel(context, nic.nic)];
+  if (probe.isUnsteady) path.open = null;
+  closeSampleIfDue(path, loads.includes('full'), now, limits);
+  // Frames that were sent before this NIC had carrier, or before this daemon recovered, were not lost on the way.
+  const isSteady = !probe.isUnsteady && path.at >= qualityOf(state).unsteadyUntil && path.at >= (nic.linkAt ?? 0);
+  if (isSteady) {
+    const lost = countProbe(path, probe, now, limits);
+    const isBusy = loads.includes('busy') && !bridgedNetConfig(world, nic.net).routed;
+    if (echo > 0 && heldMs < limits.pace.outageMs)
+      recordRoundTrip(path, Math.max(0, now - echo - heldMs), isBusy, now, limits);
+    if (lost > 0 && path.lossy === null) startTest(context, nic.net, path.score > URGENT_SCORE);
+  }
+  Object.assign(path, { small, large, mtu, load, time, at: now });
+}
+
+function storeRow(
+  { world, state, now }: HealthContextWithoutActions,
+  net: string,
+  of: string,
+  report: QualityReport,
+): void {
+  const { digest, entries, ...findings } = report;
+  if (digest !== digestTag(world.cluster)) return;
+  const quality = netQualityOf(state, net);
+  if (findings.isAvoided && quality.rows[of]?.isAvoided === false) quality.lastLeft = { nic: of, at: now };
+  const paths: RemoteRow['paths'] = {};
+  for (const { member, measured } of entries) {
+    const from = state.nets[net]!.members[member]?.key;
+    if (from !== undefined) paths[from] = measured;
+  }
+  quality.rows[of] = { ...findings, at: now, paths };
+}

@@ -1,0 +1,133 @@
+/** Sends the link probes of one round: as frames on a layer 2 network, and in heartbeats on a routed one. */
+import { ETHERNET_HEADER_LENGTH } from '../../wire/ethernet.js';
+import {
+  encodeLinkProbeFrame,
+  encodeLinkProbePart,
+  REPORT_ENTRIES_MAX,
+  type LinkProbe,
+  type ProbeRate,
+  type QualityReport,
+} from '../../wire/link-probe.js';
+import { bridgedNetConfig } from '../bridged.js';
+import { sendHeartbeat } from '../heartbeat-sender.js';
+import { keyForMulticast } from '../keys.js';
+import type { NetState, NicState } from '../nic-state.js';
+import { heartbeatPathKey } from '../path.js';
+import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf } from './access.js';
+import { loadLevel } from './load.js';
+import { digestTag, witnessTallies } from './matrix.js';
+import { paceOf } from './pace.js';
+import { rateUntil } from './rate.js';
+import { measurePath } from './reception.js';
+import type { NicQuality, Pair } from './state.js';
+
+/** The largest MTU for which the drivers can send and receive frames. */
+const MTU_MAX = 9216;
+/** The polls test small frames, so most idle probes are large. The small ones reveal that all large ones are lost. */
+const IDLE_ROUNDS_PER_SMALL_PROBE = 3;
+
+type Member = NetState['members'][number];
+
+type Transport = (probe: LinkProbe) => void;
+
+export function sendProbeRound(context: HealthContext, net: NetState, rate: ProbeRate): void {
+  const { world, state, now } = context;
+  const quality = netQualityOf(state, net.name);
+  const pace = paceOf(world.cluster);
+  const { routed } = bridgedNetConfig(world, net.name);
+  const isIdleRound = now - quality.sentAt >= pace.idleMs;
+  if (isIdleRound) Object.assign(quality, { sentAt: now, rounds: quality.rounds + 1 });
+  for (const nic of nicsWithCarrier(state, net)) {
+    const own = nicQualityOf(quality, nic.nic);
+    for (const partner of partnersOf(net, nic.key)) {
+      // A silent partner gets only the idle probes, because switches flood frames for an unknown MAC address.
+      const isHeard = now - (own.pairs[partner.key]?.reception?.at ?? NEVER) < 2 * pace.outageMs;
+      const isFast = rate !== 'idle' && isHeard;
+      if (!isFast && !isIdleRound) continue;
+      const send = routed ? heartbeatTransport(context, net, partner) : frameTransport(context, nic, own, partner);
+      if (send === null) continue;
+      const isSmallTurn = quality.rounds % IDLE_ROUNDS_PER_SMALL_PROBE === 0;
+      const sizes = routed || !isHeard ? [false] : isFast ? [false, true] : [!isSmallTurn];
+      for (const isLarge of sizes) send(nextProbe(context, net, nic, partner, isLarge));
+    }
+  }
+}
+
+function heartbeatTransport(context: HealthContext, net: NetState, { node }: Member): Transport | null {
+  const { peers, paths } = context.state;
+  const path = paths[heartbeatPathKey(node, net.name)];
+  if (!path?.usable || peers[node]!.health !== 'alive') return null;
+  return (probe) => sendHeartbeat(context, peers[node]!, [encodeLinkProbePart(probe)], path);
+}
+
+function frameTransport(context: HealthContext, nic: NicState, own: NicQuality, partner: Member): Transport | null {
+  const { world, state, out } = context;
+  const { node } = partner;
+  const isLocal = node === world.self.name;
+  const isReady = isLocal
+    ? state.nics[partner.nic]!.link === 'up'
+    : qualityOf(state).takers[node] === (state.sessions[node]?.accepted ?? null) &&
+      state.peers[node]?.health !== 'lost';
+  const destination = isLocal ? world.host[partner.nic]?.mac : state.macs[partner.key];
+  const observed = world.host[nic.nic];
+  if (!isReady || destination === undefined || observed === undefined || destination === observed.mac) return null;
+  const mtu = Math.min(observed.mtu, own.pairs[partner.key]?.reception?.mtu ?? 0, MTU_MAX);
+  const envelope = { cluster: world.cluster.name, destination, source: observed.mac, seal: world.seal };
+  return (probe) => {
+    const length = probe.isLarge ? mtu + ETHERNET_HEADER_LENGTH : 0;
+    const bytes = encodeLinkProbeFrame(probe, { ...envelope, key: keyForMulticast(state), length });
+    out.push({ kind: 'send-frame', nic: nic.nic, bytes });
+  };
+}
+
+function nextProbe(
+  context: HealthContextWithoutActions,
+  net: NetState,
+  nic: NicState,
+  partner: Member,
+  isLarge: boolean,
+): LinkProbe {
+  const { world, state, now } = context;
+  const quality = netQualityOf(state, net.name);
+  const own = nicQualityOf(quality, nic.nic);
+  const pair = pairOf(own, partner.key, now);
+  const toIncarnation = partner.node === world.self.name ? world.incarnation : state.sessions[partner.node]!.accepted;
+  const heard = pair.reception?.incarnation === toIncarnation ? pair.reception : null;
+  pair[isLarge ? 'large' : 'small']++;
+  return {
+    ...{ node: world.self.name, nic: nic.nic, toNic: partner.nic, incarnation: world.incarnation, toIncarnation },
+    ...{ series: pair.series, small: pair.small, large: pair.large, isLarge },
+    mtu: world.host[nic.nic]?.mtu ?? 0,
+    asks: rateUntil(quality.wanted, now),
+    load: loadLevel(context, nic.nic),
+    isUnsteady: now < qualityOf(state).unsteadyUntil,
+    time: now,
+    echo: heard?.time ?? 0,
+    heldMs: heard ? now - heard.at : 0,
+    report: partner.node === world.self.name ? null : reportIfDue(context, net, own, pair),
+  };
+}
+
+function reportIfDue(
+  { world, now }: HealthContextWithoutActions,
+  net: NetState,
+  own: NicQuality,
+  pair: Pair,
+): QualityReport | null {
+  const pace = paceOf(world.cluster);
+  if (now - pair.reportedAt < pace.sampleMs / 3) return null;
+  pair.reportedAt = now;
+  const entries = net.members.flatMap(({ key }, member) => {
+    const path = own.pairs[key]?.reception;
+    return path && now - path.at < 2 * pace.outageMs ? { member, measured: measurePath(path, now, pace) } : [];
+  });
+  return {
+    digest: digestTag(world.cluster),
+    sends: own.blame.sends !== undefined,
+    receives: own.blame.receives !== undefined,
+    isAvoided: own.avoided !== null,
+    witness: witnessTallies(own),
+    entries: entries.slice(0, REPORT_ENTRIES_MAX),
+  };
+}

@@ -1,0 +1,126 @@
+/** Defines the state of the loss and latency measurements, as plain data. NICs are named like `alpha/eth0`. */
+import type { Ms } from '../../input.js';
+import type { LinkFaultStatus } from '../../link-status.js';
+import type { NicLoadLevel, PathMeasurement, ProbeRate, QualityReport, Tally } from '../../wire/link-probe.js';
+import type { ReplayWindow } from '../peer-state.js';
+
+/** The probes that were due from one NIC in a short period, which begins at `at`. */
+export interface Sample extends Tally {
+  at: Ms;
+  large: Tally;
+  /** The number of probes with a round-trip time, and the number of those that met a queue. */
+  timed: number;
+  queued: number;
+  hasBurst: boolean;
+}
+
+/** What a local NIC has received from one series of another NIC's probes. */
+export interface Reception {
+  incarnation: string;
+  series: number;
+  seen: ReplayWindow;
+  /** The counts, the MTU, the load and the timestamp in the newest probe, and the time of its arrival. */
+  small: number;
+  large: number;
+  mtu: number;
+  load: NicLoadLevel;
+  time: Ms;
+  at: Ms;
+  total: Tally;
+  open: Sample | null;
+  /** The closed samples of the evidence window, without those that met a queue. */
+  samples: Sample[];
+  congestedAt: Ms;
+  /** The cumulative sum of the lost probes beyond the tolerated rate. */
+  score: number;
+  /** The start times of the recent bursts of loss. */
+  bursts: Ms[];
+  /** It is null while the path is clean. `cleanRun` counts the probes since the last loss, at `lostAt`. */
+  lossy: { since: Ms; ratio: number; lostAt: Ms; cleanRun: number } | null;
+  /** `slowSince` is the time since which every round trip has exceeded the limit. */
+  latency: { meanMs: Ms; jitterMs: Ms; lastMs: Ms; leastMs: Ms; slowSince: Ms | null } | null;
+}
+
+/** The exchange of probes between a local NIC and one other NIC. */
+export interface Pair {
+  series: number;
+  small: number;
+  large: number;
+  reportedAt: Ms;
+  reception: Reception | null;
+}
+
+export type Direction = 'sends' | 'receives';
+
+/** The finding that a NIC loses frames in one direction. It lasts while its paths to these `partners` are lossy. */
+export interface Blame {
+  since: Ms;
+  partners: string[];
+}
+
+export interface NicQuality {
+  pairs: Record<string, Pair>;
+  /** The requests to the ping targets while loss is suspected, in slices of time. */
+  witness: { at: Ms; echo: Tally; probe: Tally }[];
+  /** For each other NIC, the time since which a path to or from it has been lossy. */
+  lossySince: Record<string, Ms>;
+  blame: Partial<Record<Direction, Blame>>;
+  /** When each finding that still awaits its confirmation was first made. */
+  suspectedAt: Partial<Record<Direction | 'detour', Ms>>;
+  /** Set if the NIC's frames to the ping targets cross a lossy trunk, which other NICs avoid. */
+  detour: Blame | null;
+  /** Set while the NIC's traffic should move. `follows` names the NIC that had just been left when this began. */
+  avoided: { since: Ms; follows: string | null; cleaner: string[] } | null;
+  isMtuFault: boolean;
+  /** The length of the latest hold, which doubles with each relapse, and its end. */
+  holdMs: Ms;
+  heldUntil: Ms;
+}
+
+export interface RemoteRow extends Omit<QualityReport, 'digest' | 'entries'> {
+  at: Ms;
+  /** The measurements by sending NIC. */
+  paths: Record<string, PathMeasurement>;
+}
+
+export interface NetQuality {
+  /** The local NICs by their bare names. */
+  nics: Record<string, NicQuality>;
+  rows: Record<string, RemoteRow>;
+  /** The times until which this node itself wants each rate, and until which other nodes ask for it. */
+  wanted: Record<Exclude<ProbeRate, 'idle'>, Ms>;
+  asked: Record<Exclude<ProbeRate, 'idle'>, Ms>;
+  testSince: Ms;
+  /** Tests that find nothing are followed by a growing pause, unless the recent losses come in quick succession. */
+  pauseMs: Ms;
+  lossesAt: Ms[];
+  rounds: number;
+  /** The times of the latest idle round, of the latest round outside a test, and of the latest evaluation. */
+  sentAt: Ms;
+  watchedAt: Ms;
+  judgedAt: Ms;
+  /** The NIC of any node that was most recently left for its loss. */
+  lastLeft: { nic: string; at: Ms } | null;
+  faults: LinkFaultStatus[];
+  /** The time since which some loss has been without a blamed NIC. */
+  unexplainedSince: Ms | null;
+}
+
+/** A network on which a node has no clean NIC, either now (`isLossy`) or because all of them are still held. */
+export interface LossyNet {
+  isLossy: boolean;
+  /** The nodes that are measured to be clean, if packages should move. */
+  cleaner: string[];
+}
+
+export interface QualityState {
+  nets: Record<string, NetQuality>;
+  /** The networks in a test, and when each sends its next probes. */
+  testing: Record<string, Ms>;
+  /** The peers that understand probe frames, with the incarnation that said so. */
+  takers: Record<string, string>;
+  /** Probes that arrive before this time prove nothing, because this daemon has stalled or lost input. */
+  unsteadyUntil: Ms;
+  /** The lossy networks of each node, including this one. A node has no entry before its first loss. */
+  lossyNets: Record<string, Record<string, LossyNet>>;
+}

@@ -1,0 +1,42 @@
+/** Counts the lost requests to the ping targets while loss is suspected, as the evidence of a third party. */
+import type { NicState, PingTargetTracker } from '../nic-state.js';
+import type { HealthContextWithoutActions } from '../state.js';
+import { nicQualityOf } from './access.js';
+import { paceOf } from './pace.js';
+import { rateUntil } from './rate.js';
+
+/** The tallies cover two evidence windows, because ARP requests are rare. They are kept in this many slices. */
+const SLICES = 12;
+
+export function isUnderTest({ quality }: HealthContextWithoutActions['state'], net: string): boolean {
+  return quality !== undefined && net in quality.testing;
+}
+
+/** Records that a request is being sent, and counts the previous one of that kind. */
+export function recordWitnessRequest(
+  { world, state, now }: HealthContextWithoutActions,
+  nic: NicState,
+  target: PingTargetTracker,
+  kind: 'echo' | 'probe',
+): void {
+  const { windowMs, outageMs } = paceOf(world.cluster);
+  const quality = state.quality?.nets[nic.net];
+  const isIdle = !quality || (rateUntil(quality.wanted, now) === 'idle' && rateUntil(quality.asked, now) === 'idle');
+  if (isIdle || now < state.quality!.unsteadyUntil) return void (target.witness &&= {});
+  const previous = (target.witness ??= {})[kind];
+  target.witness[kind] = { isAnswered: false, answeredAt: previous?.answeredAt ?? null };
+  // A target that is down, or ignores this kind of request, says nothing about the link.
+  if (previous?.answeredAt == null || now - previous.answeredAt > outageMs) return;
+  const own = nicQualityOf(quality, nic.nic);
+  if (now - (own.witness.at(-1)?.at ?? -Infinity) >= (2 * windowMs) / SLICES) {
+    const slice = { at: now, echo: { sent: 0, lost: 0 }, probe: { sent: 0, lost: 0 } };
+    own.witness = [...own.witness.filter(({ at }) => now - at < 2 * windowMs), slice];
+  }
+  const tally = own.witness.at(-1)![kind];
+  tally.sent++;
+  if (!previous.isAnswered) tally.lost++;
+}
+
+export function recordWitnessReply(target: PingTargetTracker, kind: 'echo' | 'probe', now: number): void {
+  if (target.witness?.[kind]) target.witness[kind] = { isAnswered: true, answeredAt: now };
+}

@@ -1,0 +1,26 @@
+/** Moves a package away from a node whose link to the clients loses frames, if another node is measured to be clean. */
+import { chooseBestNode } from './choice.js';
+import { lossyNetsOf } from './eligibility.js';
+import { dependencyGroup, groupHasManualStartPackage, whyRunningGroupCannotMoveToNode } from './group.js';
+import { mayMoveOnSuspicion } from './unreachable.js';
+import { canMoveAutomatically, type PackagePlacementInputs, type PlacementVerdict } from './verdict.js';
+
+/** The move is a planned one. It counts toward no limit on failovers, because it must never keep a package down later. */
+export function moveOffLossyLink(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate, allowed } = one;
+  if (picture.nodes[node]?.lossyNets === undefined || candidate.dependsOn.length > 0) return null;
+  const group = dependencyGroup(picture.packages, candidate);
+  const lossy = group
+    .filter((member) => mayMoveOnSuspicion(member, group))
+    .flatMap((member) => lossyNetsOf(picture, member, node).filter(({ isLossy }) => isLossy));
+  if (lossy.length === 0 || !canMoveAutomatically(one) || groupHasManualStartPackage(picture, orders, candidate))
+    return null;
+  const cleaner = allowed.filter(
+    (other) =>
+      lossy.every((net) => net.cleaner.includes(other)) &&
+      whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, other, false) === null,
+  );
+  const { node: to } = chooseBestNode(picture, orders, placements, candidate, cleaner);
+  const why = [`${node} loses frames on network ${lossy[0]!.net}, and ${to} does not`];
+  return to === null ? null : { to: 'node', node: to, cause: 'lossy-link', why };
+}
