@@ -45,6 +45,11 @@ export function describeClusterOn(version: KernelVersion): void {
       });
     });
 
+    it('the active and the backup port of the bond have their own speed, counters and switch port', () => {
+      const port = (name: string): object => ({ speedMbps: 10_000, errors: { rxCrc: 0 }, neighbor: { port: name } });
+      expect(seen.link?.ports, seen.diagnostics).toMatchObject({ eth0: port('alpha-eth0'), eth1: port('alpha-eth1') });
+    });
+
     it('S1: another node takes over from a hung daemon, and two nodes never answer at once', () => {
       expect(seen.hang, seen.diagnostics).toEqual({
         ...handover('beta', 'alpha'),

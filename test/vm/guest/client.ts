@@ -10,11 +10,14 @@ import type { ClientProbeReport, SplitBrainInterval } from '../../../drivers/lab
 import { NetworkProbeProcess, proberExecutablePath } from '../../../drivers/namespaces/prober.js';
 import { runOrThrow } from '../../../drivers/namespaces/shell.js';
 import { AddressOwnerObserver } from '../../../drivers/namespaces/watcher.js';
+import type { LinkDetails } from '../../../src/core/link-status.js';
 import {
   ADDRESSES,
+  advertiseSwitchPorts,
   buildNetwork,
   CLIENT_NIC,
   DAEMONS,
+  linkDetailsOfAlpha,
   movePackage,
   nodeWithMac,
   SERVER_PORT,
@@ -44,6 +47,7 @@ export interface Observations {
   drain?: Transition & { fresh: string[]; established: string[] };
   /** `stillConfigured` tells whether the hung node still had the address, so that only its gate kept it silent. */
   hang?: Transition & { whileHung: string[]; stillConfigured: boolean[] };
+  link?: LinkDetails | undefined;
   /** The error that ended the run early, if any, and the end of each daemon's log. */
   diagnostics: string;
 }
@@ -140,10 +144,12 @@ try {
   await startNodes();
   const all = Object.values(ADDRESSES).flat();
   await until('alpha has the addresses', async () => !(await configuredOn('alpha', all)).includes(false));
+  advertiseSwitchPorts();
   await sleep(AFTER_START_MS);
   observations.move = await observe(ADDRESSES.plain, move);
   observations.drain = await observe(ADDRESSES.drained, drain);
   observations.hang = await observe(ADDRESSES.plain, hang);
+  observations.link = await linkDetailsOfAlpha();
 } catch (error) {
   observations.diagnostics = String((error as Error).stack);
 }

@@ -4,12 +4,14 @@
  *
  *     client: eth0.7 ─ eth0 ── switch ══ eth0, eth1 ─ bond0 ─ bond0.7: alpha, beta, gamma
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';
 import { createLags } from '../../../drivers/namespaces/lag.js';
 import { runIpBatch } from '../../../drivers/namespaces/shell.js';
 import { Control } from '../../../src/client/control.js';
+import type { LinkDetails } from '../../../src/core/link-status.js';
+import { CHASSIS, lldpFrame, TTL_120 } from '../../core/wire/lldp-frames.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const PORTS = ['eth0', 'eth1'];
@@ -86,6 +88,21 @@ export async function startNodes(): Promise<void> {
     spawn('ip', ['netns', 'exec', node, 'socat', ...server], { stdio: 'ignore' });
   }
   await Promise.all([...DAEMONS.values()].map((daemon) => daemon.start()));
+}
+
+/** Sends an LLDP frame from each of the switch's ports toward alpha. */
+export function advertiseSwitchPorts(): void {
+  for (const port of PORTS.map((nic) => `alpha-${nic}`)) {
+    const input = lldpFrame([CHASSIS, [2, 5, port], TTL_120]);
+    execFileSync('ip', ['netns', 'exec', 'switch', 'socat', '-u', '-', `INTERFACE:${port}`], { input });
+  }
+}
+
+export async function linkDetailsOfAlpha(): Promise<LinkDetails | undefined> {
+  const control = await Control.connect(`${FOLDER}/alpha/run`);
+  const { status } = await control.status();
+  control.close();
+  return status.nics[0]?.link;
 }
 
 /** Sends the request of `baton package move`, which spares the emulator a start of Node.js. */
