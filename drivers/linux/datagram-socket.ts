@@ -1,4 +1,5 @@
 /** One IPv4 or IPv6 UDP socket for heartbeats. It sends and receives in batches, and never does a DNS lookup. */
+import { OverflowDetector } from './overflow-detector.js';
 import { ReceiveBatch } from './receive-batch.js';
 import {
   AF,
@@ -24,6 +25,8 @@ export interface DatagramSocketOptions {
    * bound.
    */
   nic: string | null;
+  /** Called when the kernel has dropped datagrams, before those that follow the gap are delivered. */
+  onOverflow: () => void;
 }
 
 const BATCH = 32;
@@ -49,6 +52,7 @@ const PRIORITY = 6;
 export class DatagramSocket {
   readonly #socket: NativeSocket;
   readonly #inbox: ReceiveBatch;
+  readonly #overflow: OverflowDetector;
   readonly #onDatagram: (from: Uint8Array, arrival: number, bytes: Uint8Array) => void;
   readonly #drop: (reason: string) => void;
   readonly #port: number;
@@ -77,6 +81,7 @@ export class DatagramSocket {
     this.#length = options.address.length;
     this.#addresses = new Uint8Array(BATCH * internetAddress(options.address).length);
     this.#socket = openSocket(this.#length === 4 ? AF.inet : AF.inet6, SOCK.datagram, 0);
+    this.#overflow = new OverflowDetector(this.#socket, options.onOverflow);
     try {
       this.#prepare(options);
       this.#inbox = new ReceiveBatch(this.#socket, BATCH, DATAGRAM_BYTES);
@@ -169,6 +174,7 @@ export class DatagramSocket {
   #deliver(result: number): void {
     // This is a pending socket error, such as ENETDOWN after the NIC was set down. The socket remains usable.
     if (result < 0) return this.#drop('datagram-receive-error');
+    this.#overflow.check(result);
     for (let i = 0; i < result && !this.#closed; i++) {
       if (this.#inbox.isTruncated(i)) this.#drop('datagram-too-long');
       else this.#onDatagram(this.#sender(this.#inbox.address(i)), this.#inbox.ingressIfindex(i), this.#inbox.bytes(i));

@@ -91,12 +91,13 @@ export class FrameReceiver {
   readonly #linkLocalCounts = new Map<string, number>();
   readonly #drop: (reason: string) => void;
 
-  /** `onFrame` receives its own copy of each frame. */
+  /** `onFrame` receives its own copy of each frame. `onOverflow` is called when the kernel has dropped poll frames. */
   constructor(
     nics: NicRegistry,
     arp: ArpFilterLevel,
     onFrame: (nic: string, bytes: Uint8Array) => void,
     drop: (reason: string) => void,
+    onOverflow: () => void,
   ) {
     this.#nics = nics;
     this.#onFrame = onFrame;
@@ -108,6 +109,7 @@ export class FrameReceiver {
           frameBytes: etherType === ETHERTYPE_POLL ? POLL_BYTES : FRAME_BYTES,
           receiveBufferBytes,
           ...(filter && { filter }),
+          ...(etherType === ETHERTYPE_POLL && { onOverflow }),
         },
         (ifindex, bytes) => this.#handleFrame(ifindex, bytes),
         drop,

@@ -16,6 +16,7 @@ import { DatagramSocket } from './datagram-socket.js';
 import type { NicRegistry } from './nics.js';
 
 export type DatagramReceived = Extract<Input, { kind: 'datagram-received' }>;
+export type HeartbeatSocketInput = DatagramReceived | Extract<Input, { kind: 'receive-overflowed' }>;
 
 export interface HeartbeatAddress {
   /** The IP address in canonical text form. */
@@ -57,7 +58,7 @@ export class HeartbeatSockets {
   readonly #nics: NicRegistry;
   readonly #port: number;
   readonly #wanted: readonly HeartbeatAddress[];
-  readonly #handleInput: (input: DatagramReceived) => void;
+  readonly #handleInput: (input: HeartbeatSocketInput) => void;
   readonly #drop: (reason: string) => void;
   readonly #bound = new Map<string, BoundSocket>();
   /**
@@ -78,7 +79,7 @@ export class HeartbeatSockets {
     nics: NicRegistry,
     port: number,
     wanted: readonly HeartbeatAddress[],
-    handleInput: (input: DatagramReceived) => void,
+    handleInput: (input: HeartbeatSocketInput) => void,
     drop: (reason: string) => void,
     onPortConflict: (addresses: string[]) => void = () => undefined,
   ) {
@@ -180,7 +181,12 @@ export class HeartbeatSockets {
   #open(address: string, nic: string | null): DatagramSocket | null {
     try {
       const socket = new DatagramSocket(
-        { address: ipBytes(address), port: this.#port, nic },
+        {
+          address: ipBytes(address),
+          port: this.#port,
+          nic,
+          onOverflow: () => this.#handleInput({ kind: 'receive-overflowed' }),
+        },
         (from, arrival, bytes) => this.#receive(address, nic, from, arrival, bytes),
         this.#drop,
       );

@@ -49,6 +49,7 @@ export class NetworkIo {
       wiring.arp,
       (nic, bytes) => take({ kind: 'frame-received', nic, bytes }),
       drop,
+      () => take({ kind: 'receive-overflowed' }),
     );
     this.outbox = new FrameSender(nics, drop, monotonicMs);
     this.echo = new IcmpEcho(

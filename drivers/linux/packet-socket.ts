@@ -4,6 +4,7 @@
  * EtherType never sees outgoing frames and does not slow other traffic. It receives nothing on a bridge port, so
  * `check` rejects such NICs.
  */
+import { OverflowDetector } from './overflow-detector.js';
 import { ReceiveBatch } from './receive-batch.js';
 import {
   AF,
@@ -29,6 +30,8 @@ export interface PacketSocketOptions {
   receiveBufferBytes?: number;
   /** Whether a frame that arrives through a bond or team is reported with the ifindex of the port. */
   reportsBondPort?: true;
+  /** Called when the kernel has dropped frames, before the frames that follow the gap are delivered. */
+  onOverflow?: () => void;
 }
 
 const BATCH = 64;
@@ -38,6 +41,7 @@ const DRAIN_BATCHES_MAX = 64;
 export class PacketSocket {
   readonly #socket: NativeSocket;
   readonly #inbox: ReceiveBatch;
+  readonly #overflow: OverflowDetector | undefined;
   readonly #onFrame: (ifindex: number, bytes: Uint8Array) => void;
   readonly #drop: (reason: string) => void;
 
@@ -56,6 +60,7 @@ export class PacketSocket {
     if (options.reportsBondPort) this.#socket.setOption(SOL.packet, PACKET_OPTION.originalDevice, 1);
     setSocketBufferSize(this.#socket, 'receive', options.receiveBufferBytes ?? 1 << 20);
     this.#inbox = new ReceiveBatch(this.#socket, BATCH, options.frameBytes);
+    this.#overflow = options.onOverflow && new OverflowDetector(this.#socket, options.onOverflow);
     this.#socket.bind(packetAddress(0, options.etherType));
   }
 
@@ -91,6 +96,7 @@ export class PacketSocket {
 
   #deliver(result: number): void {
     if (result < 0) return this.#drop('receive-error');
+    this.#overflow?.check(result);
     for (let i = 0; i < result; i++) {
       const type = this.#inbox.packetType(i);
       if (type === PACKET_TYPE.otherHost) this.#drop('frame-to-another-host');

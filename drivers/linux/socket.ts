@@ -72,6 +72,7 @@ export const SO = {
   bindToDevice: 25,
   sendBufferForce: 32,
   receiveBufferForce: 33,
+  memoryInfo: 55,
 } as const;
 /** Options of level `SOL.ip` and `SOL.ipv6`. */
 export const IP_OPTION = { tos: 1, packetInfo: 8, freeBind: 15 } as const;

@@ -54,6 +54,17 @@ describe.skipIf(!asRoot)('the Linux driver in a namespace (needs root)', () => {
     expect(heard.at(-1)).toBe('woke');
   });
 
+  it.each([
+    ['frames', 'frame-received'],
+    ['datagrams', 'datagram-received'],
+  ])('the driver reports an overflow before the %s that wait, and not a mere backlog', async (of, received) => {
+    expect(await call('bursts', of)).toEqual([
+      [received, 0],
+      ['receive-overflowed', 1],
+      [received, 0],
+    ]);
+  });
+
   it('the driver delivers `stalled` first even if the thread stalled in the middle of an event loop turn', async () => {
     expect(await call('stallWithinTurn')).toEqual(['stalled', 'woke']);
   });

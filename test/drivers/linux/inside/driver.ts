@@ -108,6 +108,34 @@ export async function stall() {
   );
 }
 
+/**
+ * Sends a burst that fits in the receive buffer, one that does not, and the first one again, each while the thread is busy.
+ * Returns the first input and the number of reported overflows for each burst.
+ */
+export async function bursts(of: 'frames' | 'datagrams') {
+  ip('address add 10.7.0.1/24 dev eth0');
+  const addresses = [{ address: '10.7.0.1', nics: ['eth0'] }];
+  const { driver, hands, inputs, start } = open(1000, { heartbeat: { port: 7789, addresses }, realTime: false });
+  await start();
+  const observed = { nic: 'eth0', ifindex: readIfindex('eth0'), addresses: [{ local: '10.7.0.1' }] };
+  hands.say({ kind: 'host-observed', nics: [observed as unknown as NicObservation], missing: [] });
+  const action: Action =
+    of === 'frames'
+      ? { kind: 'send-frame', nic: 'eth0', bytes: numberedFrame(1) }
+      : { kind: 'send-datagram', nic: 'eth0', from: '10.7.0.1', to: '10.7.0.1', bytes: new Uint8Array(1000) };
+  const results: [first: string | undefined, overflows: number][] = [];
+  for (const count of [100, 20_000, 100]) {
+    inputs.length = 0;
+    for (let i = 0; i < count; i++) driver.perform([action]);
+    for (let seen = -1; seen < inputs.length; await sleep(100)) seen = inputs.length;
+    const received = kinds(inputs).filter((kind) => kind.includes('receive'));
+    results.push([received[0], received.filter((kind) => kind === 'receive-overflowed').length]);
+  }
+  await driver.close();
+  ip('address del 10.7.0.1/24 dev eth0');
+  return results;
+}
+
 /** Blocks the thread in the middle of an event loop turn in which a wake-up is due. */
 export async function stallWithinTurn() {
   const { driver, inputs, start, during } = open();

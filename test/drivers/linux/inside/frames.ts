@@ -53,6 +53,7 @@ async function withEnds<T>(
       got.push(`${nic} ${view.getUint16(12).toString(16)} ${view.getUint32(14)}`);
     },
     drop,
+    () => drop('overflow'),
   );
   const outbox = new FrameSender(nics, drop);
   packets.start(() => entered++);

@@ -37,7 +37,14 @@ function open(last: 1 | 2) {
   const drop = (reason: string): void => void (drops[reason] = (drops[reason] ?? 0) + 1);
   const taken: string[][] = [];
   const tellTaken = (addresses: string[]): void => void taken.push(addresses);
-  const datagrams = new HeartbeatSockets(nics, PORT, wanted, (input) => heard.push(input), drop, tellTaken);
+  const datagrams = new HeartbeatSockets(
+    nics,
+    PORT,
+    wanted,
+    (input) => (input.kind === 'datagram-received' ? heard.push(input) : drop('overflow')),
+    drop,
+    tellTaken,
+  );
   const idle = (): void => undefined;
   datagrams.start(idle, idle);
   datagrams.updateAddresses(observe(...NICS), []);
