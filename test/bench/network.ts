@@ -6,7 +6,7 @@ export const ALPHA_ADDRESS = '10.77.0.1';
 export const GATEWAY = '10.77.0.254';
 export const PREFIX_LENGTH = 24;
 
-function scenario(name: string, topology: object, cluster: object): Scenario {
+export function scenario(name: string, topology: object, cluster: object): Scenario {
   const parsed = scenarioSchema.parse({ title: `bench: ${name}`, topology, cluster, steps: [], until: '1s' });
   return { ...parsed, name };
 }

@@ -26,8 +26,9 @@ export function updateOwnLossyNet(
   if (usable.length === 0 || !usable.every(isHeld)) return void delete lossyNets[self]?.[net.name];
   const avoided = usable.flatMap((name) => quality.nics[name]!.avoided ?? []);
   const isLossy = avoided.length === usable.length;
-  const nodes = isLossy ? avoided.flatMap(({ cleaner }) => cleaner.map((key) => key.split('/')[0]!)) : [];
-  const entry = { isLossy, cleaner: [...new Set(nodes)].filter((node) => node !== self) };
+  const isCleaner = (node: string): boolean =>
+    node !== self && avoided.every(({ cleaner }) => cleaner.some((key) => key.startsWith(`${node}/`)));
+  const entry = { isLossy, cleaner: isLossy ? world.cluster.nodes.map(({ name }) => name).filter(isCleaner) : [] };
   // The entry is replaced and never changed, because the placement stage keeps the old one for comparison.
   if (!isDeepEqual(lossyNets[self]?.[net.name], entry)) (lossyNets[self] ??= {})[net.name] = entry;
 }

@@ -1,0 +1,170 @@
+/** Tests what loss moves, and what it does not, on simulated clusters with default timing. */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
+import { serviceStates } from '../../../../src/core/alarm/service-state.js';
+import { loadScenario } from '../../../../src/simulation/load.js';
+import { scenario } from '../../../bench/network.js';
+
+const VIP = '10.77.0.100';
+const ADDRESS = { address: VIP, net: 'public' };
+const WITH_PROGRAM = { exclusive: false, resources: [ADDRESS, { service: ['/bin/sleep', '86400'] }] };
+const [TWO, THREE] = [
+  ['alpha', 'beta'],
+  ['alpha', 'beta', 'gamma'],
+];
+
+function network({ nodes = TWO, nics = { eth0: 'left' } as object, web = {}, net = {} } = {}): Scenario {
+  const each = (of: (n: number) => object) => Object.fromEntries(nodes.map((name, i) => [name, of(i + 1)]));
+  const standby = Object.keys(nics).slice(1);
+  return scenario(
+    'loss',
+    {
+      switches: ['left', 'right'],
+      trunks: ['left-right'],
+      nodes: each(() => nics),
+      clients: { client: { switch: 'left', addresses: ['10.77.0.254/24'] } },
+    },
+    {
+      nets: { public: { heartbeat: 'public', targets: ['10.77.0.254'], ...net } },
+      nodes: each((n) => ({ public: { primary: 'eth0', standby, address: `10.77.0.${n}/24` } })),
+      ...(nodes.length === 2 && { quorum: 'none' }),
+      packages: { web: { nodes, resources: [ADDRESS], ...web } },
+    },
+  );
+}
+const STANDBY = { eth0: 'left', eth1: 'right' };
+
+async function start(story: Scenario) {
+  const lab = new SimulatorLab({});
+  onTestFinished(() => lab.destroy());
+  await lab.build(story);
+  for (const daemon of lab.network.daemons.values()) daemon.start();
+  lab.begin();
+  const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
+  await wait(8);
+  const status = async (node = 'alpha') => (await lab.status(node))!;
+  const moves = () =>
+    lab.journal().flatMap(({ event, node, from, to, cause }) => {
+      if (event === 'switch-done') return `${cause} ${node}.${to}`;
+      return event === 'placed' && from && to !== 'halt' ? `${cause} ${to}` : [];
+    });
+  return {
+    ...{ lab, wait, status, moves },
+    inject: (fault: string) => lab.injectFault(parseFault(fault)),
+    heal: (fault: string) => lab.clearFault(parseFault(fault)),
+    alarm: async (node?: string) => (await status(node)).alarms.find(({ what }) => what.endsWith('-degraded'))?.text,
+    async nextMove(seconds: number) {
+      const before = moves().length;
+      for (let i = 0; i < seconds && moves().length === before; i++) await wait(1);
+      return moves()[before];
+    },
+  };
+}
+
+describe('with a standby interface', () => {
+  test('the addresses leave a lossy primary, return after five clean minutes, and after ten on a relapse', async () => {
+    const { inject, heal, wait, nextMove, alarm, status } = await start(network({ nics: STANDBY }));
+    for (const minutes of [5, 10]) {
+      await inject('loss 20% alpha.eth0 out');
+      expect(await nextMove(15)).toBe('lossy alpha.eth1');
+      await wait(3);
+      expect(await alarm()).toMatch(
+        /^eth0 on alpha loses \d\d% of the frames that it sends\. Traffic has moved to eth1\. Clients are not affected$/,
+      );
+      await heal('loss 20% alpha.eth0 out');
+      expect(await nextMove(60 * minutes)).toBeUndefined();
+      expect([await alarm(), (await status()).nics[0]!.heldUntil]).toEqual([undefined, expect.any(Number)]);
+      expect(await nextMove(30)).toBe('switch-back alpha.eth0');
+    }
+  });
+
+  test('the addresses do not return into periodic bursts', { tags: 'release' }, async () => {
+    const { inject, wait, moves } = await start(network({ nics: STANDBY }));
+    await inject('loss 100% alpha.eth0 for 1s every 10s');
+    await wait(60);
+    expect(moves().filter((move) => move.startsWith('switch-back')).length).toBeLessThanOrEqual(1);
+    expect(moves().at(-1)).toMatch(/alpha.eth1$/);
+  });
+
+  test('loss that follows the move moves nothing further, but a failure does', async () => {
+    const { inject, heal, nextMove, alarm } = await start(network({ nics: STANDBY }));
+    await inject('loss 20% alpha.eth0 out');
+    expect(await nextMove(15)).toBe('lossy alpha.eth1');
+    await heal('loss 20% alpha.eth0 out');
+    await inject('loss 20% alpha.eth1 out');
+    expect(await nextMove(60)).toBeUndefined();
+    expect(await alarm()).toMatch(/^eth1 on alpha .* because the loss followed the move from eth0 on alpha$/);
+    await inject('cut alpha.eth1');
+    expect(await nextMove(1)).toBe('carrier alpha.eth0');
+  });
+
+  test('a package leaves a node whose standby is no better', async () => {
+    const { inject, wait, moves } = await start(network({ nics: STANDBY }));
+    for (const nic of ['eth0', 'eth1']) await inject(`loss 20% alpha.${nic} out`);
+    await wait(20);
+    expect(moves()).toEqual(['lossy-link beta']);
+  });
+
+  test.each([
+    [{ eth0: 'right', eth1: 'left' }, ['lossy alpha.eth1', 'lossy beta.eth1']],
+    [STANDBY, []],
+  ])('a lossy trunk is avoided only if the way to the target crosses it: %j', async (nics, expected) => {
+    const { inject, wait, moves, alarm } = await start(network({ nics }));
+    await inject('loss 20% left-right');
+    await wait(25);
+    expect(moves().sort()).toEqual(expected);
+    expect(await alarm()).toContain('the link between two switches');
+  });
+
+  test('reportOnly raises the alarm and moves nothing', async () => {
+    const { inject, nextMove, alarm } = await start(network({ nics: STANDBY, net: { quality: { reportOnly: true } } }));
+    await inject('loss 20% alpha.eth0 out');
+    expect(await nextMove(15)).toBeUndefined();
+    expect(await alarm()).toContain('reportOnly');
+  });
+});
+
+describe('without a standby interface', () => {
+  test('the package moves to a clean node, and fails back after the hold', async () => {
+    const { lab, inject, heal, wait, nextMove, alarm } = await start(network({ web: { failback: 'automatic' } }));
+    await inject('loss 10% alpha.eth0 in');
+    expect(await nextMove(30)).toBe('lossy-link beta');
+    await wait(5);
+    expect(await alarm()).toContain('Clients are not affected');
+    const refusal = await lab.runCommand('beta', ['package', 'move', 'web', '--to', 'alpha']);
+    expect(JSON.stringify(refusal)).toContain('alpha loses frames on network public');
+    await heal('loss 10% alpha.eth0 in');
+    expect(await nextMove(300)).toBeUndefined();
+    expect(await nextMove(60)).toBe('failback alpha');
+  });
+
+  test('a lossy node still takes over from a dead one', async () => {
+    const { lab, inject, wait, nextMove } = await start(network());
+    await inject('loss 10% alpha.eth0 out');
+    expect(await nextMove(30)).toBe('lossy-link beta');
+    await wait(2);
+    await inject('power-off beta');
+    await wait(5);
+    expect(lab.currentOwner(VIP)).toBe('alpha');
+  });
+
+  test('a package with programs stays and is degraded, unless it is configured to move', async () => {
+    const stays = await start(network({ nodes: THREE, web: WITH_PROGRAM }));
+    await stays.inject('loss 20% alpha.eth0 out');
+    expect(await stays.nextMove(15)).toBeUndefined();
+    expect(await stays.alarm()).toMatch(/run: baton package move web --to beta$/);
+    for (const node of THREE)
+      expect(serviceStates(await stays.status(node))).toMatchObject([{ state: 'degraded', cause: 'network' }]);
+    const moves = await start(network({ nodes: THREE, web: { ...WITH_PROGRAM, reachability: { failover: true } } }));
+    await moves.inject('loss 20% alpha.eth0 out');
+    expect(await moves.nextMove(15)).toBe('lossy-link beta');
+  });
+
+  test('on a routed network, the heartbeats measure the loss', async () => {
+    const { inject, nextMove, status } = await start(loadScenario('routed-bgp-off'));
+    expect((await status()).nets[0]!.quality!.paths).toHaveLength(2);
+    await inject('loss 10% alpha.eth0 out');
+    expect(await nextMove(40)).toBe('lossy-link beta');
+  });
+});

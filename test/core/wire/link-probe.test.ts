@@ -1,0 +1,67 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import {
+  decodeLinkProbeFrame,
+  decodeLinkProbePart,
+  encodeLinkProbeFrame,
+  encodeLinkProbePart,
+  REPORT_ENTRIES_MAX,
+  type LinkProbe,
+} from '../../../src/core/wire/link-probe.js';
+import { decodeLossyNets, encodeLossyNets } from '../../../src/core/wire/lossy-nets.js';
+import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
+import { clusterNameHash } from '../../../src/core/wire/poll.js';
+import { KEY_ID } from '../../no-cipher.js';
+import { SEED } from '../../seed.js';
+import { fakeAuthTag } from '../health/fabric.js';
+
+const tally = { sent: 300, lost: 15 };
+const measured = { state: 'lossy', ...tally, large: tally, total: tally, lossRatio: 0.05 } as const;
+const PROBE: LinkProbe = {
+  ...{ node: 'alpha', nic: 'eth0', toNic: 'eth1', incarnation: '0123456789abcdef', toIncarnation: 'fedcba9876543210' },
+  ...{ series: 1e9, small: 7, large: 8, mtu: 9000, isLarge: true, asks: 'test', load: 'busy', isUnsteady: false },
+  ...{ time: 1234.567, echo: 89.5, heldMs: 19.25 },
+  report: {
+    ...{ digest: 0xfeedbeef, sends: true, receives: false, isAvoided: true, witness: { echo: tally, probe: tally } },
+    entries: Array.from({ length: REPORT_ENTRIES_MAX }, (_, member) => ({
+      member,
+      measured: { ...measured, roundTripMs: 0.25, jitterMs: null },
+    })),
+  },
+};
+const ENVELOPE = { cluster: 'shop', destination: '02:00:00:00:00:02', source: '02:00:00:00:00:01', key: KEY_ID };
+const encode = (length: number) => encodeLinkProbeFrame(PROBE, { ...ENVELOPE, seal: fakeAuthTag, length });
+const decode = (bytes: Uint8Array) => decodeLinkProbeFrame(bytes, clusterNameHash('shop'), fakeAuthTag, [KEY_ID]);
+
+test.each([0, 1514, 9014])('a probe that is padded to %i bytes decodes to itself', (length) => {
+  expect(decode(encode(length))).toEqual(PROBE);
+  expect(encode(length).length).toBe(length || encode(0).length);
+});
+
+test('a probe with a full report stays small, also as a heartbeat part', () => {
+  const { bytes } = encodeLinkProbePart(PROBE);
+  expect(decodeLinkProbePart(bytes)).toEqual(PROBE);
+  expect(encode(0).length).toBeLessThan(PART_MAX_BYTES / 2 + 50);
+});
+
+test('a change to any byte makes a probe invalid, including its padding', () => {
+  const bytes = encode(1514);
+  for (let at = 0; at < bytes.length; at++) expect(decode(bytes.with(at, bytes[at]! ^ 1))).toBeTypeOf('string');
+});
+
+test('the lossy networks decode to themselves, and a truncated list is refused', () => {
+  const entries = [
+    { net: 300, isLossy: true, cleaner: [1, 2] },
+    { net: 0, isLossy: false, cleaner: [] },
+  ];
+  const { bytes } = encodeLossyNets(entries);
+  expect([decodeLossyNets(bytes), decodeLossyNets(bytes.subarray(0, 7))]).toEqual([entries, null]);
+});
+
+test('random bytes never make a decoder throw', () => {
+  const decodeBoth = (bytes: Uint8Array) => void [decodeLinkProbePart(bytes), decodeLossyNets(bytes)];
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void expect(() => decodeBoth(bytes)).not.toThrow()),
+    { seed: SEED },
+  );
+});
