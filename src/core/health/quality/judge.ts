@@ -19,7 +19,7 @@ import {
   reachesTargetsWorse,
   touches,
 } from './locate.js';
-import type { LossMatrix, MeasuredPath } from './matrix.js';
+import { witnessTallies, type LossMatrix, type MeasuredPath } from './matrix.js';
 import { paceOf } from './pace.js';
 import { lossRatio, sumTallies } from './reception.js';
 import type { Blame, NetQuality, NicQuality } from './state.js';
@@ -30,6 +30,8 @@ const LONGEST_HOLD_MS: Ms = 64 * FIRST_HOLD_MS;
 const RELAPSE_WITHIN_MS: Ms = 3_600_000;
 /** A NIC that loses this fraction of only its large frames has an MTU fault. That is repaired for good, so it gets no hold. */
 const MTU_FAULT_RATIO = 0.9;
+/** Loss that the witness can locate makes a path lossy within this many samples. */
+const ONSET_SAMPLES = 20;
 
 /** Returns whether the verdict of any local NIC changed. */
 export function judgeLocalNics(context: HealthContext, net: NetState, matrix: LossMatrix): boolean {
@@ -54,29 +56,51 @@ function updateFindings(
   own: NicQuality,
   matrix: LossMatrix,
 ): void {
-  const { key } = nic;
-  const blamed: MeasuredPath[] = [];
-  for (const way of ['sends', 'receives'] as const) {
+  const partners = trackLossyPartners(context, nic.key, own, matrix);
+  const blamed = updateBlame(context, nic.key, own, matrix);
+  // The share of lost frames falls after a repair, which must not turn an MTU fault into random loss.
+  own.isMtuFault ||=
+    losesOnlyLarge(blamed) && lossRatio(sumTallies(blamed.map(({ large }) => large))) >= MTU_FAULT_RATIO;
+  const better = blamed.length > 0 ? [] : partners.filter((other) => reachesTargetsWorse(matrix, nic.key, other));
+  const known = blamed.length > 0 ? [] : (own.detour?.partners.filter((other) => partners.includes(other)) ?? []);
+  if (known.length > 0) own.detour!.partners = [...new Set([...known, ...better])];
+  else own.detour = confirm(context, own, 'detour', better);
+}
+
+/** Returns the NICs with which this one has a lossy path, and discards the witness's evidence about an earlier fault. */
+function trackLossyPartners(
+  { world, now }: HealthContextWithoutActions,
+  key: string,
+  own: NicQuality,
+  { paths, witnesses }: LossMatrix,
+): string[] {
+  const lossy = paths.filter((path) => touches(path, key) && isLossy(path));
+  const partners = [...new Set(lossy.map(({ from, to }) => (from === key ? to : from)))];
+  const before = Object.keys(own.lossySince);
+  if (before.some((other) => !partners.includes(other))) own.witness = [];
+  else if (before.length === 0 && partners.length > 0)
+    own.witness = own.witness.filter(({ at }) => now - at < ONSET_SAMPLES * paceOf(world.cluster).sampleMs);
+  if (key in witnesses) witnesses[key] = witnessTallies(own);
+  own.lossySince = Object.fromEntries(partners.map((other) => [other, own.lossySince[other] ?? now]));
+  return partners;
+}
+
+/** Returns the paths for which the NIC is blamed. */
+function updateBlame(
+  context: HealthContextWithoutActions,
+  key: string,
+  own: NicQuality,
+  matrix: LossMatrix,
+): MeasuredPath[] {
+  return (['sends', 'receives'] as const).flatMap((way) => {
     const paths = matrix.paths.filter((path) => nearEnd(path, way) === key);
     const remaining = paths.filter((path) => own.blame[way]?.partners.includes(farEnd(path, way)));
-    const lasts = remaining.length > 0 && remaining.every(isLossy);
-    const blame = lasts ? own.blame[way]! : confirm(context, own, way, findBlame(matrix, key, way));
+    if (remaining.length > 0 && remaining.every(isLossy)) return paths;
+    const blame = confirm(context, own, way, findBlame(matrix, key, way));
     if (blame === null) delete own.blame[way];
     else own.blame[way] = blame;
-    if (blame !== null) blamed.push(...paths);
-  }
-  const large = sumTallies(blamed.map((path) => path.large));
-  // The share of lost frames falls after a repair, which must not turn an MTU fault into random loss.
-  if (blamed.length > 0 && own.avoided === null) own.isMtuFault = false;
-  own.isMtuFault ||= losesOnlyLarge(blamed) && lossRatio(large) >= MTU_FAULT_RATIO;
-  const lossy = matrix.paths.filter((path) => touches(path, key) && isLossy(path));
-  const partners = lossy.map(({ from, to }) => (from === key ? to : from));
-  own.lossySince = Object.fromEntries(partners.map((other) => [other, own.lossySince[other] ?? context.now]));
-  const better = (): string[] => Object.keys(matrix.witnesses).filter((it) => reachesTargetsWorse(matrix, key, it));
-  const stillCrosses = own.detour?.partners.some((other) => partners.includes(other)) === true;
-  if (blamed.length > 0 || lossy.length === 0) own.detour = confirm(context, own, 'detour', null);
-  else if (!stillCrosses) own.detour = confirm(context, own, 'detour', better());
-  else own.detour!.partners = [...new Set([...own.detour!.partners, ...better()])];
+    return blame === null ? [] : paths;
+  });
 }
 
 /** The rows of the matrix differ in age, so a finding counts only if it is made again a sample later. */

@@ -1,4 +1,5 @@
 /** Counts the lost requests to the ping targets while loss is suspected, as the evidence of a third party. */
+import type { Ms } from '../../input.js';
 import type { NicState, PingTargetTracker } from '../nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { nicQualityOf } from './access.js';
@@ -7,6 +8,8 @@ import { rateUntil } from './rate.js';
 
 /** The tallies cover two evidence windows, because ARP requests are rare. They are kept in this many slices. */
 const SLICES = 12;
+/** A longer silence of a target is an outage. It bounds what one burst can add. */
+const SILENT_SAMPLES = 1.5;
 
 export function isUnderTest({ quality }: HealthContextWithoutActions['state'], net: string): boolean {
   return quality !== undefined && net in quality.testing;
@@ -19,14 +22,14 @@ export function recordWitnessRequest(
   target: PingTargetTracker,
   kind: 'echo' | 'probe',
 ): void {
-  const { windowMs, outageMs } = paceOf(world.cluster);
+  const { windowMs, sampleMs } = paceOf(world.cluster);
   const quality = state.quality?.nets[nic.net];
   const isIdle = !quality || (rateUntil(quality.wanted, now) === 'idle' && rateUntil(quality.asked, now) === 'idle');
   if (isIdle || now < state.quality!.unsteadyUntil) return void (target.witness &&= {});
   const previous = (target.witness ??= {})[kind];
   target.witness[kind] = { isAnswered: false, answeredAt: previous?.answeredAt ?? null };
   // A target that is down, or ignores this kind of request, says nothing about the link.
-  if (previous?.answeredAt == null || now - previous.answeredAt > outageMs) return;
+  if (previous?.answeredAt == null || now - previous.answeredAt > SILENT_SAMPLES * sampleMs) return;
   const own = nicQualityOf(quality, nic.nic);
   if (now - (own.witness.at(-1)?.at ?? -Infinity) >= (2 * windowMs) / SLICES) {
     const slice = { at: now, echo: { sent: 0, lost: 0 }, probe: { sent: 0, lost: 0 } };
@@ -37,6 +40,6 @@ export function recordWitnessRequest(
   if (!previous.isAnswered) tally.lost++;
 }
 
-export function recordWitnessReply(target: PingTargetTracker, kind: 'echo' | 'probe', now: number): void {
+export function recordWitnessReply(target: PingTargetTracker, kind: 'echo' | 'probe', now: Ms): void {
   if (target.witness?.[kind]) target.witness[kind] = { isAnswered: true, answeredAt: now };
 }
