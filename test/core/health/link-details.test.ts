@@ -1,6 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { requestLinkReadingIfDue } from '../../../src/core/health/link-details/readings.js';
 import { describeSwitchPort, nicLoad } from '../../../src/core/health/link-facts.js';
 import * as health from '../../../src/core/health/monitor.js';
+import { qualityOf } from '../../../src/core/health/quality/access.js';
 import type { HealthContext } from '../../../src/core/health/state.js';
 import type { DeviceReading } from '../../../src/core/link-reading.js';
 import { HeartbeatNetwork, type HeartbeatNode } from './heartbeat-network.js';
@@ -41,6 +43,18 @@ describe('the load of a NIC', () => {
     wire.run(1000);
     read({ bytes: { rx: 0, tx: 0 } });
     expect(nicLoad(contextOf('alpha'), 'eth1')).toBeNull();
+  });
+
+  it('is requested once a second, and only during a loss test', () => {
+    const context = contextOf('alpha');
+    const requestsInThreeSeconds = (): number => {
+      for (let ms = 0; ms < 3000; ms += 100) requestLinkReadingIfDue({ ...context, now: wire.now + 1000 + ms });
+      return context.out.length;
+    };
+    qualityOf(alpha.state).testing = {};
+    expect(requestsInThreeSeconds()).toBe(0);
+    qualityOf(alpha.state).testing = { public: wire.now };
+    expect(requestsInThreeSeconds()).toBe(3);
   });
 
   it('of a bond has the utilization of the busiest port', () => {
