@@ -9,6 +9,9 @@ import type { Ms } from '../../core/input.js';
 import { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { Cipher, HmacFunction } from '../../core/wire/crypto.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL, readEtherType } from '../../core/wire/ethernet.js';
+import { hexAt, numberAt } from '../../core/wire/octet.js';
+import { readClaimedSenderNic } from '../../core/wire/poll.js';
 import { migrateRecordedState } from './earlier-state.js';
 import { RecordingError, type RecordingFile } from './recording-file.js';
 
@@ -79,7 +82,7 @@ export class RecordingPlayer {
   /** Feeds one recorded input to the state machine, compares the events with the recording, and returns the actions. */
   step(entry: RecordedInput): Action[] {
     this.#at = entry.at;
-    this.#seals = [...(entry.seals ?? [])];
+    this.#seals = [...this.#sealOfOwnPoll(entry), ...(entry.seals ?? [])];
     this.#opened = [...(entry.opened ?? [])];
     this.inputs++;
     let actions: Action[];
@@ -91,6 +94,19 @@ export class RecordingPlayer {
     }
     this.#compare(entry, actions);
     return actions;
+  }
+
+  /**
+   * A daemon recognizes its own poll frames by their bytes, and records no HMAC for them. The frames of versions before
+   * 0.4.0 lack a flag, so this version has to verify them, and gets the HMAC from the frame itself.
+   */
+  #sealOfOwnPoll({ input }: RecordedInput): string[] {
+    const { node, version = '0.1.0' } = this.tape.start;
+    if (input.kind !== 'frame-received' || !/^0\.[123]\./.test(version)) return [];
+    const { bytes } = input;
+    if (readEtherType(bytes) !== ETHERTYPE_POLL || readClaimedSenderNic(bytes, node) === null) return [];
+    const end = ETHERNET_HEADER_LENGTH + numberAt(bytes, 18, 2);
+    return end > bytes.length ? [] : [hexAt(bytes, end - SEAL_BYTES, SEAL_BYTES)];
   }
 
   /**

@@ -55,7 +55,7 @@ describe('a recording from 0.1.0 that this version simulates differently', () =>
       onSimulationEnd: (at) => ends.push(at),
     });
     expect(ends).toEqual([simulatedToMs]);
-    expect(simulatedToMs).toBeLessThan(5000);
+    expect(simulatedToMs).toBeLessThan(55_000);
     expect(endedAt).toBeGreaterThan(70_000);
     expect(recordings).toMatchObject([{ inputs: 2133, differs: { at: simulatedToMs } }]);
     expect(holds).toMatchObject([{ node: 'alpha', toMs: simulatedToMs }]);
@@ -64,7 +64,7 @@ describe('a recording from 0.1.0 that this version simulates differently', () =>
   it('the replay of a diverging recording states its limits and shows no simulated failure', async () => {
     const report = await replayRecordings([path]);
     for (const output of [replayVerdictText(report, noColors).join('\n'), renderReplayReport(report)]) {
-      expect(output).toMatch(/After 4\.\d+ s, the replay shows the recorded events only/);
+      expect(output).toMatch(/After 54\.\d+ s, the replay shows the recorded events only/);
       expect(output).toContain('recorded by baton 0.1.0');
       expect(output).not.toMatch(/suspect missed|down mute|switch-failed|package-down|suspended/);
     }
