@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_TIMING, Fabric, fakeAuthTag } from './fabric.js';
-import { clusterNameHash, decodePoll, encodePoll, POLL_MULTICAST_MAC } from '../../../src/core/wire/poll.js';
+import {
+  clusterNameHash,
+  decodePoll,
+  encodePoll,
+  POLL_MULTICAST_MAC,
+  POLL_VERSION,
+} from '../../../src/core/wire/poll.js';
 import type { PollFrame } from '../../../src/core/wire/poll-content.js';
 import type { Action } from '../../../src/core/action.js';
 import * as health from '../../../src/core/health/monitor.js';
@@ -30,8 +36,12 @@ function inject(fabric: Fabric, nic: string, bytes: Uint8Array): { out: Action[]
   return { out, dropped, same: JSON.stringify({ ...state, dropped: {} }) === before };
 }
 
+const isPoll = ({ bytes }: { bytes: Uint8Array }): boolean => bytes[14] === POLL_VERSION;
 const from = (fabric: Fabric, sender: string, receiver: string): Uint8Array =>
-  fabric.frames.filter((it) => it.from === sender && it.to === receiver).at(-1)!.bytes;
+  fabric.frames
+    .filter(isPoll)
+    .filter((it) => it.from === sender && it.to === receiver)
+    .at(-1)!.bytes;
 
 describe('invalid input has no effect (S5)', () => {
   it('a replayed poll frame is dropped as stale', () => {
@@ -45,7 +55,9 @@ describe('invalid input has no effect (S5)', () => {
     fabric.card('alpha/eth0').dropIn = true;
     const deafFrom = fabric.now;
     fabric.run(5000);
-    const later = fabric.frames.filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth1' && it.at > deafFrom);
+    const later = fabric.frames
+      .filter(isPoll)
+      .filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth1' && it.at > deafFrom);
     const old = later.filter((it) => it.at < fabric.now - 3 * DEFAULT_TIMING.pollMs);
     expect(old.length).toBeGreaterThan(10);
     for (const { bytes } of old)
@@ -63,7 +75,7 @@ describe('invalid input has no effect (S5)', () => {
   it("a poll frame from a node's previous run is not mistaken for a running clone, even alongside replayed frames from a peer", () => {
     const fabric = settled();
     const { incarnation } = fabric.hosts['beta']!.world;
-    const ofBeta = fabric.frames.filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth0');
+    const ofBeta = fabric.frames.filter(isPoll).filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth0');
     const own = from(fabric, 'alpha/eth1', 'alpha/eth0');
     fabric.hosts['beta']!.stopped = true;
     const { world, state } = fabric.boot('alpha', 'aaaaaaaaaaaaaaaa');
@@ -77,20 +89,18 @@ describe('invalid input has no effect (S5)', () => {
     expect(state.double).toBe(null);
   });
 
-  it('a full-size poll frame that arrives before any small frame from its sender changes nothing', () => {
+  it('a link probe is accepted only once, only by its own NIC, and only by the daemon that it names', () => {
     const fabric = settled();
-    fabric.run(30 * DEFAULT_TIMING.pollMs);
-    const long = fabric.frames.filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth0').at(-1)!;
-    const longest = fabric.frames.reduce((a, b) => (a.bytes.length >= b.bytes.length ? a : b)).bytes.length;
-    const { bytes } = fabric.frames.findLast((it) => it.from === long.from && it.bytes.length === longest)!;
-    const { state } = fabric.hosts['alpha']!;
-    delete state.nics['eth0']!.hears['beta/eth1'];
-    expect(inject(fabric, 'eth0', bytes)).toEqual({ out: [], dropped: [], same: true });
+    const { bytes } = fabric.frames.findLast((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth0' && !isPoll(it))!;
+    expect(inject(fabric, 'eth0', bytes)).toEqual({ out: [], dropped: ['probe-stale'], same: true });
+    expect(inject(fabric, 'eth1', bytes)).toEqual({ out: [], dropped: ['probe-misdirected'], same: true });
+    fabric.boot('alpha', 'aaaaaaaaaaaaaaaa');
+    expect(inject(fabric, 'eth0', bytes)).toEqual({ out: [], dropped: ['probe-misdirected'], same: true });
   });
 
   it("poll frames recorded before a node's restart do not count as evidence of connectivity", () => {
     const fabric = settled();
-    const recorded = fabric.frames.filter((it) => it.from.startsWith('beta') && it.to === 'alpha/eth0');
+    const recorded = fabric.frames.filter(isPoll).filter((it) => it.from.startsWith('beta') && it.to === 'alpha/eth0');
     fabric.hosts['beta']!.stopped = true;
     const host = fabric.boot('alpha', 'aaaaaaaaaaaaaaaa');
     for (const { bytes } of recorded) expect(inject(fabric, 'eth0', bytes).dropped).toEqual(['poll-unproven']);
@@ -99,7 +109,10 @@ describe('invalid input has no effect (S5)', () => {
 
   it("a link poll frame from an earlier run of a peer's daemon is never accepted again", () => {
     const fabric = settled();
-    const recorded = fabric.frames.filter((it) => it.from.startsWith('beta') && it.to === 'alpha/eth0').at(-1)!;
+    const recorded = fabric.frames
+      .filter(isPoll)
+      .filter((it) => it.from.startsWith('beta') && it.to === 'alpha/eth0')
+      .at(-1)!;
     fabric.boot('beta', 'bbbbbbbbbbbbbbbb');
     fabric.run(3000);
     expect(fabric.hosts['alpha']!.state.sessions['beta']!.accepted).toBe('bbbbbbbbbbbbbbbb');

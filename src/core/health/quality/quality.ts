@@ -98,7 +98,7 @@ function evaluate(context: HealthContext, net: NetState, quality: NetQuality): b
 /** Discards the samples of the last moments and the next, in which this daemon may have missed probes that arrived. */
 export function discardUnsteadySamples({ world, state, now }: HealthContextWithoutActions): void {
   const quality = qualityOf(state);
-  quality.unsteadyUntil = now + paceOf(world.cluster).sampleMs / 2;
+  quality.unsteadyUntil = now + paceOf(world.cluster).sampleMs;
   for (const net of Object.values(quality.nets)) for (const path of receptions(net)) path.open = null;
 }
 

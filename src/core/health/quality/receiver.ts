@@ -1,5 +1,6 @@
 /** Admits link probes, and passes them to the measurement of their path. */
 import type { HealthInputDropReason } from '../../cause.js';
+import type { Ms } from '../../input.js';
 import {
   decodeLinkProbeFrame,
   decodeLinkProbePart,
@@ -7,7 +8,6 @@ import {
   type QualityReport,
 } from '../../wire/link-probe.js';
 import { readMac } from '../../wire/mac.js';
-import { bridgedNetConfig } from '../bridged.js';
 import { acceptedKeys } from '../keys.js';
 import type { NicState } from '../nic-state.js';
 import { isReplayed, markReceived } from '../replay.js';
@@ -84,12 +84,20 @@ function measure(context: HealthContextWithoutActions, nic: NicState, path: Rece
   const isSteady = !probe.isUnsteady && path.at >= qualityOf(state).unsteadyUntil && path.at >= (nic.linkAt ?? 0);
   if (isSteady) {
     const lost = countProbe(path, probe, now, limits);
-    const isBusy = loads.includes('busy') && !bridgedNetConfig(world, nic.net).routed;
+    const floorMs = loads.includes('busy') ? shortestRoundTripToNode(context, nic.net, probe.node) : Infinity;
     if (echo > 0 && heldMs < limits.pace.outageMs)
-      recordRoundTrip(path, Math.max(0, now - echo - heldMs), isBusy, now, limits);
+      recordRoundTrip(path, Math.max(0, now - echo - heldMs), floorMs, now, limits);
     if (lost > 0 && path.lossy === null) startTest(context, nic.net, path.score > URGENT_SCORE);
   }
   Object.assign(path, { small, large, mtu, load, time, at: now });
+}
+
+/** On a busy NIC, even the shortest round trip may have met a queue. The other paths to that node are as long, and may have none. */
+function shortestRoundTripToNode({ world, state }: HealthContextWithoutActions, net: string, node: string): Ms {
+  if (node === world.self.name) return 0;
+  const pairs = Object.values(netQualityOf(state, net).nics).flatMap((nic) => Object.entries(nic.pairs));
+  const toNode = pairs.filter(([key]) => key.startsWith(`${node}/`));
+  return Math.min(...toNode.map(([, { reception }]) => reception?.latency?.leastMs ?? Infinity));
 }
 
 function storeRow(

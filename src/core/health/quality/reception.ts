@@ -90,8 +90,8 @@ export function countLateProbe(path: Reception, { isLarge }: LinkProbe): void {
   if (sample !== path.open) path.score = Math.max(0, path.score - 1);
 }
 
-/** `isBusy` means that either NIC carries traffic. The shortest round trip may then have met a queue as well. */
-export function recordRoundTrip(path: Reception, roundTripMs: Ms, isBusy: boolean, now: Ms, limits: PathLimits): void {
+/** `floorMs` is the round trip without a queue as far as other paths show it, or Infinity. */
+export function recordRoundTrip(path: Reception, roundTripMs: Ms, floorMs: Ms, now: Ms, limits: PathLimits): void {
   const latency = (path.latency ??= {
     ...{ meanMs: roundTripMs, jitterMs: 0, lastMs: roundTripMs, leastMs: roundTripMs, slowSince: null },
   });
@@ -105,7 +105,7 @@ export function recordRoundTrip(path: Reception, roundTripMs: Ms, isBusy: boolea
   latency.slowSince = isSlow ? (latency.slowSince ?? now) : null;
   const sample = openSample(path, now);
   sample.timed++;
-  if (roundTripMs > (isBusy ? 0 : latency.leastMs) + QUEUE_MS) sample.queued++;
+  if (roundTripMs > Math.min(floorMs, latency.leastMs) + QUEUE_MS) sample.queued++;
 }
 
 /** Records a burst of loss that began at about that time, unless it is known. */

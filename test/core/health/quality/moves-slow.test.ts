@@ -4,7 +4,7 @@ import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { serviceStates } from '../../../../src/core/alarm/service-state.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
-import { scenario } from '../../../bench/network.js';
+import { scenario, takeoverNetwork } from '../../../bench/network.js';
 
 const VIP = '10.77.0.100';
 const ADDRESS = { address: VIP, net: 'public' };
@@ -34,6 +34,7 @@ function network({ nodes = TWO, nics = { eth0: 'left' } as object, web = {}, net
   );
 }
 const STANDBY = { eth0: 'left', eth1: 'right' };
+const TIMING = { name: 'default', cluster: 'default', nodeTimeoutMs: 1000, keepalivedS: 1 };
 
 async function start(story: Scenario) {
   const lab = new SimulatorLab({});
@@ -167,4 +168,15 @@ describe('without a standby interface', () => {
     await inject('loss 10% alpha.eth0 out');
     expect(await nextMove(40)).toBe('lossy-link beta');
   });
+});
+
+test('heartbeats stay on the public network too for as long as the dedicated link is lossy', async () => {
+  const { inject, heal, wait, status } = await start(takeoverNetwork(TIMING, 1, undefined, TWO));
+  const isRerouted = async () => (await status()).paths.some(({ rerouted }) => rerouted);
+  await inject('loss 5% alpha.hb0');
+  await wait(15);
+  for (let i = 0; i < 20; i++) expect(await wait(1).then(isRerouted)).toBe(true);
+  await heal('loss 5% alpha.hb0');
+  await wait(40);
+  expect(await isRerouted()).toBe(false);
 });
