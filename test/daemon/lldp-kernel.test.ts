@@ -1,9 +1,6 @@
 /** Tests real daemons against Debian's lldpd, which runs on the switch and on one node. */
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { SWITCH_BRIDGE_NAME } from '../../drivers/namespaces/topology.js';
@@ -11,8 +8,8 @@ import { parseFault } from '../../drivers/scenario/scenario.js';
 import { parseScenario } from '../../src/simulation/load.js';
 import { whatIfInputFromStatus } from '../../src/simulation/what-if/situation.js';
 import { collectAuditWarnings } from '../../src/simulation/what-if/warnings.js';
+import { LLDPD, startLldpd } from './lldpd.js';
 
-const LLDPD = '/usr/sbin/lldpd';
 const PATIENTLY = { timeout: 20_000, interval: 200 };
 const scenario = parseScenario(
   `
@@ -34,36 +31,6 @@ until: 1s
   'lldp.yaml',
 );
 const reason = kernelLabUnavailableReason(scenario) ?? (existsSync(LLDPD) ? null : '(needs lldpd)');
-
-interface Lldpd {
-  neighbors: () => string;
-  stop: () => Promise<unknown>;
-}
-
-/** Starts an lldpd that claims to be a bridge. Its time to live is a minute, so only a shutdown frame ends it in time. */
-function startLldpd(namespace: string, hostname: string): Lldpd {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-lldpd-'));
-  chmodSync(folder, 0o755);
-  const [socket, config] = [join(folder, 'socket'), join(folder, 'lldpd.conf')];
-  const settings = [
-    `system hostname ${hostname}`,
-    'system capabilities enabled bridge',
-    'lldp tx-interval 1',
-    'lldp tx-hold 60',
-  ];
-  writeFileSync(config, settings.map((line) => `configure ${line}\n`).join(''));
-  const child = spawn('ip', ['netns', 'exec', namespace, LLDPD, '-d', '-u', socket, '-O', config], { stdio: 'ignore' });
-  const exited = once(child, 'exit');
-  const stop = (): Promise<unknown> => {
-    child.kill();
-    return exited;
-  };
-  onTestFinished(async () => {
-    await stop();
-    rmSync(folder, { recursive: true });
-  });
-  return { stop, neighbors: () => execFileSync('lldpcli', ['-u', socket, 'show', 'neighbors'], { encoding: 'utf8' }) };
-}
 
 it.skipIf(reason !== null)(
   `the switch ports come from the switch's lldpd, and not from one on the node ${reason ?? ''}`,

@@ -27,7 +27,10 @@ function warning(title: string, text: string, action: string): Problem {
 export function consoleProblems(snapshot: ConsoleSnapshot): Problem[] {
   const { status } = snapshot.daemon;
   const problems = diagnose(status, peerReports(snapshot));
+  const hasLossAlarm = (node: string): boolean =>
+    statusReportedBy(snapshot, node)?.alarms.some(({ what }) => what === 'link-degraded') ?? false;
   const impaired = knownNics(status, [])
+    .filter(({ node, state }) => state !== 'up lossy' || !hasLossAlarm(node))
     .filter(({ state }) => /^up (?!unproven|isolated)/.test(state))
     .map(({ node, nic, state }) => {
       const subject = `Interface ${nic} on ${node} is`;

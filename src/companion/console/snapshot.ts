@@ -56,7 +56,7 @@ const SHORT_REASONS: Readonly<Record<string, string>> = {
   unreachable: 'no ping',
   unproven: 'unverified',
   'small-frames': 'MTU fault',
-  lossy: 'loses frames',
+  lossy: 'lossy',
   missed: 'suspect',
   waiting: 'recovering',
 };

@@ -106,7 +106,7 @@ function failureFinding(node: string, nics: readonly KnownNic[], report: NodeSta
   };
 }
 
-function redundancyFindings({ node, nics, nets, alarms }: NodeStatus): Finding[] {
+function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Finding[] {
   const found: Finding[] = [];
   const warn = (title: string, detail: string, more: Partial<Finding>): void =>
     void found.push({ severity: 'warning', title, text: `${title}${detail}.`, ...more });
@@ -139,9 +139,18 @@ function redundancyFindings({ node, nics, nets, alarms }: NodeStatus): Finding[]
     if (carrier === undefined || primary === undefined || carrier === primary.name || primary.health === 'down')
       continue;
     const command = `baton link switch --net ${name} --to ${primary.name}`;
+    const fix = {
+      command,
+      node,
+      condition: primary.health === 'up' ? 'To move it back' : `When ${primary.name} is up`,
+    };
+    const locks = [primary.name, carrier].map((nic) => `nic-lock ${node} ${nic}` as const);
+    const [isLossy, isHeld] = [primary.reason === 'lossy', (primary.heldUntil ?? now) > now];
     warn(`Network ${name} on ${node} is using its standby interface`, ` ${carrier} instead of ${primary.name}`, {
-      fix: { command, node, condition: primary.health === 'up' ? 'To move it back' : `When ${primary.name} is up` },
-      causedBy: [`nic-lock ${node} ${primary.name}`, `nic-lock ${node} ${carrier}`],
+      ...(isLossy || isHeld
+        ? { action: `baton avoids ${primary.name} until it has worked without a fault for a while.` }
+        : { fix }),
+      causedBy: [...locks, ...(isLossy ? ['alarm link-degraded' as const] : [])],
     });
   }
   return found;

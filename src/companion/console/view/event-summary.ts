@@ -37,8 +37,11 @@ export function summarizeEvent(line: NodeLogEntry): EventSummary {
     case 'formed':
       return summary('good', plain);
     case 'nic-health': {
+      // A lossy interface misses poll frames all the time, and its alarm is the event that matters.
       const isRoutine =
-        to === 'up unproven' || (to === 'up' && [UNKNOWN_STATE, 'up unproven', 'suspect missed'].includes(from));
+        to === 'up unproven' ||
+        (to === 'up lossy' && from === 'suspect missed') ||
+        (to === 'up' && [UNKNOWN_STATE, 'up unproven', 'suspect missed'].includes(from));
       const sentence = `Interface ${nic} on ${node} is ${nicStateLabel(to)}`;
       return summary(to === 'up' ? 'good' : 'warn', sentence, isRoutine || to.startsWith('suspect'));
     }

@@ -1,0 +1,39 @@
+/** Runs Debian's lldpd in a namespace of the lab, until the end of the test. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+
+export const LLDPD = '/usr/sbin/lldpd';
+
+interface Lldpd {
+  neighbors: () => string;
+  stop: () => Promise<unknown>;
+}
+
+/** Starts an lldpd that claims to be a bridge. Its time to live is a minute, so only a shutdown frame ends it in time. */
+export function startLldpd(namespace: string, hostname: string): Lldpd {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-lldpd-'));
+  chmodSync(folder, 0o755);
+  const [socket, config] = [join(folder, 'socket'), join(folder, 'lldpd.conf')];
+  const settings = [
+    `system hostname ${hostname}`,
+    'system capabilities enabled bridge',
+    'lldp tx-interval 1',
+    'lldp tx-hold 60',
+  ];
+  writeFileSync(config, settings.map((line) => `configure ${line}\n`).join(''));
+  const child = spawn('ip', ['netns', 'exec', namespace, LLDPD, '-d', '-u', socket, '-O', config], { stdio: 'ignore' });
+  const exited = once(child, 'exit');
+  const stop = (): Promise<unknown> => {
+    child.kill();
+    return exited;
+  };
+  onTestFinished(async () => {
+    await stop();
+    rmSync(folder, { recursive: true });
+  });
+  return { stop, neighbors: () => execFileSync('lldpcli', ['-u', socket, 'show', 'neighbors'], { encoding: 'utf8' }) };
+}
