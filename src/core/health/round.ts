@@ -103,6 +103,8 @@ function handleMissedPolls(context: HealthContext, net: NetState, misses: Missed
     // sender instead.
     const suspect = receivesNothing(nic) ? nic : sibling;
     if (suspect === undefined || suspect.link !== 'up' || suspect.verdict.health !== 'up') continue;
+    // A lossy NIC is expected to miss frames, and each miss would add two events.
+    if (suspect.verdict.reason === 'lossy') continue;
     const about = { ...evidence, heardAgoMs: now - suspect.heardAnyAt };
     setNicVerdict(context, bridgedNetConfig(world, net.name), suspect, 'suspect', 'missed', 'missed', about);
   }

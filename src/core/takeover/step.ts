@@ -141,6 +141,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
       return recordCarrierLoss(context, input);
     case 'counters-read':
     case 'links-read':
+    case 'receive-overflowed':
     case 'frame-received':
     case 'echo-answered':
     case 'stalled':

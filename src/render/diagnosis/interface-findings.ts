@@ -81,7 +81,17 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
         )
       : [];
   });
-  return [...failures, ...reports.flatMap(redundancyFindings)];
+  // A node whose own status is known raises an alarm that says more.
+  const lossy = nics.filter(
+    ({ node, state }) => /lossy|small-frames/.test(state) && !reports.some((it) => it.node === node),
+  );
+  return [...failures, ...lossy.map(lossFinding), ...reports.flatMap(redundancyFindings)];
+}
+
+function lossFinding({ node, nic }: KnownNic): Finding {
+  const title = `Interface ${nic} on ${node} loses frames`;
+  const action = `For the amount, the direction and the switch port, run \`baton links\` on ${node}.`;
+  return { severity: 'warning', title, text: `${title}.`, action, topic: 'alarm link-degraded' };
 }
 
 function failureFinding(node: string, nics: readonly KnownNic[], report: NodeStatus | undefined): Finding {
@@ -145,12 +155,13 @@ function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Find
       condition: primary.health === 'up' ? 'To move it back' : `When ${primary.name} is up`,
     };
     const locks = [primary.name, carrier].map((nic) => `nic-lock ${node} ${nic}` as const);
-    const [isLossy, isHeld] = [primary.reason === 'lossy', (primary.heldUntil ?? now) > now];
+    const isLossy = primary.reason === 'lossy' || primary.reason === 'small-frames';
+    const isHeld = (primary.heldUntil ?? now) > now || alarms.some(({ what }) => what === 'path-degraded');
     warn(`Network ${name} on ${node} is using its standby interface`, ` ${carrier} instead of ${primary.name}`, {
       ...(isLossy || isHeld
         ? { action: `baton avoids ${primary.name} until it has worked without a fault for a while.` }
         : { fix }),
-      causedBy: [...locks, ...(isLossy ? ['alarm link-degraded' as const] : [])],
+      causedBy: [...locks, isLossy ? 'alarm link-degraded' : 'alarm path-degraded'],
     });
   }
   return found;

@@ -32,7 +32,7 @@ function start(layout: Layout, options: Partial<FabricOptions> = {}) {
         ),
       ),
     ],
-    until(seconds: number, isDone: () => boolean) {
+    until: (seconds: number, isDone: () => boolean) => {
       for (let i = 0; i < seconds && !isDone(); i++) fabric.run(1000);
     },
   };

@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { serviceStates } from '../../../../src/core/alarm/service-state.js';
+import { interfaceFindings } from '../../../../src/render/diagnosis/interface-findings.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
 import { scenario, takeoverNetwork } from '../../../bench/network.js';
 
@@ -14,7 +15,7 @@ const [TWO, THREE] = [
   ['alpha', 'beta', 'gamma'],
 ];
 
-function network({ nodes = TWO, nics = { eth0: 'left' } as object, web = {}, net = {} } = {}): Scenario {
+function network({ nodes = TWO, nics = { eth0: 'left' }, web = {}, net = {} } = {}): Scenario {
   const each = (of: (n: number) => object) => Object.fromEntries(nodes.map((name, i) => [name, of(i + 1)]));
   const standby = Object.keys(nics).slice(1);
   return scenario(
@@ -55,7 +56,7 @@ async function start(story: Scenario) {
     inject: (fault: string) => lab.injectFault(parseFault(fault)),
     heal: (fault: string) => lab.clearFault(parseFault(fault)),
     alarm: async (node?: string) => (await status(node)).alarms.find(({ what }) => what.endsWith('-degraded'))?.text,
-    async nextMove(seconds: number) {
+    nextMove: async (seconds: number) => {
       const before = moves().length;
       for (let i = 0; i < seconds && moves().length === before; i++) await wait(1);
       return moves()[before];
@@ -73,6 +74,13 @@ describe('with a standby interface', () => {
       expect(await alarm()).toMatch(
         /^eth0 on alpha loses \d\d% of the frames that it sends\. Traffic has moved to eth1\. Clients are not affected$/,
       );
+      for (const node of TWO) {
+        const known = await status(node);
+        const title = node === 'alpha' ? /using its standby/ : /eth0 on alpha loses frames/;
+        expect(interfaceFindings(known, [known]).map((it) => [title.test(it.title), it.fix])).toEqual([
+          [true, undefined],
+        ]);
+      }
       await heal('loss 20% alpha.eth0 out');
       expect(await nextMove(60 * minutes)).toBeUndefined();
       expect([await alarm(), (await status()).nics[0]!.heldUntil]).toEqual([undefined, expect.any(Number)]);
