@@ -330,7 +330,7 @@ export class LinuxDriver implements Driver {
   #performAction(action: Action): void {
     switch (action.kind) {
       case 'send-frame':
-        return this.#wire.outbox.add(action.nic, action.bytes, action.until);
+        return this.#wire.outbox.add(action.nic, action.bytes, action.until, action.timedAt);
       case 'send-echo':
         return this.#wire.echo.send(action.nic, action.target);
       case 'ping-from':

@@ -4,12 +4,14 @@
  */
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/core/wire/ethernet.js';
 import { ALL_NODES_MULTICAST, multicastMacAddress } from '../../src/core/wire/ip.js';
+import { takeHostDelay } from '../../src/core/wire/link-probe.js';
 import { parseMac } from '../../src/core/wire/mac.js';
 import { POLL_MULTICAST_MAC } from '../../src/core/wire/poll.js';
 import type { ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
 import type { NicRegistry } from './nics.js';
 import { PacketSocket } from './packet-socket.js';
 import type { BpfInstruction } from './socket.js';
+import { monotonicMs } from './wake-timer.js';
 
 /** Classic BPF opcodes (linux/bpf_common.h). The loads use absolute offsets. */
 const LOAD_WORD = 0x20;
@@ -84,7 +86,7 @@ const POLL_BUFFER_BYTES = 4 << 20;
 
 export class FrameReceiver {
   readonly #nics: NicRegistry;
-  readonly #onFrame: (nic: string, bytes: Uint8Array) => void;
+  readonly #onFrame: (nic: string, bytes: Uint8Array, hostDelayMs?: number) => void;
   readonly #poll: PacketSocket;
   readonly #frames: PacketSocket[];
   readonly #linkLocal: PacketSocket[];
@@ -95,7 +97,7 @@ export class FrameReceiver {
   constructor(
     nics: NicRegistry,
     arp: ArpFilterLevel,
-    onFrame: (nic: string, bytes: Uint8Array) => void,
+    onFrame: (nic: string, bytes: Uint8Array, hostDelayMs?: number) => void,
     drop: (reason: string) => void,
     onOverflow: () => void,
   ) {
@@ -109,9 +111,9 @@ export class FrameReceiver {
           frameBytes: etherType === ETHERTYPE_POLL ? POLL_BYTES : FRAME_BYTES,
           receiveBufferBytes,
           ...(filter && { filter }),
-          ...(etherType === ETHERTYPE_POLL && { onOverflow }),
+          ...(etherType === ETHERTYPE_POLL && { onOverflow, timestamps: true }),
         },
-        (ifindex, bytes) => this.#handleFrame(ifindex, bytes),
+        (ifindex, bytes, arrivedAt) => this.#handleFrame(ifindex, bytes, arrivedAt),
         drop,
       );
     this.#poll = open(ETHERTYPE_POLL, POLL_BUFFER_BYTES);
@@ -161,10 +163,12 @@ export class FrameReceiver {
     for (const socket of [...this.#frames, ...this.#linkLocal]) socket.close();
   }
 
-  #handleFrame(ifindex: number, bytes: Uint8Array): void {
+  #handleFrame(ifindex: number, bytes: Uint8Array, arrivedAt: number): void {
     const nic = this.#nics.nameOf(ifindex);
-    if (nic === undefined) this.#drop('frame-of-a-foreign-nic');
-    else this.#onFrame(nic, bytes.slice());
+    if (nic === undefined) return this.#drop('frame-of-a-foreign-nic');
+    const senderDelayMs = takeHostDelay(bytes);
+    if (senderDelayMs === null) this.#onFrame(nic, bytes.slice());
+    else this.#onFrame(nic, bytes.slice(), senderDelayMs + monotonicMs() - arrivedAt);
   }
 
   #countLinkLocal(ifindex: number): void {

@@ -1,4 +1,5 @@
 /** Sends Ethernet frames in batches, on any NIC, through one packet socket that receives nothing. */
+import { writeHostDelay } from '../../src/core/wire/link-probe.js';
 import type { NicRegistry } from './nics.js';
 import { AF, ERRNO, IS_LITTLE_ENDIAN, openSocket, PACKET_ADDRESS_LENGTH, SOCK } from './socket.js';
 import type { NativeSocket } from './socket.js';
@@ -22,6 +23,7 @@ export class FrameSender {
   readonly #addresses = new Uint8Array(BATCH * PACKET_ADDRESS_LENGTH);
   readonly #view = new DataView(this.#addresses.buffer);
   readonly #deadlines = new Float64Array(BATCH);
+  readonly #timed: { frame: Uint8Array; timedAt: number }[] = [];
   readonly #now: () => number;
   #waiting = 0;
   /** The earliest deadline of the queued frames. */
@@ -40,9 +42,9 @@ export class FrameSender {
 
   /**
    * Queues a copy of the frame, which is sent by `flush` or as soon as the batch is full. The frame is dropped if it is
-   * not sent before `until`.
+   * not sent before `until`. A link probe gets the time from `timedAt` to its departure.
    */
-  add(nic: string, bytes: Uint8Array, until = Infinity): void {
+  add(nic: string, bytes: Uint8Array, until = Infinity, timedAt = NaN): void {
     const ifindex = this.#nics.ifindexOf(nic);
     if (ifindex === 0) return this.#drop('send-nic-missing');
     if (bytes.length < 14 || bytes.length > FRAME_BYTES) return this.#drop('send-frame-length');
@@ -52,6 +54,7 @@ export class FrameSender {
     this.#spans[2 * i] = i * FRAME_BYTES;
     this.#spans[2 * i + 1] = bytes.length;
     this.#deadlines[i] = until;
+    if (!Number.isNaN(timedAt)) this.#timed.push({ frame: this.#sendBuffer.subarray(i * FRAME_BYTES), timedAt });
     this.#earliestDeadline = Math.min(this.#earliestDeadline, until);
     const address = i * PACKET_ADDRESS_LENGTH;
     // `sll_protocol` is the frame's own EtherType, which is already in network byte order.
@@ -64,6 +67,10 @@ export class FrameSender {
    * frame replaces it.
    */
   flush(): void {
+    while (this.#timed.length > 0) {
+      const { frame, timedAt } = this.#timed.pop()!;
+      writeHostDelay(frame, this.#now() - timedAt);
+    }
     if (this.#earliestDeadline !== Infinity && this.#now() >= this.#earliestDeadline) this.#dropExpired();
     this.#earliestDeadline = Infinity;
     let first = 0;

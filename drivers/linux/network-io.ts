@@ -47,7 +47,7 @@ export class NetworkIo {
     this.packets = new FrameReceiver(
       nics,
       wiring.arp,
-      (nic, bytes) => take({ kind: 'frame-received', nic, bytes }),
+      (nic, bytes, hostDelayMs) => take({ kind: 'frame-received', nic, bytes, ...(hostDelayMs && { hostDelayMs }) }),
       drop,
       () => take({ kind: 'receive-overflowed' }),
     );

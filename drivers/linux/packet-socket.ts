@@ -14,12 +14,14 @@ import {
   packetAddress,
   PACKET_OPTION,
   PACKET_TYPE,
+  SO,
   SOCK,
   SOL,
   type BpfInstruction,
   type NativeSocket,
 } from './socket.js';
 import { setSocketBufferSize } from './socket-buffer.js';
+import { monotonicMs } from './wake-timer.js';
 
 export interface PacketSocketOptions {
   etherType: number;
@@ -32,7 +34,11 @@ export interface PacketSocketOptions {
   reportsBondPort?: true;
   /** Called when the kernel has dropped frames, before the frames that follow the gap are delivered. */
   onOverflow?: () => void;
+  timestamps?: true;
 }
+
+/** `arrivedAt` is the kernel's timestamp on the monotonic clock, if the socket has `timestamps`. */
+type FrameHandler = (ifindex: number, bytes: Uint8Array, arrivedAt: number) => void;
 
 const BATCH = 64;
 /** This limit prevents a flood of frames from keeping the engine in one drain loop forever. */
@@ -42,15 +48,11 @@ export class PacketSocket {
   readonly #socket: NativeSocket;
   readonly #inbox: ReceiveBatch;
   readonly #overflow: OverflowDetector | undefined;
-  readonly #onFrame: (ifindex: number, bytes: Uint8Array) => void;
+  readonly #onFrame: FrameHandler;
   readonly #drop: (reason: string) => void;
 
   /** `onFrame` receives each frame without a copy, so the bytes are valid only until it returns. */
-  constructor(
-    options: PacketSocketOptions,
-    onFrame: (ifindex: number, bytes: Uint8Array) => void,
-    drop: (reason: string) => void,
-  ) {
+  constructor(options: PacketSocketOptions, onFrame: FrameHandler, drop: (reason: string) => void) {
     this.#onFrame = onFrame;
     this.#drop = drop;
     // The socket is opened with protocol 0, which receives nothing, so that the filter is in place before the first
@@ -58,6 +60,7 @@ export class PacketSocket {
     this.#socket = openSocket(AF.packet, SOCK.raw, 0);
     if (options.filter) this.#socket.setFilter(assembleBpf(options.filter));
     if (options.reportsBondPort) this.#socket.setOption(SOL.packet, PACKET_OPTION.originalDevice, 1);
+    if (options.timestamps) this.#socket.setOption(SOL.socket, SO.timestampNs, 1);
     setSocketBufferSize(this.#socket, 'receive', options.receiveBufferBytes ?? 1 << 20);
     this.#inbox = new ReceiveBatch(this.#socket, BATCH, options.frameBytes);
     this.#overflow = options.onOverflow && new OverflowDetector(this.#socket, options.onOverflow);
@@ -96,13 +99,14 @@ export class PacketSocket {
 
   #deliver(result: number): void {
     if (result < 0) return this.#drop('receive-error');
+    const readAt = monotonicMs();
     this.#overflow?.check(result);
     for (let i = 0; i < result; i++) {
       const type = this.#inbox.packetType(i);
       if (type === PACKET_TYPE.otherHost) this.#drop('frame-to-another-host');
       else if (type > PACKET_TYPE.multicast) this.#drop('frame-of-our-own');
       else if (this.#inbox.isTruncated(i)) this.#drop('frame-too-long');
-      else this.#onFrame(this.#inbox.ifindex(i), this.#inbox.bytes(i));
+      else this.#onFrame(this.#inbox.ifindex(i), this.#inbox.bytes(i), readAt - this.#inbox.ageMs(i));
     }
   }
 }

@@ -61,6 +61,11 @@ export class ReceiveBatch {
     return this.#meta[4 * i + 3] ?? 0;
   }
 
+  /** Returns how long a frame had waited in a packet socket, or 0 unless the socket has SO_TIMESTAMPNS set. */
+  ageMs(i: number): number {
+    return (this.#meta[4 * i + 3] ?? 0) / 1000;
+  }
+
   /** The type of a packet, one of `PACKET_TYPE`. */
   packetType(i: number): number {
     return this.#slab[i * this.#slot + 10] ?? 0;

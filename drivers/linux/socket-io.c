@@ -3,10 +3,12 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <string.h>
+#include <time.h>
 
 /* Each slot of a receive buffer begins with the sender's address. The largest address type used is struct sockaddr_in6 (28 bytes). */
 #define ADDRESS_SPACE 32
 #define BATCH_MAX 64
+#define AGE_MAX_US 1e7
 /* The buffer size for control messages. The largest one requested is struct in6_pktinfo. */
 #define CONTROL_SPACE CMSG_SPACE(sizeof(struct in6_pktinfo))
 
@@ -101,11 +103,24 @@ static int32_t arrival_of(struct msghdr *message) {
   return 0;
 }
 
+/* Returns the microseconds since the kernel received the frame, or 0 unless the socket has SO_TIMESTAMPNS set. */
+static int32_t age_of(struct msghdr *message) {
+  struct cmsghdr *c = CMSG_FIRSTHDR(message);
+  struct timespec stamp, now;
+  if (!c || c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_TIMESTAMPNS || c->cmsg_len != CMSG_LEN(sizeof stamp)) return 0;
+  memcpy(&stamp, CMSG_DATA(c), sizeof stamp);
+  if (clock_gettime(CLOCK_REALTIME, &now) < 0) return 0;
+  double age = (double)(now.tv_sec - stamp.tv_sec) * 1e6 + (double)(now.tv_nsec - stamp.tv_nsec) / 1e3;
+  /* The real-time clock may have been set in between. */
+  return age > 0 && age < AGE_MAX_US ? (int32_t)age : 0;
+}
+
 int receive_batch(Socket *s) {
   struct mmsghdr messages[BATCH_MAX];
   struct iovec vectors[BATCH_MAX];
   _Alignas(struct cmsghdr) uint8_t control[BATCH_MAX][CONTROL_SPACE];
-  bool has_control = s->domain == AF_INET || s->domain == AF_INET6;
+  bool is_packet = s->domain == AF_PACKET;
+  bool has_control = is_packet || s->domain == AF_INET || s->domain == AF_INET6;
   if (!s->slab) return -EINVAL;
   memset(messages, 0, sizeof messages[0] * s->slots);
   for (uint32_t i = 0; i < s->slots; i++) {
@@ -125,7 +140,7 @@ int receive_batch(Socket *s) {
     s->meta[4 * i] = messages[i].msg_len;
     s->meta[4 * i + 1] = messages[i].msg_hdr.msg_flags;
     s->meta[4 * i + 2] = messages[i].msg_hdr.msg_namelen;
-    s->meta[4 * i + 3] = has_control ? arrival_of(&messages[i].msg_hdr) : 0;
+    s->meta[4 * i + 3] = is_packet ? age_of(&messages[i].msg_hdr) : arrival_of(&messages[i].msg_hdr);
   }
   return r;
 }

@@ -72,6 +72,7 @@ export const SO = {
   bindToDevice: 25,
   sendBufferForce: 32,
   receiveBufferForce: 33,
+  timestampNs: 35,
   memoryInfo: 55,
 } as const;
 /** Options of level `SOL.ip` and `SOL.ipv6`. */

@@ -151,9 +151,9 @@ export type Action =
   /**
    * Sends one Ethernet frame, without FCS, on one NIC. If the frame is still queued at `until`, when the node's lease
    * expires, it is dropped. Rule G7 requires this check right before sending, because packet sockets bypass the
-   * nftables rules that block virtual IPs.
+   * nftables rules that block virtual IPs. `timedAt` is the timestamp in a link probe.
    */
-  | { kind: 'send-frame'; nic: string; bytes: Uint8Array; until?: Ms }
+  | { kind: 'send-frame'; nic: string; bytes: Uint8Array; until?: Ms; timedAt?: Ms }
   /** Sends an ICMP or ICMPv6 echo request to an on-link target, from a NIC that has an address. */
   | { kind: 'send-echo'; nic: string; target: string }
   /**

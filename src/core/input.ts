@@ -332,8 +332,11 @@ export type Input =
   /** Reports the NIC counters, once per `poll` interval. */
   | { kind: 'counters-read'; counters: NicCounters[] }
   | LinksReadInput
-  /** Delivers one Ethernet frame, without FCS, of a protocol that baton listens for (poll frames, ARP or NDP). */
-  | { kind: 'frame-received'; nic: string; bytes: Uint8Array }
+  /**
+   * Delivers one Ethernet frame, without FCS, of a protocol that baton listens for (poll frames, ARP or NDP).
+   * `hostDelayMs` is the time that a link probe has waited in the two daemons and their sockets.
+   */
+  | { kind: 'frame-received'; nic: string; bytes: Uint8Array; hostDelayMs?: Ms }
   | { kind: 'echo-answered'; nic: string; target: string }
   /**
    * The result of `change-host`. `failed` identifies the step that failed, if any, and `undone` is whether the

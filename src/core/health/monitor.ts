@@ -50,7 +50,7 @@ import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedK
 import { qualityOf } from './quality/access.js';
 import { discardUnsteadySamples } from './quality/quality.js';
 import { noteLostFrames } from './quality/rate.js';
-import { handleProbeFrame } from './quality/receiver.js';
+import { handleProbeFrame, type FrameInput } from './quality/receiver.js';
 import { logPortChanges } from './lag-port.js';
 import { handleLinksRead, requestLinkReadingIfDue, updateSharedLinkDetails } from './link-details/readings.js';
 import { applyLinkObservation, applyCarrierPoll } from './link.js';
@@ -184,7 +184,7 @@ export function handleInput(context: HealthContext, input: Input): void {
       handleLinksRead(context, input);
       return;
     case 'frame-received':
-      handleFrame(context, input.nic, input.bytes);
+      handleFrame(context, input);
       return;
     case 'datagram-received':
       handleDatagram(context, input);
@@ -284,9 +284,10 @@ function linkChanged(context: HealthContext, nic: NicState): void {
   handleNicHealthChange(context, net);
 }
 
-function handleFrame(context: HealthContext, name: string, bytes: Uint8Array): void {
+function handleFrame(context: HealthContext, input: FrameInput): void {
   const { world, state } = context;
-  const nic = state.nics[name];
+  const { bytes } = input;
+  const nic = state.nics[input.nic];
   if (nic === undefined) return countDroppedInput(state, 'unknown-nic');
   if (readEtherType(bytes) !== ETHERTYPE_POLL) {
     if (!hasAny(nic.targets)) return;
@@ -294,7 +295,7 @@ function handleFrame(context: HealthContext, name: string, bytes: Uint8Array): v
     if (target !== null) handleTargetReply(context, nic, target, 'probe');
     return;
   }
-  if (bytes[14] === LINK_PROBE_VERSION) return handleProbeFrame(context, nic, bytes);
+  if (bytes[14] === LINK_PROBE_VERSION) return handleProbeFrame(context, nic, input);
   // Daemons before version 0.4.0 test the MTU with padded poll frames.
   if (bytes.length > POLL_LENGTH_MAX) return;
   const poll = readPoll(context, bytes);

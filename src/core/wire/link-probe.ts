@@ -9,12 +9,17 @@
  *   time · echoed time · time for which the echo was held                  6 · 6 · 4, in microseconds
  *   optional report: digest 4 · flags 1 · echo tally 4 · ARP tally 4 · count 1, and for each entry:
  *     member 2 · state 1 · tally 8 · totals 8 · loss 2 · round trip 3 · jitter 3
+ *
+ * In a frame, 4 bytes follow the HMAC. The sender's driver puts into them the microseconds from the timestamp to the
+ * departure, like the correction field of IEEE 1588, and the receiver's driver takes them out. They affect only latency.
  */
 import type { Ms } from '../input.js';
 import type { HmacFunction, KeyId } from './crypto.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL, readEtherType } from './ethernet.js';
 import { FieldReader, FieldWriter } from './fields.js';
+import { numberAt, putNumber } from './octet.js';
 import type { HeartbeatPart } from './part.js';
-import { authenticateFrame, beginFrame, sealFrame, type PollDropReason } from './poll.js';
+import { authenticateFrame, beginFrame, POLL_HMAC_LENGTH, sealFrame, type PollDropReason } from './poll.js';
 
 export const LINK_PROBE_VERSION = 2;
 export const LINK_PROBE_PART_KIND = 14;
@@ -22,6 +27,7 @@ export const LINK_PROBE_PART_KIND = 14;
 export const REPORT_ENTRIES_MAX = 12;
 
 const BODY_OFFSET = 24;
+const HOST_DELAY_LENGTH = 4;
 const PATH_STATES = ['clean', 'lossy', 'congested'] as const;
 const LOADS = ['light', 'busy', 'full'] as const;
 const RATES = ['idle', 'watch', 'test'] as const;
@@ -198,7 +204,23 @@ export function encodeLinkProbeFrame(probe: LinkProbe, envelope: FrameEnvelope):
   const { cluster, destination, source, seal, key, length } = envelope;
   const writer = beginFrame(LINK_PROBE_VERSION, cluster, destination, source, key);
   writeBody(writer, probe);
-  return sealFrame(writer, seal, key, length);
+  return sealFrame(writer, seal, key, Math.max(length, writer.at + POLL_HMAC_LENGTH + HOST_DELAY_LENGTH));
+}
+
+const hostDelayOffset = (frame: Uint8Array): number => ETHERNET_HEADER_LENGTH + numberAt(frame, 18, 2);
+
+export function writeHostDelay(frame: Uint8Array, delayMs: Ms): void {
+  putNumber(frame, hostDelayOffset(frame), bounded(micros(delayMs), 2 ** 32 - 1), HOST_DELAY_LENGTH);
+}
+
+/** Returns the sender's delay and clears it in the frame. Returns null for any frame but a link probe. */
+export function takeHostDelay(frame: Uint8Array): Ms | null {
+  if (frame[14] !== LINK_PROBE_VERSION || readEtherType(frame) !== ETHERTYPE_POLL) return null;
+  const at = hostDelayOffset(frame);
+  if (at + HOST_DELAY_LENGTH > frame.length) return null;
+  const delayMs = numberAt(frame, at, HOST_DELAY_LENGTH) / 1000;
+  frame.fill(0, at, at + HOST_DELAY_LENGTH);
+  return delayMs;
 }
 
 /** Decodes a frame that is authenticated by one of `keys`, or returns the reason to drop it. */
@@ -210,6 +232,7 @@ export function decodeLinkProbeFrame(
 ): LinkProbe | PollDropReason {
   const opened = authenticateFrame(bytes, LINK_PROBE_VERSION, tag, seal, keys);
   if (typeof opened === 'string') return opened;
+  if (numberAt(bytes, hostDelayOffset(bytes), HOST_DELAY_LENGTH) !== 0) return 'poll-malformed';
   return readBody(new FieldReader(bytes, BODY_OFFSET, opened.end), opened.end) ?? 'poll-malformed';
 }
 

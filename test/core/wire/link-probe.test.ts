@@ -6,6 +6,8 @@ import {
   encodeLinkProbeFrame,
   encodeLinkProbePart,
   REPORT_ENTRIES_MAX,
+  takeHostDelay,
+  writeHostDelay,
   type LinkProbe,
 } from '../../../src/core/wire/link-probe.js';
 import { decodeLossyNets, encodeLossyNets } from '../../../src/core/wire/lossy-nets.js';
@@ -47,6 +49,13 @@ test('a probe with a full report stays small, also as a heartbeat part', () => {
 test('a change to any byte makes a probe invalid, including its padding', () => {
   const bytes = encode(1514);
   for (let at = 0; at < bytes.length; at++) expect(decode(bytes.with(at, bytes[at]! ^ 1))).toBeTypeOf('string');
+});
+
+test.each([0, 1514])('the drivers pass the delay in a probe of length %i without invalidating it', (length) => {
+  const bytes = encode(length);
+  writeHostDelay(bytes, 3.25);
+  expect(decode(bytes)).toBe('poll-malformed');
+  expect([takeHostDelay(bytes), decode(bytes)]).toEqual([3.25, PROBE]);
 });
 
 test('the lossy networks decode to themselves, and a truncated list is refused', () => {

@@ -1,6 +1,6 @@
 /** Admits link probes, and passes them to the measurement of their path. */
 import type { HealthInputDropReason } from '../../cause.js';
-import type { Ms } from '../../input.js';
+import type { Input, Ms } from '../../input.js';
 import {
   decodeLinkProbeFrame,
   decodeLinkProbePart,
@@ -22,10 +22,19 @@ import type { Reception, RemoteRow } from './state.js';
 /** A path that has lost this many probes beyond the tolerated rate is tested without regard to the pause. */
 const URGENT_SCORE = 3;
 
-export function handleProbeFrame(context: HealthContextWithoutActions, nic: NicState, bytes: Uint8Array): void {
+export type FrameInput = Extract<Input, { kind: 'frame-received' }>;
+
+export function handleProbeFrame(
+  context: HealthContextWithoutActions,
+  nic: NicState,
+  { bytes, hostDelayMs = 0 }: FrameInput,
+): void {
   const { world, state } = context;
   const probe = decodeLinkProbeFrame(bytes, state.clusterTag, world.seal, acceptedKeys(state));
   if (typeof probe === 'string') return countDroppedInput(state, probe);
+  // Only the time on the wire counts, so the probe is taken to have been sent that much later.
+  probe.time += hostDelayMs;
+  probe.heldMs += hostDelayMs;
   const refused = handleProbe(context, nic, probe);
   if (refused !== null) countDroppedInput(state, refused);
   else if (probe.node !== world.self.name) state.macs[nicKey(probe.node, probe.nic)] = readMac(bytes, 6);

@@ -77,7 +77,7 @@ function frameTransport(context: HealthContext, nic: NicState, own: NicQuality, 
   return (probe) => {
     const length = probe.isLarge ? mtu + ETHERNET_HEADER_LENGTH : 0;
     const bytes = encodeLinkProbeFrame(probe, { ...envelope, key: keyForMulticast(state), length });
-    out.push({ kind: 'send-frame', nic: nic.nic, bytes });
+    out.push({ kind: 'send-frame', nic: nic.nic, bytes, timedAt: probe.time });
   };
 }
 
