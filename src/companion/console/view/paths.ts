@@ -57,9 +57,10 @@ async function worstPath(
   return worst === undefined ? '' : pathKey(worst);
 }
 
-function presentState(path: MeasuredPath | undefined): Markup {
+/** A clean path gets no label, because a path that has just failed is still reported with its last state. */
+function presentState(path: MeasuredPath | undefined): Markup | null {
   if (path === undefined) return statusChip({ tone: 'quiet', text: 'not measured now' });
-  if (path.state === 'clean') return statusChip({ tone: 'good', text: 'clean now' });
+  if (path.state === 'clean') return null;
   const text = path.state === 'congested' ? 'congested now' : `${formatLoss(path.lossRatio)} loss now`;
   return statusChip({ tone: 'warn', text });
 }
