@@ -150,7 +150,7 @@ groups:
           summary: 'Interface {{ $labels.nic }} on {{ $labels.node }} is down'
           description: 'Check its cable and switch port, and run baton why {{ $labels.nic }} on {{ $labels.node }}.'
       # The first half adds the switch and its port, if LLDP has reported them.
-      - alert: BatonNicLosesFrames
+      - alert: BatonPollsLost
         expr: >-
           (baton_nic_blamed == 1) * on (job, instance, nic) group_left (switch, switch_port) baton_nic_switch_info{port=""}
           or on (job, instance, nic) baton_nic_blamed == 1

@@ -121,7 +121,7 @@ const CASES: [alert: string, fires: Series[], quiet: Series[], atMinute?: number
     [{ 'baton_nic_health{@,nic="eth0",health="down"}': OFF, 'baton_nic_health{@,nic="eth0",health="up"}': ON }],
   ],
   [
-    'BatonNicLosesFrames',
+    'BatonPollsLost',
     [{ [BLAMED]: ON }, { [BLAMED]: ON, ...SWITCH_PORT }],
     [{ [BLAMED]: OFF, ...SWITCH_PORT, ...lossy('beta/eth0', 'alpha/eth0') }],
   ],
