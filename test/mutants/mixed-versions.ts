@@ -4,7 +4,7 @@ import { buildRelease, RELEASES } from '../release.js';
 import type { Mutant } from './mutant.js';
 
 /** These invariants need state that the last release lacks, or promise more than it did. */
-const NEWER_INVARIANTS = ['S23', 'S24', 'S25', 'L12'];
+const NEWER_INVARIANTS = ['S23', 'S24', 'S25', 'S26', 'L12', 'L13'];
 
 export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
   const released = join(dirname(buildRelease(RELEASES.at(-1))), '../dist/src/core/node.js');
@@ -24,7 +24,6 @@ export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
         replace: `allInvariants(this, options).filter(({ name }) => !${JSON.stringify(NEWER_INVARIANTS)}.includes(name))`,
       },
       { file: 'src/simulation/invariant/client-experience.ts', find: 'this.#listeners.push(listener);', replace: '' },
-      { file: 'src/simulation/invariant/no-needless-outage.ts', find: 'lab.onFault =', replace: 'const unused =' },
     ],
   };
 }

@@ -124,6 +124,8 @@ class Exploration {
         else await this.#injector.inject(injection);
       }
       if (this.#violations.length === 0) await this.#runUntil(Math.ceil(this.#schedule.endsAt) + waitedMs);
+      while (this.#violations.length === 0 && this.#schedule.awaitsLiveness && this.#scene!.invariants.isWaiting())
+        await this.#runUntil(Math.round(this.#lab.now()) + CHECK_INTERVAL_MS);
       if (this.#violations.length === 0) await this.#recover();
     } catch (error) {
       this.#violated('crash', error instanceof Error ? (error.stack ?? error.message) : String(error));

@@ -18,6 +18,8 @@ export interface InjectionSchedule {
   mildFromMs?: Ms;
   injections: Injection[];
   endsAt: Ms;
+  /** Whether the faults last beyond `endsAt` while an invariant waits for baton to act on them. */
+  awaitsLiveness?: true;
   /** Whether all nodes are healed at the end. Otherwise only a subset may be healed, and the rest stays down. */
   healsAll?: boolean;
   /** Whether the run ends as soon as the cluster is in a steady state, skipping the remaining cleanup commands. */

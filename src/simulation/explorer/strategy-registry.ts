@@ -12,6 +12,7 @@ import { FAILOVER_STRATEGIES } from './aim/failovers.js';
 import type { FaultInjectionStrategy, GeneratedClusterAndSchedule } from './aim/fixture.js';
 import { MAINTENANCE_STRATEGIES } from './aim/maintenance.js';
 import { LINK_STATE_STRATEGIES } from './aim/links.js';
+import { LOSSY_LINK_STRATEGIES } from './aim/lossy-links.js';
 import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
 import { ELECTION_STRATEGIES } from './aim/elections.js';
 import { PRIORITY_STRATEGIES } from './aim/priorities.js';
@@ -46,6 +47,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...REACHABILITY_STRATEGIES,
   ...BYSTANDER_STRATEGIES,
   ...QUORUM_SWITCH_STRATEGIES,
+  ...LOSSY_LINK_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -43,6 +43,8 @@ import { ClientExperience } from './client-experience.js';
 import { NoFalseDowntimeInvariant } from './no-false-downtime.js';
 import { NoNeedlessOutageInvariant } from './no-needless-outage.js';
 import { OutageNoticedInvariant } from './outage-noticed.js';
+import { NoFalseBlameInvariant } from './no-false-blame.js';
+import { LossyLinkLeftInvariant } from './lossy-link-left.js';
 
 export interface InvariantOptions {
   /**
@@ -104,6 +106,8 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
       : []),
     new MacOnOnePortInvariant(facts),
     new TimelyNicFailoverInvariant(facts, lab),
+    new NoFalseBlameInvariant(facts, lab),
+    new LossyLinkLeftInvariant(facts, lab),
     new PlannedMoveInvariant(facts),
     new ConnectionOwnerInvariant(facts, lab),
     new LosslessMoveInvariant(facts, lab),

@@ -29,3 +29,17 @@ export function maxCheckDetectionMs(checks: readonly HealthCheck[] = []): Ms {
 export function maxPromptCheckDetectionMs(checks: readonly HealthCheck[] = []): Ms {
   return Math.max(0, ...checks.map((it) => Math.max(it.fall, it.rise) * it.everyMs));
 }
+
+/**
+ * Returns the longest time from the start of random loss on a NIC until its traffic has moved. Most of it depends on
+ * chance, so this is a time that about one run in a million exceeds. `partners` counts the other NICs of the network.
+ */
+export function maxLossDetectionMs({ pollMs }: Timing, percent: number, partners: number, isOnlyLarge: boolean): Ms {
+  const slowdown = Math.max(1, pollMs / 200);
+  // The polls reveal the loss of small frames. Each partner sends a large one only about every 3 s.
+  const frameEveryMs = isOnlyLarge ? 3000 / partners : 200;
+  const untilTestMs = (14 * frameEveryMs * 100) / percent;
+  // With one partner, the evidence comes from the few requests that a ping target may be sent.
+  const testMs = 15_000 + (partners === 1 ? 600_000 / percent : 0);
+  return slowdown * (untilTestMs + testMs);
+}

@@ -7,6 +7,7 @@
  *   flight recordings ──replay──┘
  */
 import type { MacLocationInterval } from '../../../drivers/lab.js';
+import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { ProviderRequest } from '../../../drivers/simulator/provider.js';
 import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
@@ -119,6 +120,10 @@ export interface Invariant {
   traffic?(event: TrafficEvent): void;
   /** Called when a node starts a command that calls the provider's API. Recordings have none. */
   providerAsked?(request: ProviderRequest): void;
+  /** Called when a fault has been injected or healed. Recordings have none. */
+  faulted?(fault: Fault, isInjected: boolean): void;
+  /** Returns whether a time limit is running, so that ending the faults now would leave the rule untested. */
+  isWaiting?(): boolean;
   /** Activates an invariant that holds only from a certain time, which the caller knows. */
   arm?(): void;
   /** Called at the end, when all faults are healed and the cluster is in a steady state. */
@@ -146,6 +151,8 @@ export class InvariantSet {
       macMoved: having('macMoved'),
       traffic: having('traffic'),
       providerAsked: having('providerAsked'),
+      faulted: having('faulted'),
+      isWaiting: having('isWaiting'),
       arm: having('arm'),
       ended: having('ended'),
     };
@@ -190,6 +197,14 @@ export class InvariantSet {
 
   providerAsked(request: ProviderRequest): void {
     for (const one of this.#by.providerAsked) one.providerAsked!(request);
+  }
+
+  faulted(fault: Fault, isInjected: boolean): void {
+    for (const one of this.#by.faulted) one.faulted!(fault, isInjected);
+  }
+
+  isWaiting(): boolean {
+    return this.#by.isWaiting.some((one) => one.isWaiting!());
   }
 
   arm(): void {

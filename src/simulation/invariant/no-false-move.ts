@@ -4,10 +4,18 @@ import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant
  * The causes of a move that network noise could trigger. All other moves come from an operator or from the configured
  * placement.
  */
-const UNWANTED: readonly string[] = ['node-lost', 'node-left', 'net-down', 'not-started', 'probe-failed', 'moved-back'];
+const UNWANTED: readonly string[] = [
+  'lossy-link',
+  'node-lost',
+  'node-left',
+  'net-down',
+  'not-started',
+  'probe-failed',
+  'moved-back',
+];
 
 /**
- * Rule S10: 20% frame loss between two nodes on any cables, duplication, reordering and clock drift within limits cause
+ * Rule S10: up to 20% frame loss between two nodes, spread equally over all cables, duplication, reordering and clock drift within limits cause
  * no interface failover and no unrequested move. The rule applies after the first placement, when the scenario or
  * generator declares that nothing worse happens. Also, a node whose daemon has been running for `nodeTimeout` is never
  * declared offline: if one of two nodes was frozen, only the other may declare it offline.

@@ -41,7 +41,6 @@ export class NoNeedlessOutageInvariant implements Invariant {
     this.#lab = lab;
     this.#clients = clients;
     this.#changedAt = facts.now();
-    lab.onFault = (fault, change) => this.#noteFault(fault, change === 'injected');
     clients.onSample(() => this.#protectIfCalm());
   }
 
@@ -121,7 +120,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
     return this.#machine(node)?.state.membership.election.role === 'coordinator';
   }
 
-  #noteFault(fault: Fault, isInjected: boolean): void {
+  faulted(fault: Fault, isInjected: boolean): void {
     this.#notePauses(1);
     const now = this.#facts.now();
     const hasDiskFault = this.#lab.activeFaults.some((it) => DISK_FAULTS.includes(it.fault));

@@ -89,6 +89,7 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
     world.onSpoken = (host, bytes) => invariants.spoken(host, bytes);
     world.onTraffic = (event) => invariants.traffic(event);
     if (lab.network.provider) lab.network.provider.onRequest = (request) => invariants.providerAsked(request);
+    lab.onFault = (fault, change) => invariants.faulted(fault, change === 'injected');
     lab.ports.onMoved = (from, to) => invariants.macMoved(from, to);
     lab.watcher.onLooked = () => this.#changed();
     lab.witness = {

@@ -1,0 +1,64 @@
+/** Remembers the faults that destroy frames, and tells which NICs each of them affects. */
+import { cableFaultDurationMs, type Fault } from '../../../drivers/scenario/fault.js';
+import type { Network } from '../../../drivers/simulator/network.js';
+import type { Ms } from '../../core/input.js';
+
+export interface NodeNic {
+  node: string;
+  nic: string;
+}
+
+/** The faults of a cable under which every frame arrives, or is lost only because the link is full. */
+const HARMLESS: readonly Fault['fault'][] = ['saturate', 'delay', 'duplicate', 'reorder', 'manager', 'add-address'];
+
+export class CableHistory {
+  readonly #network: Network;
+  readonly #periods: { fault: Fault; until: Ms }[] = [];
+
+  constructor(network: Network) {
+    this.#network = network;
+  }
+
+  record(fault: Fault, isInjected: boolean): void {
+    const { now } = this.#network.world.clock;
+    if (HARMLESS.includes(fault.fault)) return;
+    if (isInjected) return void this.#periods.push({ fault, until: now + (cableFaultDurationMs(fault) || Infinity) });
+    const key = JSON.stringify(fault);
+    for (const period of this.#periods)
+      if (period.until > now && JSON.stringify(period.fault) === key) period.until = now;
+  }
+
+  /** Returns the faults that were active at any time in the last `withinMs`. */
+  recent(withinMs: Ms): Fault[] {
+    const since = this.#network.world.clock.now - withinMs;
+    return this.#periods.filter(({ until }) => until >= since).map(({ fault }) => fault);
+  }
+
+  /** Returns whether the fault is on the NIC's own cable. A partition drops the frames at the NICs of its nodes. */
+  isOnCableOf(fault: Fault, at: NodeNic): boolean {
+    if (fault.fault === 'split') return fault.groups.flat().includes(at.node);
+    if (fault.fault === 'block') return [fault.from, fault.to].includes(at.node);
+    return 'at' in fault && fault.at?.node === at.node && this.#portsOf(at).includes(fault.at.nic);
+  }
+
+  /** Returns the switches that the NIC still reaches without the trunk or switch of the fault, or null for other faults. */
+  sideOf(fault: Fault, at: NodeNic): Set<string> | null {
+    const failed = 'trunk' in fault ? fault.trunk?.split('-') : 'switch' in fault ? [fault.switch] : undefined;
+    if (failed === undefined) return null;
+    const trunks = [...this.#network.trunks.keys()].map((name) => name.split('-'));
+    const intact = trunks.filter((ends) => !failed.every((name) => ends.includes(name)));
+    const side = new Set(this.switchesOf(at));
+    for (const name of side) for (const ends of intact) if (ends.includes(name)) ends.forEach((end) => side.add(end));
+    return failed.some((name) => side.has(name)) ? side : null;
+  }
+
+  switchesOf(at: NodeNic): string[] {
+    return this.#portsOf(at).flatMap((port) => this.#network.ports.get(`${at.node}.${port}`)?.bridge.name ?? []);
+  }
+
+  /** Returns the NIC's name and, for a bond, the names of its ports. */
+  #portsOf({ node, nic }: NodeNic): string[] {
+    const ports = this.#network.hosts.get(node)?.nics.get(nic)?.lag?.ports ?? [];
+    return [nic, ...ports.map(({ name }) => name)];
+  }
+}
