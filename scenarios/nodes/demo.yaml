@@ -1,5 +1,5 @@
 # This is the scenario behind `baton demo`. A cable, a heartbeat link, a daemon and a server fail in turn, and a client
-# measures each outage. Finally, a planned move drains the client's connections.
+# measures each outage. Then a planned move drains the client's connections, and a cable begins to lose frames.
 # Every server has two interfaces on the public network and one on a private heartbeat network.
 # gamma runs no package, but provides the third vote, so the cluster needs no arbiter.
 #
@@ -120,7 +120,15 @@ steps:
       within: 3s
       holder: { web: alpha, mail: beta }
       answers: [10.77.0.101]
-until: 35s
+  - at: 35s
+    say: alpha's primary cable begins to lose a fifth of the frames that it sends.
+    fault: loss 20% alpha.eth0 out
+    expect:
+      within: 10s
+      carried: { 10.77.0.1: alpha.eth1, 10.77.0.100: alpha.eth1, 'fd77::100': alpha.eth1 }
+      health: { alpha.eth0: up lossy }
+      holder: { web: alpha, mail: beta }
+until: 46s
 always:
   outage:
     10.77.0.100: { simulator: 1200ms, kernel: 2500ms }

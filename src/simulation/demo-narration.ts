@@ -66,6 +66,8 @@ function interfaceSentence(entry: Entry, { setting }: DemoStep): string | undefi
   const { event, node, nic, from, to, cause } = entry;
   if (event === 'nic-health' && to?.startsWith('down'))
     return `${node} detected that ${nic} is down (${cause === 'carrier' ? 'no carrier' : cause}).`;
+  if (event === 'nic-health' && to === 'up lossy')
+    return `${node} compared the paths between all interfaces, and found that ${nic} loses frames.`;
   if (event === 'nic-health' && cause === 'carrier-returned')
     return `${node} detected a carrier on ${nic} and began to test the link.`;
   if (event === 'switch-done') {

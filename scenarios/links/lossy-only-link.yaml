@@ -1,0 +1,46 @@
+# Each node has one interface, and alpha's loses a tenth of the frames that it sends. The two nodes alone cannot tell
+# whose cable is at fault, but the ping target can. The package then moves to beta as a planned move.
+#
+#        client 10.77.0.50   router 10.77.0.254
+#                      │       │
+#                    ┌─┴───────┴─┐
+#                    │   left    │
+#                    └─┬───────┬─┘
+#                    eth0    eth0
+#                    alpha   beta
+title: the only interface of a node loses frames, and its package moves to the other node
+topology:
+  switches: [left]
+  nodes:
+    alpha: { eth0: left }
+    beta: { eth0: left }
+  clients:
+    client: { switch: left, addresses: [10.77.0.50/24], probes: [10.77.0.100] }
+    router: { switch: left, addresses: [10.77.0.254/24] }
+cluster:
+  quorum: none
+  nets:
+    public: { heartbeat: public, targets: [10.77.0.254] }
+  nodes:
+    alpha:
+      public: { primary: eth0, address: 10.77.0.1/24 }
+    beta:
+      public: { primary: eth0, address: 10.77.0.2/24 }
+  packages:
+    web:
+      nodes: [alpha, beta]
+      resources: [{ address: 10.77.0.100, net: public }]
+steps:
+  - at: 0s
+    expect:
+      within: 7s
+      holder: { web: alpha }
+  - at: 8s
+    fault: loss 10% alpha.eth0 out
+    expect:
+      within: 40s
+      holder: { web: beta }
+      health: { alpha.eth0: up lossy, beta.eth0: up }
+      alarms: { alpha: ['link-degraded: eth0 on alpha loses'] }
+      noAlarms: { beta: [link-degraded] }
+until: 48s
