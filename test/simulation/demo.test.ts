@@ -36,13 +36,16 @@ describe('the demo', () => {
     expect(report.setting.disks).toBe(0);
   });
 
-  it("the demo's lost pings are all explained by the outages that it lists", () => {
+  it("the demo's lost pings are all explained by the outages that it lists and by the lossy cable", () => {
     expect(report.outages).toHaveLength(3);
     for (const probe of report.outages) {
       expect(probe.lostAtStartup).toBeGreaterThan(100);
-      // Each step can add one gap that is too short to be listed.
-      const unexplained = probe.sent - probe.answered - outageBetween(probe, 0, Infinity);
-      expect(Math.abs(unexplained)).toBeLessThanOrEqual(5 * steps.length);
+      // Each step can add one gap that is too short to be listed. The lossy cable loses a fifth of web's pings.
+      const lossy = steps.at(-1)!;
+      const lossyMs = describeActions(lossy).at(-1)!.at - lossy.fromMs;
+      const scattered = probe.address === '10.77.0.101' ? 0 : lossyMs / 5;
+      const unexplained = probe.sent - probe.answered - outageBetween(probe, 0, Infinity) - scattered;
+      expect(Math.abs(unexplained)).toBeLessThanOrEqual(5 * steps.length + scattered / 10);
     }
   });
 
@@ -68,14 +71,22 @@ describe('the demo', () => {
     ]);
   });
 
-  it('the demo ends with a drained move that the client does not notice', () => {
-    expect(textsOf(steps.at(-1)!)).toEqual([
+  it('the demo shows a drained move that the client does not notice', () => {
+    expect(textsOf(steps.at(-2)!)).toEqual([
       expect.stringMatching(/^alpha began to forward mail to beta, and kept serving its \d open connections\.$/),
       'beta took over mail (10.77.0.101) from alpha.',
       'The last connection to mail on alpha ended by itself.',
       'alpha released mail (10.77.0.101).',
     ]);
-    expect(describeClientOutages(steps.at(-1)!)).toEqual(['The client saw no outage.']);
+    expect(describeClientOutages(steps.at(-2)!)).toEqual(['The client saw no outage.']);
+  });
+
+  it('the demo ends with a lossy cable, which baton locates and leaves', () => {
+    expect(textsOf(stepOf('loss 20% alpha.eth0 out'))).toEqual([
+      'alpha compared the paths between all interfaces, and found that eth0 loses frames.',
+      'alpha moved its own addresses (10.77.0.1, fd77::1) from eth0 to eth1.',
+      'alpha moved web (10.77.0.100, fd77::100) to eth1.',
+    ]);
   });
 
   it('the demo narrates only what was recorded', () => {

@@ -117,7 +117,7 @@ export function summaryText(report: ScenarioReport, paint: Colorizer): string[] 
     ...outageTable(report, paint),
     '',
     'One millisecond of outage costs about one ping, or fewer on a busy host that cannot send a ping every millisecond.',
-    'Late replies and gaps of up to 5 ms also cause small differences.',
+    'Late replies and gaps of up to 5 ms also cause differences. The lossy cable loses its pings in such short gaps.',
     ...connections,
     splitBrain,
     ...verdict,

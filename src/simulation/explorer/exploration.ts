@@ -17,6 +17,7 @@ import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js
 import { strategyForSeed, generateWithStrategy } from './strategy-registry.js';
 import { NodePlaceholderAssignment } from './role-assignment.js';
 import {
+  LOSS_ALARM_CLEARS_MS,
   MANUAL_RECOVERY_AT_MS,
   chooseSurvivors,
   finishKeyRotationSteps,
@@ -231,6 +232,8 @@ class Exploration {
       )
         break;
       if (stableSince === null && at - from >= withinMs) {
+        this.#steadyState.withinMs = withinMs + (wrong.every((it) => it.isLossAlarm) ? LOSS_ALARM_CLEARS_MS : 0);
+        if (at - from < this.#steadyState.withinMs) continue;
         for (const { name, text } of wrong) this.#violated(name, text);
         return;
       }

@@ -15,6 +15,8 @@ import type { GeneratedCluster } from './topology.js';
  * the initial wait for peers, and alarm hysteresis.
  */
 const CONVERGENCE_TIMEOUT_MS: Ms = 45_000;
+/** The time in which a repaired path carries enough probes to prove that it no longer loses 1% of them. */
+export const LOSS_ALARM_CLEARS_MS: Ms = 120_000;
 /** The times after the last heal at which the operator runs cleanup commands. */
 const CLEANUP_AT_MS: readonly Ms[] = [1500, 8000, 15_000, 25_000];
 /** The time after the last heal at which an operator visits the rack and sees what is still powered off. */

@@ -10,6 +10,8 @@ import { findMisdirectedAddresses } from './provider-assignment.js';
 export interface ConvergenceProblem {
   name: 'L1' | 'L3' | 'L5' | 'L7' | 'L11';
   text: string;
+  /** Marks an alarm about loss, which clears only after many probes have passed. */
+  isLossAlarm?: true;
 }
 
 interface WrittenPackage {
@@ -22,6 +24,7 @@ interface WrittenPackage {
 
 /** The alarms about past events, which stay active for a minute so that an operator sees them. */
 const LINGERING_ALARMS: readonly string[] = ['gate-flushed', 'address-conflict', 'rival-manager'];
+const LOSS_ALARMS: readonly string[] = ['link-degraded', 'path-degraded'];
 /** The `failover` settings under which only an operator starts a package on another node. */
 const MANUAL_FAILOVER: readonly unknown[] = ['manual', 'never'];
 
@@ -56,7 +59,7 @@ export async function findConvergenceProblems(
   for (const text of nicsNotUp(statuses)) found.push({ name: 'L3', text });
   for (const { node, alarms } of statuses)
     for (const { what, text } of alarms)
-      if (!LINGERING_ALARMS.includes(what)) found.push({ name: 'L3', text: `${node} has the alarm ${what}: ${text}` });
+      if (!LINGERING_ALARMS.includes(what)) found.push({ name: 'L3', text: `${node} has the alarm ${what}: ${text}`, ...(LOSS_ALARMS.includes(what) && { isLossAlarm: true }) });
   return found;
 }
 

@@ -46,6 +46,15 @@ describe('what-if', () => {
     expect(timeline.some(({ text }) => /placed alpha → beta \(node-lost\)/.test(text))).toBe(true);
   });
 
+  it('what-if watches a lossy cable until its traffic has moved, and predicts no move for a saturated one', async () => {
+    const switchesAfter = async (fault: string): Promise<string[]> =>
+      (await ask(sampleSituation(), fault)).timeline.flatMap(({ entry }) =>
+        entry?.event === 'switch-started' ? `${entry.to} (${entry.cause})` : [],
+      );
+    expect(await switchesAfter('loss 1% alpha.eth0 out')).toEqual(['eth1 (lossy)']);
+    expect(await switchesAfter('saturate out alpha.eth0')).toEqual([]);
+  }, 120_000);
+
   it('what-if predicts a relayed move for an orderly stop, unless the status reports a fallback', async () => {
     const isRelayed = async (noRelays: string[]): Promise<boolean> => {
       const { timeline } = await ask(await liveSituation([], [], noRelays), 'stop alpha');
