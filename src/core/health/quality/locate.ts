@@ -48,7 +48,10 @@ export function losesOnlyLarge(paths: readonly PathMeasurement[]): boolean {
 /** Returns the partners of the NIC's lossy paths if it is to blame for them, and null otherwise. */
 export function findBlame(matrix: LossMatrix, nic: string, way: Direction): string[] | null {
   const measured = measuredPaths(matrix);
-  const own = measured.filter((path) => nearEnd(path, way) === nic);
+  const all = matrix.paths.filter((path) => nearEnd(path, way) === nic);
+  // A congested path yields no evidence, and it may be the only one that does not cross a lossy trunk.
+  if (!all.some(isLossy) || all.some(({ sent }) => sent < PROBES_MIN)) return null;
+  const own = withoutOutliers(all);
   if (!own.some(isLossy)) return null;
   const bad = sumTallies(own);
   const rate = lossRatio(bad);
@@ -63,6 +66,12 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
     (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
   if (!isOutvoted && !farEnds.some((other) => reachesTargetsWorse(matrix, nic, other))) return null;
   return own.filter(isLossy).map((path) => farEnd(path, way));
+}
+
+/** Leaves out the paths that lose much more than the NIC's best one, because their loss has another cause. */
+function withoutOutliers(paths: readonly MeasuredPath[]): MeasuredPath[] {
+  const best = paths.reduce((a, b) => (lossRatio(b) < lossRatio(a) ? b : a));
+  return paths.filter((path) => lossRatio(path) <= 2 * lossRatio(best) || gTest(path, best) < SIGNIFICANT.witness / 2);
 }
 
 /** A NIC that is alone behind a lossy trunk looks faulty to all others. It is not, if it reaches its targets without loss. */

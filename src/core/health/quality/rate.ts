@@ -8,7 +8,7 @@ import type { Ms } from '../../input.js';
 import { isRoutedNet } from '../../routed.js';
 import type { ProbeRate } from '../../wire/link-probe.js';
 import type { NicState } from '../nic-state.js';
-import { isActiveHeartbeatPath } from '../path.js';
+import { HEARTBEATS_PER_IDLE_PATH_CHECK, isActiveHeartbeatPath } from '../path.js';
 import type { HeartbeatPathState, PeerState } from '../peer-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, qualityOf } from './access.js';
@@ -100,10 +100,13 @@ export function noteLostHeartbeats(
 ): void {
   const { world, state, now } = context;
   const nic = state.nics[path.nic];
-  if (nic === undefined || !isRoutedNet(world.cluster, path.net) || !isActiveHeartbeatPath(peer, path)) return;
+  if (nic === undefined || !isRoutedNet(world.cluster, path.net)) return;
   const silentMs = now - path.heardAt;
+  const isActive = isActiveHeartbeatPath(peer, path);
+  const intervalMs = world.cluster.timing.heartbeatMs * (isActive ? 1 : HEARTBEATS_PER_IDLE_PATH_CHECK);
   // With several paths, the missing heartbeats may have been sent on another one.
-  const isLoss = peer.paths.length === 1 || silentMs > 1.5 * world.cluster.timing.heartbeatMs;
+  const isLoss = peer.paths.length === 1 || silentMs > 1.5 * intervalMs;
   const from = state.nets[nic.net]!.members.find(({ node }) => node === peer.node);
-  if (from && isLoss && silentMs < paceOf(world.cluster).outageMs) noteLostFrames(context, nic, from.key, gap);
+  if (from && isLoss && silentMs < paceOf(world.cluster).outageMs)
+    noteLostFrames(context, nic, from.key, isActive ? gap : 1);
 }

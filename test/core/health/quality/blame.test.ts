@@ -1,0 +1,41 @@
+/** Tests the choice of a culprit on matrices in which a second fault disguises the first. */
+import { expect, test } from 'vitest';
+import { findBlame } from '../../../../src/core/health/quality/locate.js';
+import type { LossMatrix, MeasuredPath } from '../../../../src/core/health/quality/matrix.js';
+
+const NICS = ['alpha/eth0', 'beta/eth0', 'alpha/eth1', 'beta/eth1'];
+const SENT = 1000;
+
+/** `lossOf` returns the percentage that a path loses, or null if congestion has spoiled all its samples. */
+function blamedSenders(lossOf: (from: string, to: string) => number | null): string[] {
+  const measure = (from: string, to: string): MeasuredPath => {
+    const percent = lossOf(from, to);
+    const tally = { sent: percent === null ? 0 : SENT, lost: ((percent ?? 0) * SENT) / 100 };
+    const state = percent === null ? 'congested' : percent > 2 ? 'lossy' : 'clean';
+    const large = { sent: tally.sent / 2, lost: tally.lost / 2 };
+    const lossRatio = tally.lost / SENT;
+    return { from, to, state, ...tally, large, total: tally, lossRatio, roundTripMs: null, jitterMs: null };
+  };
+  const paths = NICS.flatMap((from) => NICS.filter((to) => to !== from).map((to) => measure(from, to)));
+  const matrix: LossMatrix = { paths, witnesses: {} };
+  return NICS.filter((nic) => findBlame(matrix, nic, 'sends') !== null);
+}
+
+const crossesTrunk = (from: string, to: string): boolean => from.endsWith('eth0') && to.endsWith('eth1');
+
+test('a lossy trunk blames no NIC, although the only other NIC on its side is congested', () => {
+  const lossOf = (from: string, to: string): number | null =>
+    [from, to].includes('alpha/eth0') ? null : crossesTrunk(from, to) ? 20 : 0;
+  expect(blamedSenders(lossOf)).toEqual([]);
+});
+
+test('a lossy trunk blames no NIC, although background loss makes the path on its own side lossy', () => {
+  const lossOf = (from: string, to: string): number => (crossesTrunk(from, to) ? 22 : from.endsWith('eth0') ? 3 : 2);
+  expect(blamedSenders(lossOf)).toEqual([]);
+});
+
+test('two lossy NICs are both blamed, although one is much worse', () => {
+  const lossOf = (from: string, to: string): number =>
+    (from === 'beta/eth0' ? 5 : 0) + ([from, to].includes('alpha/eth0') ? 30 : 0);
+  expect(blamedSenders(lossOf)).toEqual(['alpha/eth0', 'beta/eth0']);
+});
