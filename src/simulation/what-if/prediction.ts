@@ -7,6 +7,7 @@ import type { Ms } from '../../core/input.js';
 import type { ScenarioReport, TimelineLine } from '../report.js';
 import { validateUserFault, type TimedFault } from './user-faults.js';
 import { SimulationError } from './fault-error.js';
+import { isQualityAlarm } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
 import { computeOutcome, type SimulationOutcome } from './outcome.js';
 import { simulateFaults, type SimulationResult } from './simulation-run.js';
@@ -148,7 +149,7 @@ function buildTimeline(
       at >= fromMs &&
       ((what === 'outage' && at < report.endedAt - 1) ||
         what === 'unmet' ||
-        (entry !== undefined && !hasTrait(entry, 'routine'))),
+        (entry !== undefined && (!hasTrait(entry, 'routine') || isQualityAlarm(entry)))),
   );
   return [
     ...sortedFaults.map(({ at, fault }) => ({ at, what: 'fault' as const, text: fault })),

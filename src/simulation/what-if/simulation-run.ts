@@ -26,6 +26,7 @@ import {
 } from './reproduce-state.js';
 import { toLabFaults, transientFaultDurationMs, type TimedFault } from './user-faults.js';
 import { hasRecovered, isQuiet, steadyFrom } from './recovery.js';
+import { isBadLinkHandled, qualityObservationMs } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
 import type { FailingCheck, WhatIfClusterInput } from './situation.js';
 import { WATCHDOG_TIMEOUTS_UNTIL_REBOOT } from '../../core/membership/exclusive.js';
@@ -63,8 +64,6 @@ const LEAD_MS: Ms = 1000;
 const STEPS_PER_PROGRESS_REPORT = 20;
 const OBSERVE_MS: Ms = 6000;
 const OBSERVE_BRIEFLY_MS: Ms = 2000;
-/** Random loss takes longer to prove than any failure. This is enough for 1% in most runs. */
-const OBSERVE_LOSS_MS: Ms = 90_000;
 
 /**
  * Builds the scenario for the faults. The returned `before` lists the faults that are already present. They are not
@@ -90,7 +89,6 @@ export function buildWhatIfScenario(
   const checksMs = steps.some(({ fault }) => fault.startsWith('service-off'))
     ? maxHealthCheckDetectionMs(situation.cluster)
     : 0;
-  const lossMs = steps.some(({ fault }) => isLastingLoss(parseFault(fault))) ? OBSERVE_LOSS_MS : 0;
   const always = scenarioSchema.shape.always.parse({ tcp: false });
   return {
     fromMs,
@@ -108,7 +106,7 @@ export function buildWhatIfScenario(
       steps: steps.filter(
         ({ fault }, i) => !isAlreadyActive(fault, [...before, ...steps.slice(0, i).map((one) => one.fault)]),
       ),
-      until: fromMs + last + checksMs + lossMs + horizonMs(situation.cluster, false),
+      until: fromMs + last + checksMs + qualityObservationMs(steps) + horizonMs(situation.cluster, false),
       always,
     },
   };
@@ -135,10 +133,6 @@ function isAlreadyActive(text: string, earlier: readonly string[]): boolean {
   const fault = parseFault(text);
   const isMomentary = MOMENTARY.includes(fault.fault) || cableFaultDurationMs(fault) > 0;
   return !isMomentary && earlier.some((one) => isDeepStrictEqual(parseFault(one), fault));
-}
-
-function isLastingLoss(fault: Fault): boolean {
-  return ['loss', 'small-frames', 'saturate'].includes(fault.fault) && cableFaultDurationMs(fault) === 0;
 }
 
 /** Returns how long to keep simulating after the last fault, so that all its effects can play out. */
@@ -203,7 +197,8 @@ async function simulateOnce(
   const briefEnd = scenario.until - horizonMs(cluster, false) + horizonMs(cluster, options.brief ?? false);
   if (options.lab !== undefined) scenario.until = briefEnd;
   const isOver = (): boolean =>
-    (simulator.now() >= briefEnd || isQuiet(simulator, cluster, steadyAt)) && hasRecovered(simulator, cluster, fromMs);
+    (simulator.now() >= briefEnd || isQuiet(simulator, cluster, steadyAt) || isBadLinkHandled(simulator, scenario)) &&
+    hasRecovered(simulator, cluster, fromMs);
   const runReport = await runScenario(scenario, options.lab ?? simulator, {
     ...(options.lab === undefined && { isOver, splitBrainOnly: true }),
     arrange: async (lab) => void differs.push(...(await reproduceClusterState(lab, situation))),

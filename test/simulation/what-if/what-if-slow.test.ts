@@ -47,12 +47,13 @@ describe('what-if', () => {
   });
 
   it('what-if watches a lossy cable until its traffic has moved, and predicts no move for a saturated one', async () => {
-    const switchesAfter = async (fault: string): Promise<string[]> =>
+    const causesAfter = async (fault: string): Promise<string[]> =>
       (await ask(sampleSituation(), fault)).timeline.flatMap(({ entry }) =>
-        entry?.event === 'switch-started' ? `${entry.to} (${entry.cause})` : [],
+        entry?.event === 'switch-started' || entry?.event === 'alarm-raised' ? entry.cause : [],
       );
-    expect(await switchesAfter('loss 1% alpha.eth0 out')).toEqual(['eth1 (lossy)']);
-    expect(await switchesAfter('saturate out alpha.eth0')).toEqual([]);
+    expect(await causesAfter('loss 1% alpha.eth0 out')).toEqual(['lossy', 'link-degraded']);
+    expect(await causesAfter('delay 40ms alpha.eth1')).toContain('path-slow');
+    expect(await causesAfter('saturate out alpha.eth0')).toEqual([]);
   }, 120_000);
 
   it('what-if predicts a relayed move for an orderly stop, unless the status reports a fallback', async () => {
