@@ -84,6 +84,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   /** The observer of the simulation. It must be set before the daemons start. */
   witness: SimulationObserver | null = null;
   readonly #healing = new Map<string, { fault: Fault; heal: () => void }>();
+  readonly #bursts = new Set<Fault>();
   readonly #journal: (JournalEntry & { node: string })[] = [];
   readonly #trace: TraceLine[] = [];
   readonly #datagrams: Ms[] = [];
@@ -310,9 +311,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     return this.activeFaults.every(isHarmless) ? this.#failedUntil : Infinity;
   }
 
-  /** The faults that are active and have yet to be healed. */
+  /** The faults that have yet to be healed, and the bursts of loss that have yet to end. */
   get activeFaults(): readonly Fault[] {
-    return [...this.#healing.values()].map(({ fault }) => fault);
+    return [...[...this.#healing.values()].map(({ fault }) => fault), ...this.#bursts];
   }
 
   /** A counter that increases whenever a fault is injected or healed, or a process is paused. */
@@ -334,7 +335,16 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     this.#disturb(faultDurationMs(fault), !isHarmless(fault));
     const heal = injectFault(this.#network, fault);
     if (heal) this.#healing.set(key, { fault, heal });
+    else if (fault.fault === 'loss') this.#trackBurst(fault);
     this.onFault?.(fault, 'injected');
+  }
+
+  #trackBurst(fault: Fault): void {
+    this.#bursts.add(fault);
+    this.#network.world.clock.after(faultDurationMs(fault), () => {
+      this.#bursts.delete(fault);
+      this.#disturb(0);
+    });
   }
 
   async clearFault(fault: Fault): Promise<void> {

@@ -1,5 +1,6 @@
 /** Computes upper time limits from the configured timing and from measurements of real kernels. */
-import type { HealthCheck, Timing } from '../../config/cluster.js';
+import type { LossFault } from '../../../drivers/scenario/fault.js';
+import type { HealthCheck, Net, Timing } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 
 /** The longest time for which the kernel may block one call. */
@@ -34,10 +35,16 @@ export function maxPromptCheckDetectionMs(checks: readonly HealthCheck[] = []): 
  * Returns the longest time from the start of random loss on a NIC until its traffic has moved. Most of it depends on
  * chance, so this is a time that about one run in a million exceeds. `partners` counts the other NICs of the network.
  */
-export function maxLossDetectionMs({ pollMs }: Timing, percent: number, partners: number, isOnlyLarge: boolean): Ms {
+export function maxLossDetectionMs(
+  { pollMs }: Timing,
+  { percent, frames }: LossFault,
+  { routed }: Net,
+  partners: number,
+): Ms {
   const slowdown = Math.max(1, pollMs / 200);
   // The polls reveal the loss of small frames. Each partner sends a large one only about every 3 s.
-  const frameEveryMs = isOnlyLarge ? 3000 / partners : 200;
+  // A routed network has no polls, and may carry only one heartbeat a second.
+  const frameEveryMs = frames === 'large' ? 3000 / partners : routed ? 1000 / partners : 200;
   const untilTestMs = (14 * frameEveryMs * 100) / percent;
   // With one partner, the evidence comes from the few requests that a ping target may be sent.
   const testMs = 15_000 + (partners === 1 ? 600_000 / percent : 0);

@@ -77,7 +77,7 @@ export class LossyLinkLeftInvariant implements Invariant {
     const hasTarget = (own.targets ?? net.targets).length > 0;
     // The probes of a routed network, and the requests to a ping target, are all small.
     if (fault.frames === 'large' ? net.routed || partners < 2 : partners < (hasTarget ? 1 : 2)) return null;
-    const withinMs = maxLossDetectionMs(cluster.timing, percent, partners, fault.frames === 'large');
+    const withinMs = maxLossDetectionMs(cluster.timing, fault, net, partners);
     return { fault, at, addresses: movableAddresses(cluster, own), withinMs };
   }
 }

@@ -33,12 +33,18 @@ const FAULT_MAX_MS: Ms = 2500;
 
 type Packages = NonNullable<StrategyClusterSpec['packages']>;
 
+interface RoutedClusterOptions extends Pick<StrategyClusterSpec, 'timing'> {
+  topology?: object;
+  clients?: object;
+  isBridged?: boolean;
+}
+
 /** With `isBridged`, all nodes share the first subnet, so that their network need not be routed. */
 export function generateRoutedCluster(
   random: Random,
   name: string,
   generatePackages: (nodes: string[]) => Packages,
-  { topology = {}, clients = {}, isBridged = false }: { topology?: object; clients?: object; isBridged?: boolean } = {},
+  { topology = {}, clients = {}, isBridged = false, timing = TIMING }: RoutedClusterOptions = {},
 ): GeneratedCluster {
   const nodes = NODES.slice(0, chance(random, 0.75) ? 2 : 3);
   const hasPrivate = chance(random, 0.25);
@@ -52,7 +58,7 @@ export function generateRoutedCluster(
   const drawn = buildClusterFromSpec(name, {
     nodes: nodes.length,
     privates: hasPrivate ? 1 : 0,
-    timing: TIMING,
+    timing,
     net: isBridged ? { targets: [gatewayOf(1)] } : { routed: true },
     packages: generatePackages(nodes),
     ...(nodes.length === 2 && {
