@@ -3,6 +3,7 @@ import { BYSTANDER_MUTANTS } from './bystanders.js';
 import { CHANGE_MUTANTS } from './change.js';
 import { HEALTH_MUTANTS } from './health.js';
 import { LEASE_MUTANTS } from './lease.js';
+import { LINK_QUALITY_MUTANTS } from './link-quality.js';
 import { MEMBERSHIP_MUTANTS } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PACKAGE_MUTANTS } from './package.js';
@@ -30,4 +31,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...SHORTCUT_MUTANTS,
   ...REACHABILITY_MUTANTS,
   ...BYSTANDER_MUTANTS,
+  ...LINK_QUALITY_MUTANTS,
 ];

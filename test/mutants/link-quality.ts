@@ -1,0 +1,49 @@
+/** Planted bugs in the measurement of loss, and in what it moves. */
+import type { Mutant } from './mutant.js';
+
+export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'saturation-blamed',
+    plants: 'frames that a full queue drops count against the interface',
+    edits: [
+      {
+        file: 'src/core/health/quality/reception.ts',
+        find: 'sample.queued++;',
+        replace: 'sample.queued += 0;',
+      },
+    ],
+    caughtBy: ['S26'],
+    aim: 'lossy-links',
+    seed: 1,
+  },
+  {
+    name: 'blamed-without-comparison',
+    plants: 'an interface is blamed if all its paths lose frames, although all other paths do too',
+    edits: [{ file: 'src/core/health/quality/locate.ts', find: 'if (!isOutvoted &&', replace: 'if (false &&' }],
+    caughtBy: ['S26'],
+    aim: 'lossy-links',
+    seed: 1,
+  },
+  {
+    name: 'receive-loss-ignored',
+    plants: 'an interface that loses only what it should receive is blamed, but keeps its traffic',
+    edits: [{ file: 'src/core/health/quality/judge.ts', find: ' || own.blame.receives !== undefined', replace: '' }],
+    caughtBy: ['L13'],
+    aim: 'lossy-links',
+    seed: 1,
+  },
+  {
+    name: 'package-stays-on-lossy-link',
+    plants: 'a node never reports that it has no clean interface, so its packages stay',
+    edits: [
+      {
+        file: 'src/core/health/quality/lossy-nets.ts',
+        find: 'const isLossy = avoided.length === usable.length;',
+        replace: 'const isLossy = false;',
+      },
+    ],
+    caughtBy: ['L13'],
+    aim: 'lossy-links',
+    seed: 1,
+  },
+];
