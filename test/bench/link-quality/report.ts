@@ -1,4 +1,5 @@
 /** Summarizes the runs of the `link-quality` benchmark, and compares their medians with the budgets. */
+import { readFileSync } from 'node:fs';
 import { computeSpread } from '../figures.js';
 import { formatBenchTable } from '../table.js';
 import { QUALITY_CASES } from './cases.js';
@@ -31,7 +32,9 @@ function formatRow({ name, program, runs }: CaseFigures): string[] {
 
 export function formatQualityFigures(rows: readonly CaseFigures[]): string[] {
   const head = ['loss', 'name', 'program', 'budget', 'alarm', 'move', 'before', 'during', 'after'];
-  const title = 'Medians of the seconds to the alarm and to the move, and of the TCP throughput in Mbit/s';
+  // BBR keeps its rate under a loss that cripples CUBIC, and then also fills the queue.
+  const control = readFileSync('/proc/sys/net/ipv4/tcp_congestion_control', 'utf8').trim();
+  const title = `Medians of the seconds to the alarm and to the move, and of the TCP throughput in Mbit/s (${control})`;
   return ['', title, '', ...formatBenchTable([head, ...rows.map(formatRow)])];
 }
 
