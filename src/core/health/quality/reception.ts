@@ -165,14 +165,16 @@ function lossRatioSinceOnset(samples: readonly Sample[]): number {
 
 export function measurePath(path: Reception, now: Ms, { sampleMs, windowMs }: Pace): PathMeasurement {
   const samples = path.samples.filter(({ at }) => now - at <= windowMs);
-  const window = sumTallies(samples);
+  // A single burst must not make a NIC look worse than the others while something else makes its paths lossy.
+  const steady = samples.filter(({ hasBurst }) => !hasBurst);
+  const evidence = path.bursts.length < 2 && sumTallies(steady).lost > 1 ? steady : samples;
   const isCongested = now - path.congestedAt < 2 * CLEAN_RUN.samples * sampleMs;
   return {
     state: path.lossy ? 'lossy' : isCongested ? 'congested' : 'clean',
-    ...window,
-    large: sumTallies(samples.map(({ large }) => large)),
+    ...sumTallies(evidence),
+    large: sumTallies(evidence.map(({ large }) => large)),
     total: { ...path.total },
-    lossRatio: path.lossy?.ratio ?? lossRatio(window),
+    lossRatio: path.lossy?.ratio ?? lossRatio(sumTallies(samples)),
     roundTripMs: path.latency?.meanMs ?? null,
     jitterMs: path.latency?.jitterMs ?? null,
   };

@@ -119,6 +119,19 @@ describe('no NIC is blamed', () => {
     expect([blamed(), new Set(alarms().map(({ cause }) => cause))]).toEqual([[], new Set(['path-degraded'])]);
   });
 
+  test('one burst on top of equal loss everywhere blames nobody', () => {
+    const { fabric, eth0, blamed, quality } = start('standbys');
+    fabric.loss = 0.01;
+    eth0.lossOut = () => 0.3;
+    fabric.run(600);
+    eth0.lossOut = () => 1;
+    fabric.run(900);
+    delete eth0.lossOut;
+    fabric.run(15_000);
+    expect(quality().paths.some(({ state }) => state === 'lossy')).toBe(true);
+    expect(blamed()).toEqual([]);
+  });
+
   test('loss in a full queue counts as congestion', () => {
     const { fabric, eth0, blamed, alarms, quality } = start('three');
     Object.assign(eth0, { lossOut: () => 0.2, queueMs: 20 });
