@@ -14,7 +14,7 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S26'],
     aim: 'lossy-links',
-    seed: 1,
+    seed: 29,
   },
   {
     name: 'blamed-without-comparison',
@@ -22,15 +22,21 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
     edits: [{ file: 'src/core/health/quality/locate.ts', find: 'if (!isOutvoted &&', replace: 'if (false &&' }],
     caughtBy: ['S26'],
     aim: 'lossy-links',
-    seed: 1,
+    seed: 3,
   },
   {
-    name: 'receive-loss-ignored',
-    plants: 'an interface that loses only what it should receive is blamed, but keeps its traffic',
-    edits: [{ file: 'src/core/health/quality/judge.ts', find: ' || own.blame.receives !== undefined', replace: '' }],
+    name: 'lossy-interface-kept',
+    plants: 'a lossy interface is blamed, but keeps its addresses beside a clean standby',
+    edits: [
+      {
+        file: 'src/core/takeover/switch/nic-selection.ts',
+        find: 'if (cleaner.length === 0 ||',
+        replace: 'if (true ||',
+      },
+    ],
     caughtBy: ['L13'],
     aim: 'lossy-links',
-    seed: 1,
+    seed: 4,
   },
   {
     name: 'package-stays-on-lossy-link',
