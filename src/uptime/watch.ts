@@ -310,7 +310,11 @@ export class PackageAvailabilityLogger {
     if (isOutagePhase(phase) && !isOutagePhase(track.phase) && !isSurelyDown) return;
     // The alarm that the package is down does not alone prove that it is gone. During a daemon restart, the alarm stays
     // raised until the new daemon has adopted the running package.
-    const isGone = isSurelyDown && sight.packageStateOnNode(this.#node, placement?.node ?? '', name) === undefined;
+    // With `fence: none`, nothing keeps the kernel of a silent node from serving.
+    const isGone =
+      isSurelyDown &&
+      this.#node.cluster.fence !== 'none' &&
+      sight.packageStateOnNode(this.#node, placement?.node ?? '', name) === undefined;
     const isUnheard = track.isUnheard && !isGone && sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (phase === track.phase && isUnheard === track.isUnheard) return;
     track.isUnheard = isUnheard;

@@ -1,7 +1,7 @@
 /** Derives each package's state for the status output and the alarms. */
 import type { AlarmName } from '../cause.js';
 import { clearAlarm, raiseAlarm, recordDecision } from '../journal.js';
-import { formatStateVersion } from '../membership/cluster-state.js';
+import { compareVersions, formatStateVersion } from '../membership/cluster-state.js';
 import { needsManualFencing } from '../membership/exclusive.js';
 import { countMove } from './damping.js';
 import * as membership from '../membership/member.js';
@@ -47,6 +47,18 @@ export function observedPackageState(
   )
     return { state: 'running', node: giver.node, epoch: formatStateVersion(giver.epoch) };
   if (isServedThroughRelay({ nodes, document }, name)) return { state: 'running', node, epoch };
+  // This node's cluster state is out of date if the coordinator does not hear it.
+  for (const other in nodes) {
+    const { state, epoch: its } = nodes[other]!.jobs[name] ?? {};
+    if (
+      state === 'running' &&
+      its &&
+      placement &&
+      nodes[other]!.health === 'alive' &&
+      compareVersions(its, placement.epoch) > 0
+    )
+      return { state, node: other, epoch: formatStateVersion(its) };
+  }
   if (describeIncompletePackageStop({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
   if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
   const there = node === null ? undefined : nodes[node];
