@@ -2,23 +2,22 @@
 import type { HealthContextWithoutActions } from './state.js';
 
 export interface NicLoad {
-  /** The rate in the busier direction. */
   bitsPerSecond: number;
   /** That rate as a fraction of the link speed, or null if the speed is unknown. */
   utilization: number | null;
 }
 
 /**
- * Returns the NIC's load between the last two readings, or null if it is unknown. A VLAN has the load of the device
+ * Returns the NIC's load in one direction between the last two readings, or null if it is unknown. A VLAN has the load of the device
  * under it. A bond has the utilization of its busiest port, because one connection can saturate a port.
  */
-export function nicLoad({ state }: HealthContextWithoutActions, nic: string): NicLoad | null {
+export function nicLoad({ state }: HealthContextWithoutActions, nic: string, way: 'rx' | 'tx'): NicLoad | null {
   const link = state.links.own[nic];
   if (link?.device.bitsPerSecond === undefined) return null;
   const shares = [link.device, ...(link.ports ?? [])].flatMap(({ bitsPerSecond, reading: { speedMbps } }) =>
-    bitsPerSecond === undefined || speedMbps === undefined ? [] : bitsPerSecond / (speedMbps * 1e6),
+    bitsPerSecond === undefined || speedMbps === undefined ? [] : bitsPerSecond[way] / (speedMbps * 1e6),
   );
-  return { bitsPerSecond: link.device.bitsPerSecond, utilization: shares.length > 0 ? Math.max(...shares) : null };
+  return { bitsPerSecond: link.device.bitsPerSecond[way], utilization: shares.length > 0 ? Math.max(...shares) : null };
 }
 
 /**

@@ -37,6 +37,8 @@ const NO_TIME = 0xffffff;
 export type ProbeRate = (typeof RATES)[number];
 export type NicLoadLevel = (typeof LOADS)[number];
 
+export type NicLoadLevels = Record<'rx' | 'tx', NicLoadLevel>;
+
 export interface Tally {
   sent: number;
   lost: number;
@@ -82,7 +84,7 @@ export interface LinkProbe {
   isLarge: boolean;
   /** The rate at which the sender asks the receiver to probe. */
   asks: ProbeRate;
-  load: NicLoadLevel;
+  load: NicLoadLevels;
   /** Whether the sender has just stalled, so that this probe proves nothing. */
   isUnsteady: boolean;
   time: Ms;
@@ -107,7 +109,8 @@ function writeBody(writer: FieldWriter, probe: LinkProbe): void {
   writer.number(probe.small, 4);
   writer.number(probe.large, 4);
   writer.number(bounded(probe.mtu, 0xffff), 2);
-  const levels = (RATES.indexOf(probe.asks) << 2) | (LOADS.indexOf(probe.load) << 4);
+  const levels =
+    (RATES.indexOf(probe.asks) << 2) | (LOADS.indexOf(probe.load.rx) << 4) | (LOADS.indexOf(probe.load.tx) << 6);
   writer.number(Number(probe.isLarge) | (Number(probe.isUnsteady) << 1) | levels, 1);
   writer.number(micros(probe.time) % 2 ** 48, 6);
   writer.number(micros(probe.echo), 6);
@@ -154,7 +157,7 @@ function readBody(reader: FieldReader, end: number): LinkProbe | null {
     isLarge: (flags & 1) !== 0,
     isUnsteady: (flags & 2) !== 0,
     asks: RATES[(flags >> 2) & 3] ?? 'idle',
-    load: LOADS[(flags >> 4) & 3] ?? 'light',
+    load: { rx: LOADS[(flags >> 4) & 3] ?? 'light', tx: LOADS[flags >> 6] ?? 'light' },
     time: reader.number(6) / 1000,
     echo: reader.number(6) / 1000,
     heldMs: reader.number(4) / 1000,

@@ -31,18 +31,18 @@ function read(device: Partial<DeviceReading>, ports?: Partial<DeviceReading>[]):
 }
 
 describe('the load of a NIC', () => {
-  it('is the rate in the busier direction between the last two readings', () => {
+  it('is the rate in one direction between the last two readings', () => {
     read({ speedMbps: 100, bytes: { rx: 0, tx: 0 } });
-    expect(nicLoad(contextOf('alpha'), 'eth1')).toBeNull();
+    expect(nicLoad(contextOf('alpha'), 'eth1', 'tx')).toBeNull();
     wire.run(2000);
     read({ speedMbps: 100, bytes: { rx: 1000, tx: 12.5e6 } });
-    expect(nicLoad(contextOf('alpha'), 'eth1')).toEqual({ bitsPerSecond: 50e6, utilization: 0.5 });
+    expect(nicLoad(contextOf('alpha'), 'eth1', 'tx')).toEqual({ bitsPerSecond: 50e6, utilization: 0.5 });
     wire.run(10);
     read({ bytes: { rx: 1000, tx: 12.5e6 } });
-    expect(nicLoad(contextOf('alpha'), 'eth1')).toEqual({ bitsPerSecond: 50e6, utilization: null });
+    expect(nicLoad(contextOf('alpha'), 'eth1', 'tx')).toEqual({ bitsPerSecond: 50e6, utilization: null });
     wire.run(1000);
     read({ bytes: { rx: 0, tx: 0 } });
-    expect(nicLoad(contextOf('alpha'), 'eth1')).toBeNull();
+    expect(nicLoad(contextOf('alpha'), 'eth1', 'tx')).toBeNull();
   });
 
   it('is requested once a second, and only during a loss test', () => {
@@ -63,7 +63,7 @@ describe('the load of a NIC', () => {
       read({ speedMbps: 200, bytes }, [{ speedMbps: 100, bytes }, { speedMbps: 100 }]);
       wire.run(1000);
     }
-    expect(nicLoad(contextOf('alpha'), 'eth1')).toEqual({ bitsPerSecond: 100e6, utilization: 1 });
+    expect(nicLoad(contextOf('alpha'), 'eth1', 'rx')).toEqual({ bitsPerSecond: 100e6, utilization: 1 });
   });
 });
 

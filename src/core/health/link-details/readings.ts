@@ -55,7 +55,8 @@ function nextDeviceState(before: DeviceState | undefined, reading: DeviceReading
   if (last === undefined || bytes.rx < last.rx || bytes.tx < last.tx) return next;
   const elapsedMs = readAt - last.readAt;
   if (elapsedMs < RATE_INTERVAL_MIN_MS) return { ...before, reading, highestMbps };
-  return { ...next, bitsPerSecond: (8000 * Math.max(bytes.rx - last.rx, bytes.tx - last.tx)) / elapsedMs };
+  const rate = (way: 'rx' | 'tx'): number => (8000 * (bytes[way] - last[way])) / elapsedMs;
+  return { ...next, bitsPerSecond: { rx: rate('rx'), tx: rate('tx') } };
 }
 
 /** Removes a neighbor that is a node of the cluster, whose lldpd is heard over a direct cable or an unmanaged switch. */

@@ -9,8 +9,8 @@ export interface DeviceState {
   highestMbps: number;
   /** The byte counters from which the next rate is computed. */
   counted?: { rx: number; tx: number; readAt: Ms };
-  /** The rate in the busier direction. */
-  bitsPerSecond?: number;
+  /** The rate in each direction. */
+  bitsPerSecond?: { rx: number; tx: number };
 }
 
 export interface OwnLinkState {

@@ -13,7 +13,7 @@ import type { NicState } from '../nic-state.js';
 import { isReplayed, markReceived } from '../replay.js';
 import { countDroppedInput, nicKey, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, qualityOf } from './access.js';
-import { loadLevel } from './load.js';
+import { loadLevels, loadOnPath } from './load.js';
 import { digestTag, limitsOf } from './matrix.js';
 import { startTest, updateProbeRate } from './rate.js';
 import { closeSampleIfDue, countLateProbe, countProbe, newReception, recordRoundTrip } from './reception.js';
@@ -85,20 +85,20 @@ function handleProbe(
 function measure(context: HealthContextWithoutActions, nic: NicState, path: Reception, probe: LinkProbe): void {
   const { world, state, now } = context;
   const limits = limitsOf(world, nic.net);
-  const { small, large, mtu, load, time, echo, heldMs } = probe;
-  const loads = [load, loadLevel(context, nic.nic)];
+  const { small, large, mtu, time, echo, heldMs } = probe;
+  const load = loadOnPath(probe.load, loadLevels(context, nic.nic));
   if (probe.isUnsteady) path.open = null;
-  closeSampleIfDue(path, loads.includes('full'), now, limits);
+  closeSampleIfDue(path, load === 'full', now, limits);
   // Frames that were sent before this NIC had carrier, or before this daemon recovered, were not lost on the way.
   const isSteady = !probe.isUnsteady && path.at >= qualityOf(state).unsteadyUntil && path.at >= (nic.linkAt ?? 0);
   if (isSteady) {
     const lost = countProbe(path, probe, now, limits);
-    const floorMs = loads.includes('busy') ? shortestRoundTripToNode(context, nic.net, probe.node) : Infinity;
+    const floorMs = load === 'busy' ? shortestRoundTripToNode(context, nic.net, probe.node) : Infinity;
     if (echo > 0 && heldMs < limits.pace.outageMs)
-      recordRoundTrip(path, Math.max(0, now - echo - heldMs), floorMs, now, limits);
+      recordRoundTrip(path, Math.max(0, now - echo - heldMs), load === 'reverse' ? null : floorMs, now, limits);
     if (lost > 0 && path.lossy === null) startTest(context, nic.net, path.score > URGENT_SCORE);
   }
-  Object.assign(path, { small, large, mtu, load, time, at: now });
+  Object.assign(path, { small, large, mtu, time, at: now });
 }
 
 /** On a busy NIC, even the shortest round trip may have met a queue. The other paths to that node are as long, and may have none. */

@@ -36,9 +36,9 @@ export interface PathLimits {
   latencyMs: Ms | undefined;
 }
 
-export function newReception({ incarnation, series, small, large, mtu, load, time }: LinkProbe, now: Ms): Reception {
+export function newReception({ incarnation, series, small, large, mtu, time }: LinkProbe, now: Ms): Reception {
   return {
-    ...{ incarnation, series, seen: emptyReplayWindow(), small, large, mtu, load, time, at: now },
+    ...{ incarnation, series, seen: emptyReplayWindow(), small, large, mtu, time, at: now },
     ...{ total: { sent: 0, lost: 0 }, open: null, samples: [], congestedAt: NEVER },
     ...{ score: 0, bursts: [], lossy: null, latency: null },
   };
@@ -90,8 +90,14 @@ export function countLateProbe(path: Reception, { isLarge }: LinkProbe): void {
   if (sample !== path.open) path.score = Math.max(0, path.score - 1);
 }
 
-/** `floorMs` is the round trip without a queue as far as other paths show it, or Infinity. */
-export function recordRoundTrip(path: Reception, roundTripMs: Ms, floorMs: Ms, now: Ms, limits: PathLimits): void {
+/** `floorMs` is the round trip without a queue as far as other paths show it. It is null if no queue can be on this path. */
+export function recordRoundTrip(
+  path: Reception,
+  roundTripMs: Ms,
+  floorMs: Ms | null,
+  now: Ms,
+  limits: PathLimits,
+): void {
   const latency = (path.latency ??= {
     ...{ meanMs: roundTripMs, jitterMs: 0, lastMs: roundTripMs, leastMs: roundTripMs, slowSince: null },
   });
@@ -105,7 +111,7 @@ export function recordRoundTrip(path: Reception, roundTripMs: Ms, floorMs: Ms, n
   latency.slowSince = isSlow ? (latency.slowSince ?? now) : null;
   const sample = openSample(path, now);
   sample.timed++;
-  if (roundTripMs > Math.min(floorMs, latency.leastMs) + QUEUE_MS) sample.queued++;
+  if (floorMs !== null && roundTripMs > Math.min(floorMs, latency.leastMs) + QUEUE_MS) sample.queued++;
 }
 
 /** Records a burst of loss that began at about that time, unless it is known. */
@@ -137,14 +143,15 @@ export function closeSampleIfDue(path: Reception, isSaturated: boolean, now: Ms,
     path.lossy = { since: path.lossy?.since ?? now, ratio, lostAt: now, cleanRun: 0 };
 }
 
+/** Heavy steady loss has bursts too, but it also has a high score. */
+const isPeriodic = ({ bursts, score }: Reception): boolean => bursts.length > 1 && score < SCORE_LIMIT / 2;
+
 function countCleanSample(path: Reception, { sent }: Sample, now: Ms, { sampleMs, windowMs }: Pace): void {
   const { lossy } = path;
   if (lossy === null) return;
   lossy.cleanRun += sent;
   const needed = Math.max(CLEAN_RUN.min, Math.min(CLEAN_RUN.max, EXPECTED_LOSSES_UNTIL_CLEAN / lossy.ratio));
-  // Steady loss has bursts too, but it leaves no sample clean.
-  const isPeriodic = path.bursts.length > 1 && path.score < SCORE_LIMIT / 2;
-  const quietMs = isPeriodic ? 2 * windowMs : CLEAN_RUN.samples * sampleMs;
+  const quietMs = isPeriodic(path) ? 2 * windowMs : CLEAN_RUN.samples * sampleMs;
   if ((lossy.cleanRun >= needed || path.score === 0) && now - lossy.lostAt >= quietMs) discardEvidence(path);
 }
 
@@ -163,11 +170,19 @@ function lossRatioSinceOnset(samples: readonly Sample[]): number {
   return lossRatio(sumTallies(samples.slice(samples.findIndex(({ lost }) => lost > 0))));
 }
 
-export function measurePath(path: Reception, now: Ms, { sampleMs, windowMs }: Pace): PathMeasurement {
-  const samples = path.samples.filter(({ at }) => now - at <= windowMs);
+function selectEvidence(path: Reception, samples: readonly Sample[]): readonly Sample[] {
+  const { lossy, bursts } = path;
+  // When a common fault ends, the paths become clean one after another, and the last ones must not look guilty.
+  if (lossy !== null && !isPeriodic(path) && lossy.cleanRun * lossy.ratio >= EXPECTED_LOSSES_UNTIL_CLEAN / 2)
+    return samples.filter(({ at }) => at >= lossy.lostAt);
   // A single burst must not make a NIC look worse than the others while something else makes its paths lossy.
   const steady = samples.filter(({ hasBurst }) => !hasBurst);
-  const evidence = path.bursts.length < 2 && sumTallies(steady).lost > 1 ? steady : samples;
+  return bursts.length < 2 && sumTallies(steady).lost > 1 ? steady : samples;
+}
+
+export function measurePath(path: Reception, now: Ms, { sampleMs, windowMs }: Pace): PathMeasurement {
+  const samples = path.samples.filter(({ at }) => now - at <= windowMs);
+  const evidence = selectEvidence(path, samples);
   const isCongested = now - path.congestedAt < 2 * CLEAN_RUN.samples * sampleMs;
   return {
     state: path.lossy ? 'lossy' : isCongested ? 'congested' : 'clean',

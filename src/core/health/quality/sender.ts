@@ -15,7 +15,7 @@ import type { NetState, NicState } from '../nic-state.js';
 import { heartbeatPathKey } from '../path.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf } from './access.js';
-import { loadLevel } from './load.js';
+import { loadLevels } from './load.js';
 import { digestTag, witnessTallies } from './matrix.js';
 import { paceOf } from './pace.js';
 import { rateUntil } from './rate.js';
@@ -100,7 +100,7 @@ function nextProbe(
     ...{ series: pair.series, small: pair.small, large: pair.large, isLarge },
     mtu: world.host[nic.nic]?.mtu ?? 0,
     asks: rateUntil(quality.wanted, now),
-    load: loadLevel(context, nic.nic),
+    load: loadLevels(context, nic.nic),
     isUnsteady: now < qualityOf(state).unsteadyUntil,
     time: now,
     echo: heard?.time ?? 0,

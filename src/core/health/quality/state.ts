@@ -1,7 +1,7 @@
 /** Defines the state of the loss and latency measurements, as plain data. NICs are named like `alpha/eth0`. */
 import type { Ms } from '../../input.js';
 import type { LinkFaultStatus } from '../../link-status.js';
-import type { NicLoadLevel, PathMeasurement, ProbeRate, QualityReport, Tally } from '../../wire/link-probe.js';
+import type { PathMeasurement, ProbeRate, QualityReport, Tally } from '../../wire/link-probe.js';
 import type { ReplayWindow } from '../peer-state.js';
 
 /** The probes that were due from one NIC in a short period, which begins at `at`. */
@@ -19,11 +19,10 @@ export interface Reception {
   incarnation: string;
   series: number;
   seen: ReplayWindow;
-  /** The counts, the MTU, the load and the timestamp in the newest probe, and the time of its arrival. */
+  /** The counts, the MTU and the timestamp in the newest probe, and the time of its arrival. */
   small: number;
   large: number;
   mtu: number;
-  load: NicLoadLevel;
   time: Ms;
   at: Ms;
   total: Tally;

@@ -85,6 +85,17 @@ describe('loss on one NIC', () => {
     expect(blamed()).toEqual(['alpha/eth0']);
   });
 
+  test('a full queue hides no loss in the opposite direction', () => {
+    const { fabric, alpha, eth0, blamed, quality } = start('three');
+    Object.assign(eth0, { lossIn: () => 0.2, lossOut: () => 0.1, queueMs: 20 });
+    for (let second = 0; second < 12; second++) {
+      const device = { name: 'eth0', ifindex: 2, bytes: { rx: 2e5 * second, tx: 12e6 * second } };
+      alpha.handleInput({ kind: 'links-read', readAt: fabric.now, links: [{ nic: 'eth0', device }] });
+      fabric.run(1000);
+    }
+    expect([blamed(), quality().faults]).toMatchObject([['alpha/eth0'], [{ direction: 'receives' }]]);
+  });
+
   test('a higher threshold tolerates it', () => {
     const { fabric, eth0, alarms, quality } = start('three', { net: { quality: { lossRatio: 0.2 } } });
     eth0.lossOut = () => 0.03;
@@ -129,6 +140,16 @@ describe('no NIC is blamed', () => {
     delete eth0.lossOut;
     fabric.run(15_000);
     expect(quality().paths.some(({ state }) => state === 'lossy')).toBe(true);
+    expect(blamed()).toEqual([]);
+  });
+
+  test.each([1, 2, 3])('the end of equal loss makes no NIC look guilty (%i)', (seed) => {
+    const { fabric, blamed, quality } = start('three', { seed, targets: [] });
+    fabric.loss = 0.03;
+    fabric.run(8000);
+    expect(quality().faults).not.toEqual([]);
+    fabric.loss = 0;
+    fabric.run(15_000);
     expect(blamed()).toEqual([]);
   });
 
