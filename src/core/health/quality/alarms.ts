@@ -7,7 +7,7 @@ import { bridgedNetConfig } from '../bridged.js';
 import { describeSwitchPort } from '../link-facts.js';
 import type { NetState, NicState } from '../nic-state.js';
 import { nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import { isLinkLocal } from '../target.js';
+import { hasAddresses } from './load.js';
 import { limitsOf } from './matrix.js';
 import { paceOf } from './pace.js';
 import type { NetQuality } from './state.js';
@@ -87,10 +87,8 @@ function describeOutcome(
   quality: NetQuality,
 ): string {
   const { world } = context;
-  const hasAddresses = (name: string): boolean =>
-    world.host[name]?.addresses.some(({ local }) => !isLinkLocal(local)) === true;
-  const active = net.nics.find((name) => name !== nic.nic && hasAddresses(name));
-  if (!hasAddresses(nic.nic) && active !== undefined) {
+  const active = net.nics.find((name) => name !== nic.nic && hasAddresses(world, name));
+  if (!hasAddresses(world, nic.nic) && active !== undefined) {
     const where = nic.role === 'primary' ? `Traffic has moved to ${active}` : `Traffic uses ${active}`;
     return quality.nics[active]?.avoided ? `${where}, which loses frames too` : `${where}. Clients are not affected`;
   }

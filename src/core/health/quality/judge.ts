@@ -19,6 +19,7 @@ import {
   reachesTargetsWorse,
   touches,
 } from './locate.js';
+import { hasAddresses } from './load.js';
 import { witnessTallies, type LossMatrix, type MeasuredPath } from './matrix.js';
 import { paceOf } from './pace.js';
 import { lossRatio, sumTallies } from './reception.js';
@@ -118,7 +119,8 @@ function confirm(
   return now - since >= paceOf(world.cluster).sampleMs ? { since, partners } : null;
 }
 
-function updateAvoidance({ world, now }: HealthContextWithoutActions, nic: NicState, quality: NetQuality): void {
+function updateAvoidance(context: HealthContextWithoutActions, nic: NicState, quality: NetQuality): void {
+  const { world, now } = context;
   const own = quality.nics[nic.nic]!;
   const isBad = own.blame.sends !== undefined || own.blame.receives !== undefined || own.detour !== null;
   if (isBad === (own.avoided !== null)) return;
@@ -130,16 +132,25 @@ function updateAvoidance({ world, now }: HealthContextWithoutActions, nic: NicSt
   }
   const isRelapse = now < own.heldUntil + Math.max(RELAPSE_WITHIN_MS, own.holdMs);
   own.holdMs = isRelapse ? Math.min(2 * own.holdMs, LONGEST_HOLD_MS) : FIRST_HOLD_MS;
+  own.avoided = { since: now, follows: findNicThatLossFollowed(context, nic, quality), cleaner: [] };
+  if (hasAddresses(world, nic.nic)) quality.lastLeft = { nic: nic.key, at: now };
+}
+
+/** Returns the NIC whose traffic came to this one just before its loss began, or null. */
+function findNicThatLossFollowed(
+  { world, now }: HealthContextWithoutActions,
+  nic: NicState,
+  { lastLeft, nics }: NetQuality,
+): string | null {
   const { sampleMs, windowMs } = paceOf(world.cluster);
-  const { nic: last = nic.key, at = now } = quality.lastLeft ?? {};
+  if (lastLeft === null || lastLeft.nic === nic.key || now - lastLeft.at > 2 * windowMs) return null;
+  const hasTakenTraffic =
+    lastLeft.nic.startsWith(`${world.self.name}/`) ||
+    Object.values(world.jobs).some(({ state, since }) => state === 'running' && since > lastLeft.at - sampleMs);
+  const others = Object.entries(nics[nic.nic]!.lossySince).filter(([other]) => other !== lastLeft.nic);
   // Loss that began with the move cannot be found in less than a few samples.
-  const foundAt = Math.min(
-    now,
-    ...Object.entries(own.lossySince).flatMap(([other, since]) => (other === last ? [] : since)),
-  );
-  const hasFollowed = last !== nic.key && foundAt - at > 4 * sampleMs && now - at < 2 * windowMs;
-  own.avoided = { since: now, follows: hasFollowed ? last : null, cleaner: [] };
-  quality.lastLeft = { nic: nic.key, at: now };
+  const isNew = Math.min(now, ...others.map(([, since]) => since)) - lastLeft.at > 4 * sampleMs;
+  return hasTakenTraffic && isNew ? lastLeft.nic : null;
 }
 
 function avoidedNics({ world, state, now }: HealthContextWithoutActions, net: NetState, quality: NetQuality): string[] {

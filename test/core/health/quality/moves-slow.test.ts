@@ -108,6 +108,17 @@ describe('with a standby interface', () => {
     expect(await nextMove(1)).toBe('carrier alpha.eth0');
   });
 
+  test('an earlier fault of a standby does not keep the addresses on a lossy primary', async () => {
+    const { inject, heal, wait, nextMove, alarm } = await start(network({ nics: STANDBY }));
+    await inject('loss 20% alpha.eth1 out');
+    await wait(8);
+    expect(await alarm()).toMatch(/^eth1 on alpha/);
+    await heal('loss 20% alpha.eth1 out');
+    await wait(8);
+    await inject('loss 20% alpha.eth0 out');
+    expect(await nextMove(15)).toBe('lossy alpha.eth1');
+  });
+
   test('a package leaves a node whose standby is no better', async () => {
     const { inject, wait, moves } = await start(network({ nics: STANDBY }));
     for (const nic of ['eth0', 'eth1']) await inject(`loss 20% alpha.${nic} out`);
