@@ -16,7 +16,7 @@ import type { NetQuality } from './state.js';
  * The delays of the alarms, in samples. A move gets time to finish, so that the notification can report it, and a test
  * gets time to locate the fault before a path is named.
  */
-const DELAY_SAMPLES = { move: 3, trunk: 4, path: 40, slow: 20 };
+const DELAY_SAMPLES = { moved: 1, move: 3, trunk: 4, path: 40, slow: 20 };
 const LOSES = { sends: 'sends', receives: 'should receive', both: 'sends and receives' } as const;
 
 export function updateLossAlarms(context: HealthContext, net: NetState, quality: NetQuality): void {
@@ -27,7 +27,10 @@ export function updateLossAlarms(context: HealthContext, net: NetState, quality:
     const fault = quality.faults.find((it) => it.kind === 'interface' && it.nic === nic.key);
     const [key, about] = [`link-degraded ${name}`, { net: net.name, nic: name }];
     if (fault?.kind !== 'interface') clearAlarm(context, key, about);
-    else if (now - quality.nics[name]!.avoided!.since >= DELAY_SAMPLES.move * sampleMs) {
+    else if (
+      now - quality.nics[name]!.avoided!.since >=
+      DELAY_SAMPLES[hasAddresses(world, name) ? 'move' : 'moved'] * sampleMs
+    ) {
       const port = describeSwitchPort(context, nic.key);
       const loss = `${nicText(nic.key)} loses ${lossText(fault)} that it ${LOSES[fault.direction]}`;
       const text = `${loss}${port === null ? '' : ` (${port})`}. ${describeOutcome(context, net, nic, quality)}`;
