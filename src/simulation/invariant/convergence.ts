@@ -59,7 +59,12 @@ export async function findConvergenceProblems(
   for (const text of nicsNotUp(statuses)) found.push({ name: 'L3', text });
   for (const { node, alarms } of statuses)
     for (const { what, text } of alarms)
-      if (!LINGERING_ALARMS.includes(what)) found.push({ name: 'L3', text: `${node} has the alarm ${what}: ${text}`, ...(LOSS_ALARMS.includes(what) && { isLossAlarm: true }) });
+      if (!LINGERING_ALARMS.includes(what))
+        found.push({
+          name: 'L3',
+          text: `${node} has the alarm ${what}: ${text}`,
+          ...(LOSS_ALARMS.includes(what) && { isLossAlarm: true }),
+        });
   return found;
 }
 
