@@ -1,5 +1,6 @@
 # Every cable loses 10% of its frames, and each frame crosses two cables. Frames are also duplicated and reordered.
 # There must be no interface failover, no election that moves a package, and no expiry of the active node's lease.
+# The alarms about the loss clear a few seconds after it ends.
 #
 #         client  arbiter
 #              │  │
@@ -56,11 +57,11 @@ steps:
   - at: 65s
     heal: reorder 20%
     expect:
-      within: 3s
+      within: 10s
       holder: { web: alpha }
       coordinator: any
       noAlarms: { alpha: [], beta: [] }
-until: 68s
+until: 75s
 always:
   still: true
   unmoved: true

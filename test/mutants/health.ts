@@ -157,9 +157,9 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'an interface that drops large frames counts as healthy',
     edits: [
       {
-        file: 'src/core/health/mtu-probe.ts',
-        find: '  return nic.long?.fails ? ',
-        replace: "  return nic.long?.fails && nic.nic === '' ? ",
+        file: 'src/core/health/quality/sender.ts',
+        find: 'probe.isLarge ? mtu + ETHERNET_HEADER_LENGTH : 0',
+        replace: '0',
       },
     ],
     caughtBy: ['L6'],

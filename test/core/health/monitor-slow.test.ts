@@ -17,12 +17,12 @@ const alpha = (fabric: Fabric) => fabric.hosts['alpha']!;
 const pollingOf = (fabric: Fabric, node = 'alpha') => fabric.hosts[node]!.state.nets['public']!.polling;
 
 describe('NIC polling', () => {
-  it('on a healthy network, NIC monitoring sends only one poll frame and one reply per node and interval', () => {
+  it('on a healthy network, NIC monitoring sends only one poll frame and one reply per node and interval, and a rare probe', () => {
     const fabric = settled();
     expect(pollingOf(fabric)).toBe('light');
     const before = fabric.sent;
     fabric.run(10 * lightPollIntervalMs(alpha(fabric).world));
-    expect(fabric.sent - before).toBe(10 * 2 * 2);
+    expect(fabric.sent - before).toBe(10 * 2 * 2 + 4 * 3);
     expect(Object.values(fabric.verdicts())).toEqual(['up', 'up', 'up', 'up']);
   });
 
@@ -364,8 +364,8 @@ describe('NIC recovery', () => {
   );
 
   it('the recovery of a NIC is detected without any carrier change', () => {
-    const fabric = settled();
     for (const fault of [{ dropOut: true }, { dropIn: true }, { dropIn: true, dropOut: true }]) {
+      const fabric = settled();
       Object.assign(fabric.card('alpha/eth0'), fault);
       fabric.run(3000);
       expect(alpha(fabric).verdict('eth0')).toMatch(/^down/);
