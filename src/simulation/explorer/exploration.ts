@@ -17,7 +17,7 @@ import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js
 import { strategyForSeed, generateWithStrategy } from './strategy-registry.js';
 import { NodePlaceholderAssignment } from './role-assignment.js';
 import {
-  LOSS_ALARM_CLEARS_MS,
+  lossAlarmClearsMs,
   MANUAL_RECOVERY_AT_MS,
   chooseSurvivors,
   finishKeyRotationSteps,
@@ -232,7 +232,8 @@ class Exploration {
       )
         break;
       if (stableSince === null && at - from >= withinMs) {
-        this.#steadyState.withinMs = withinMs + (wrong.every((it) => it.isLossAlarm) ? LOSS_ALARM_CLEARS_MS : 0);
+        this.#steadyState.withinMs =
+          withinMs + (wrong.every((it) => it.isLossAlarm) ? lossAlarmClearsMs(this.#scene!.cluster) : 0);
         if (at - from < this.#steadyState.withinMs) continue;
         for (const { name, text } of wrong) this.#violated(name, text);
         return;

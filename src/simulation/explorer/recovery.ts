@@ -2,6 +2,8 @@
  * Plans the recovery phase of an explored scenario: which nodes are healed, what an operator cleans up, and how soon
  * the cluster must reach a steady state.
  */
+import type { Cluster } from '../../config/cluster.js';
+import { paceOf } from '../../core/health/quality/pace.js';
 import type { Network } from '../../../drivers/simulator/network.js';
 import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/input.js';
@@ -15,8 +17,6 @@ import type { GeneratedCluster } from './topology.js';
  * the initial wait for peers, and alarm hysteresis.
  */
 const CONVERGENCE_TIMEOUT_MS: Ms = 45_000;
-/** The time in which a repaired path carries enough probes to prove that it no longer loses 1% of them. */
-export const LOSS_ALARM_CLEARS_MS: Ms = 120_000;
 /** The times after the last heal at which the operator runs cleanup commands. */
 const CLEANUP_AT_MS: readonly Ms[] = [1500, 8000, 15_000, 25_000];
 /** The time after the last heal at which an operator visits the rack and sees what is still powered off. */
@@ -138,3 +138,6 @@ export function finishKeyRotationSteps(
   const finish = { after: ROTATION_FINISH_AT_MS, command: 'keygen --rotate --finish --force' };
   return [...copies(500), ...copies(MANUAL_RECOVERY_AT_MS + 6000), finish, ...copies(ROTATION_FINISH_AT_MS + 100)];
 }
+
+/** Returns the time in which a repaired path proves that it has neither 1% loss nor periodic bursts. */
+export const lossAlarmClearsMs = (cluster: Cluster): Ms => 4 * paceOf(cluster).windowMs;
