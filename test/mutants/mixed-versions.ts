@@ -23,6 +23,8 @@ export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
         find: 'allInvariants(this, options)',
         replace: `allInvariants(this, options).filter(({ name }) => !${JSON.stringify(NEWER_INVARIANTS)}.includes(name))`,
       },
+      // S5 compares a state machine with a twin, which must be of the same version.
+      { file: 'src/simulation/invariant/inert-input.ts', find: 'new Node(', replace: 'new machine.constructor(' },
       { file: 'src/simulation/invariant/client-experience.ts', find: 'this.#listeners.push(listener);', replace: '' },
     ],
   };
