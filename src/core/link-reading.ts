@@ -2,7 +2,7 @@
 import type { LinkDetails } from './link-status.js';
 import type { Ms } from './time.js';
 
-/** What the kernel and LLDP say about one network device. A device without carrier has no speed, duplex or neighbor. */
+/** What the kernel and LLDP report about one network device. A device without carrier has no speed, duplex or neighbor. */
 export interface DeviceReading extends Omit<LinkDetails, 'ports'> {
   name: string;
   ifindex: number;

@@ -44,7 +44,7 @@ export interface SwitchPort {
   chassisId: string;
 }
 
-/** What the kernel and LLDP say about a NIC, or about one port of a bond. An unknown value is absent. */
+/** What the kernel and LLDP report about a NIC, or about one port of a bond. An unknown value is absent. */
 export interface LinkDetails {
   speedMbps?: number;
   duplex?: 'full' | 'half';

@@ -70,7 +70,7 @@ function isClusterNode({ world, state }: HealthContextWithoutActions, neighbor: 
   return world.cluster.nodes.some(isNamed) || Object.values(state.macs).includes(neighbor.chassisId);
 }
 
-/** Updates what the peers are told about a local NIC, after a reading or a change of its addresses. */
+/** Updates the details of a local NIC that peers receive, after a reading or a change of its addresses. */
 export function updateSharedLinkDetails(context: HealthContextWithoutActions, nic: string): void {
   const { world, state } = context;
   const link = state.links.own[nic];

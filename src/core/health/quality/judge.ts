@@ -29,7 +29,7 @@ const FIRST_HOLD_MS: Ms = 300_000;
 const LONGEST_HOLD_MS: Ms = 64 * FIRST_HOLD_MS;
 /** Loss counts as a relapse if it returns within this time after a hold, or within another hold's length. */
 const RELAPSE_WITHIN_MS: Ms = 3_600_000;
-/** A NIC that loses this fraction of only its large frames has an MTU fault. That is repaired for good, so it gets no hold. */
+/** A NIC that loses this fraction of only its large frames has an MTU fault. Its repair is permanent, so it gets no hold. */
 const MTU_FAULT_RATIO = 0.9;
 /** Loss that the witness can locate makes a path lossy within this many samples. */
 const ONSET_SAMPLES = 20;

@@ -1,7 +1,7 @@
 /**
  * Finds where frames are lost, from the loss matrix. A NIC is blamed only by comparison: all of its paths in one
- * direction lose frames, while the NICs at their far ends do clearly better with somebody else. Equal loss everywhere
- * therefore blames nobody. The ping targets stand in for a third NIC, but never condemn a path that the probes find clean.
+ * direction lose frames, while the NICs at their far ends lose clearly less on other paths. Equal loss everywhere
+ * therefore blames no NIC. The ping targets replace a third NIC, but never mark a path as lossy if its probes are clean.
  */
 import type { PathMeasurement, Tally } from '../../wire/link-probe.js';
 import type { LossMatrix, MeasuredPath } from './matrix.js';
