@@ -23,6 +23,8 @@ const BURST_SAMPLES = 5;
 /** A lossy path is clean again when it has carried as many probes as would have lost this many. */
 const EXPECTED_LOSSES_UNTIL_CLEAN = 10;
 const CLEAN_RUN = { min: 50, max: 1000, samples: 6 };
+/** Loss has ended if steady loss would produce the clean run that followed it with less than this probability. */
+const ENDED_LOSS_CHANCE = 1e-4;
 /** A round trip that exceeds the shortest by this much has met a queue. TCP over a lossy link builds a shorter one. */
 const QUEUE_MS: Ms = 3;
 /** Without a configured limit, a path is slow if its round trips exceed the shortest by this much. */
@@ -175,9 +177,17 @@ function selectEvidence(path: Reception, samples: readonly Sample[]): readonly S
   // When a common fault ends, the paths become clean one after another, and the last ones must not look guilty.
   if (lossy !== null && !isPeriodic(path) && lossy.cleanRun * lossy.ratio >= EXPECTED_LOSSES_UNTIL_CLEAN / 2)
     return samples.filter(({ at }) => at >= lossy.lostAt);
+  if (bursts.length > 1) return samples;
   // A single burst must not make a NIC look worse than the others while something else makes its paths lossy.
   const steady = samples.filter(({ hasBurst }) => !hasBurst);
-  return bursts.length < 2 && sumTallies(steady).lost > 1 ? steady : samples;
+  const kept = sumTallies(steady).lost > 1 ? steady : samples;
+  return lossy === null ? afterEndedLoss(kept) : kept;
+}
+
+/** Returns the samples since the last loss if steady loss would hardly have spared them, and all samples otherwise. */
+function afterEndedLoss(samples: readonly Sample[]): readonly Sample[] {
+  const [all, quiet] = [sumTallies(samples), samples.slice(samples.findLastIndex(({ lost }) => lost > 0) + 1)];
+  return (1 - sumTallies(quiet).sent / all.sent) ** all.lost < ENDED_LOSS_CHANCE ? quiet : samples;
 }
 
 export function measurePath(path: Reception, now: Ms, { sampleMs, windowMs }: Pace): PathMeasurement {

@@ -1,0 +1,18 @@
+/** Tests which samples of a path count as evidence. */
+import { expect, test } from 'vitest';
+import { measurePath, newReception } from '../../../../src/core/health/quality/reception.js';
+import type { LinkProbe } from '../../../../src/core/wire/link-probe.js';
+
+const PACE = { idleMs: 2000, testMs: 20, sampleMs: 500, windowMs: 30_000, outageMs: 5000 };
+
+test.each<[string, number[], { sent: number; lost: number }]>([
+  ['heavy loss that has ended is left out', [18, 0, 0, 0, 0, 0], { sent: 250, lost: 0 }],
+  ['a clean run that chance explains changes nothing', [2, 1, 0, 0, 0, 0], { sent: 300, lost: 3 }],
+  ['loss that has just begun counts', [0, 0, 0, 0, 0, 18], { sent: 300, lost: 18 }],
+  ['a path without loss keeps all of its probes', [0, 0], { sent: 100, lost: 0 }],
+])('%s', (_, losses, evidence) => {
+  const path = newReception({} as LinkProbe, 0);
+  const clean = { sent: 50, large: { sent: 25, lost: 0 }, timed: 0, queued: 0, hasBurst: false };
+  path.samples = losses.map((lost, i) => ({ ...clean, at: i * PACE.sampleMs, lost }));
+  expect(measurePath(path, losses.length * PACE.sampleMs, PACE)).toMatchObject(evidence);
+});
