@@ -66,6 +66,8 @@ export interface DrainAction {
   /** The ID of the move, as in `GateRelay`. */
   relay: string;
   addresses: string[];
+  /** The destination node's own addresses on the package's networks. Their connections cannot outlast the switch. */
+  peerAddresses?: string[];
   /**
    * `keep` makes the move's recorded connections match the sockets that are open on these addresses now. `reset`
    * aborts those sockets, so that their clients get a TCP reset. Either is answered with `connections-counted`.
@@ -73,11 +75,27 @@ export interface DrainAction {
   does: 'keep' | 'reset';
 }
 
+/** The result of `drain-connections`. A connection is any flow that uses the addresses, also a UDP or DNAT flow. */
+export interface ConnectionsCounted {
+  kind: 'connections-counted';
+  relay: string;
+  does: DrainAction['does'];
+  /** The number of connections that were open. */
+  count: number;
+  /** The number of connections that this drain has ever kept, including those in `count` and `cut`. */
+  seen?: number;
+  /** The number of connections that the driver has already reset during this drain, because they could not continue. */
+  cut?: number;
+  /** Set while answers to earlier UDP requests may follow, so that a `count` of 0 does not end the drain yet. */
+  waits?: true;
+  /** Names the traffic that a drain cannot keep on this host, such as `IPVS connections`. */
+  uncovered?: string;
+  /** The reason why a drain hurts clients on this host. The drain then ends, or does not begin. */
+  harm?: string;
+  /** Set if the connections could not be listed, recorded or aborted. `count` is then 0. */
+  error?: string;
+}
+
 export type RelayInput =
   /** Reports once after startup whether the kernel accepts the rules of a relay. `error` is null if it does. */
-  | { kind: 'relay-probed'; error: string | null }
-  /**
-   * The result of `drain-connections`. `count` is the number of connections that were open. If `error` is set, the
-   * sockets could not be listed, recorded or aborted, and `count` is 0.
-   */
-  | { kind: 'connections-counted'; relay: string; does: DrainAction['does']; count: number; error?: string };
+  { kind: 'relay-probed'; error: string | null } | ConnectionsCounted;

@@ -24,9 +24,14 @@ export function askAboutConnections(
   relay: OutgoingRelay,
   does: DrainAction['does'],
 ): void {
-  const addresses = floatingAddressesOfPackage(world.cluster, name).map(({ prefix }) => prefix.address);
+  const floating = floatingAddressesOfPackage(world.cluster, name);
+  const addresses = floating.map(({ prefix }) => prefix.address);
+  const peerAddresses = world.cluster.nodes
+    .find((node) => node.name === relay.peer)!
+    .nets.filter(({ net }) => floating.some((one) => one.net === net))
+    .flatMap((net) => net.addresses.map(({ address }) => address));
   relay.countAt = null;
-  out.push({ kind: 'drain-connections', relay: relayId(name, relay), addresses, does });
+  out.push({ kind: 'drain-connections', relay: relayId(name, relay), addresses, peerAddresses, does });
 }
 
 /** Records the driver's count. If counting fails, the drain assumes that connections remain, and ends at its deadline. */
