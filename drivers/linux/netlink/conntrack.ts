@@ -1,0 +1,251 @@
+/**
+ * Lists and deletes the kernel's connection tracking entries. A native thread makes the system calls, and the caller's
+ * event loop only decodes the replies, 64 KiB at a time. No request is sent on a host without entries, because the
+ * kernel would load its connection tracking modules to answer it.
+ */
+import { readFileSync } from 'node:fs';
+import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
+import type { ConnectionKey } from '../connection-key.js';
+import { AF } from '../socket.js';
+import { readU16, readU32 } from './host-order.js';
+import {
+  attribute,
+  attributeMap,
+  decodeMessages,
+  decodeNetlinkError,
+  encodeMessage,
+  NLA_F_NESTED,
+  NLM_F_ACK,
+  NLM_F_DUMP,
+  NLM_F_REQUEST,
+} from './message.js';
+import { withThreadedSession } from './threaded-session.js';
+
+const NETLINK_NETFILTER = 12;
+const MESSAGE = { entry: 0x100, get: 0x101, delete: 0x102 } as const;
+const CTA = { original: 1, reply: 2, status: 3, protocolInfo: 4, timeout: 7, id: 12, zone: 18 } as const;
+const CTA_TUPLE = { ip: 1, protocol: 2, zone: 3 } as const;
+const CTA_PROTO = { number: 1, sourcePort: 2, destinationPort: 3 } as const;
+/** The attribute of the source address. That of the destination address has the next number. */
+const CTA_IP_SOURCE = { ipv4: 1, ipv6: 3 } as const;
+const CTA_PROTOINFO_TCP = 1;
+const CTA_PROTOINFO_TCP_STATE = 1;
+const STATUS = { replied: 0x2, assured: 0x4, sourceNat: 0x10, destinationNat: 0x20 } as const;
+const HEADER_BYTES = 16;
+/** The size of struct nfgenmsg, which precedes the attributes. */
+const FIXED_BYTES = 4;
+/** The acknowledgments of this many requests fit in the socket's receive buffer. */
+const DELETES_PER_REQUEST = 64;
+
+export const IP_PROTOCOL = { tcp: 6, udp: 17 } as const;
+
+/** The states of a tracked TCP connection, in the kernel's order. */
+const TCP_STATES = [
+  'none',
+  'syn-sent',
+  'syn-recv',
+  'established',
+  'fin-wait',
+  'close-wait',
+  'last-ack',
+  'time-wait',
+  'close',
+  'syn-sent2',
+] as const;
+
+export type TrackedTcpState = (typeof TCP_STATES)[number];
+
+/** The addresses, as canonical text, and the ports of one direction. The ports are 0 if the protocol has none. */
+export interface Tuple {
+  source: string;
+  sourcePort: number;
+  destination: string;
+  destinationPort: number;
+}
+
+/** A flow as it appears on the network, where one of its ends is a listed address. */
+export interface FlowEnds {
+  localAddress: string;
+  localPort: number;
+  remoteAddress: string;
+  remotePort: number;
+}
+
+export interface TrackedFlow extends FlowEnds {
+  /** The IP protocol number. */
+  protocol: number;
+  /** Whether the remote end opened the flow. Otherwise it was opened from the local address, or translated to it. */
+  isInbound: boolean;
+  /** The first packet, before any translation. */
+  original: Tuple;
+  /** The expected answer, before any translation. */
+  reply: Tuple;
+  /** The state is null for other protocols. */
+  tcpState: TrackedTcpState | null;
+  isReplied: boolean;
+  isAssured: boolean;
+  isSourceNat: boolean;
+  isDestinationNat: boolean;
+  /** The time until the entry expires. Each packet restarts it. */
+  timeoutSeconds: number;
+  zone: number;
+  /** The kernel's message, which identifies the entry to `deleteTrackedFlows`. */
+  record: Buffer;
+}
+
+/** Returns the number of entries in this network namespace, which is 0 if the host does not track connections. */
+export function countTrackedFlows(): number {
+  try {
+    return Number(readFileSync('/proc/sys/net/netfilter/nf_conntrack_count', 'latin1'));
+  } catch {
+    return 0;
+  }
+}
+
+/**
+ * Lists the entries whose original destination, reply destination or original source is one of `addresses`, which are
+ * canonical text without a prefix length. The first of these that matches is the local end. An entry that is added or
+ * removed meanwhile may be missing or appear twice. Rejects with a `NetlinkError`.
+ */
+export async function listTrackedFlows(addresses: readonly string[]): Promise<TrackedFlow[]> {
+  const flows: TrackedFlow[] = [];
+  await scanTrackedFlows(addresses, (flow) => flows.push(flow));
+  return flows;
+}
+
+/** Works like `listTrackedFlows`, but passes each entry to `visit` as it arrives. */
+export async function scanTrackedFlows(
+  addresses: readonly string[],
+  visit: (flow: TrackedFlow) => void,
+): Promise<void> {
+  if (addresses.length === 0 || countTrackedFlows() === 0) return;
+  const wanted = new Set(addresses);
+  const ips = addresses.map((address) => Buffer.from(ipBytes(address)));
+  const endings = new Set(ips.map((ip) => ip.readInt32BE(ip.length - 4)));
+  const families = new Set(ips.map((ip) => (ip.length === 4 ? AF.inet : AF.inet6)));
+  // The kernel could filter by one address, but it would walk its whole table again for each address and direction.
+  const fixed = Uint8Array.of(families.size === 1 ? [...families][0]! : 0, 0, 0, 0);
+  await withThreadedSession(NETLINK_NETFILTER, async (ask) => {
+    let request: Uint8Array = encodeMessage(MESSAGE.get, NLM_F_REQUEST | NLM_F_DUMP, 0, [fixed]);
+    for (; ; request = new Uint8Array(0)) {
+      const reply = await ask(request);
+      for (let at = 0; at + HEADER_BYTES <= reply.length; at += (readU32(reply, at) + 3) & ~3) {
+        if (readU16(reply, at + 4) !== MESSAGE.entry) {
+          const error = decodeNetlinkError(decodeMessages(reply.subarray(at))[0]!);
+          if (error) throw error;
+          return;
+        }
+        const [start, end] = [at + HEADER_BYTES, at + readU32(reply, at)];
+        if (!hasAddressEnding(reply, start + FIXED_BYTES, end, endings)) continue;
+        // The copy lets the rest of the reply be freed.
+        const flow = decodeFlow(Buffer.from(reply.subarray(start, end)), wanted);
+        if (flow !== null) visit(flow);
+      }
+    }
+  });
+}
+
+/** Deletes the entries, and returns how many still existed. Rejects with a `NetlinkError`. */
+export async function deleteTrackedFlows(flows: readonly TrackedFlow[]): Promise<number> {
+  if (flows.length === 0) return 0;
+  return withThreadedSession(NETLINK_NETFILTER, async (ask) => {
+    let deleted = 0;
+    for (let from = 0; from < flows.length; from += DELETES_PER_REQUEST) {
+      const requests = flows.slice(from, from + DELETES_PER_REQUEST).map(encodeDeleteRequest);
+      for (const message of decodeMessages(await ask(Buffer.concat(requests)))) {
+        const error = decodeNetlinkError(message);
+        if (error === null) deleted++;
+        else if (error.code !== 'ENOENT') throw error;
+      }
+    }
+    return deleted;
+  });
+}
+
+/** Returns the key that a socket with the same ends has. */
+export function flowKey({ localAddress, localPort, remoteAddress, remotePort }: FlowEnds): ConnectionKey {
+  const ports = [localPort >> 8, localPort & 0xff, remotePort >> 8, remotePort & 0xff];
+  return String.fromCharCode(...ipBytes(localAddress), ...ipBytes(remoteAddress), ...ports);
+}
+
+/** Compares the last four bytes of an entry's addresses, which rules out unrelated entries without allocating. */
+function hasAddressEnding(reply: Buffer, start: number, end: number, endings: ReadonlySet<number>): boolean {
+  for (const direction of [CTA.original, CTA.reply]) {
+    const tuple = findAttribute(reply, start, end, direction);
+    const ip = tuple < 0 ? -1 : findAttribute(reply, tuple + 4, tuple + readU16(reply, tuple), CTA_TUPLE.ip);
+    if (ip < 0) return false;
+    // The attribute holds two addresses of the same length.
+    const length = readU16(reply, ip);
+    if (endings.has(reply.readInt32BE(ip + (length - 4) / 2)) || endings.has(reply.readInt32BE(ip + length - 4)))
+      return true;
+  }
+  return false;
+}
+
+/** Returns the offset of an attribute's header, or -1. */
+function findAttribute(bytes: Buffer, start: number, end: number, type: number): number {
+  for (let at = start; at + 4 <= end; at += Math.max(4, (readU16(bytes, at) + 3) & ~3))
+    if ((readU16(bytes, at + 2) & ~NLA_F_NESTED) === type) return at;
+  return -1;
+}
+
+function decodeFlow(record: Buffer, wanted: ReadonlySet<string>): TrackedFlow | null {
+  const attributes = attributeMap(record, FIXED_BYTES);
+  const { tuple: original, protocol, zone } = decodeTuple(attributes.get(CTA.original)!);
+  const { tuple: reply } = decodeTuple(attributes.get(CTA.reply)!);
+  const arriving = [original, reply, reversed(original)].find(({ destination }) => wanted.has(destination));
+  if (arriving === undefined) return null;
+  const status = attributes.get(CTA.status)?.readUInt32BE() ?? 0;
+  const tcp = nested(attributes.get(CTA.protocolInfo)).get(CTA_PROTOINFO_TCP);
+  return {
+    localAddress: arriving.destination,
+    localPort: arriving.destinationPort,
+    remoteAddress: arriving.source,
+    remotePort: arriving.sourcePort,
+    protocol,
+    isInbound: arriving === original,
+    original,
+    reply,
+    tcpState: tcp ? (TCP_STATES[nested(tcp).get(CTA_PROTOINFO_TCP_STATE)?.[0] ?? 0] ?? 'none') : null,
+    isReplied: (status & STATUS.replied) !== 0,
+    isAssured: (status & STATUS.assured) !== 0,
+    isSourceNat: (status & STATUS.sourceNat) !== 0,
+    isDestinationNat: (status & STATUS.destinationNat) !== 0,
+    timeoutSeconds: attributes.get(CTA.timeout)?.readUInt32BE() ?? 0,
+    zone: attributes.get(CTA.zone)?.readUInt16BE() ?? zone,
+    record,
+  };
+}
+
+const nested = (value: Buffer | undefined): Map<number, Buffer> => attributeMap(value ?? Buffer.alloc(0));
+
+function decodeTuple(value: Buffer): { tuple: Tuple; protocol: number; zone: number } {
+  const parts = attributeMap(value);
+  const ip = nested(parts.get(CTA_TUPLE.ip));
+  const transport = nested(parts.get(CTA_TUPLE.protocol));
+  const source = ip.has(CTA_IP_SOURCE.ipv4) ? CTA_IP_SOURCE.ipv4 : CTA_IP_SOURCE.ipv6;
+  return {
+    tuple: {
+      source: formatIp(ip.get(source)!),
+      sourcePort: transport.get(CTA_PROTO.sourcePort)?.readUInt16BE() ?? 0,
+      destination: formatIp(ip.get(source + 1)!),
+      destinationPort: transport.get(CTA_PROTO.destinationPort)?.readUInt16BE() ?? 0,
+    },
+    protocol: transport.get(CTA_PROTO.number)?.[0] ?? 0,
+    zone: parts.get(CTA_TUPLE.zone)?.readUInt16BE() ?? 0,
+  };
+}
+
+function reversed({ source, sourcePort, destination, destinationPort }: Tuple): Tuple {
+  return { source: destination, sourcePort: destinationPort, destination: source, destinationPort: sourcePort };
+}
+
+/** The request always has a tuple, because the kernel would otherwise delete every entry. */
+function encodeDeleteRequest({ record }: TrackedFlow, sequence: number): Buffer {
+  const attributes = attributeMap(record, FIXED_BYTES);
+  return encodeMessage(MESSAGE.delete, NLM_F_REQUEST | NLM_F_ACK, sequence, [
+    Uint8Array.of(record[0]!, 0, 0, 0),
+    attribute(CTA.original | NLA_F_NESTED, attributes.get(CTA.original)!),
+    ...[CTA.zone, CTA.id].flatMap((type) => (attributes.has(type) ? [attribute(type, attributes.get(type)!)] : [])),
+  ]);
+}
