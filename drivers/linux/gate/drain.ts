@@ -1,25 +1,25 @@
 /**
- * Performs `drain-connections`: it keeps the relay table's `kept` sets equal to this node's sockets, or aborts those
- * sockets (rule M5). It runs in the engine thread, so it handles about a thousand connections at a time, and a lease
- * write waits for at most one such step.
+ * Performs `drain-connections`: it keeps the relay table's `kept` sets equal to this node's flows, or ends those flows
+ * (rule M5). It runs in the engine thread, so it handles about a thousand connections at a time, and a lease write
+ * waits for at most one such step.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import type { Ms } from '../../../src/core/input.js';
 import type { DrainAction } from '../../../src/core/relay.js';
-import { readU32 } from '../netlink/host-order.js';
-import { addElements, deleteElements, ELEMENTS_MAX, type NftMessage } from '../netlink/nftables.js';
-import {
-  destroyTcpConnections,
-  FIELD,
-  isIpv4Mapped,
-  listTcpConnections,
-  scanTcpSockets,
-  STATES,
-  type TcpState,
-} from '../netlink/sock-diag.js';
-import { AF } from '../socket.js';
+import { addressKeyOf } from '../connection-key.js';
+import { hasIpvsService } from '../ipvs.js';
+import { countTrackedFlows } from '../netlink/conntrack.js';
+import { addElements, deleteElements, ELEMENTS_MAX, type NftMessage, type NftTable } from '../netlink/nftables.js';
+import { destroyTcpConnections, listTcpConnections } from '../netlink/sock-diag.js';
+import { monotonicMs } from '../wake-timer.js';
+import { localAddressIn, scanTcpFlows, type FlowKey } from './drain-flows.js';
+import { DrainProgress, type DrainResult } from './drain-progress.js';
+import { findUdpUse } from './drain-udp.js';
+import { FLOW_SET_TIMEOUTS_MS, UDP_IDLE_MS, type FlowSet } from './relay-decisions.js';
 import type { KeptConnections } from './relay-records.js';
-import { addressKeys, RELAY_TABLE } from './relay-rules.js';
+import { flowSetName, KEPT_UDP_MAX, RELAY_TABLE } from './relay-rules.js';
 import type { RelayWriter } from './relay-writer.js';
+import { INET_GATE_TABLE } from './rules.js';
 
 /** Runs a piece of work that uses the gate's netlink session, after the work that is already queued. */
 export type InTurn = <T>(work: () => Promise<T> | T) => Promise<T>;
@@ -29,45 +29,56 @@ export type InTurn = <T>(work: () => Promise<T> | T) => Promise<T>;
  * while others open or close. A segment of that connection would then be reset by the destination node.
  */
 const MISSES_BEFORE_REMOVAL = 2;
-/** Without a process, a socket in one of these states has not been accepted yet. In any other state, it was closed. */
-const BEFORE_ACCEPT: readonly (TcpState | undefined)[] = ['syn-recv', 'established', 'close-wait'];
-
-/** Returns false for a socket that its program has closed and that has nothing left to deliver. */
-const isOpen = (state: TcpState | undefined, inode: number, sendQueueBytes: number): boolean =>
-  inode !== 0 || sendQueueBytes > 0 || BEFORE_ACCEPT.includes(state);
-
-const scratch = Buffer.alloc(40);
-
-/** Returns the flow key of the socket's incoming segments, as a Latin-1 string. Each port is padded to four bytes. */
-function flowKey(reply: Buffer, at: number): string {
-  const skip = isIpv4Mapped(reply, at) ? 12 : 0;
-  const bytes = skip > 0 || reply[at + FIELD.family] === AF.inet ? 4 : 16;
-  for (let i = 0; i < bytes; i++) {
-    scratch[i] = reply[at + FIELD.remoteAddress + skip + i]!;
-    scratch[bytes + i] = reply[at + FIELD.localAddress + skip + i]!;
-  }
-  scratch.writeUInt32LE(reply.readUInt16LE(at + FIELD.remotePort), 2 * bytes);
-  scratch.writeUInt32LE(reply.readUInt16LE(at + FIELD.localPort), 2 * bytes + 4);
-  return scratch.toString('latin1', 0, 2 * bytes + 8);
-}
-
-const localAddressIn = (key: string): string => key.slice(key.length / 2 - 4, key.length - 8);
+/** How long the rules record UDP flows before the switch, because most of them have no socket of their own to list. */
+const UDP_RECORDING_MS: Ms = 250;
+/** How long this node may still answer the UDP flows that it gives up at the end of a drain. */
+const LAST_ANSWERS_MS: Ms = 1500;
+/** At the end of a drain, a UDP flow counts as interrupted only if its last packet is this recent. */
+const UDP_INTERRUPTED_MS: Ms = 1000;
+/** Each listing reads the host's whole connection tracking table, so a pause that grows with the table precedes it. */
+const PACING = { entriesPerMs: 50, maxMs: 1000 };
 
 interface Request {
   action: DrainAction;
-  answer: (result: number | Promise<number>) => void;
+  answer: (result: Promise<DrainResult>) => void;
+}
+
+/** One address family of a move whose flows the relay table keeps. */
+interface Family {
+  kept: KeptConnections;
+  added: Set<FlowKey>;
+  udp: FlowKey[];
 }
 
 /** What one listing has found for a move. */
 interface Listing {
-  count: number;
-  families: { kept: KeptConnections; added: Set<string> }[];
+  action: DrainAction;
+  progress: DrainProgress;
+  families: Family[];
+  failedPorts: string[];
 }
+
+const setName = (set: FlowSet, { ip, generation }: KeptConnections): string => flowSetName(set, ip, generation);
+const toBytes = (key: FlowKey): Buffer => Buffer.from(key, 'latin1');
+
+function byAddress(listings: readonly Listing[]): Map<string, { listing: Listing; family: Family | undefined }> {
+  return new Map(
+    listings.flatMap((listing) =>
+      listing.action.addresses.map(addressKeyOf).map((key) => {
+        const family = listing.families.find(({ kept }) => kept.ip.addressBytes === key.length);
+        return [key, { listing, family }] as const;
+      }),
+    ),
+  );
+}
+
+const addressesOf = (listings: readonly Listing[]): string[] => listings.flatMap(({ action }) => action.addresses);
 
 export class ConnectionDrainer {
   readonly #relays: RelayWriter;
   readonly #inTurn: InTurn;
   readonly #waiting: Request[] = [];
+  readonly #progress = new Map<string, DrainProgress>();
   #isWorking = false;
 
   constructor(relays: RelayWriter, inTurn: InTurn) {
@@ -75,8 +86,8 @@ export class ConnectionDrainer {
     this.#inTurn = inTurn;
   }
 
-  /** Performs the action after the earlier ones, and returns the number of connections that were open. */
-  perform(action: DrainAction): Promise<number> {
+  /** Performs the action after the earlier ones. */
+  perform(action: DrainAction): Promise<DrainResult> {
     return new Promise((answer) => {
       this.#waiting.push({ action, answer });
       if (!this.#isWorking) void this.#work();
@@ -90,58 +101,123 @@ export class ConnectionDrainer {
       const requests = this.#waiting.splice(0);
       // The earlier writes come first. Each connection is then either listed or seen by their rules, and resets can leave.
       await this.#inTurn(() => undefined);
-      await this.#keep(requests.filter(({ action }) => action.does === 'keep'));
-      await reset(requests.filter(({ action }) => action.does === 'reset'));
+      const listings = requests.map(({ action }) => this.#beginListing(action));
+      const ending = listings.filter(({ action }) => action.does === 'reset');
+      const listed = this.#list(listings).finally(() => abortSockets(ending));
+      for (const [i, listing] of listings.entries()) {
+        const work = listed.then(() =>
+          listing.action.does === 'keep' ? this.#keep(listing) : this.#handOver(listing),
+        );
+        requests[i]!.answer(work.then((pauseMs) => this.#answer(listing, pauseMs)));
+        await work.catch(() => undefined);
+      }
+      if (listings.every(({ action, progress }) => action.does === 'keep' && progress.switchedAt !== null))
+        await sleep(Math.min(countTrackedFlows() / PACING.entriesPerMs, PACING.maxMs));
     }
     this.#isWorking = false;
   }
 
-  async #keep(requests: readonly Request[]): Promise<void> {
-    const moves = new Map(requests.map(({ action }) => [action.relay, action.addresses]));
-    const listed = this.#list(moves);
-    await answerEach(requests, async ({ relay }) => {
-      const { count, families } = (await listed).get(relay)!;
-      if (families.length === 0) throw new Error('the gate has no rules for this drain');
-      for (const { kept, added } of families) {
-        await this.#add(relay, kept, added);
-        await this.#removeMissing(relay, kept);
-      }
-      return count;
-    });
+  #beginListing(action: DrainAction): Listing {
+    const { records } = this.#relays;
+    if (!this.#progress.has(action.relay)) {
+      for (const id of this.#progress.keys()) if (records.keptOf(id).length === 0) this.#progress.delete(id);
+      this.#progress.set(action.relay, new DrainProgress(action));
+    }
+    const progress = this.#progress.get(action.relay)!;
+    progress.beginListing();
+    if (records.hasSwitched(action.relay)) progress.switchedAt ??= monotonicMs();
+    const families = records.keptOf(action.relay).map((kept): Family => ({ kept, added: new Set(), udp: [] }));
+    for (const { kept } of families) kept.listings++;
+    return { action, progress, families, failedPorts: [] };
   }
 
-  /** Lists the sockets on the addresses of these moves, and marks those that are already kept. */
-  async #list(moves: ReadonlyMap<string, readonly string[]>): Promise<Map<string, Listing>> {
-    const listings = new Map<string, Listing>();
-    const byAddress = new Map<string, { listing: Listing } & Listing['families'][number]>();
-    for (const [id, addresses] of moves) {
-      const families = this.#relays.records.keptOf(id).map((kept) => ({ kept, added: new Set<string>() }));
-      const listing = { count: 0, families };
-      listings.set(id, listing);
+  async #list(listings: readonly Listing[]): Promise<void> {
+    await this.#prepareUdp(
+      listings.filter(({ progress, families }) => progress.servesUdp === null && families.length > 0),
+    );
+    const owners = byAddress(listings);
+    await scanTcpFlows(addressesOf(listings), (key, counts) => {
+      const { listing, family } = owners.get(localAddressIn(key)) ?? {};
+      if (counts) listing?.progress.noteOpen('tcp', key);
+      if (family?.kept.flows.has(key)) family.kept.flows.set(key, family.kept.listings);
+      else family?.added.add(key);
+    });
+    const all = listings.flatMap(({ families }) => families.map(({ kept }) => kept));
+    for (const set of new Set(all.map((kept) => setName('kept_udp', kept))))
+      for (const [key, leftMs] of await this.#readSet(RELAY_TABLE, set)) {
+        const { listing, family } = owners.get(localAddressIn(key)) ?? {};
+        if (family === undefined || setName('kept_udp', family.kept) !== set) continue;
+        family.udp.push(key);
+        if (listing!.action.does === 'keep' || UDP_IDLE_MS - leftMs < UDP_INTERRUPTED_MS)
+          listing!.progress.noteOpen('udp', key);
+      }
+    for (const version of new Set(all.map(({ ip }) => ip.version)))
+      for (const [key] of await this.#readSet(INET_GATE_TABLE, `failing${version}`))
+        owners.get(key.slice(0, -4))?.listing.failedPorts.push(key.slice(-4));
+  }
+
+  /** Returns the keys, each with the time until it expires. */
+  async #readSet(table: NftTable, set: string): Promise<[string, Ms][]> {
+    const elements = await this.#inTurn(() => this.#relays.readSet(table, set));
+    return elements.map(({ key, leftMs = 0 }) => [key.toString('latin1'), leftMs]);
+  }
+
+  /** Completes the record of UDP flows for the moves that are listed for the first time. */
+  async #prepareUdp(listings: readonly Listing[]): Promise<void> {
+    if (listings.length === 0) return;
+    const { served, active } = await findUdpUse(addressesOf(listings));
+    const owners = byAddress(listings);
+    for (const { action, progress, families } of listings) {
+      progress.servesUdp = action.addresses.some((address) => served.has(address));
       for (const family of families) {
-        family.kept.listings++;
-        for (const key of addressKeys(addresses, family.kept.ip))
-          byAddress.set(key.toString('latin1'), { listing, ...family });
+        const own = [...active].filter(([key]) => owners.get(localAddressIn(key))?.family === family);
+        await this.#addUdp(action.relay, family.kept, 'kept_udp', own.slice(0, KEPT_UDP_MAX));
       }
     }
-    await scanTcpSockets([...moves.values()].flat(), (reply, at) => {
-      const key = flowKey(reply, at);
-      const owner = byAddress.get(localAddressIn(key));
-      if (owner === undefined) return;
-      const { listing, kept, added } = owner;
-      const lastListed = kept.flows.get(key);
-      if (lastListed === kept.listings || added.has(key)) return;
-      if (lastListed === undefined) added.add(key);
-      else kept.flows.set(key, kept.listings);
-      const state = STATES[reply[at + FIELD.state] as keyof typeof STATES];
-      if (isOpen(state, readU32(reply, at + FIELD.inode), readU32(reply, at + FIELD.sendQueue))) listing.count++;
-    });
-    return listings;
+    if (served.size > 0) await sleep(UDP_RECORDING_MS);
   }
 
-  async #add(id: string, kept: KeptConnections, keys: Iterable<string>): Promise<void> {
+  /** Adds as many of the flows as the set has room for. */
+  async #addUdp(id: string, kept: KeptConnections, set: FlowSet, flows: readonly [FlowKey, Ms][]): Promise<void> {
+    for (const some of inChunks(flows)) {
+      const elements = some.map(([key, timeoutMs]) => ({ key: toBytes(key), timeoutMs }));
+      await this.#commit(id, kept, addElements(RELAY_TABLE, setName(set, kept), elements)).catch(() => undefined);
+    }
+  }
+
+  /** Returns how long the answer must wait. */
+  async #keep({ action: { relay }, families }: Listing): Promise<Ms> {
+    if (families.length === 0) throw new Error('the gate has no rules for this drain');
+    for (const { kept, added } of families) {
+      await this.#add(relay, kept, added);
+      await this.#removeMissing(relay, kept);
+    }
+    return 0;
+  }
+
+  /** Gives the UDP flows to the destination node, and returns how long this node may still have answers for them. */
+  async #handOver({ action: { relay }, families }: Listing): Promise<Ms> {
+    for (const { kept, udp } of families) {
+      const flows = udp.map((key): [FlowKey, Ms] => [key, FLOW_SET_TIMEOUTS_MS.relayed_udp]);
+      await this.#addUdp(relay, kept, 'relayed_udp', flows);
+    }
+    return families.some(({ udp }) => udp.length > 0) ? LAST_ANSWERS_MS : 0;
+  }
+
+  async #answer({ action, progress, failedPorts }: Listing, pauseMs: Ms): Promise<DrainResult> {
+    const harm = progress.findHarm(failedPorts, this.#relays.hasEgressHook);
+    const result = {
+      ...progress.result(monotonicMs()),
+      ...(harm !== undefined && progress.switchedAt !== null && { harm }),
+      ...(hasIpvsService(action.addresses) && { uncovered: 'IPVS connections' }),
+    };
+    if (pauseMs > 0) await sleep(pauseMs);
+    return result;
+  }
+
+  async #add(id: string, kept: KeptConnections, keys: Iterable<FlowKey>): Promise<void> {
     for (const some of inChunks(keys)) {
-      const elements = some.map((key) => ({ key: Buffer.from(key, 'latin1') }));
+      const elements = some.map((key) => ({ key: toBytes(key) }));
       await this.#commit(id, kept, addElements(RELAY_TABLE, kept.set, elements));
       for (const key of some) kept.flows.set(key, kept.listings);
     }
@@ -151,7 +227,7 @@ export class ConnectionDrainer {
     for (const some of inChunks(kept.flows)) {
       const missing = some.filter(([, lastListed]) => kept.listings - lastListed >= MISSES_BEFORE_REMOVAL);
       for (const [key] of missing) kept.flows.delete(key);
-      const keys = missing.map(([key]) => Buffer.from(key, 'latin1'));
+      const keys = missing.map(([key]) => toBytes(key));
       await (keys.length > 0 ? this.#commit(id, kept, [deleteElements(RELAY_TABLE, kept.set, keys)]) : nextTurn());
     }
   }
@@ -161,34 +237,9 @@ export class ConnectionDrainer {
   }
 }
 
-async function reset(requests: readonly Request[]): Promise<void> {
-  const counted = destroyAndCount(requests.flatMap(({ action }) => action.addresses));
-  await answerEach(requests, async ({ addresses }) => {
-    const counts = await counted;
-    return addresses.reduce((sum, address) => sum + (counts.get(address) ?? 0), 0);
-  });
-}
-
-/** Aborts the sockets on these addresses, and returns how many were open on each. */
-async function destroyAndCount(addresses: readonly string[]): Promise<Map<string, number>> {
-  const connections = await listTcpConnections(addresses);
-  await destroyTcpConnections(connections);
-  const counts = new Map<string, number>();
-  for (const { localAddress, state, inode, sendQueueBytes } of connections)
-    if (isOpen(state, inode, sendQueueBytes)) counts.set(localAddress, (counts.get(localAddress) ?? 0) + 1);
-  return counts;
-}
-
-/** Answers the requests one after another, each with the result or the error of `count`. */
-async function answerEach(
-  requests: readonly Request[],
-  count: (action: DrainAction) => Promise<number>,
-): Promise<void> {
-  for (const { action, answer } of requests) {
-    const result = count(action);
-    answer(result);
-    await result.catch(() => undefined);
-  }
+/** A translated connection has no socket here. The destination node resets it when the drain has ended. */
+async function abortSockets(listings: readonly Listing[]): Promise<void> {
+  await destroyTcpConnections(await listTcpConnections(addressesOf(listings)));
 }
 
 function* inChunks<T>(items: Iterable<T>): Generator<T[]> {

@@ -99,10 +99,9 @@ export class Gate implements FirewallGateChannel {
   }
 
   async #drain(action: DrainAction): Promise<void> {
-    const result = await this.#drainer.perform(action).then(
-      (count) => ({ count }),
-      (error: unknown) => ({ count: 0, error: errorText(error) }),
-    );
+    const result = await this.#drainer
+      .perform(action)
+      .catch((error: unknown) => ({ count: 0, error: errorText(error) }));
     this.#handleInput({ kind: 'connections-counted', relay: action.relay, does: action.does, ...result });
   }
 

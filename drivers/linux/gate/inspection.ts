@@ -117,7 +117,11 @@ const asLine = (thing: object): string => JSON.stringify(Object.entries(thing).s
 const text = (lines: string[]): string => lines.sort().join('\n');
 
 /** Returns the combined elements of the given sets of a table. */
-async function dumpSetElements(session: Dumping, table: NftTable, ...sets: string[]): Promise<DumpedSetElement[]> {
+export async function dumpSetElements(
+  session: Dumping,
+  table: NftTable,
+  ...sets: string[]
+): Promise<DumpedSetElement[]> {
   const found: DumpedSetElement[][][] = [];
   for (const set of sets)
     found.push(await session.dump(NFT_MSG_GETSETELEM, encodeElementDump(table, set), decodeElements));

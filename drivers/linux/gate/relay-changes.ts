@@ -58,6 +58,7 @@ function exemptionKeys(relays: readonly GateRelay[], ip: IpFamily): [set: string
     [`armed${ip.version}`, relays.filter(({ step }) => step === 'armed').flatMap(withPeer)],
     [`moving${ip.version}`, relays.filter(isMoving).flatMap(keysOf)],
     [`draining${ip.version}`, relays.filter(({ step, drains }) => step === 'forwarding' && drains).flatMap(keysOf)],
+    [`sharing${ip.version}`, relays.filter(({ step, drains }) => step === 'armed' && drains).flatMap(keysOf)],
   ];
 }
 

@@ -7,30 +7,33 @@
  *   armed      destination   address and MAC of the source node. A frame that matches puts the address into `opened`.
  *   opened     both          addresses that may send and receive. On the source node, the element is the linger time.
  *   moving     both          addresses for which `opened` counts, so that an old element has no effect
- *   draining   source        addresses that keep their TCP connections
+ *   draining   source        addresses that keep their flows. The relay table has already diverted the packets of
+ *                            other flows, so what remains comes from this host and from the containers behind it.
+ *   sharing    destination   armed addresses of a drain, which the clients on this host may already use
+ *   failing    source        address and port of each refused or outgoing TCP connection (`drain-progress.ts`)
  */
 import type { Ms } from '../../../src/core/input.js';
 import type { NftChain, NftSet } from '../netlink/nftables.js';
-import { NFT_META_KEY } from '../netlink/nftables-expression.js';
+import { NFT_META_KEY, NFT_PAYLOAD_BASE } from '../netlink/nftables-expression.js';
 import {
   drop,
   dynamic,
+  equal,
   field,
-  ICMP6_TYPE,
   IP_FAMILIES,
-  IPV6,
   isIn,
+  isNotIn,
   meta,
   ofEthernet,
-  ofIcmp6Type,
   ofTcp,
+  opensConnection,
+  payload,
   plain,
   setOfAddresses,
   TCP_FLAG,
   tcpFlags,
   TYPE,
   typeOfKey,
-  unequal,
   type IpFamily,
   type Rule,
 } from './rule-parts.js';
@@ -40,6 +43,7 @@ type Direction = 'in' | 'out';
 /** How long an armed address stays open after the last forwarded frame. This is far longer than a move takes. */
 export const OPENED_MS: Ms = 60_000;
 const OPENED_MAX = 65_536;
+const FAILING = { max: 1024, forMs: 5000 };
 /** Each field of a concatenated key is padded to a multiple of four bytes. */
 export const PADDED_MAC_BYTES = 8;
 
@@ -48,6 +52,8 @@ export const EXEMPTION_SETS: readonly NftSet[] = IP_FAMILIES.flatMap((ip) => [
   dynamic(setOfAddresses(`opened${ip.version}`, ip), OPENED_MAX),
   setOfAddresses(`moving${ip.version}`, ip),
   setOfAddresses(`draining${ip.version}`, ip),
+  setOfAddresses(`sharing${ip.version}`, ip),
+  dynamic(plain(`failing${ip.version}`, typeOfKey(ip.addressType, TYPE.port), ip.addressBytes + 4), FAILING.max),
 ]);
 
 export const jumpToExemptions = (direction: Direction): Rule => [{ do: 'jump', chain: `relay_${direction}` }];
@@ -66,20 +72,30 @@ function openOnForwardedFrame({ version, inInet, destination }: IpFamily): Rule 
   ];
 }
 
+function recordFailures({ version, inInet, source }: IpFamily): Rule[] {
+  // The reset that answers a SYN for a closed port has the sequence number 0 (RFC 9293 section 3.10.7.1).
+  const refuses = [
+    ...tcpFlags(TCP_FLAG.reset),
+    equal(TCP_FLAG.reset),
+    payload(NFT_PAYLOAD_BASE.transport, 4, 4),
+    equal('00000000'),
+  ];
+  return [refuses, [...opensConnection, meta(NFT_META_KEY.outNic), isIn('nic')]].map((match) => [
+    ...[...inInet, source, isIn(`draining${version}`), ...ofTcp, ...match],
+    ...[source, { ...field.sourcePort, into: version === 4 ? 9 : 2 }],
+    { do: 'remember', set: `failing${version}`, forMs: FAILING.forMs },
+  ]);
+}
+
 function exemptions(direction: Direction, ip: IpFamily): Rule[] {
   const addressIn = (set: string): Rule => [
     direction === 'in' ? ip.destination : ip.source,
     isIn(`${set}${ip.version}`),
   ];
-  const whileDraining = [
-    [...ofTcp, ...tcpFlags(TCP_FLAG.synAndAck), unequal(TCP_FLAG.syn)],
-    ...(direction === 'in' ? [ip.tooBig] : []),
-    // The kernel resolves a neighbor from the source address of the waiting packet, and the answer goes to that address.
-    ...(ip === IPV6 ? [ofIcmp6Type(direction === 'in' ? ICMP6_TYPE.advertisement : ICMP6_TYPE.solicitation)] : []),
-  ];
   return [
     [...addressIn('moving'), ...addressIn('opened')],
-    ...whileDraining.map((match) => [...addressIn('draining'), ...match]),
+    addressIn('draining'),
+    [...addressIn('sharing'), meta(direction === 'in' ? NFT_META_KEY.inNic : NFT_META_KEY.outNic), isNotIn('nic')],
     // A transaction may have moved the address from `moving` to `held` since the calling rule looked it up.
     addressIn('held'),
   ].map((match) => [...ip.inInet, ...match, { do: 'return' }]);
@@ -90,5 +106,8 @@ export const EXEMPTION_CHAINS: readonly NftChain[] = [
     name: 'relay_in',
     rules: [...IP_FAMILIES.flatMap((ip) => [openOnForwardedFrame(ip), ...exemptions('in', ip)]), drop],
   },
-  { name: 'relay_out', rules: [...IP_FAMILIES.flatMap((ip) => exemptions('out', ip)), drop] },
+  {
+    name: 'relay_out',
+    rules: [...IP_FAMILIES.flatMap((ip) => [...recordFailures(ip), ...exemptions('out', ip)]), drop],
+  },
 ];

@@ -6,12 +6,14 @@
  * next generation of sets.
  */
 import type { GateRelay } from '../../../src/core/relay.js';
-import { addressKeys, flowSetName, flowSetsOf } from './relay-rules.js';
+import { flowSetsOf } from './relay-decisions.js';
+import { addressKeys, flowSetName } from './relay-rules.js';
 import { IP_FAMILIES, type IpFamily } from './rule-parts.js';
 
 /** One move's elements in the `kept` set of one address family. */
 export interface KeptConnections {
   set: string;
+  generation: number;
   ip: IpFamily;
   /** The number of times that the sockets have been listed. */
   listings: number;
@@ -23,6 +25,7 @@ export class RelayRecords {
   readonly #generations = new Map<string, number>();
   readonly #lastGenerationByAddress = new Map<string, number>();
   #kept = new Map<string, KeptConnections[]>();
+  #switched = new Set<string>();
 
   /** Gives a generation to each of these moves that has none. */
   assignGenerations(relays: readonly GateRelay[]): void {
@@ -45,6 +48,7 @@ export class RelayRecords {
     const ids = new Set(relays.map(({ id }) => id));
     for (const id of this.#generations.keys()) if (!ids.has(id)) this.#generations.delete(id);
     if (ids.size === 0) this.#lastGenerationByAddress.clear();
+    this.#switched = new Set(relays.filter(({ step }) => step === 'forwarding').map(({ id }) => id));
     const keeping = addressesByMove(relays.filter((relay) => flowSetsOf(relay).includes('kept')));
     this.#kept = new Map(
       [...keeping].map(([id, addresses]) => [id, this.#kept.get(id) ?? this.#newKept(id, addresses)]),
@@ -54,10 +58,16 @@ export class RelayRecords {
   #newKept(id: string, addresses: readonly string[]): KeptConnections[] {
     return IP_FAMILIES.filter((ip) => addressKeys(addresses, ip).length > 0).map((ip) => ({
       set: flowSetName('kept', ip, this.generationOf(id)),
+      generation: this.generationOf(id),
       ip,
       listings: 0,
       flows: new Map<string, number>(),
     }));
+  }
+
+  /** Returns whether the kernel forwards this move's packets. */
+  hasSwitched(id: string): boolean {
+    return this.#switched.has(id);
   }
 
   /** Returns an empty list unless the kernel's rules keep connections for this move. */

@@ -1,53 +1,36 @@
 /**
- * Defines the table `netdev baton`, which passes frames between the two nodes of a relayed move (rules M2, M5, M6). It
- * exists only while a move needs it, and does nothing without the lease. Each interface has an ingress chain, which
- * selects a further chain by the destination address. Moves with the same step and peer share that chain, so the number
- * of rules does not grow with the number of packages. Drains use these sets of TCP connections:
- *
- *   kept       source        connections with a socket on this node, written by batond (`drain.ts`)
- *   recent     source        connections seen shortly before the flip, which `kept` may not contain yet
- *   relayed    source        connections that began after the flip. They may reuse the ports of a kept connection.
- *   accepted   destination   connections of this node, which need no detour through the source node
- *
- * A rule stops when it cannot add to a full set, so no rule both records a connection and decides about a frame.
+ * Defines the table `netdev baton`, which passes frames between the two nodes of a relayed move. It exists only while a
+ * move needs it, and relays nothing without the lease. Each interface has an ingress chain, which selects a further chain
+ * (`relay-decisions.ts`) by the destination address. Moves with the same step and peer share that chain, so the number
+ * of rules does not grow with the number of packages. The source node of a drain has egress chains as well.
  */
-import type { Ms } from '../../../src/core/input.js';
 import type { GateRelay } from '../../../src/core/relay.js';
 import { ipTextToBytes, macTextToBytes } from '../netlink/address-text.js';
 import type { NftChain, NftSet, NftTable } from '../netlink/nftables.js';
 import { NFT_META_KEY, type NftExpression } from '../netlink/nftables-expression.js';
+import { flowSetsOf, incomingRules, outgoingRules, type FlowSet, type RuleContext } from './relay-decisions.js';
 import {
   dynamic,
-  equal,
-  field,
-  ICMP6_TYPE,
   IP_FAMILIES,
-  IPV6,
   isIn,
   isNotIn,
   meta,
-  ofEthernet,
-  ofIcmp6Type,
-  ofTcp,
   setOfAddresses,
   setOfFlows,
-  TCP_FLAG,
-  tcpFlags,
   unequal,
   type IpFamily,
-  type Rule,
 } from './rule-parts.js';
 
 export const RELAY_TABLE: NftTable = { family: 'netdev', name: 'baton' };
 
-const INGRESS = { hook: 0, priority: -400 } as const;
+const HOOKS = { in: { hook: 0, priority: -400 }, out: { hook: 1, priority: -400 } } as const;
+const accept: NftExpression = { do: 'accept' };
 const PACKET_HOST = '00';
 const MAC_BYTES = 6;
-/** This covers the time from the flip until batond has listed the sockets again. */
-const RECENT_MS: Ms = 10_000;
-const CACHED_MS: Ms = 60_000;
 /** The size of each set that rules add connections to, so that forged packets cannot exhaust memory. */
 export const CACHED_FLOWS_MAX = 262_144;
+/** batond reads this set at each count. Further UDP flows move at the switch, but still get their pending answers. */
+export const KEPT_UDP_MAX = 16_384;
 
 export interface RelayTableContents {
   /** The sets other than `lease`, by name. `keys` are the elements of a set of addresses. */
@@ -61,9 +44,9 @@ export interface RelayTableOptions {
   /** Returns the number of the sets that record this move's connections. */
   generationOf: (id: string) => number;
   cachedFlowsMax: number;
+  /** Linux has the egress hook since version 5.16. */
+  hasEgressHook: boolean;
 }
-
-type FlowSet = 'kept' | 'recent' | 'relayed' | 'accepted';
 
 export const flowSetName = (set: FlowSet, ip: IpFamily, generation: number): string =>
   `${set}${ip.version}_${generation}`;
@@ -91,69 +74,6 @@ export function macKey(text: string): Buffer {
   return bytes;
 }
 
-export function flowSetsOf({ step, drains }: GateRelay): FlowSet[] {
-  if (step === 'tracking') return ['kept', 'recent'];
-  if (!drains) return [];
-  return step === 'forwarding' ? ['kept', 'recent', 'relayed'] : ['accepted'];
-}
-
-const accept: NftExpression = { do: 'accept' };
-
-function rulesOf(relay: GateRelay, ip: IpFamily, nameOf: (set: FlowSet) => string): Rule[] {
-  const [mac, peerMac] = [relay.mac, relay.peerMac].map((text) => macKey(text).toString('hex')) as [string, string];
-  const writeMac = (offset: number, bytes: string): Rule => [
-    { do: 'constant', bytes },
-    { do: 'write-link-header', offset, length: MAC_BYTES },
-  ];
-  const toPeer = (how: 'fwd' | 'dup'): Rule => [
-    ...writeMac(0, peerMac),
-    ...writeMac(MAC_BYTES, mac),
-    meta(NFT_META_KEY.inIndex),
-    { do: how },
-  ];
-  const forward: Rule = [{ do: 'count' }, ...toPeer('fwd')];
-  const fromPeer = [...ofEthernet, field.sourceMac, equal(peerMac)];
-  const tcp = [...ip.inNetdev, ...ofTcp];
-  const flowIn = (set: FlowSet): Rule => [...tcp, ...ip.flow, isIn(nameOf(set))];
-  const record = (set: FlowSet, forMs = CACHED_MS): Rule => [...ip.flow, { do: 'remember', set: nameOf(set), forMs }];
-  const ifIpv6 = (type: string): Rule[] => (ip === IPV6 ? [[...ip.inNetdev, ...ofIcmp6Type(type)]] : []);
-  // Either node may have the connection that an error is about, or may have asked for a neighbor advertisement.
-  const forBoth = [[...ip.inNetdev, ...ip.tooBig], ...ifIpv6(ICMP6_TYPE.advertisement)];
-  const shareWithPeer = forBoth.map((match) => [...match, ...toPeer('dup'), ...writeMac(0, mac), accept]);
-
-  if (relay.step === 'tracking') return [[...tcp, ...record('recent', RECENT_MS)]];
-  if (relay.step !== 'forwarding') {
-    const syn = [...tcp, ...tcpFlags(TCP_FLAG.syn), equal(TCP_FLAG.syn)];
-    return [
-      ...recordAnd([accept], [...fromPeer, ...tcp], record('accepted')),
-      [...fromPeer, accept],
-      ...recordAnd([accept], flowIn('accepted'), record('accepted')),
-      ...recordAnd([accept], syn, record('accepted')),
-      [...tcp, ...forward],
-      ...shareWithPeer,
-    ];
-  }
-  // A neighbor solicitation is not forwarded, because the answer would confirm this node's MAC address to the sender.
-  const solicitations = ifIpv6(ICMP6_TYPE.solicitation).map((match) => [...match, accept]);
-  if (!relay.drains) return [...solicitations, [...fromPeer, accept], forward];
-  const syn = [...tcp, ...tcpFlags(TCP_FLAG.synAndAck), equal(TCP_FLAG.syn)];
-  return [
-    ...recordAnd(forward, syn, record('relayed')),
-    ...recordAnd(forward, flowIn('relayed'), record('relayed')),
-    [...flowIn('kept'), accept],
-    [...flowIn('recent'), accept],
-    ...solicitations,
-    ...forBoth.map((match) => [...fromPeer, ...match, accept]),
-    ...shareWithPeer,
-    forward,
-  ];
-}
-
-const recordAnd = (decision: Rule, match: Rule, record: Rule): Rule[] => [
-  [...match, ...record],
-  [...match, ...decision],
-];
-
 /** Merges the relays that can share a chain, and omits those that need no rules in this table. */
 function groupRelays(relays: readonly GateRelay[], generationOf: (id: string) => number): Map<string, GateRelay> {
   const groups = new Map<string, GateRelay>();
@@ -162,41 +82,62 @@ function groupRelays(relays: readonly GateRelay[], generationOf: (id: string) =>
     if (flowSets.length === 0 && relay.step !== 'forwarding') continue;
     // Two steps have the same rules if they use the same sets.
     const generation = flowSets.length > 0 ? generationOf(relay.id) : 0;
-    const key = [...flowSets, generation, relay.nic, relay.mac, relay.peerMac].join(' ');
+    const key = [...flowSets, 'returns' in relay, generation, relay.nic, relay.mac, relay.peerMac].join(' ');
     if (!groups.has(key)) groups.set(key, { ...relay, addresses: [] });
     groups.get(key)!.addresses.push(...relay.addresses);
   }
   return groups;
 }
 
+function flowSet(kind: FlowSet, { ip, nameOf }: RuleContext, cachedFlowsMax: number): NftSet {
+  const set = setOfFlows(nameOf(kind), ip);
+  if (kind === 'kept') return set;
+  return dynamic(set, kind === 'kept_udp' ? Math.min(cachedFlowsMax, KEPT_UDP_MAX) : cachedFlowsMax);
+}
+
 /** Returns the sets and chains that these relays need. Without chains, no table is needed. */
 export function relayTableContents(
   relays: readonly GateRelay[],
-  { numberOf, generationOf, cachedFlowsMax }: RelayTableOptions,
+  { numberOf, generationOf, cachedFlowsMax, hasEgressHook }: RelayTableOptions,
 ): RelayTableContents {
   const { sets, chains }: RelayTableContents = { sets: new Map(), chains: new Map() };
-  const ingressOf = (device: string): NftChain => {
-    const name = `in_${numberOf(`interface ${device}`)}`;
-    const rules = [
+  const hookOf = (way: keyof typeof HOOKS, device: string): NftChain => {
+    const name = `${way}_${numberOf(`interface ${device}`)}`;
+    const exceptions = [
       [meta(NFT_META_KEY.packetType), unequal(PACKET_HOST), accept],
       [meta(NFT_META_KEY.protocol), isNotIn('lease'), accept],
     ];
-    if (!chains.has(name)) chains.set(name, { name, ...INGRESS, device, rules });
+    if (!chains.has(name)) chains.set(name, { name, ...HOOKS[way], device, rules: way === 'in' ? exceptions : [] });
     return chains.get(name)!;
   };
   for (const [key, relay] of groupRelays(relays, generationOf))
     for (const ip of IP_FAMILIES) {
       const keys = addressKeys(relay.addresses, ip);
       if (keys.length === 0) continue;
+      const [mac, peerMac] = [relay.mac, relay.peerMac].map((text) => macKey(text).toString('hex')) as [string, string];
       const nameOf = (set: FlowSet): string => flowSetName(set, ip, generationOf(relay.id));
-      for (const kind of flowSetsOf(relay)) {
-        const set = setOfFlows(nameOf(kind), ip);
-        sets.set(set.name, { set: kind === 'kept' ? set : dynamic(set, cachedFlowsMax), keys: [] });
-      }
-      const [addresses, chain] = [`addresses${ip.version}_${numberOf(key)}`, `relay${ip.version}_${numberOf(key)}`];
+      const context = { ...relay, mac, peerMac, ip, nameOf };
+      for (const kind of flowSetsOf(relay))
+        sets.set(nameOf(kind), { set: flowSet(kind, context, cachedFlowsMax), keys: [] });
+      const [addresses, incoming, outgoing] = ['addresses', 'relay', 'sent'].map(
+        (prefix) => `${prefix}${ip.version}_${numberOf(key)}`,
+      ) as [string, string, string];
       sets.set(addresses, { set: setOfAddresses(addresses, ip), keys });
-      chains.set(chain, { name: chain, rules: rulesOf(relay, ip, nameOf) });
-      ingressOf(relay.nic).rules.push([...ip.inNetdev, ip.destination, isIn(addresses), { do: 'goto', chain }]);
+      chains.set(incoming, { name: incoming, rules: incomingRules(context) });
+      hookOf('in', relay.nic).rules.push([
+        ...ip.inNetdev,
+        ip.destination,
+        isIn(addresses),
+        { do: 'goto', chain: incoming },
+      ]);
+      if (!hasEgressHook || !flowSetsOf(relay).includes('kept')) continue;
+      chains.set(outgoing, { name: outgoing, rules: outgoingRules(context) });
+      hookOf('out', relay.nic).rules.push([
+        ...ip.inNetdev,
+        ip.source,
+        isIn(addresses),
+        { do: 'goto', chain: outgoing },
+      ]);
     }
   return { sets, chains };
 }

@@ -5,9 +5,16 @@
 import { isDeepEqual } from '../../../src/core/equality.js';
 import type { GateRelay } from '../../../src/core/relay.js';
 import { encodeNftBatch } from '../netlink/batch.js';
-import { deleteTable, newSet, newTable, type NftMessage, type NftTable } from '../netlink/nftables.js';
+import {
+  deleteTable,
+  newSet,
+  newTable,
+  type DumpedSetElement,
+  type NftMessage,
+  type NftTable,
+} from '../netlink/nftables.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
-import { ruleCountsMatch, tableExists } from './inspection.js';
+import { dumpSetElements, ruleCountsMatch, tableExists } from './inspection.js';
 import { changeRelayTable, resetOpened, writeExemptions } from './relay-changes.js';
 import { RelayRecords, type KeptConnections } from './relay-records.js';
 import { CACHED_FLOWS_MAX, RELAY_TABLE, relayTableContents, type RelayTableContents } from './relay-rules.js';
@@ -53,6 +60,8 @@ export class RelayWriter {
   #prepared: { state: RelayState; messages: RelayMessages } | null = null;
   readonly #numbers = new Map<string, number>();
   readonly records = new RelayRecords();
+  /** Whether the kernel can record the flows that this node opens during a drain. `probe` finds out. */
+  hasEgressHook = false;
 
   constructor(kernel: RelayKernelAccess, cachedFlowsMax = CACHED_FLOWS_MAX) {
     this.#kernel = kernel;
@@ -120,6 +129,7 @@ export class RelayWriter {
       numberOf: (key) => this.#numberOf(key),
       generationOf: (id) => this.records.generationOf(id),
       cachedFlowsMax: this.#cachedFlowsMax,
+      hasEgressHook: this.hasEgressHook,
     });
   }
 
@@ -159,6 +169,11 @@ export class RelayWriter {
     await this.#kernel.commit(messages);
   }
 
+  /** Reads a set that the rules fill. Throws `NetlinkError`. */
+  readSet(table: NftTable, set: string): Promise<DumpedSetElement[]> {
+    return dumpSetElements(this.#kernel.session, table, set);
+  }
+
   /** Returns false if the relay table has lost or gained rules since it was written. Throws `NetlinkError`. */
   async matchesKernel(): Promise<boolean> {
     if (this.#state === null || !this.hasTable) return true;
@@ -170,6 +185,11 @@ export class RelayWriter {
    * loads the kernel modules before the first move needs them.
    */
   async probe(): Promise<void> {
+    await this.#probeWith(true).catch(() => this.#probeWith(false));
+  }
+
+  async #probeWith(hasEgressHook: boolean): Promise<void> {
+    this.hasEgressHook = hasEgressHook;
     const rules = changeRelayTable(PROBE_TABLE, NO_RELAYS.contents, this.#contentsOf(PROBE_RELAYS));
     await this.#kernel.commit([...createTable(PROBE_TABLE, 0), ...rules, deleteTable(PROBE_TABLE)]);
   }

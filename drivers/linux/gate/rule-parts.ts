@@ -51,7 +51,21 @@ export const flow6: NftExpression[] = [
   { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 17 },
 ];
 
-function payload(base: number, offset: number, length: number): NftPayloadField {
+/** The key of the flow that answers this packet. */
+const reverseFlow4: NftExpression[] = [
+  field.destination4,
+  { ...field.source4, into: 9 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 10 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 0, 2), into: 11 },
+];
+const reverseFlow6: NftExpression[] = [
+  field.destination6,
+  { ...field.source6, into: 2 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 3 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 0, 2), into: 17 },
+];
+
+export function payload(base: number, offset: number, length: number): NftPayloadField {
   return { do: 'payload', base, offset, length };
 }
 
@@ -64,7 +78,7 @@ export const drop: NftExpression[] = [{ do: 'count' }, { do: 'drop' }];
 export const unequal = (bytes: string): NftExpression => ({ do: 'unequal', bytes });
 
 export const ICMP6_TYPE = { tooBig: '02', solicitation: '87', advertisement: '88' } as const;
-export const TCP_FLAG = { syn: '02', synAndAck: '12' } as const;
+export const TCP_FLAG = { syn: '02', reset: '04', synAndAck: '12' } as const;
 /** ARPHRD_ETHER in host byte order, because it is compared with a value that the kernel puts into a register. */
 const ARPHRD_ETHER = Buffer.from(Uint16Array.of(1).buffer).toString('hex');
 
@@ -72,6 +86,7 @@ export const ofIp: Rule = [meta(NFT_META_KEY.nfproto), equal('02')];
 export const ofIp6: Rule = [meta(NFT_META_KEY.nfproto), equal('0a')];
 export const ofEthernet: Rule = [meta(NFT_META_KEY.inType), equal(ARPHRD_ETHER)];
 export const ofTcp: Rule = [meta(NFT_META_KEY.l4proto), equal('06')];
+export const ofUdp: Rule = [meta(NFT_META_KEY.l4proto), equal('11')];
 export const ofIcmp6: Rule = [meta(NFT_META_KEY.l4proto), equal('3a')];
 export const ofIcmp6Type = (type: string): Rule => [...ofIcmp6, field.icmpType, equal(type)];
 /** Loads the TCP flags that are set in `mask`. */
@@ -79,6 +94,9 @@ export const tcpFlags = (mask: string): Rule => [
   payload(NFT_PAYLOAD_BASE.transport, 13, 1),
   { do: 'mask', bytes: mask },
 ];
+
+/** Matches the first segment of a TCP connection. */
+export const opensConnection: Rule = [...tcpFlags(TCP_FLAG.synAndAck), equal(TCP_FLAG.syn)];
 
 /** What differs between the rules for IPv4 and for IPv6. */
 export interface IpFamily {
@@ -93,6 +111,9 @@ export interface IpFamily {
   source: NftPayloadField;
   destination: NftPayloadField;
   flow: Rule;
+  reverseFlow: Rule;
+  /** Matches every fragment of a packet. In IPv6, the fragment header must be the first extension header. */
+  isFragment: Rule;
   /** Matches the ICMP error of path MTU discovery. */
   tooBig: Rule;
 }
@@ -106,6 +127,8 @@ export const IPV4: IpFamily = {
   source: field.source4,
   destination: field.destination4,
   flow: flow4,
+  reverseFlow: reverseFlow4,
+  isFragment: [payload(NFT_PAYLOAD_BASE.network, 6, 2), { do: 'mask', bytes: '3fff' }, unequal('0000')],
   // Type 3 with code 4 is "fragmentation needed" (RFC 792).
   tooBig: [
     meta(NFT_META_KEY.l4proto),
@@ -125,6 +148,8 @@ export const IPV6: IpFamily = {
   source: field.source6,
   destination: field.destination6,
   flow: flow6,
+  reverseFlow: reverseFlow6,
+  isFragment: [payload(NFT_PAYLOAD_BASE.network, 6, 1), equal('2c')],
   tooBig: ofIcmp6Type(ICMP6_TYPE.tooBig),
 };
 export const IP_FAMILIES = [IPV4, IPV6] as const;

@@ -41,8 +41,8 @@ export type NftExpression =
   | { do: 'mask'; bytes: string }
   /** Loads these bytes, given in hex. */
   | { do: 'constant'; bytes: string }
-  /** Copies the register into the link-layer header. */
-  | { do: 'write-link-header'; offset: number; length: number }
+  /** Copies the register into a header, and corrects the Internet checksum at the offset `checksumAt`. */
+  | { do: 'write-header'; base: number; offset: number; length: number; checksumAt?: number }
   /** Sends the frame, or a copy of it, through the interface whose index is in the register. */
   | { do: 'fwd' | 'dup' }
   /** Loads the route type (RTN_*) of the destination address on this host, in host byte order. */
@@ -56,6 +56,7 @@ export type NftExpression =
 export const NFT_META_KEY = {
   protocol: 1,
   inIndex: 4,
+  inNic: 6,
   outNic: 7,
   inType: 8,
   nfproto: 15,
@@ -67,7 +68,7 @@ export const NFT_PAYLOAD_BASE = { link: 0, network: 1, transport: 2 } as const;
 const NFTA_LIST_ELEM = 1;
 const NFTA_EXPR = { name: 1, data: 2 } as const;
 const NFTA_META = { dreg: 1, key: 2 } as const;
-const NFTA_PAYLOAD = { dreg: 1, base: 2, offset: 3, length: 4, sreg: 5 } as const;
+const NFTA_PAYLOAD = { dreg: 1, base: 2, offset: 3, length: 4, sreg: 5, checksumType: 6, checksumAt: 7 } as const;
 const NFTA_LOOKUP = { set: 1, sreg: 2, flags: 5 } as const;
 const NFTA_DYNSET = { set: 1, op: 3, sreg: 4, timeout: 6, flags: 9 } as const;
 const NFTA_CMP = { sreg: 1, op: 2, data: 3 } as const;
@@ -82,6 +83,7 @@ const REGISTER_VERDICT = 0;
 const REGISTER = 1;
 const LOOKUP_NOT = 1;
 const UPDATE = 1;
+const INTERNET_CHECKSUM = 1;
 const COMPARE = { equal: 0, unequal: 1 } as const;
 const FIB_ADDRESS_TYPE = 3;
 const FIB_DESTINATION = 2;
@@ -189,14 +191,20 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
         'immediate',
         [attributeBe32(NFTA_IMMEDIATE.dreg, REGISTER), dataValue(NFTA_IMMEDIATE.data, expression.bytes)],
       ];
-    case 'write-link-header':
+    case 'write-header':
       return [
         'payload',
         [
           attributeBe32(NFTA_PAYLOAD.sreg, REGISTER),
-          attributeBe32(NFTA_PAYLOAD.base, NFT_PAYLOAD_BASE.link),
+          attributeBe32(NFTA_PAYLOAD.base, expression.base),
           attributeBe32(NFTA_PAYLOAD.offset, expression.offset),
           attributeBe32(NFTA_PAYLOAD.length, expression.length),
+          ...(expression.checksumAt === undefined
+            ? []
+            : [
+                attributeBe32(NFTA_PAYLOAD.checksumType, INTERNET_CHECKSUM),
+                attributeBe32(NFTA_PAYLOAD.checksumAt, expression.checksumAt),
+              ]),
         ],
       ];
     case 'fwd':

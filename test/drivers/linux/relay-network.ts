@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
 import type { GateOutcome } from '../../../src/core/input.js';
-import type { DrainAction, GateRelay } from '../../../src/core/relay.js';
+import type { ConnectionsCounted, DrainAction, GateRelay } from '../../../src/core/relay.js';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { Namespace } from './inside.js';
 import { NamespaceProcess } from './process.js';
@@ -93,9 +93,14 @@ export class Host {
 
   /** Returns the number of connections, or the error. */
   async drain(does: DrainAction['does']): Promise<number | string> {
-    this.#gate!.send({ ask: 'burst', orders: [{ kind: 'drain-connections', relay: 'web 2', addresses: VIPS, does }] });
-    const { count, error } = await this.next('connections-counted');
+    const { count, error } = await this.count(does);
     return error ?? count;
+  }
+
+  count(does: DrainAction['does']): Promise<ConnectionsCounted> {
+    const order = { relay: 'web 2', addresses: VIPS, peerAddresses: ['10.77.9.2', 'fd77:9::2'], does };
+    this.#gate!.send({ ask: 'burst', orders: [{ kind: 'drain-connections', ...order }] });
+    return this.next('connections-counted');
   }
 
   nft(script: string): string {

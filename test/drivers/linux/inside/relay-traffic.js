@@ -13,7 +13,9 @@ const SINK_PORT = 7008;
 const ignore = () => undefined;
 const openUdp = (address) => createSocket(isIPv4(address) ? 'udp4' : 'udp6').on('error', ignore);
 const connections = new Map();
+const listeners = [];
 let streams = [];
+let datagramBytes = 0;
 let received = [];
 
 /** Resolves with the next answer on the connection, its error code, or `silent`. */
@@ -27,6 +29,7 @@ const requests = {
   async serve(name, addresses) {
     const listen = (port, host) => {
       const server = createServer((socket) => socket.on('error', ignore).on('data', () => socket.write(name)));
+      listeners.push(server);
       return once(server.listen(port, host), 'listening');
     };
     for (const address of addresses) {
@@ -36,6 +39,10 @@ const requests = {
       await listen(7001, address);
     }
     await listen(7002, '::');
+  },
+
+  stopListening() {
+    for (const server of listeners) server.close();
   },
 
   /** Sends a datagram from each address to the corresponding receiver every millisecond. */
@@ -66,9 +73,16 @@ const requests = {
         const [name, number] = String(bytes).split(' ');
         answers[number] += name;
       });
-      const timer = setInterval(() => socket.send(String(answers.push('') - 1), UDP_PORT, address, ignore), 1);
+      const timer = setInterval(
+        () => socket.send(String(answers.push('') - 1).padEnd(datagramBytes), UDP_PORT, address, ignore),
+        1,
+      );
       return { answers, socket, timer };
     });
+  },
+
+  padDatagrams(bytes) {
+    datagramBytes = bytes;
   },
 
   /** Returns who answered each stream, with repetitions removed. An empty name is a loss, and two names are a duplicate. */
