@@ -1,22 +1,27 @@
 /**
- * Lists and deletes the kernel's connection tracking entries. A native thread makes the system calls, and the caller's
- * event loop only decodes the replies, 64 KiB at a time. No request is sent on a host without entries, because the
- * kernel would load its connection tracking modules to answer it.
+ * Lists, adds and deletes the kernel's connection tracking entries. A native thread makes the system calls, and the
+ * caller's event loop only decodes the replies, 64 KiB at a time. No request is sent on a host without entries, because
+ * the kernel would load its connection tracking modules to answer it.
  */
 import { readFileSync } from 'node:fs';
 import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
-import type { ConnectionKey } from '../connection-key.js';
+import { localAddressKey, type ConnectionKey } from '../connection-key.js';
 import { AF } from '../socket.js';
 import { readU16, readU32 } from './host-order.js';
 import {
   attribute,
+  attributeBe32,
   attributeMap,
+  attributeU8,
   decodeMessages,
   decodeNetlinkError,
   encodeMessage,
+  nestedAttribute,
   NLA_F_NESTED,
   NLM_F_ACK,
+  NLM_F_CREATE,
   NLM_F_DUMP,
+  NLM_F_EXCL,
   NLM_F_REQUEST,
 } from './message.js';
 import { withThreadedSession } from './threaded-session.js';
@@ -29,13 +34,19 @@ const CTA_PROTO = { number: 1, sourcePort: 2, destinationPort: 3 } as const;
 /** The attribute of the source address. That of the destination address has the next number. */
 const CTA_IP_SOURCE = { ipv4: 1, ipv6: 3 } as const;
 const CTA_PROTOINFO_TCP = 1;
-const CTA_PROTOINFO_TCP_STATE = 1;
-const STATUS = { replied: 0x2, assured: 0x4, sourceNat: 0x10, destinationNat: 0x20 } as const;
+const CTA_TCP = { state: 1, originalFlags: 4, replyFlags: 5 } as const;
+/** IP_CT_TCP_FLAG_CLOSE_INIT lets a SYN replace the entry, and IP_CT_TCP_FLAG_BE_LIBERAL accepts any sequence number. */
+const CLOSED_TCP_FLAGS = 0x04 | 0x08;
+/** This is the kernel's default for the state `close`. */
+const CLOSED_TIMEOUT_SECONDS = 10;
+const STATUS = { replied: 0x2, assured: 0x4, confirmed: 0x8, sourceNat: 0x10, destinationNat: 0x20 } as const;
 const HEADER_BYTES = 16;
 /** The size of struct nfgenmsg, which precedes the attributes. */
 const FIXED_BYTES = 4;
 /** The acknowledgments of this many requests fit in the socket's receive buffer. */
 const DELETES_PER_REQUEST = 64;
+/** So do the replies to this many requests for an entry. */
+const ADDITIONS_PER_REQUEST = 32;
 
 export const IP_PROTOCOL = { tcp: 6, udp: 17 } as const;
 
@@ -72,6 +83,8 @@ export interface FlowEnds {
 }
 
 export interface TrackedFlow extends FlowEnds {
+  /** The key that a socket with the same ends has. */
+  key: ConnectionKey;
   /** The IP protocol number. */
   protocol: number;
   /** Whether the remote end opened the flow. Otherwise it was opened from the local address, or translated to it. */
@@ -93,6 +106,11 @@ export interface TrackedFlow extends FlowEnds {
   record: Buffer;
 }
 
+export interface ListingOptions {
+  /** Skips the entries without any translation, at little cost. */
+  onlyNat?: boolean;
+}
+
 /** Returns the number of entries in this network namespace, which is 0 if the host does not track connections. */
 export function countTrackedFlows(): number {
   try {
@@ -107,9 +125,12 @@ export function countTrackedFlows(): number {
  * canonical text without a prefix length. The first of these that matches is the local end. An entry that is added or
  * removed meanwhile may be missing or appear twice. Rejects with a `NetlinkError`.
  */
-export async function listTrackedFlows(addresses: readonly string[]): Promise<TrackedFlow[]> {
+export async function listTrackedFlows(
+  addresses: readonly string[],
+  options: ListingOptions = {},
+): Promise<TrackedFlow[]> {
   const flows: TrackedFlow[] = [];
-  await scanTrackedFlows(addresses, (flow) => flows.push(flow));
+  await scanTrackedFlows(addresses, (flow) => flows.push(flow), options);
   return flows;
 }
 
@@ -117,6 +138,7 @@ export async function listTrackedFlows(addresses: readonly string[]): Promise<Tr
 export async function scanTrackedFlows(
   addresses: readonly string[],
   visit: (flow: TrackedFlow) => void,
+  { onlyNat = false }: ListingOptions = {},
 ): Promise<void> {
   if (addresses.length === 0 || countTrackedFlows() === 0) return;
   const wanted = new Set(addresses);
@@ -136,6 +158,7 @@ export async function scanTrackedFlows(
           return;
         }
         const [start, end] = [at + HEADER_BYTES, at + readU32(reply, at)];
+        if (onlyNat && !hasNat(reply, start + FIXED_BYTES, end)) continue;
         if (!hasAddressEnding(reply, start + FIXED_BYTES, end, endings)) continue;
         // The copy lets the rest of the reply be freed.
         const flow = decodeFlow(Buffer.from(reply.subarray(start, end)), wanted);
@@ -162,10 +185,49 @@ export async function deleteTrackedFlows(flows: readonly TrackedFlow[]): Promise
   });
 }
 
+/**
+ * Adds an entry for each TCP connection that has none, as if the remote end had opened it and it had just been closed.
+ * Its segments then count as established and are not translated, while a new SYN is filtered and translated as usual.
+ * Returns the entries that already existed. Rejects with a `NetlinkError`.
+ */
+export async function trackAsClosed(keys: readonly ConnectionKey[]): Promise<TrackedFlow[]> {
+  if (keys.length === 0 || countTrackedFlows() === 0) return [];
+  return withThreadedSession(NETLINK_NETFILTER, async (ask) => {
+    const existing: TrackedFlow[] = [];
+    for (let from = 0; from < keys.length; from += ADDITIONS_PER_REQUEST) {
+      const batch = keys.slice(from, from + ADDITIONS_PER_REQUEST);
+      const taken: ConnectionKey[] = [];
+      for (const message of decodeMessages(await ask(Buffer.concat(batch.map(encodeClosedEntry))))) {
+        const error = decodeNetlinkError(message);
+        if (error?.code === 'EEXIST') taken.push(batch[message.sequence]!);
+        else if (error) throw error;
+      }
+      if (taken.length === 0) continue;
+      const replies = decodeMessages(await ask(Buffer.concat(taken.map(encodeGetRequest))));
+      for (const { type, sequence, payload } of replies) {
+        if (type !== MESSAGE.entry) continue;
+        const flow = decodeFlow(payload, new Set([formatIp(Buffer.from(localAddressKey(taken[sequence]!), 'latin1'))]));
+        if (flow !== null) existing.push(flow);
+      }
+    }
+    return existing;
+  });
+}
+
+/** Returns whether the local end stands for another address or port, so that no socket has the flow's ends. */
+export function isTranslated({ isInbound, isDestinationNat, isSourceNat }: TrackedFlow): boolean {
+  return isInbound ? isDestinationNat : isSourceNat;
+}
+
 /** Returns the key that a socket with the same ends has. */
 export function flowKey({ localAddress, localPort, remoteAddress, remotePort }: FlowEnds): ConnectionKey {
   const ports = [localPort >> 8, localPort & 0xff, remotePort >> 8, remotePort & 0xff];
   return String.fromCharCode(...ipBytes(localAddress), ...ipBytes(remoteAddress), ...ports);
+}
+
+function hasNat(reply: Buffer, start: number, end: number): boolean {
+  const status = findAttribute(reply, start, end, CTA.status);
+  return status >= 0 && (reply.readUInt32BE(status + 4) & (STATUS.sourceNat | STATUS.destinationNat)) !== 0;
 }
 
 /** Compares the last four bytes of an entry's addresses, which rules out unrelated entries without allocating. */
@@ -197,16 +259,20 @@ function decodeFlow(record: Buffer, wanted: ReadonlySet<string>): TrackedFlow | 
   if (arriving === undefined) return null;
   const status = attributes.get(CTA.status)?.readUInt32BE() ?? 0;
   const tcp = nested(attributes.get(CTA.protocolInfo)).get(CTA_PROTOINFO_TCP);
-  return {
+  const ends = {
     localAddress: arriving.destination,
     localPort: arriving.destinationPort,
     remoteAddress: arriving.source,
     remotePort: arriving.sourcePort,
+  };
+  return {
+    ...ends,
+    key: flowKey(ends),
     protocol,
     isInbound: arriving === original,
     original,
     reply,
-    tcpState: tcp ? (TCP_STATES[nested(tcp).get(CTA_PROTOINFO_TCP_STATE)?.[0] ?? 0] ?? 'none') : null,
+    tcpState: tcp ? (TCP_STATES[nested(tcp).get(CTA_TCP.state)?.[0] ?? 0] ?? 'none') : null,
     isReplied: (status & STATUS.replied) !== 0,
     isAssured: (status & STATUS.assured) !== 0,
     isSourceNat: (status & STATUS.sourceNat) !== 0,
@@ -238,6 +304,56 @@ function decodeTuple(value: Buffer): { tuple: Tuple; protocol: number; zone: num
 
 function reversed({ source, sourcePort, destination, destinationPort }: Tuple): Tuple {
   return { source: destination, sourcePort: destinationPort, destination: source, destinationPort: sourcePort };
+}
+
+const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
+
+const encodeFamily = (key: ConnectionKey): Uint8Array =>
+  Uint8Array.of(localAddressKey(key).length === 4 ? AF.inet : AF.inet6, 0, 0, 0);
+
+/** Encodes one direction of a TCP connection that the remote end has opened. */
+function encodeTuple(key: ConnectionKey, direction: 'original' | 'reply'): Buffer {
+  const bytes = Buffer.from(key, 'latin1');
+  const { length } = localAddressKey(key);
+  const local = { ip: bytes.subarray(0, length), port: bytes.subarray(-4, -2) };
+  const remote = { ip: bytes.subarray(length, -4), port: bytes.subarray(-2) };
+  const [from, to] = direction === 'original' ? [remote, local] : [local, remote];
+  const source = length === 4 ? CTA_IP_SOURCE.ipv4 : CTA_IP_SOURCE.ipv6;
+  return nest(CTA[direction], [
+    nest(CTA_TUPLE.ip, [attribute(source, from.ip), attribute(source + 1, to.ip)]),
+    nest(CTA_TUPLE.protocol, [
+      attributeU8(CTA_PROTO.number, IP_PROTOCOL.tcp),
+      attribute(CTA_PROTO.sourcePort, from.port),
+      attribute(CTA_PROTO.destinationPort, to.port),
+    ]),
+  ]);
+}
+
+const CLOSED_ATTRIBUTES = Buffer.concat([
+  attributeBe32(CTA.status, STATUS.replied | STATUS.confirmed),
+  attributeBe32(CTA.timeout, CLOSED_TIMEOUT_SECONDS),
+  nest(CTA.protocolInfo, [
+    nest(CTA_PROTOINFO_TCP, [
+      attributeU8(CTA_TCP.state, TCP_STATES.indexOf('close')),
+      // Each value consists of the flags and their mask.
+      attribute(CTA_TCP.originalFlags, Uint8Array.of(CLOSED_TCP_FLAGS, CLOSED_TCP_FLAGS)),
+      attribute(CTA_TCP.replyFlags, Uint8Array.of(CLOSED_TCP_FLAGS, CLOSED_TCP_FLAGS)),
+    ]),
+  ]),
+]);
+
+function encodeClosedEntry(key: ConnectionKey, sequence: number): Buffer {
+  return encodeMessage(MESSAGE.entry, NLM_F_REQUEST | NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sequence, [
+    encodeFamily(key),
+    encodeTuple(key, 'original'),
+    encodeTuple(key, 'reply'),
+    CLOSED_ATTRIBUTES,
+  ]);
+}
+
+/** The kernel finds an entry that has the tuple in either direction. */
+function encodeGetRequest(key: ConnectionKey, sequence: number): Buffer {
+  return encodeMessage(MESSAGE.get, NLM_F_REQUEST, sequence, [encodeFamily(key), encodeTuple(key, 'original')]);
 }
 
 /** The request always has a tuple, because the kernel would otherwise delete every entry. */

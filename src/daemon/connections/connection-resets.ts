@@ -6,15 +6,22 @@
  *   old node       StaleSockets ───┴──▶ ListTransport ───┘
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ConnectionKey } from '../../../drivers/linux/connection-key.js';
-import { isConnectionTrackingStrict, sendTickles } from '../../../drivers/linux/tickle.js';
+import { remoteAddressOf, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
+import { tickle, type TickleResult } from '../../../drivers/linux/tickle.js';
 import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
 import type { Action } from '../../core/action.js';
 import type { Ms } from '../../core/input.js';
 import type { ClusterState } from '../../core/membership/cluster-state.js';
 import type { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';
-import { mayTickle, mustShareList, peerThatRuns, resetPackages, type ResetPackage } from './reset-conditions.js';
+import {
+  mustShareList,
+  peerThatRuns,
+  resetPackages,
+  ticklePhase,
+  type ResetPackage,
+  type TicklePhase,
+} from './reset-conditions.js';
 import type { ListPage } from './list-datagram.js';
 import { ListPublisher } from './list-publisher.js';
 import { ListTransport } from './list-transport.js';
@@ -22,6 +29,7 @@ import type { PeerChannelOptions } from './peer-channel.js';
 import { ReceivedLists } from './received-lists.js';
 import { StaleSockets } from './stale-sockets.js';
 import { Tickler } from './tickler.js';
+import { findOnNode } from './translated-flows.js';
 
 /** The packages are reviewed this often, and also after any event that concerns them. */
 const REVIEW_INTERVAL_MS: Ms = 250;
@@ -29,6 +37,12 @@ const REVIEW_INTERVAL_MS: Ms = 250;
 const OBSOLETE_AFTER_MS: Ms = 3000;
 /** How long an exiting daemon waits for its final lists to be sent and its stale sockets to be destroyed. */
 const FINISH_WITHIN_MS: Ms = 500;
+
+const FAILURES = {
+  list: 'cannot list TCP connections, so their clients will not be reset after a failover',
+  destroy: 'cannot destroy the stale TCP sockets of a package that has moved',
+  track: 'cannot use connection tracking, so clients behind NAT rules or a firewall may not be reset after a failover',
+} as const;
 
 export interface ConnectionResetsOptions extends Omit<PeerChannelOptions, 'drop'> {
   /** Adds an entry to the event log. */
@@ -65,22 +79,28 @@ export class ConnectionResets {
     this.#options = options;
     const drop = (reason: string): void => this.#drop(reason);
     this.#transport = new ListTransport(node, { ...options, drop });
-    this.#publisher = new ListPublisher(this.#transport, { drop, fail: (error) => this.#noteFailure('list', error) });
+    this.#publisher = new ListPublisher(this.#transport, {
+      drop,
+      findOnNode: (addresses) => findOnNode(node.state, addresses),
+      fail: (what, error) => this.#noteFailure(what, error),
+      foundIpvs: (name) =>
+        this.#noteOnce(`connections that IPVS balances for package ${name} will not be reset after a failover`),
+    });
     this.#stale = new StaleSockets(node, {
       send: (pages) => {
         this.#isSendingFinalList = true;
         if (!this.#isClosed) this.#transport.send(pages);
       },
       keep: (pages) => pages.forEach((page) => this.#store(node.options.node, page(), ++this.#ownPages)),
-      report: (name, count) => this.#log(name, 'placed-elsewhere', count),
+      report: (name, count) => this.#log(name, 'placed-elsewhere', { count }),
       fail: (what, error) => this.#noteFailure(what, error),
       done: () => this.#review(monotonicMs()),
     });
     this.#tickler = new Tickler(this.#lists, {
       now: monotonicMs,
       epochOf: (name) => JSON.stringify(node.state.jobs[name]?.epoch),
-      tickle: (keys) => this.#tickle(keys),
-      report: (name, count) => this.#log(name, 'takeover', count),
+      tickle: (keys, phase) => this.#tickle(keys, phase),
+      report: (name, count, unsent) => this.#log(name, 'takeover', { count, ...(unsent > 0 && { unsent }) }),
     });
   }
 
@@ -109,7 +129,7 @@ export class ConnectionResets {
     const isBusy = (): boolean => !this.#stale.isIdle || (this.#isSendingFinalList && !this.#transport.isIdle);
     while (isBusy() && monotonicMs() < deadline) await sleep(2);
     this.#isClosed = true;
-    this.#tickler.update([]);
+    this.#tickler.update(new Map());
     this.#transport.close();
   }
 
@@ -130,12 +150,12 @@ export class ConnectionResets {
     const { cluster, state } = this.#node;
     const packages = resetPackages(cluster);
     this.#discardObsoleteLists(now, packages);
-    this.#tickler.update(
-      this.#lists
-        .packages()
-        .map((name) => packages.get(name)!)
-        .filter((one) => mayTickle(state, one)),
-    );
+    const phases = new Map<ResetPackage, TicklePhase>();
+    for (const one of this.#lists.packages().map((name) => packages.get(name)!)) {
+      const phase = ticklePhase(state, one);
+      if (phase !== null) phases.set(one, phase);
+    }
+    this.#tickler.update(phases);
     this.#stale.update(packages.values());
     const shared: ResetPackage[] = [];
     for (const one of packages.values()) if (one.nodes.length > 1 && mustShareList(state, one.name)) shared.push(one);
@@ -159,22 +179,29 @@ export class ConnectionResets {
     if (!this.#lists.store(source, page, order)) this.#drop('connections-no-room');
   }
 
-  #tickle(keys: readonly ConnectionKey[]): void {
-    const unsent = sendTickles(keys, isConnectionTrackingStrict());
-    if (unsent.length > 0) this.#drop('connections-tickle-unsent', unsent.length);
+  async #tickle(keys: readonly ConnectionKey[], phase: TicklePhase): Promise<TickleResult> {
+    const due = phase === 'relayed' ? await this.#ofClientsOnNode(keys) : keys;
+    const result = await tickle(due, (error) => this.#noteFailure('track', error));
+    if (result.unsent.length > 0) this.#drop('connections-tickle-unsent', result.unsent.length);
+    return result;
   }
 
-  #log(name: string, cause: 'takeover' | 'placed-elsewhere', count: number): void {
-    this.#options.log({ at: monotonicMs(), event: 'connections-reset', package: name, cause, evidence: { count } });
+  /** If the lookup fails, the clients are tickled when the relay has ended. */
+  async #ofClientsOnNode(keys: readonly ConnectionKey[]): Promise<ConnectionKey[]> {
+    const onNode = await findOnNode(this.#node.state, keys.map(remoteAddressOf)).catch(() => new Set());
+    return keys.filter((key) => onNode.has(remoteAddressOf(key)));
+  }
+
+  #log(name: string, cause: 'takeover' | 'placed-elsewhere', evidence: { count: number; unsent?: number }): void {
+    this.#options.log({ at: monotonicMs(), event: 'connections-reset', package: name, cause, evidence });
   }
 
   /** Logs each kind of failure once, because it usually means that the kernel lacks a feature. */
-  #noteFailure(what: 'list' | 'destroy', error: unknown): void {
-    const reason = error instanceof Error ? error.message : String(error);
-    const text =
-      what === 'list'
-        ? `cannot list TCP connections, so their clients will not be reset after a failover: ${reason}`
-        : `cannot destroy the stale TCP sockets of a package that has moved: ${reason}`;
+  #noteFailure(what: keyof typeof FAILURES, error: unknown): void {
+    this.#noteOnce(`${FAILURES[what]}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+
+  #noteOnce(text: string): void {
     if (!this.#notes.has(text)) this.#options.note(text);
     this.#notes.add(text);
   }

@@ -2,14 +2,18 @@
  * Keeps the other nodes' copies of this node's connection lists current. The pause between two listings grows with
  * their cost, so a short list is fresh and a long one takes a bounded share of a core.
  */
-import { localAddressKey } from '../../../drivers/linux/connection-key.js';
+import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
+import { hasIpvsService } from '../../../drivers/linux/ipvs.js';
 import { readConnectionKey, scanTcpSockets } from '../../../drivers/linux/netlink/sock-diag.js';
 import { readTcpCounters, type TcpCounters } from '../../../drivers/linux/tcp-counters.js';
 import type { Ms } from '../../core/input.js';
 import type { ResetPackage } from './reset-conditions.js';
+import { forEachInTurns } from './in-turns.js';
 import { SHARED_CONNECTIONS_MAX } from './list-datagram.js';
 import type { ListTransport } from './list-transport.js';
 import { PagedList } from './paged-list.js';
+import type { FindOnNode } from './translated-flows.js';
+import { TranslatedListing } from './translated-listing.js';
 
 /** The share of a core that listing and sending may take. */
 const CPU_SHARE = 0.008;
@@ -26,12 +30,16 @@ const REPEAT_INTERVAL_MS: Ms = 10_000;
 
 export interface ListPublisherOptions {
   drop: (reason: string) => void;
-  fail: (error: unknown) => void;
+  findOnNode: FindOnNode;
+  fail: (what: 'list' | 'track', error: unknown) => void;
+  /** Called repeatedly for a package whose list lacks the connections that IPVS balances. */
+  foundIpvs: (name: string) => void;
 }
 
 export class ListPublisher {
   readonly #transport: ListTransport;
   readonly #options: ListPublisherOptions;
+  readonly #translated: TranslatedListing;
   #lists = new Map<ResetPackage, PagedList>();
   /** The host's TCP counters before the last listing, or null if the next listing must not be skipped. */
   #counters: TcpCounters | null = null;
@@ -45,6 +53,7 @@ export class ListPublisher {
   constructor(transport: ListTransport, options: ListPublisherOptions) {
     this.#transport = transport;
     this.#options = options;
+    this.#translated = new TranslatedListing(options.findOnNode);
   }
 
   /** Sets the packages whose lists are shared, and refreshes the lists if that is due. */
@@ -53,6 +62,7 @@ export class ListPublisher {
       const byName = new Map([...this.#lists.values()].map((list) => [list.package, list]));
       this.#lists = new Map(packages.map((one) => [one, byName.get(one.name) ?? new PagedList(one.name, false)]));
       this.#counters = null;
+      this.#translated.invalidate();
     }
     if (packages.length === 0 || now < this.#dueAt || !this.#transport.isIdle) return;
     const recipients = this.#transport.recipients();
@@ -66,15 +76,19 @@ export class ListPublisher {
       (error: unknown) => {
         this.#counters = null;
         this.#dueAt = now + PAUSE_MAX_MS;
-        this.#options.fail(error);
+        this.#options.fail('list', error);
       },
     );
   }
 
   /** Lists the connections if any may have changed, sends the pages that are due, and returns the pause to follow. */
   async #refresh(now: Ms, recipients: number): Promise<Ms> {
+    const addresses = (): string[] => [...this.#lists.keys()].flatMap((one) => one.addresses);
+    const hasTranslatedChanged = await this.#translated
+      .refresh(now, addresses)
+      .catch((error: unknown) => (this.#options.fail('track', error), false));
     const counters = readTcpCounters();
-    const mustList = this.#mayHaveChanged(now, counters);
+    const mustList = hasTranslatedChanged || this.#mayHaveChanged(now, counters);
     if (mustList) {
       this.#counters = counters;
       this.#listedAt = now;
@@ -84,6 +98,8 @@ export class ListPublisher {
     if (now >= this.#repeatAt) {
       this.#repeatAt = now + REPEAT_INTERVAL_MS;
       for (const list of lists) list.repeat();
+      if (hasIpvsService(addresses()))
+        for (const one of this.#lists.keys()) if (hasIpvsService(one.addresses)) this.#options.foundIpvs(one.name);
     }
     const pages = lists.flatMap((list) => list.takeDuePages());
     this.#transport.send(pages);
@@ -110,15 +126,16 @@ export class ListPublisher {
       room -= list.size;
     }
     let isTruncated = false;
+    const see = (key: ConnectionKey): void => {
+      const result = byAddress.get(localAddressKey(key))?.see(key, room > 0);
+      if (result === 'added') room--;
+      else if (result === 'refused') isTruncated = true;
+    };
     await scanTcpSockets(
       [...lists.keys()].flatMap(({ addresses }) => addresses),
-      (reply, at) => {
-        const key = readConnectionKey(reply, at);
-        const result = byAddress.get(localAddressKey(key))?.see(key, room > 0);
-        if (result === 'added') room--;
-        else if (result === 'refused') isTruncated = true;
-      },
+      (reply, at) => see(readConnectionKey(reply, at)),
     );
+    await forEachInTurns(this.#translated.keys, see);
     for (const list of lists.values()) list.endListing();
     if (isTruncated) {
       // Closed connections may have made room for those that were left out.

@@ -18,17 +18,19 @@ export interface ResetPackage {
   /** The addresses in the form that they have in a `ConnectionKey`. */
   addressKeys: ReadonlySet<string>;
   burstKeys: string[];
+  hasProvider: boolean;
 }
 
 /** Returns the packages that have virtual IPs and have not turned `resetConnections` off, by name. */
 export const resetPackages = memoizeByObject((cluster: Cluster): ReadonlyMap<string, ResetPackage> => {
   const packages = new Map<string, ResetPackage>();
-  for (const { name, nodes, resetConnections } of cluster.packages) {
+  for (const { name, nodes, resetConnections, providerAddresses = [] } of cluster.packages) {
     const floating = floatingAddressesOfPackage(cluster, name);
     if (resetConnections === false || floating.length === 0) continue;
     const addresses = floating.map(({ prefix }) => prefix.address);
     const burstKeys = floating.map(({ net, prefix }) => burstKey(net, prefix.address));
-    packages.set(name, { name, nodes, addresses, addressKeys: new Set(addresses.map(addressKeyOf)), burstKeys });
+    const addressKeys = new Set(addresses.map(addressKeyOf));
+    packages.set(name, { name, nodes, addresses, addressKeys, burstKeys, hasProvider: providerAddresses.length > 0 });
   }
   return packages;
 });
@@ -59,20 +61,29 @@ export function mustDestroySockets(state: NodeState, self: string, name: string)
   return lease.term === record.document!.version.term && compareVersions(placement.epoch, lease.committed) <= 0;
 }
 
-/** Returns whether the clients' answers to a tickle would reach this node, and no other node still serves them. */
-export function mayTickle(state: NodeState, { name, burstKeys }: ResetPackage): boolean {
+/**
+ * How far a takeover has come. Each phase tickles the connections anew, and only `complete` reports them.
+ *
+ *   relayed       The old node still serves its connections, but clients on this node can no longer reach it.
+ *   unconfirmed   A provider has yet to confirm an address, so the clients' answers may not arrive.
+ */
+export type TicklePhase = 'relayed' | 'unconfirmed' | 'complete';
+
+/** Returns null while this node does not answer for the package's addresses, or has not announced them. */
+export function ticklePhase(state: NodeState, { name, burstKeys }: ResetPackage): TicklePhase | null {
   const job = state.jobs[name];
-  if (job?.state !== 'running' || job.isUntold) return false;
-  // The source node of a relayed move still finishes its replies, or drains its connections.
-  if (placementOf(state, name)?.giver?.relay !== undefined) return false;
+  if (job?.state !== 'running' || job.isUntold) return null;
+  if (placementOf(state, name)?.giver?.relay !== undefined) return job.relay === undefined ? 'relayed' : null;
   const { bursts } = state.takeover.announcer;
   // Announcements with another cause repeat what the clients already know.
-  return burstKeys.every((key) => bursts[key]?.round !== 0 || bursts[key].cause !== 'takeover');
+  if (burstKeys.some((key) => bursts[key]?.round === 0 && bursts[key].cause === 'takeover')) return null;
+  return job.provider === 'waiting' ? 'unconfirmed' : 'complete';
 }
 
 /** Returns the peer that has completed its takeover of the package, which makes the lists of other nodes obsolete. */
 export function peerThatRuns(state: NodeState, name: string): string | undefined {
   const { node = null, giver } = placementOf(state, name) ?? {};
   const peer = node === null || giver !== undefined ? undefined : state.membership.peers[node];
-  return peer?.health === 'alive' && peer.standing?.jobs[name]?.state === 'running' ? node! : undefined;
+  const job = peer?.health === 'alive' ? peer.standing?.jobs[name] : undefined;
+  return job?.state === 'running' && job.provider !== 'waiting' ? node! : undefined;
 }

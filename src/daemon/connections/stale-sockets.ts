@@ -1,5 +1,16 @@
-/** Deals with the sockets that a package leaves behind on this node: it sends their final list, and destroys them. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+/**
+ * Deals with the sockets and connection tracking entries that a package leaves behind on this node: it sends their final
+ * list, and destroys them.
+ */
+import type { ConnectionKey } from '../../../drivers/linux/connection-key.js';
+import {
+  countTrackedFlows,
+  deleteTrackedFlows,
+  flowKey,
+  listTrackedFlows,
+  scanTrackedFlows,
+  type TrackedFlow,
+} from '../../../drivers/linux/netlink/conntrack.js';
 import { listHostAddresses } from '../../../drivers/linux/netlink/host-addresses.js';
 import {
   destroyTcpConnections,
@@ -12,18 +23,26 @@ import type { Node } from '../../core/node.js';
 import { hasReleasedAddresses, mustDestroySockets, type ResetPackage } from './reset-conditions.js';
 import { SHARED_CONNECTIONS_MAX, type ListPage } from './list-datagram.js';
 import { PagedList } from './paged-list.js';
+import { forEachInTurns } from './in-turns.js';
+import {
+  findOnNode,
+  innerEnd,
+  isOpenTranslatedConnection,
+  mayObstruct,
+  staleFlows,
+  translatedConnections,
+  type FindOnNode,
+} from './translated-flows.js';
 
 /** The final list is sent again after these times, because a datagram may be lost or a path may still be down. */
 const REPEAT_AFTER_MS: readonly Ms[] = [250, 1250];
-/** The number of connections that are added to a list in one turn of the event loop. */
-const CONNECTIONS_PER_TURN = 1000;
 
 export interface StaleSocketsOptions {
   send: (pages: readonly (() => ListPage)[]) => void;
   /** Receives the list of sockets that are being destroyed. Their clients must be tickled if the package comes back. */
   keep: (pages: readonly (() => ListPage)[]) => void;
   report: (name: string, count: number) => void;
-  fail: (what: 'list' | 'destroy', error: unknown) => void;
+  fail: (what: 'list' | 'destroy' | 'track', error: unknown) => void;
   /** Called when the work has ended, because more may have become due meanwhile. */
   done: () => void;
 }
@@ -33,6 +52,7 @@ export class StaleSockets {
   readonly #options: StaleSocketsOptions;
   /** What has been done for each package since this node last had it. A new daemon assumes that nothing has. */
   readonly #progress = new Map<string, 'shared' | 'destroyed'>();
+  readonly #findOnNode: FindOnNode = (addresses) => findOnNode(this.#node.state, addresses);
   #isBusy = false;
 
   constructor(node: Node, options: StaleSocketsOptions) {
@@ -69,27 +89,67 @@ export class StaleSockets {
       shares: !this.#progress.has(one.name),
       destroys: this.#mustDestroy(one),
       connections: [] as TcpConnection[],
+      flows: [] as TrackedFlow[],
     }));
     for (const { one, destroys } of tasks) this.#progress.set(one.name, destroys ? 'destroyed' : 'shared');
     const byAddress = new Map(tasks.flatMap((task) => task.one.addresses.map((address) => [address, task])));
-    const found = await listTcpConnections([...byAddress.keys()]);
-    if (found.length === 0) return;
+    const addresses = [...byAddress.keys()];
+    // Only translated flows are listed at first, because the final list must not wait for all others to be decoded.
+    const [sockets, tracked] = await Promise.all([
+      listTcpConnections(addresses),
+      listTrackedFlows(addresses, { onlyNat: true }).catch(
+        (error: unknown) => (this.#options.fail('track', error), []),
+      ),
+    ]);
+    if (sockets.length === 0 && countTrackedFlows() === 0) return;
     // The real server of a load balancer keeps the address on `lo`, and its connections are still in use.
     const stillHere = await listHostAddresses();
-    for (const connection of found)
-      if (!stillHere.has(connection.localAddress)) byAddress.get(connection.localAddress)?.connections.push(connection);
-    for (const { one, shares, destroys, connections } of tasks) {
-      if (connections.length === 0) continue;
-      const pages = await finalListOf(one.name, connections);
-      if (shares) this.#share(one, pages);
+    for (const address of stillHere) byAddress.delete(address);
+    for (const connection of sockets) byAddress.get(connection.localAddress)?.connections.push(connection);
+    for (const flow of tracked) byAddress.get(flow.localAddress)?.flows.push(flow);
+    const socketKeys = new Set<ConnectionKey>();
+    for (const { one, shares, destroys, connections, flows } of tasks) {
+      const keys: ConnectionKey[] = [];
+      await forEachInTurns(connections, ({ record }) => {
+        keys.push(readConnectionKey(record, 0));
+        socketKeys.add(keys.at(-1)!);
+      });
+      // A standby gateway may have copies of the active node's entries, which it must not publish as its own.
+      const translated = this.#hasServed(one) ? await translatedConnections(flows, this.#findOnNode) : [];
+      const pages = await finalListOf(one.name, [...keys, ...translated]);
+      if (shares && pages.length > 0) this.#share(one, pages);
+      if (!destroys) continue;
+      const redirected = await listRedirectedSockets(flows, stillHere, this.#findOnNode);
       // If the package has come back during the listing, some of the sockets may be new.
-      if (!destroys || !this.#mustDestroy(one)) continue;
+      if (!this.#mustDestroy(one)) continue;
       this.#options.keep(pages);
-      await destroyTcpConnections(connections).then(
+      await destroyTcpConnections([...connections, ...redirected]).then(
         (count) => count > 0 && this.#options.report(one.name, count),
         (error: unknown) => this.#options.fail('destroy', error),
       );
     }
+    const gone = new Map([...byAddress].flatMap(([address, { one, destroys }]) => (destroys ? [[address, one]] : [])));
+    await this.#deleteStaleEntries(gone, socketKeys).catch((error: unknown) => this.#options.fail('track', error));
+  }
+
+  /** If the package came back, a firewall would judge a client that reuses its port by the old connection's entry. */
+  async #deleteStaleEntries(
+    byAddress: ReadonlyMap<string, ResetPackage>,
+    sockets: ReadonlySet<ConnectionKey>,
+  ): Promise<void> {
+    const found = new Map([...byAddress.values()].map((one) => [one, [] as TrackedFlow[]]));
+    await scanTrackedFlows([...byAddress.keys()], (flow) => {
+      if (mayObstruct(flow)) found.get(byAddress.get(flow.localAddress)!)!.push(flow);
+    });
+    for (const [one, flows] of found) {
+      const departure = { addresses: one.addresses, sockets, hasServed: this.#hasServed(one) };
+      const stale = await staleFlows(flows, departure, this.#findOnNode);
+      if (this.#mustDestroy(one)) await deleteTrackedFlows(stale);
+    }
+  }
+
+  #hasServed({ name }: ResetPackage): boolean {
+    return (this.#node.state.jobs[name]?.epoch ?? null) !== null;
   }
 
   #mustDestroy({ name }: ResetPackage): boolean {
@@ -105,11 +165,25 @@ export class StaleSockets {
   }
 }
 
-async function finalListOf(name: string, connections: readonly TcpConnection[]): Promise<(() => ListPage)[]> {
+/** Lists the sockets of other hosts' connections that a rule has redirected to one of this host's `own` addresses. */
+async function listRedirectedSockets(
+  flows: readonly TrackedFlow[],
+  own: ReadonlySet<string>,
+  find: FindOnNode,
+): Promise<TcpConnection[]> {
+  const redirected = flows.filter((flow) => isOpenTranslatedConnection(flow) && own.has(innerEnd(flow).address));
+  const onNode = await find(redirected.map(({ remoteAddress }) => remoteAddress));
+  const keys = new Set<ConnectionKey>();
+  await forEachInTurns(redirected, (flow) => {
+    const { address, port } = innerEnd(flow);
+    if (!onNode.has(flow.remoteAddress)) keys.add(flowKey({ ...flow, localAddress: address, localPort: port }));
+  });
+  const sockets = await listTcpConnections([...new Set(redirected.map((flow) => innerEnd(flow).address))]);
+  return sockets.filter(({ record }) => keys.has(readConnectionKey(record, 0)));
+}
+
+async function finalListOf(name: string, keys: readonly ConnectionKey[]): Promise<(() => ListPage)[]> {
   const list = new PagedList(name, true);
-  for (const [i, { record }] of connections.slice(0, SHARED_CONNECTIONS_MAX).entries()) {
-    list.see(readConnectionKey(record, 0));
-    if ((i + 1) % CONNECTIONS_PER_TURN === 0) await nextTurn();
-  }
+  await forEachInTurns(keys.slice(0, SHARED_CONNECTIONS_MAX), (key) => list.see(key));
   return list.takeDuePages();
 }

@@ -3,13 +3,16 @@
  * rounds, and a page that arrives late gets its own rounds.
  */
 import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
+import type { TickleResult } from '../../../drivers/linux/tickle.js';
 import type { Ms } from '../../core/input.js';
-import type { ResetPackage } from './reset-conditions.js';
+import type { ResetPackage, TicklePhase } from './reset-conditions.js';
 import { decodeEntries } from './list-datagram.js';
 import type { ReceivedLists, StoredPage } from './received-lists.js';
 
 /** The pause before each repetition. Linux answers at most one such segment per connection in 500 ms. */
 const REPEAT_PAUSES_MS: readonly Ms[] = [600, 1500, 4000];
+/** A provider's network may follow its API with a delay, so the repetitions continue for a minute. */
+const PROVIDER_REPEAT_PAUSES_MS: readonly Ms[] = [...REPEAT_PAUSES_MS, 8000, 16_000, 32_000];
 /** This many connections are tickled at once, with a pause after them in which the engine does its other work. */
 const CONNECTIONS_AT_ONCE = 32;
 const SLICE_PAUSE_MS: Ms = 2;
@@ -20,18 +23,22 @@ export interface TicklerOptions {
   now: () => Ms;
   /** Returns a value that identifies the package's current placement on this node. */
   epochOf: (name: string) => string;
-  /** Sends the segments for some connections. */
-  tickle: (keys: readonly ConnectionKey[]) => void;
-  /** Reports how many connections of a package have been tickled since the last report. */
-  report: (name: string, count: number) => void;
+  /** Sends the segments for some connections. It must not reject. */
+  tickle: (keys: readonly ConnectionKey[], phase: TicklePhase) => Promise<TickleResult>;
+  /** Reports how many connections have been tickled since the last report, and for how many every round has failed. */
+  report: (name: string, count: number, unsent: number) => void;
 }
 
 interface Takeover {
   one: ResetPackage;
+  phase: TicklePhase;
   epoch: string;
   pages: WeakSet<StoredPage>;
-  /** The connections that have been tickled, which keeps overlapping lists from doubling the work and the count. */
+  /** The connections that have had their first round, which keeps overlapping lists from doubling the work. */
   tickled: Set<ConnectionKey>;
+  /** The connections for which a tickle has left this node, and those for which every attempt has failed. */
+  sent: Set<ConnectionKey>;
+  unsent: Set<ConnectionKey>;
   reported: number;
   /** The number of this takeover's slices in the queues. */
   slices: number;
@@ -50,8 +57,9 @@ export class Tickler {
   readonly #takeovers = new Map<string, Takeover>();
   readonly #ended = new Map<string, Takeover>();
   /** The slices that wait for each round, in the order in which they are due. */
-  readonly #rounds: Slice[][] = [[], ...REPEAT_PAUSES_MS.map(() => [])];
+  readonly #rounds: Slice[][] = [[], ...PROVIDER_REPEAT_PAUSES_MS.map(() => [])];
   #timer: NodeJS.Timeout | undefined;
+  /** This is infinite while tickles are being sent. */
   #restUntil: Ms = 0;
 
   constructor(lists: ReceivedLists, options: TicklerOptions) {
@@ -60,20 +68,20 @@ export class Tickler {
   }
 
   /**
-   * Sets the packages that may be tickled now, and queues their new pages. The rounds of any other package stop. Its
-   * lists are kept for another attempt only if the second round had not begun.
+   * Sets the packages that may be tickled now, and queues their new pages. The rounds of any other package or phase
+   * stop. Its lists are kept for another attempt unless tickles have been reported.
    */
-  update(packages: readonly ResetPackage[]): void {
-    if (packages.length === 0 && this.#takeovers.size === 0) return;
-    const names = new Set(packages.map(({ name }) => name));
+  update(packages: ReadonlyMap<ResetPackage, TicklePhase>): void {
+    if (packages.size === 0 && this.#takeovers.size === 0) return;
+    const phases = new Map([...packages].map(([{ name }, phase]) => [name, phase]));
     for (const [name, takeover] of this.#takeovers) {
-      if (names.has(name)) continue;
+      if (phases.get(name) === takeover.phase) continue;
       if (takeover.reported > 0) this.#end(takeover);
-      else this.#report(takeover);
+      else this.#report(takeover, true);
       this.#takeovers.delete(name);
     }
-    for (const one of packages) {
-      const takeover = this.#takeovers.get(one.name) ?? this.#begin(one);
+    for (const [one, phase] of packages) {
+      const takeover = this.#takeovers.get(one.name) ?? this.#begin(one, phase);
       for (const page of this.#lists.pagesOf(one.name)) {
         if (!takeover.pages.has(page)) this.#enqueue(0, { takeover, keys: page, dueAt: 0 });
         takeover.pages.add(page);
@@ -82,11 +90,15 @@ export class Tickler {
     this.#schedule();
   }
 
-  #begin(one: ResetPackage): Takeover {
+  #begin(one: ResetPackage, phase: TicklePhase): Takeover {
     const epoch = this.#options.epochOf(one.name);
     const ended = this.#ended.get(one.name);
-    const tickled = ended?.epoch === epoch ? ended.tickled : new Set<ConnectionKey>();
-    const takeover = { one, epoch, pages: new WeakSet(), tickled, reported: tickled.size, slices: 0 };
+    const { tickled, sent } =
+      ended?.epoch === epoch && phase === 'complete'
+        ? ended
+        : { tickled: new Set<ConnectionKey>(), sent: new Set<ConnectionKey>() };
+    const progress = { tickled, sent, unsent: new Set<ConnectionKey>(), reported: sent.size, slices: 0 };
+    const takeover = { one, phase, epoch, pages: new WeakSet(), ...progress };
     this.#takeovers.set(one.name, takeover);
     return takeover;
   }
@@ -99,22 +111,24 @@ export class Tickler {
   #schedule(): void {
     clearTimeout(this.#timer);
     const dueAt = Math.max(this.#restUntil, Math.min(...this.#rounds.map(([first]) => first?.dueAt ?? Infinity)));
-    if (dueAt < Infinity) this.#timer = setTimeout(() => this.#run(), Math.max(0, dueAt - this.#options.now())).unref();
+    if (dueAt < Infinity)
+      this.#timer = setTimeout(() => void this.#run(), Math.max(0, dueAt - this.#options.now())).unref();
   }
 
-  #run(): void {
+  async #run(): Promise<void> {
     const now = this.#options.now();
+    this.#restUntil = Infinity;
     let work = 0;
     for (const [round, queue] of this.#rounds.entries())
       while (work < CONNECTIONS_AT_ONCE && queue.length > 0 && queue[0]!.dueAt <= now)
-        work += 1 + this.#runSlice(now, round, queue.shift()!);
+        work += 1 + (await this.#runSlice(now, round, queue.shift()!));
     this.#restUntil = this.#options.now() + SLICE_PAUSE_MS;
     this.#schedule();
   }
 
   /** Returns the number of connections that were tickled. */
-  #runSlice(now: Ms, round: number, { takeover, keys }: Slice): number {
-    const { one, tickled } = takeover;
+  async #runSlice(now: Ms, round: number, { takeover, keys }: Slice): Promise<number> {
+    const { one, phase, tickled } = takeover;
     if (this.#takeovers.get(one.name) !== takeover) return 0;
     const all = Array.isArray(keys) ? keys : decodeEntries(keys.entries);
     const due = round > 0 ? all : all.filter((key) => !tickled.has(key) && one.addressKeys.has(localAddressKey(key)));
@@ -124,20 +138,27 @@ export class Tickler {
       takeover.slices++;
     }
     // The report waits for the second round, so that it includes the final list of a planned move.
-    if (round === 1 && this.#rounds[0]!.length === 0) this.#report(takeover);
+    if (round === 1 && this.#rounds[0]!.length === 0) this.#report(takeover, false);
     if (due.length > 0) {
       for (const key of due) tickled.add(key);
-      this.#options.tickle(due);
-      const pauseMs = REPEAT_PAUSES_MS[round];
+      const { sent, unsent } = await this.#options.tickle(due, phase);
+      if (this.#takeovers.get(one.name) !== takeover) return due.length;
+      for (const key of unsent) if (!takeover.sent.has(key)) takeover.unsent.add(key);
+      for (const key of sent) {
+        takeover.sent.add(key);
+        takeover.unsent.delete(key);
+      }
+      const pauseMs = (one.hasProvider ? PROVIDER_REPEAT_PAUSES_MS : REPEAT_PAUSES_MS)[round];
       if (pauseMs !== undefined) this.#enqueue(round + 1, { takeover, keys: due, dueAt: now + pauseMs });
     }
-    if (--takeover.slices === 0) this.#end(takeover);
+    // An earlier phase leaves the lists for the next one.
+    if (--takeover.slices === 0 && phase === 'complete') this.#end(takeover);
     return due.length;
   }
 
   #end(takeover: Takeover): void {
     const { name } = takeover.one;
-    this.#report(takeover);
+    this.#report(takeover, true);
     this.#takeovers.delete(name);
     this.#ended.set(name, takeover);
     setTimeout(() => this.#ended.get(name) === takeover && this.#ended.delete(name), REMEMBER_FOR_MS).unref();
@@ -145,9 +166,11 @@ export class Tickler {
     if (this.#lists.pagesOf(name).every((page) => takeover.pages.has(page))) this.#lists.discard(name);
   }
 
-  #report(takeover: Takeover): void {
-    const count = takeover.tickled.size - takeover.reported;
-    takeover.reported = takeover.tickled.size;
-    if (count > 0) this.#options.report(takeover.one.name, count);
+  #report(takeover: Takeover, isLast: boolean): void {
+    if (takeover.phase !== 'complete') return;
+    const count = takeover.sent.size - takeover.reported;
+    const unsent = isLast ? takeover.unsent.size : 0;
+    takeover.reported = takeover.sent.size;
+    if (count + unsent > 0) this.#options.report(takeover.one.name, count, unsent);
   }
 }

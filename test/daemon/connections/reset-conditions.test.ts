@@ -3,14 +3,21 @@ import type { NodeState } from '../../../src/core/node.js';
 import type { LocalPackageState } from '../../../src/core/world.js';
 import {
   hasReleasedAddresses,
-  mayTickle,
   mustDestroySockets,
   mustShareList,
+  ticklePhase,
   type ResetPackage,
 } from '../../../src/daemon/connections/reset-conditions.js';
 
 const BURST = 'public 10.77.0.100';
-const WEB: ResetPackage = { name: 'web', nodes: [], addresses: [], addressKeys: new Set(), burstKeys: [BURST] };
+const WEB: ResetPackage = {
+  name: 'web',
+  nodes: [],
+  addresses: [],
+  addressKeys: new Set(),
+  burstKeys: [BURST],
+  hasProvider: false,
+};
 const version = (revision: number) => ({ term: 1, revision });
 const HALTED = { state: 'halted', held: false } as const;
 const RUNNING = { state: 'running', held: true } as const;
@@ -24,9 +31,10 @@ function dueWork(job: Partial<LocalPackageState>, placement: object, burst?: obj
     membership: { record: { document }, lease: { term: 1, committed: version(5) } },
     takeover: { announcer: { bursts: { [BURST]: burst } } },
   } as unknown as NodeState;
+  const phase = ticklePhase(state, WEB);
   return [
     mustShareList(state, 'web') && 'share',
-    mayTickle(state, WEB) && 'tickle',
+    phase === 'complete' ? 'tickle' : phase,
     hasReleasedAddresses(state, 'web') && 'final',
     mustDestroySockets(state, 'alpha', 'web') && 'destroy',
   ]
@@ -41,7 +49,15 @@ it.each<[string, string, Partial<LocalPackageState>, object, object?]>([
   ['has announced it once', 'share tickle', RUNNING, { node: 'alpha' }, { round: 1, cause: 'takeover' }],
   ['announced it on a dead interface', 'share', { ...RUNNING, isUntold: true }, { node: 'alpha' }],
   ['receives it in a prepared move', 'share tickle', RUNNING, { node: 'alpha', giver: { node: 'beta' } }],
-  ['receives it in a relayed move', 'share', RUNNING, { node: 'alpha', giver: { node: 'beta', relay: 'run' } }],
+  ['waits for its provider', 'share unconfirmed', { ...RUNNING, provider: 'waiting' }, { node: 'alpha' }],
+  ['can no longer ask its provider', 'share tickle', { ...RUNNING, provider: 'unverified' }, { node: 'alpha' }],
+  [
+    'is armed for a relayed move',
+    'share',
+    { ...RUNNING, relay: 'incoming' },
+    { node: 'alpha', giver: { node: 'beta', relay: 'run' } },
+  ],
+  ['receives it in a relayed move', 'share relayed', RUNNING, { node: 'alpha', giver: { node: 'beta', relay: 'run' } }],
   [
     'is draining it',
     'share',

@@ -1,0 +1,46 @@
+/** Asks the kernel's routing tables where addresses are, without blocking the calling thread. */
+import { ipBytes } from '../../../src/core/wire/ip.js';
+import { AF } from '../socket.js';
+import { attribute, attributeMap, decodeMessages, encodeMessage, NLM_F_REQUEST, readU32Attribute } from './message.js';
+import { RTM_GETROUTE, RTM_NEWROUTE } from './route.js';
+import { withThreadedSession } from './threaded-session.js';
+
+const NETLINK_ROUTE = 0;
+const RTA = { destination: 1, interface: 4, gateway: 5, via: 18 } as const;
+/** The size of struct rtmsg. */
+const FIXED_BYTES = 12;
+/** The replies to this many requests fit in the socket's receive buffer. */
+const LOOKUPS_PER_REQUEST = 32;
+
+/**
+ * Returns those of the addresses that belong to this host, or to a container or guest behind it. Their routes have no
+ * gateway, and do not use any of the interfaces in `uplinks`, which are indexes. Rejects with a `NetlinkError`.
+ */
+export async function findAddressesOnHost(
+  addresses: Iterable<string>,
+  uplinks: ReadonlySet<number>,
+): Promise<Set<string>> {
+  const all = [...new Set(addresses)];
+  const found = new Set<string>();
+  if (all.length === 0) return found;
+  await withThreadedSession(NETLINK_ROUTE, async (ask) => {
+    for (let from = 0; from < all.length; from += LOOKUPS_PER_REQUEST) {
+      const batch = all.slice(from, from + LOOKUPS_PER_REQUEST);
+      for (const { type, sequence, payload } of decodeMessages(await ask(Buffer.concat(batch.map(encodeLookup))))) {
+        // An error means that the address has no route.
+        if (type !== RTM_NEWROUTE) continue;
+        const route = attributeMap(payload, FIXED_BYTES);
+        const usesUplink = uplinks.has(readU32Attribute(route.get(RTA.interface)) ?? 0);
+        if (!usesUplink && !route.has(RTA.gateway) && !route.has(RTA.via)) found.add(batch[sequence]!);
+      }
+    }
+  });
+  return found;
+}
+
+function encodeLookup(address: string, sequence: number): Buffer {
+  const ip = ipBytes(address);
+  const fixed = new Uint8Array(FIXED_BYTES);
+  fixed.set([ip.length === 4 ? AF.inet : AF.inet6, 8 * ip.length]);
+  return encodeMessage(RTM_GETROUTE, NLM_F_REQUEST, sequence, [fixed, attribute(RTA.destination, ip)]);
+}
