@@ -22,6 +22,7 @@ const OPTIONS = {
   cold: { type: 'boolean' },
   keep: { type: 'boolean' },
   force: { type: 'boolean' },
+  'end-drain': { type: 'boolean' },
   'keep-packages': { type: 'boolean' },
   'dry-run': { type: 'boolean' },
 } as const;
@@ -46,6 +47,7 @@ export function formatOperatorCommand(request: OperatorRequest): string {
   }
   if ('forMs' in request && request.forMs !== undefined) words.push('--for', `${request.forMs}ms`);
   if ('force' in request && request.force) words.push('--force');
+  if ('endDrain' in request && request.endDrain) words.push('--end-drain');
   if ('dryRun' in request && request.dryRun) words.push('--dry-run');
   return words.join(' ');
 }
@@ -162,6 +164,8 @@ function readField(
       return values.for === undefined ? undefined : duration.parse(values.for);
     case 'force':
       return values.force;
+    case 'endDrain':
+      return values['end-drain'];
     case 'dryRun':
       return values['dry-run'];
     case 'adopts':

@@ -53,6 +53,10 @@ export class SimulatedRelayRules {
     return now < (this.#lingerEnds.get(address) ?? -Infinity);
   }
 
+  isDraining(address: string): boolean {
+    return this.#find(address, 'forwarding')?.drains === true;
+  }
+
   /** Returns whether this node is draining the address and still serves the connection. */
   keeps(address: string, connection: string | undefined): boolean {
     const relay = this.#find(address, 'forwarding');
@@ -69,18 +73,18 @@ export class SimulatedRelayRules {
    * Applies the ingress rules to a frame that has arrived on the NIC. Returns the relay whose peer must get the packet,
    * or null if the packet goes on to this host's own IP stack.
    */
-  ingress(nic: string, frame: Frame, { destination: address, segment }: Packet): GateRelay | null {
+  ingress(nic: string, frame: Frame, { destination: address, segment, isForwarded }: Packet): GateRelay | null {
     const relay = this.#relays.find((one) => one.nic === nic && one.addresses.includes(address));
     if (relay === undefined || frame.destination !== relay.mac) return null;
     const isFromPeer = frame.source === relay.peerMac;
     const recorded = this.#recorded.get(relay.id)!;
-    if (relay.step === 'tracking') {
+    if (relay.step === 'tracking' && !relay.returns) {
       if (segment) recorded.add(segment.connection);
       return null;
     }
     if (relay.step === 'forwarding') {
       const staysHere = relay.drains ? this.keeps(address, segment?.connection) : isFromPeer;
-      return staysHere ? null : relay;
+      return staysHere || isForwarded ? null : relay;
     }
     if (relay.step === 'armed' && !this.#opened.has(address)) {
       if (!isFromPeer) return null;
@@ -89,7 +93,7 @@ export class SimulatedRelayRules {
     }
     if (!relay.drains || !segment) return null;
     if (isFromPeer || segment.flag === 'syn') recorded.add(segment.connection);
-    return recorded.has(segment.connection) ? null : relay;
+    return recorded.has(segment.connection) || isForwarded ? null : relay;
   }
 
   #find(address: string, step: GateRelay['step']): GateRelay | undefined {

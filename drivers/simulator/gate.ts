@@ -87,19 +87,23 @@ export class SimulatedFirewallGate {
     return this.relays.length > 0 ? this.#relayRules.ingress(nic, frame, packet) : null;
   }
 
-  allowsInput({ destination, segment }: Packet): boolean {
+  /** Returns whether the host is draining the address, which may then send any IP packet (rule M5). */
+  isDraining(address: string): boolean {
+    return this.relays.length > 0 && this.#relayRules.isDraining(address);
+  }
+
+  allowsInput({ destination, segment, isForwarded }: Packet): boolean {
+    if (isForwarded && this.isDraining(destination)) return true;
     return this.acceptsNewTraffic(destination) || this.keepsConnection(destination, segment?.connection);
   }
 
   /** Applies the output rules, and returns whether the packet may be sent. */
   passesOutput(packet: Packet): boolean {
-    const { source, segment } = packet;
+    const { source } = packet;
     if (this.relays.length === 0) return this.allowsAddress(source);
     this.#relayRules.track(packet);
     return (
-      this.acceptsNewTraffic(source) ||
-      this.#relayRules.isLingering(source, this.#clock.now) ||
-      this.keepsConnection(source, segment?.connection)
+      this.acceptsNewTraffic(source) || this.#relayRules.isLingering(source, this.#clock.now) || this.isDraining(source)
     );
   }
 

@@ -355,7 +355,10 @@ export class Host {
     if (relay === null) return false;
     const relayed = (frame.relayed ?? 0) + 1;
     if (relayed > HOPS_MAX) this.world.onTraffic?.({ kind: 'looped', host: this.name, packet });
-    else nic.transmit({ ...frame, source: relay.mac, destination: relay.peerMac, relayed });
+    else {
+      const marked: Packet = relay.step === 'forwarding' ? { ...packet, isForwarded: true } : packet;
+      nic.transmit({ ...frame, packet: marked, source: relay.mac, destination: relay.peerMac, relayed });
+    }
     return true;
   }
 

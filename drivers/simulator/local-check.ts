@@ -10,12 +10,21 @@ const CHECK_MS: Ms = 0.5;
 /** `nth` is the number of the check in its package, counted from 1. */
 export function runLocalCheck(
   { world: { clock }, services, nics }: Host,
-  { id, package: name, check, watch }: RunHealthCheckAction,
+  { id, package: name, check, withinMs, watch }: RunHealthCheckAction,
   nth: number,
   deliver: (input: AgentChannelInput) => void,
 ): void {
   clock.after(CHECK_MS, () => {
     if (!services.stateForCheck(name, nth).isOn || !checkedLinkState(nics, check).isOn) {
+      if (services.hangs) {
+        const answer = {
+          kind: 'check-answered',
+          id,
+          result: 'fails',
+          text: `no answer within ${withinMs} ms`,
+        } as const;
+        return void clock.after(withinMs, () => deliver(answer));
+      }
       const text = check.kind === 'interface' ? 'the interface has no carrier' : 'ECONNREFUSED';
       return deliver({ kind: 'check-answered', id, result: 'fails', text, ...(watch && { isGone: true }) });
     }

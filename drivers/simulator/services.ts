@@ -33,6 +33,8 @@ export function checkedLinkState(nics: ReadonlyMap<string, Nic>, target: CheckTa
 }
 
 export class SimulatedCheckedServices {
+  /** If set, a service that is off lets its checks time out instead of refusing them. */
+  hangs = false;
   readonly #now: () => Ms;
   /** The key is the name of a package, followed by the number of a check if only that check is affected. */
   readonly #states = new Map<string, ServiceState>();

@@ -21,6 +21,8 @@ export interface Packet {
   segment?: Segment;
   /** Whether the packet is a daemon's reachability probe, or the answer to one. */
   isProbe?: true;
+  /** Set once the source node of a relayed move has forwarded the packet. No node relays it again (rule M5). */
+  isForwarded?: true;
   /** The outside check that a segment belongs to. It tests the service behind the package's n-th health check. */
   check?: { package: string; nth: number; port: number; onAnswer: (isAccepted: boolean) => void };
   /** The time that the server needs to answer an echo request. If it is absent, the answer is immediate. */

@@ -1,13 +1,12 @@
 /** The base class of the commands that send a request to the whole cluster. They can be run on any node. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import type { Control } from '../client/control.js';
 import { isEventUsedFor } from '../core/event-catalog.js';
 import type { OperatorRequest } from '../core/request.js';
 import { BatonCommand } from './command.js';
+import { showDrains, withDrains } from './drain-progress.js';
 import { sendOperatorRequest, type OperatorResult } from './operator-request.js';
 import { ProgressLine } from './progress-line.js';
-import { drainText } from '../render/text/relay-text.js';
 import { eventText } from '../render/text/events-text.js';
 import { colorizerFor } from '../render/text/colors.js';
 
@@ -19,41 +18,23 @@ export const forceMoveFlag = {
   force: Flags.boolean({ description: 'Proceed even if no destination is ready, which can cause an outage' }),
 };
 
-const DRAIN_POLL_MS = 500;
-
-/** Keeps the progress line up to date with the drain that ends last, until the signal is aborted. */
-async function showDrains(control: Control, line: ProgressLine, signal: AbortSignal): Promise<void> {
-  try {
-    for (;;) {
-      await sleep(DRAIN_POLL_MS, undefined, { signal });
-      const { packages } = (await control.status()).status;
-      signal.throwIfAborted();
-      const [last] = packages.filter(({ drain }) => drain).sort((a, b) => b.drain!.remainingMs - a.drain!.remainingMs);
-      if (last) line.show(`${last.name} is draining: ${drainText(last.drain!)}`);
-      else line.end();
-    }
-  } catch {
-    // Either the request has been answered, or its response reports what went wrong.
-  }
-}
-
 export abstract class ClusterOperationCommand extends BatonCommand {
   /**
    * Sends the request and prints the response, or throws `CommandFailure` with the reason if it is refused. The response
-   * arrives when the request has completed, which may include a drain. On a terminal, progress is shown in the meantime.
+   * arrives when the request has completed, which may include a drain. Progress is shown in the meantime.
    */
   protected async sendAdminRequest(runDir: string, request: OperatorRequest): Promise<OperatorResult> {
     const done = await this.withDaemon(runDir, async (control) => {
       const line = new ProgressLine();
       const answered = new AbortController();
-      if (process.stderr.isTTY && !this.jsonEnabled()) {
-        void this.printProgress(control, line);
-        void showDrains(control, line, answered.signal);
-      }
-      return sendOperatorRequest(control, undefined, request).finally(() => {
+      const startedAt = performance.now();
+      if (process.stderr.isTTY && !this.jsonEnabled()) void this.printProgress(control, line);
+      if (!this.jsonEnabled()) void showDrains(control, line, answered.signal);
+      const result = await sendOperatorRequest(control, undefined, request).finally(() => {
         answered.abort();
         line.end();
       });
+      return withDrains(control, request, result, startedAt);
     });
     this.logLines(done.text);
     return done;

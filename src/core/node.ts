@@ -342,8 +342,15 @@ export class Node {
       packages: run.packages.map((one) => {
         const programs = moved.programs[one.name];
         const drain = moved.drains[one.name];
+        const lastDrain = moved.lastDrains[one.name];
         const provider = takeover.providerStatus(this.#world, state.takeover.provider, state.membership, now, one);
-        return { ...one, ...(programs && { programs }), ...(drain && { drain }), ...(provider && { provider }) };
+        return {
+          ...one,
+          ...(programs && { programs }),
+          ...(drain && { drain }),
+          ...(lastDrain && { lastDrain }),
+          ...(provider && { provider }),
+        };
       }),
       roles: run.roles,
       halted: run.halted,

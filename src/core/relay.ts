@@ -1,6 +1,6 @@
 /**
  * Defines what the state machine asks of the gate (baton's nftables rules) during a relayed move, in which the source
- * node forwards packets to the destination node so that none is lost (rules M1 to M7).
+ * node forwards packets to the destination node so that none is lost (rules M1 to M9).
  *
  *   source        serves ──▶ tracking ─────────────▶ forwarding (and draining) ──▶ releases
  *   destination                        armed ──first forwarded frame──▶ open ──▶ holds the addresses, announces
@@ -52,6 +52,11 @@ export interface GateRelay {
    * SYNs, whatever comes from `peerMac`, and the connections of either. It sends other TCP segments to `peerMac`.
    */
   drains: boolean;
+  /**
+   * Set with `tracking` if the other node is still draining the previous move (rule M8). The rules of `returning` then
+   * apply too, and only the connections that they accept are recorded.
+   */
+  returns?: true;
   addresses: string[];
   nic: string;
   /** The MAC address of `nic`. */
@@ -94,6 +99,16 @@ export interface ConnectionsCounted {
   harm?: string;
   /** Set if the connections could not be listed, recorded or aborted. `count` is then 0. */
   error?: string;
+}
+
+/** What became of the connections of a drain. */
+export interface DrainOutcome {
+  finished: number;
+  reset: number;
+  /** The traffic that the drain could not keep. It is absent if there is none. */
+  uncovered?: string;
+  /** The reason why the drain ended although connections and time remained. */
+  endedEarly?: string;
 }
 
 export type RelayInput =

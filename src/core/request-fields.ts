@@ -23,6 +23,7 @@ type RequestTable = {
 
 const DRY_RUN = { 'dryRun?': 'switch' } as const;
 const FORCE = { 'force?': 'switch' } as const;
+const END_DRAIN = { 'endDrain?': 'switch' } as const;
 const LOCK = { owner: 'text', reason: 'text', 'forMs?': 'duration', ...DRY_RUN } as const;
 const NODE = { node: 'text', ...DRY_RUN } as const;
 const PACKAGE = { package: 'text', ...DRY_RUN } as const;
@@ -39,14 +40,17 @@ export const OPERATOR_REQUEST_FIELDS: RequestTable = {
   'node-lock': { handler: 'coordinator', fields: { node: 'text', ...LOCK, 'adopts?': 'names' } },
   'node-unlock': { handler: 'coordinator', fields: NODE },
   'node-run': { handler: 'coordinator', fields: NODE },
-  'node-halt': { handler: 'coordinator', fields: { ...NODE, ...FORCE } },
+  'node-halt': { handler: 'coordinator', fields: { ...NODE, ...FORCE, ...END_DRAIN } },
   'node-remove': { handler: 'coordinator', fields: NODE },
   'node-fenced': { handler: 'coordinator', fields: NODE },
   'node-unfence': { handler: 'coordinator', fields: NODE },
   takeover: { handler: 'coordinator', fields: { ...NODE, ...FORCE } },
   surrender: { handler: 'coordinator', fields: { 'to?': 'text', ...DRY_RUN, ...FORCE } },
   'package-start': { handler: 'coordinator', fields: { package: 'text', 'to?': 'text', ...DRY_RUN } },
-  'package-move': { handler: 'coordinator', fields: { package: 'text', 'to?': 'text', ...DRY_RUN, ...FORCE } },
+  'package-move': {
+    handler: 'coordinator',
+    fields: { package: 'text', 'to?': 'text', ...DRY_RUN, ...FORCE, ...END_DRAIN },
+  },
   'package-halt': { handler: 'coordinator', fields: PACKAGE },
   'package-enable': { handler: 'coordinator', fields: PACKAGE },
   'package-disable': { handler: 'coordinator', fields: PACKAGE },

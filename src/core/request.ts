@@ -78,8 +78,11 @@ export type ClusterRequest =
   | { ask: 'package-unlock'; package: string; dryRun?: boolean }
   | { ask: 'node-unlock'; node: string; dryRun?: boolean }
   | { ask: 'node-run' | 'node-remove'; node: string; dryRun?: boolean }
-  /** Here and in the requests that move packages, `force` accepts a destination that is not ready. */
-  | { ask: 'node-halt'; node: string; force?: boolean; dryRun?: boolean }
+  /**
+   * Here and in the requests that move packages, `force` accepts a destination that is not ready, and `endDrain` resets
+   * the connections that would otherwise be drained.
+   */
+  | { ask: 'node-halt'; node: string; force?: boolean; endDrain?: boolean; dryRun?: boolean }
   /**
    * With `node-fenced`, the operator confirms that the node is powered off. With `node-unfence`, the fence agents are
    * asked to unfence it.
@@ -91,7 +94,7 @@ export type ClusterRequest =
       dryRun?: boolean;
     }
   | { ask: 'package-start'; package: string; to?: string; dryRun?: boolean }
-  | { ask: 'package-move'; package: string; to?: string; force?: boolean; dryRun?: boolean }
+  | { ask: 'package-move'; package: string; to?: string; force?: boolean; endDrain?: boolean; dryRun?: boolean }
   /** Moves all packages from `node` to the node that received the request. */
   | { ask: 'takeover'; node: string; force?: boolean; dryRun?: boolean }
   /** Moves all packages away from the node that received the request. */

@@ -1,4 +1,5 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
+import type { DrainOutcome } from './relay.js';
 import type { ReadinessTest } from './wire/health-flags.js';
 import type { HealthReason } from './cause.js';
 import type { JournalEvent } from './event-catalog.js';
@@ -292,7 +293,9 @@ export interface PackageStatus {
   /** The result of the reachability probes. It is absent if they are turned off, and in an older batond. */
   reachability?: ReachabilityStatus;
   /** The drain in progress: the node that the package has left, its open connections, and the time to the deadline. */
-  drain?: { node: string; connections: number; remainingMs: Ms };
+  drain?: { node: string; connections: number; remainingMs: Ms; uncovered?: string };
+  /** The result of the drain on `node`, which the package left in its last move. */
+  lastDrain?: DrainOutcome & { node: string; agoMs: Ms };
   /** Why planned moves of the package are not relayed, and so interrupt it briefly. It is absent if that is expected. */
   moveFallback?: string;
   /** The number of failovers in a row, each within `movesWindow` of the previous one. Absent if there was none. */

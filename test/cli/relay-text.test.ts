@@ -20,7 +20,7 @@ async function statusOf({ lab }: SimulatedCluster, node: string): Promise<Daemon
 
 const whyText = ({ status }: DaemonStatus): string => packageDetailText(status.packages[0]!, status, paint).join('\n');
 
-test('every node shows the connections that remain during a drain, and nothing after it', async () => {
+test('every node shows the connections that remain during a drain, and the result after it', async () => {
   const scenario = makeDrillScenario({ drain: '2s' });
   scenario.topology.clients['client']!.sessions = [{ to: WEB_ADDRESS, count: 3, every: 100 }];
   const cluster = await SimulatedCluster.start(scenario);
@@ -40,6 +40,9 @@ test('every node shows the connections that remain during a drain, and nothing a
   await cluster.pass(2000, false);
   const daemon = await statusOf(cluster, 'gamma');
   expect(statusText(daemon, paint).join('\n')).not.toContain('draining');
+  const result = 'on alpha has ended: 0 connections finished and 3 were reset';
+  expect(statusText(daemon, paint)).toContain(`The drain of web ${result}`);
+  expect(whyText(daemon)).toContain(result);
   expect(gauge.samples(daemon)).toEqual([[{ package: 'web' }, 0]]);
 });
 

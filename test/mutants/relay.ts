@@ -1,4 +1,4 @@
-/** Planted bugs in relayed moves and drains. There is at least one for each of the rules M1 to M7. */
+/** Planted bugs in relayed moves and drains. There is at least one for each of the rules M1 to M8. */
 import type { Mutant } from './mutant.js';
 
 const SOURCE = 'src/core/takeover/relay/source.ts';
@@ -111,6 +111,20 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     caughtBy: ['S1', 'S11'],
     aim: 'relayed-moves',
     seed: 40,
+  },
+  {
+    name: 'move-back-stops-returning',
+    plants: 'in a move back, the new node answers the connections that the old node is still draining (rule M8)',
+    edits: [
+      {
+        file: 'src/core/takeover/relay/relay.ts',
+        find: "return !isBeforeSwitch(outgoing) || outgoing.peerStep === 'drained';",
+        replace: 'return true;',
+      },
+    ],
+    caughtBy: ['S19'],
+    aim: 'relayed-moves',
+    seed: 1,
   },
   {
     name: 'relay-outlives-lease',

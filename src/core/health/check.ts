@@ -169,6 +169,7 @@ function countResult(
   const { state, now } = context;
   const { passes: before, startedAt = now } = one;
   const succeeds = result === 'passes';
+  one[succeeds ? 'passedInMs' : 'failedInMs'] = now - startedAt;
   if (one.streak?.passes !== succeeds) one.streak = { passes: succeeds, since: startedAt };
   // The quick attempts after a crash do not count toward `fall`, or a service that restarts would have no time to get ready.
   const changes = isGone && before === true ? confirmsCrash(one, startedAt) : completesRow(check, one, succeeds);

@@ -37,6 +37,9 @@ export interface HealthCheckState {
   text: string;
   /** The start time of the newest attempt. */
   startedAt?: Ms;
+  /** How long the last passed and the last failed attempt took. */
+  passedInMs?: Ms;
+  failedInMs?: Ms;
   /** The result that the most recent attempts share, and the start time of the first of them. */
   streak?: { passes: boolean; since: Ms };
   /** When `passes` last changed, and when the first attempt with the new result began. */

@@ -30,7 +30,7 @@ export interface MoveSource {
   node: string;
   /** The epoch under which the source node serves the package. */
   epoch: StateVersion;
-  /** Set if the move is relayed (rules M1 to M7). With `halt`, the source node must end the relay and its drain. */
+  /** Set if the move is relayed (rules M1 to M9). With `halt`, the source node must end the relay and its drain. */
   relay?: 'run' | 'halt';
   /** How long the source node of a relayed move may keep its established connections. */
   drainMs?: number;

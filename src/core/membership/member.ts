@@ -118,7 +118,7 @@ export {
   sourceNodeOfFailedRelay,
   sourceNodeOfRevertibleMove,
 } from './move-view.js';
-export { canRelayMove, describeMoveFallback } from './relayed-move.js';
+export { canRelayMove, describeMoveFallback, knowsDrainControl } from './relayed-move.js';
 export { placementReasons } from './reasons.js';
 
 export interface MembershipStageStatus {

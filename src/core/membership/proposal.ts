@@ -290,6 +290,8 @@ function resolvePlacement(
   // A stop during a relayed move also ends the relay, unless the request still names the source node.
   if (isRelayed(present) && present.node === node && ordered === 'halt')
     return { ...present, state: 'halt', giver: { ...present.giver, relay: giver?.relay ?? 'halt' } };
+  if (isRelayed(present) && present.node === node && present.state === 'run' && giver?.relay === 'halt')
+    return { ...present, giver: { ...present.giver, relay: 'halt' } };
   if (present?.node === node && present.state === ordered) return present;
   // Rule C7: a stop keeps the epoch, so that the owner knows which placement it must release.
   if (present !== undefined && present.node === node && ordered === 'halt') return { ...present, state: 'halt' };
@@ -298,7 +300,9 @@ function resolvePlacement(
   if ((present?.node === node && present.giver === undefined) || isPackageFreeToMove(context, name))
     return { node, epoch, state: ordered, ...watchdogFor(context, name, present) };
   if (present?.node == null || ordered === 'halt') return null;
-  if (giver?.node === present.node && present.state === 'run' && present.giver === undefined)
+  // Rule M8: the two nodes of a relayed move may swap roles, because the placement goes on naming both.
+  const isMoveBack = isRelayed(present) && present.giver.node === node && giver?.relay === 'run';
+  if (giver?.node === present.node && present.state === 'run' && (present.giver === undefined || isMoveBack))
     return { node, epoch, state: ordered, giver: { ...giver, epoch: present.epoch } };
   if (present.giver?.node !== node) return null;
   if (!isRelayed(present)) return placementRevertedToSourceNode(election, document, name, epoch);

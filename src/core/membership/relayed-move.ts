@@ -1,5 +1,5 @@
 /**
- * The coordinator's side of a relayed move (rules M1 to M7). The coordinator only names both nodes in the placement,
+ * The coordinator's side of a relayed move (rules M1 to M9). The coordinator only names both nodes in the placement,
  * and removes the source node once it has released the package. The two nodes sequence the rest (`takeover/relay`).
  */
 import { routedNetOf } from '../routed.js';
@@ -64,6 +64,11 @@ function whyNodesCannotRelay(world: NodeContext, state: MembershipState, nodes: 
   }
   if (state.relayError === undefined || !nodes.includes(world.self.name)) return null;
   return `the kernel of ${world.self.name} lacks the nftables features for forwarding (${state.relayError})`;
+}
+
+/** Returns whether the node's daemon has rules M8 and M9, and can end a drain on request. They came with baton 0.4.0. */
+export function knowsDrainControl({ peers }: MembershipState, node: string): boolean {
+  return !peers[node]?.standing || !/^0\.[123]\./.test(peers[node].abilities.version);
 }
 
 export function canRelayMove(

@@ -8,6 +8,7 @@ import { formatStateVersion, type OperatorOverrides } from '../membership/cluste
 import * as membership from '../membership/member.js';
 import type { Placements } from './eligibility.js';
 import { countMove, withUpdatedFailoverCounts } from './damping.js';
+import { placementsEndingDrains } from './drain-requests.js';
 import { withFailedPackagesDisabled } from './failed-programs.js';
 import { withLockTimeRemainingUpdated } from './locks.js';
 import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
@@ -41,7 +42,8 @@ export function coordinatePlacements(
     placed,
   );
   const orders = sameOrders(wanted, document.orders) ? null : wanted;
-  if (orders === null && Object.keys(decided.change).length === 0) {
+  const placements = { ...placementsEndingDrains(snapshot, held), ...decided.change };
+  if (orders === null && Object.keys(placements).length === 0) {
     for (const task of beginning.tasks) task.begun = true;
     if (beginning.tasks.length > 0) answerFinishedOperatorTasks(context, snapshot);
     return { picture: snapshot, decided };
@@ -54,7 +56,7 @@ export function coordinatePlacements(
       return [name, { cause: its, text: why.join('; ') }];
     }),
   );
-  const change = { ...(orders === null ? {} : { orders }), placements: decided.change, reasons };
+  const change = { ...(orders === null ? {} : { orders }), placements, reasons };
   const version = membership.proposeStateChange(
     context.world,
     context.membership,

@@ -1,6 +1,7 @@
 /** Decides when a move is relayed, and what happens to a package that has to move again before its relay has ended. */
 import type { Cluster, Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
+import { mayFailOnPurpose } from '../health/check-trouble.js';
 import type { Ms } from '../input.js';
 import { compareVersions } from '../membership/cluster-state.js';
 import { describeCheckFailure } from './check-results.js';
@@ -41,26 +42,42 @@ export function mayRelay(
 ): boolean | 'soon' {
   const { name } = candidate;
   const { node: from, epoch } = snapshot.document.placements[name]!;
-  if (from === null || !RELAYED_CAUSES.includes(cause) || !isUsableSource(snapshot, candidate, from)) return false;
+  if (from === null || !isUsableSource(snapshot, candidate, from)) return false;
+  const isHealthy = cause !== 'check-failed' && describeCheckFailure(snapshot, candidate, from) === null;
+  if (!isHealthy && !mayDrainDespiteCheck(snapshot, candidate, from)) return false;
+  if (cause !== 'check-failed' && !RELAYED_CAUSES.includes(cause)) return false;
   if (!snapshot.canRelay(candidate, [from, to])) return false;
   const job = snapshot.nodes[from]!.jobs[name];
   if (job?.state === 'running' && (job.epoch === null || compareVersions(job.epoch, epoch) === 0)) return true;
   return job?.held === true && !snapshot.lasts(`resuming ${name}@${from}`, snapshot.netDownMs) ? 'soon' : false;
 }
 
-/** Returns whether the node can go on serving the package for a while. */
+/** Rule M9: returns whether a check may be failing on purpose. Only the node itself knows whether its service answers. */
+function mayDrainDespiteCheck(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
+  if (candidate.drainMs === undefined || !snapshot.knowsDrainControl(node)) return false;
+  const failing = snapshot.nodes[node]!.checks[candidate.name]?.failing ?? null;
+  return failing === null || mayFailOnPurpose(candidate.checks![failing]!);
+}
+
+/** Rule M8: returns whether the package can move back to the node that is draining it, without waiting for the drain. */
+function mayMoveBack(snapshot: ClusterSnapshot, candidate: Package, to: string, cause: PlacementVerdictCause): boolean {
+  const { node, state, giver } = snapshot.document.placements[candidate.name]!;
+  if (state !== 'run' || giver?.node !== to || giver.drainMs === undefined) return false;
+  return [node!, to].every(snapshot.knowsDrainControl) && mayRelay(snapshot, candidate, to, cause) === true;
+}
+
+/** Returns whether the node can go on serving the package for a while, as far as it does not depend on health checks. */
 function isUsableSource(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
   return (
     snapshot.nodes[node]?.health === 'alive' &&
     canFollowOrders(snapshot, node) &&
-    describeCheckFailure(snapshot, candidate, node) === null &&
     packageNetsDownOrUnknown(snapshot, candidate, node, false).length === 0
   );
 }
 
 /**
  * Returns the next placement of a package whose source node has not released it yet, or null if it stays as it is. A
- * further planned move waits for the relay and its drain. If the destination node fails, the package first returns to
+ * planned move to a third node waits for the relay and its drain. If the destination node fails, the package first returns to
  * the source node, which still has the addresses and the connections. A stop order that keeps `giver` applies only to
  * the destination node.
  */
@@ -76,9 +93,12 @@ export function nextPlacementDuringRelay(
   // Rule M7: `sourceNodes` names the source node only once the destination node has released the package or lost its
   // lease, because its kernel may have begun to answer without its daemon.
   if (snapshot.sourceNodes[candidate.name])
-    return isUsableSource(snapshot, candidate, giver.node)
+    return isUsableSource(snapshot, candidate, giver.node) &&
+      describeCheckFailure(snapshot, candidate, giver.node) === null
       ? { node: giver.node, state: 'run' }
       : { node, state: 'halt' };
+  if (mayMoveBack(snapshot, candidate, verdict.node, verdict.cause))
+    return { node: giver.node, state: 'run', giver: { node, relay: 'run', drainMs: giver.drainMs! } };
   if (state !== 'run' || RELAYED_CAUSES.includes(verdict.cause) || !canFollowOrders(snapshot, node)) return null;
   if (snapshot.nodes[node]!.health === 'suspect' && !isOperatorCause(verdict.cause)) return null;
   return { node, state: 'halt', giver: { node: giver.node, relay: 'run' } };

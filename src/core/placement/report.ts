@@ -77,7 +77,9 @@ function isServedThroughRelay({ nodes, document }: Pick<ClusterSnapshot, 'nodes'
   const placement = document.placements[name];
   if (!isRelayed(placement) || placement.state !== 'run') return false;
   const stateOn = (node: string): unknown => nodes[node]?.health === 'alive' && nodes[node].jobs[name]?.state;
-  return stateOn(placement.giver.node) === 'halting' && stateOn(placement.node) === 'starting';
+  // In a move back, the destination node is still draining (rule M8).
+  const isDraining = placement.giver.drainMs !== undefined && stateOn(placement.node) === 'halting';
+  return stateOn(placement.giver.node) === 'halting' && (stateOn(placement.node) === 'starting' || isDraining);
 }
 
 function isServedByOther({ world }: PlacementStageContext, { document }: ClusterSnapshot, name: string): boolean {

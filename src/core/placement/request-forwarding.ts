@@ -123,11 +123,14 @@ function refusal(context: PlacementStageContext, request: ClusterRequest): strin
 
 function nodesTooOldFor(
   { world, membership: membershipState }: PlacementStageContext,
-  { ask }: ClusterRequest,
+  request: ClusterRequest,
 ): string[] {
+  const { ask } = request;
+  const names = world.cluster.nodes.map(({ name }) => name);
+  if ('endDrain' in request && request.endDrain)
+    return names.filter((name) => !membership.knowsDrainControl(membershipState, name));
   if (ask !== 'package-reset-failed')
     return /lock$|keep$/.test(ask) ? membership.nodesWithoutLockSupport(world, membershipState) : [];
-  const names = world.cluster.nodes.map(({ name }) => name);
   return names.filter((name) => /^0\.[12]\./.test(membership.peerVersionStatus(membershipState, name).version ?? ''));
 }
 

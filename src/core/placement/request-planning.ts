@@ -89,7 +89,7 @@ export function planRequest(
     case 'package-start':
       return start(snapshot, request.package, request.to);
     case 'package-move':
-      return planWithForce(snapshot, request.force, (view) => move(view, task, request.package, request.to));
+      return planWithForce(snapshot, request.force, (view) => move(view, task, request));
     case 'takeover':
       return planWithForce(snapshot, request.force, (view) => takeover(view, request.node, task.node));
     case 'surrender':
@@ -346,20 +346,21 @@ function startOrder({ nodes }: Package, here: string | null): string[] {
 function move(
   snapshot: ClusterSnapshot,
   task: Pick<OperatorRequestTask, 'at'>,
-  name: string,
-  to: string | undefined,
+  { package: name, to, endDrain }: Extract<OperatorRequestTask['request'], { ask: 'package-move' }>,
 ): PlanningResult {
-  const { placements } = snapshot.document;
+  const { orders, placements } = snapshot.document;
   const here = placements[name]?.node ?? null;
   const candidate = packageOf(snapshot, name);
   // The request may have been resent to a new coordinator after the previous one already began or completed the move.
   const before = task.at[name];
   if (here !== null && (to === here || (to === undefined && before !== undefined && before !== here))) {
+    if (endDrain && placements[name]!.giver?.drainMs !== undefined && isRunningOnNode(snapshot, name, here))
+      return { plan: { orders, targets: {}, text: `${name} is running on ${here}, and its drain is ended` } };
     if (isRunningOnNode(snapshot, name, here))
       return { done: `${name} is ${to === here ? 'already' : 'now'} running on ${here}` };
     const targets = { [name]: { to: here, from: before ?? here } };
     if (placements[name]!.state === 'run' && isNodePresent(snapshot, here))
-      return { plan: { orders: snapshot.document.orders, targets, text: describeMoves(targets) } };
+      return { plan: { orders, targets, text: describeMoves(targets) } };
   }
   const along = here === null ? [] : packagesOn(snapshot, here).filter((one) => dependsOn(snapshot, one, candidate));
   return planMoves(snapshot, [candidate, ...along], to === undefined ? null : [to], `no other node can take over`);

@@ -53,12 +53,25 @@ export function unmetRequestConditions(
       return [];
     case 'package-halt':
       return stillHeldOn(snapshot, request.package, Object.keys(snapshot.nodes));
-    case 'package-start':
     case 'package-move':
+      return [
+        ...notArrivedYet(snapshot, targets),
+        ...(request.endDrain ? stillDraining(snapshot, request.package) : []),
+      ];
+    case 'package-start':
     case 'takeover':
     case 'surrender':
-      return Object.entries(targets).flatMap(([name, { to }]) => awaited(snapshot, name, to));
+      return notArrivedYet(snapshot, targets);
   }
+}
+
+function notArrivedYet(snapshot: ClusterSnapshot, targets: OperatorRequestTask['targets']): string[] {
+  return Object.entries(targets).flatMap(([name, { to }]) => awaited(snapshot, name, to));
+}
+
+function stillDraining({ document }: ClusterSnapshot, name: string): string[] {
+  const giver = document.placements[name]?.giver;
+  return giver?.drainMs === undefined ? [] : [`${name} is still draining its connections on ${giver.node}`];
 }
 
 function isVoting({ document: { voters } }: ClusterSnapshot, node: string): boolean {

@@ -55,6 +55,7 @@ export function buildClusterSnapshot(
     ),
     mayPrepare: (name) => membership.mayServeUntilNewNodeIsReady(world, context.membership, now, name),
     canRelay: (one, nodes) => membership.canRelayMove(world, context.membership, one, nodes),
+    knowsDrainControl: (node) => membership.knowsDrainControl(context.membership, node),
     sourceNodes: Object.fromEntries(
       packages.map(({ name }) => [
         name,

@@ -5,6 +5,7 @@
 import type { Action } from '../action.js';
 import type { Package } from '../../config/cluster.js';
 import type { HeartbeatPart } from '../wire/part.js';
+import type { CheckTrouble } from '../health/check-trouble.js';
 import type { NicHealthVerdict } from '../health/nic-state.js';
 import type { Ms } from '../input.js';
 import type { ClusterState, StateVersion } from '../membership/cluster-state.js';
@@ -40,6 +41,8 @@ export interface PermissionToServePackages {
   isCommitted: (epoch: StateVersion) => boolean;
   /** Returns whether this node is known to pass all required checks of the package. */
   passesRequiredChecks: (name: string) => boolean;
+  /** Returns the check of the package that fails on this node, unless it fails on purpose (rule M9). */
+  checkTrouble?: (name: string, countsWeighted: boolean) => CheckTrouble | null;
   /**
    * Whether a daemon that was asked to stop may exit now, because no other node will take over any more of its
    * packages.

@@ -15,7 +15,7 @@ import { emptyOwnedResources, type OwnedResources } from './owned-resources.js';
 import { ensureProgramState, type ProgramStatesByPackage, type WatchdogState } from './program/state.js';
 import type { ProviderState } from './provider/state.js';
 import type { SysctlChange } from './settings.js';
-import type { RelayState } from './relay/state.js';
+import type { DrainResult, RelayState } from './relay/state.js';
 import { type NetState, initialNetState } from './switch/state.js';
 
 export interface NicLock {
@@ -27,6 +27,8 @@ export interface NicLock {
 export interface TakeoverState {
   /** The relayed moves that this node takes part in or shows in its status. It is absent if there are none. */
   relays?: RelayState;
+  /** The result of each package's last drain, on any node. It is absent until there is one. */
+  drainResults?: Record<string, DrainResult>;
   /** The state of the provider addresses. It is absent if the configuration has never had one. */
   provider?: ProviderState;
   startedAt: Ms;

@@ -20,6 +20,7 @@ import { gateStatus } from './floating/gate-request.js';
 import { addressKey } from './identity.js';
 import { primaryAndStandbyNics } from './own-nets.js';
 import { buildProgramStatuses, programStatuses } from './program/status.js';
+import { lastDrainStatuses } from './relay/drain-result.js';
 import { drainStatuses } from './relay/drain.js';
 import type { TakeoverState } from './state.js';
 import type { Package } from '../../config/cluster.js';
@@ -35,6 +36,7 @@ export interface TakeoverStatus {
   gate: NodeStatus['gate'];
   programs: Record<string, ProgramStatus[]>;
   drains: Record<string, PackageStatus['drain']>;
+  lastDrains: Record<string, PackageStatus['lastDrain']>;
 }
 
 export function status(
@@ -56,6 +58,7 @@ export function status(
     dropped: { ...state.dropped, ...state.announcer.dropped },
     programs: buildProgramStatuses(world, state.programs, now),
     drains: drainStatuses(world, state.relays, document, now),
+    lastDrains: lastDrainStatuses(state, document, now),
     gate: gateStatus({ world, state }, now),
   };
 }

@@ -2,17 +2,22 @@
  * Encodes the reports with which the two nodes of a relayed move sequence it (heartbeat part `relay`). A report states
  * how far the sender has come, and is repeated, so a lost or reordered one does no harm. The content is JSON.
  */
+import type { DrainOutcome } from '../relay.js';
 import type { Ms } from '../time.js';
 import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
 
 /**
  * The source node's steps, in order. With `offered`, it still serves. With `switched`, its gate no longer holds the
- * addresses, but it may be draining connections. With `released`, it accepts nothing any more.
+ * addresses, but it may be draining connections. With `released`, it accepts nothing any more. A move back
+ * during a drain begins with `returning`, which asks whether the destination node is still draining (rule M8).
  */
-export const SOURCE_STEPS = ['offered', 'switched', 'released'] as const;
-/** The destination node's steps. With `declined`, its kernel has refused the rules of the relay. */
-const DESTINATION_STEPS = ['starting', 'armed', 'serving', 'declined'] as const;
+export const SOURCE_STEPS = ['returning', 'offered', 'switched', 'released'] as const;
+/**
+ * The destination node's steps. With `declined`, its kernel has refused the rules of the relay. `draining` and `drained`
+ * are the answers to `returning`.
+ */
+const DESTINATION_STEPS = ['draining', 'drained', 'starting', 'armed', 'serving', 'declined'] as const;
 
 export type SourceStep = (typeof SOURCE_STEPS)[number];
 export type DestinationStep = (typeof DESTINATION_STEPS)[number];
@@ -27,6 +32,10 @@ export interface RelayReport {
   /** Maps the index of each of these packages' networks to the MAC address of the sender's active interface there. */
   macs: Record<string, string>;
   packages: ReportedPackage[];
+  /** The traffic that the drains of `packages` cannot keep. */
+  uncovered?: string;
+  /** The result of a package's drain. It is sent without `packages`, so that it says nothing about the move's step. */
+  drained?: DrainOutcome & { index: number };
 }
 
 export function isSourceStep(step: unknown): step is SourceStep {
@@ -50,14 +59,23 @@ function isReportedPackage(value: unknown): value is ReportedPackage {
   return Array.isArray(value) && (value.length === 1 || value.length === 3) && value.every(isCount);
 }
 
+const isOptionalText = (value: unknown): boolean => value === undefined || typeof value === 'string';
+
+function isDrainResult(value: unknown): boolean {
+  if (!isRecord(value)) return false;
+  const { index, finished, reset, uncovered, endedEarly } = value;
+  return [index, finished, reset].every(isCount) && [uncovered, endedEarly].every(isOptionalText);
+}
+
 /** Decodes a report. Returns null if it is malformed. */
 export function decodeRelayReport(bytes: Uint8Array): RelayReport | null {
   const value = decodeJsonPart(bytes);
   if (!isRecord(value)) return null;
-  const { step, epoch, macs, packages } = value;
+  const { step, epoch, macs, packages, uncovered, drained } = value;
   if (!isSourceStep(step) && !DESTINATION_STEPS.includes(step as DestinationStep)) return null;
   if (!isRecord(epoch) || !isCount(epoch['term']) || !isCount(epoch['revision'])) return null;
   if (!isRecord(macs) || !Object.values(macs).every(isMac)) return null;
   if (!Array.isArray(packages) || !packages.every(isReportedPackage)) return null;
-  return { step, epoch, macs, packages } as RelayReport;
+  if (!isOptionalText(uncovered) || (drained !== undefined && !isDrainResult(drained))) return null;
+  return { step, epoch, macs, packages, uncovered, drained } as RelayReport;
 }

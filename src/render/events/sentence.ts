@@ -3,6 +3,7 @@ import { IN_PLACE_REPAIR_CAUSES } from '../../core/cause.js';
 import type { JournalEvent } from '../../core/event-catalog.js';
 import { REACHABILITY_PHRASES } from '../../core/reachability/wording.js';
 import type { JournalEntry } from '../../core/status.js';
+import { drainOutcomeText } from '../text/relay-text.js';
 import { explainCause } from './causes.js';
 import { lookUpCode, nicStateClause, nodeStateLabel } from './states.js';
 
@@ -27,6 +28,13 @@ function optional(before: string, text: string, after = ''): string {
 
 function detail(text: string): string {
   return optional(': ', text);
+}
+
+/** Describes what became of a drain's connections. The events of an older batond do not say. */
+function drainCounts(fact: Facts['fact']): string {
+  if (fact('finished') === '') return '';
+  const [finished, reset] = [Number(fact('finished')), Number(fact('reset'))];
+  return ` (${drainOutcomeText({ finished, reset, uncovered: fact('uncovered') })})`;
 }
 
 const INTERFACES = {
@@ -117,9 +125,9 @@ const ADDRESSES = {
     lookUpCode(
       {
         switched: `Began to forward the packets of ${name} to ${peer}${optional(', and to drain its open connections (', fact('connections'), ')')}`,
-        drained: `All connections to ${name} on this node have ended, so the drain is complete`,
-        'drain-timeout': `The drain time of ${name} is over, so its remaining connections (${fact('connections')}) are reset`,
-        abandoned: `Stopped relaying the move of ${name} to ${peer}${detail(fact('text'))}`,
+        drained: `All connections to ${name} on this node have ended, so the drain is complete${drainCounts(fact)}`,
+        'drain-timeout': `The drain time of ${name} is over, so its remaining connections are reset${drainCounts(fact) || ` (${fact('connections')})`}`,
+        abandoned: `Stopped relaying the move of ${name} to ${peer}${detail(fact('text'))}${drainCounts(fact)}`,
         failed: `A step in the drain of ${name} failed${detail(fact('text'))}`,
       },
       cause,

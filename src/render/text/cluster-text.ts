@@ -15,7 +15,7 @@ import type {
 } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
 import { failbackText, prioritiesText, priorityNotes } from './priority-text.js';
-import { drainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
+import { drainNotes, drainText, lastDrainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
 import { unverifiedNotes } from '../diagnosis/package-findings.js';
 import { standbyFindings } from '../diagnosis/standby-findings.js';
 import { alarmMentionsNode } from './subject.js';
@@ -220,7 +220,7 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
   return [
     ...formatTable(columns, rows, paint.dim),
     ...here,
-    ...packages.flatMap(({ name, drain }) => (drain ? `${name} is draining: ${drainText(drain)}` : [])),
+    ...drainNotes(packages),
     ...priorityNotes(packages),
     ...moveFallbackNotes(packages),
     ...unverifiedNotes(status).map((text) => paint.dim(text)),
@@ -255,6 +255,7 @@ export function packageDetailText(one: PackageStatus, status: NodeStatus, paint:
     ...(service.state === 'up' ? [`  evidence  ${service.evidence}`] : []),
     ...(one.provider?.addresses ?? []).map((address) => `  provider  ${providerAddressText(address)}`),
     ...(one.drain === undefined ? [] : [`  draining  ${drainText(one.drain)}`]),
+    ...(one.lastDrain === undefined ? [] : [`  drain     ${lastDrainText(one.lastDrain)}`]),
     ...(one.moveFallback === undefined ? [] : [`  moves     ${moveFallbackText(one.moveFallback)}`]),
     ...(one.checks === undefined ? [] : [`  checks    ${checksText(one.checks, paint)}`]),
     ...(one.priorities === undefined ? [] : [`  priority  ${prioritiesText(one.priorities)}`]),

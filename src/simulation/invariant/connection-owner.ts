@@ -20,8 +20,9 @@ export function packageOfAddress(lab: SimulatorLab, node: string, address: strin
 /**
  * Rule S19: each connection has one owner.
  * - At most one node accepts a packet, and no packet circles between nodes.
- * - Only the node that answers for an address (rule S1) accepts new connections or requests.
- * - After it has stopped answering, a node sends only during the linger time, or for connections that it is draining.
+ * - Only the node that answers for an address (rule S1) accepts new connections or requests. A draining node may
+ *   also accept those that another node has forwarded to it (rule M8).
+ * - After it has stopped answering, a node sends only during the linger time, or while it is draining.
  * - No node answers a connection that a draining node may still serve.
  * - An exclusive package is never relayed.
  *
@@ -68,11 +69,11 @@ export class ConnectionOwnerInvariant implements Invariant {
     else this.#checkAccepted(node, packet);
   }
 
-  #checkSent(node: string, { source: address, segment }: Packet): void {
+  #checkSent(node: string, { source: address }: Packet): void {
     const flippedAt = this.#flippedAt.get(`${node} ${address}`);
     if (flippedAt === undefined) return;
     const afterMs = this.#facts.now() - flippedAt;
-    if (afterMs <= LINGER_MAX_MS || this.#gate(node).keepsConnection(address, segment?.connection)) return;
+    if (afterMs <= LINGER_MAX_MS || this.#gate(node).isDraining(address)) return;
     // The node may have taken the address back in this instant, which rule S1 judges.
     if (this.#facts.answering(address).includes(node)) return;
     this.#violated(`${node} sent a packet from ${address} ${afterMs.toFixed(0)} ms after it had begun to forward it`);
@@ -82,7 +83,8 @@ export class ConnectionOwnerInvariant implements Invariant {
     const { destination: address, segment } = packet;
     const last = this.#last;
     this.#last = { packet, node };
-    const isNew = segment === undefined || segment.flag === 'syn';
+    const isHandedBack = packet.isForwarded === true && this.#gate(node).isDraining(address);
+    const isNew = (segment === undefined || segment.flag === 'syn') && !isHandedBack;
     if (isNew && this.#flippedAt.has(`${node} ${address}`) && !this.#facts.answering(address).includes(node))
       this.#violated(`${node} accepted new traffic for ${address} while it was forwarding that address`);
     if (this.#facts.cluster.quorum === 'none' && this.#lab.faultFreeSince() > -Infinity) return;

@@ -42,6 +42,9 @@ export class LosslessMoveInvariant implements Invariant {
   /** The packages that were placed on a node after the last command or configuration change. */
   readonly #placed = new Set<string>();
 
+  /** Set once an operator has used `--end-drain`, which may also apply to a move that has not begun yet. */
+  #mayEndDrainsEarly = false;
+
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
@@ -63,8 +66,9 @@ export class LosslessMoveInvariant implements Invariant {
     }
   }
 
-  stepping(_node: string, { kind }: Input): void {
-    if (kind !== 'operator-asked' && kind !== 'file-taken') return;
+  stepping(_node: string, input: Input): void {
+    if (input.kind !== 'operator-asked' && input.kind !== 'file-taken') return;
+    if (input.kind === 'operator-asked' && 'endDrain' in input.request) this.#mayEndDrainsEarly = true;
     this.#placed.clear();
     for (const move of this.#moves.values()) move.disturbances = null;
   }
@@ -87,7 +91,7 @@ export class LosslessMoveInvariant implements Invariant {
     const when = `${(at - move.since).toFixed(1)} ms after the relayed move of package ${move.package} began`;
     if (event.kind === 'lost') this.#violated(move, `a packet that was sent to ${event.address} ${when} was lost`);
     else if (move.drainMs !== undefined) {
-      const isDue = now >= move.since + move.drainMs * (1 - MAX_CLOCK_RATE_ERROR);
+      const isDue = this.#mayEndDrainsEarly || now >= move.since + move.drainMs * (1 - MAX_CLOCK_RATE_ERROR);
       if (event.server === move.source ? !isDue : event.openedAt >= move.since)
         this.#violated(move, `the connection ${event.connection} to ${event.server} was reset ${when}`);
     }

@@ -28,7 +28,15 @@ test('a report on 500 draining packages is split into parts that fit in a heartb
   expect(parts.flatMap(({ bytes }) => decodeRelayReport(bytes)!.packages)).toEqual(packages);
 });
 
+test('the result of a drain is decoded back', () => {
+  const drained = { index: 2, finished: 7, reset: 1, uncovered: 'IPVS connections' };
+  const report = { ...REPORT, packages: [], drained };
+  expect(decodeRelayReport(encodeRelayReport(report)[0]!.bytes)).toEqual(report);
+});
+
 test.each([
+  ['a result without counts', { drained: { index: 0 } }],
+  ['a number for what is not covered', { uncovered: 1 }],
   ['an unknown step', { step: 'flipped' }],
   ['no epoch', { epoch: null }],
   ['a fractional revision', { epoch: { term: 1, revision: 1.5 } }],

@@ -1,4 +1,4 @@
-import { Args } from '@oclif/core';
+import { Args, Flags } from '@oclif/core';
 import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../../cluster-command.js';
 import type { OperatorResult } from '../../operator-request.js';
 
@@ -13,7 +13,13 @@ export default class NodeHalt extends ClusterOperationCommand {
   ];
   static override enableJsonFlag = true;
   static override args = { node: Args.string({ description: 'Name of the node', required: true }) };
-  static override flags = { ...forceMoveFlag, ...dryRunFlag };
+  static override flags = {
+    'end-drain': Flags.boolean({
+      description: 'Reset the connections that are or would be draining, instead of waiting for them',
+    }),
+    ...forceMoveFlag,
+    ...dryRunFlag,
+  };
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(NodeHalt);
@@ -21,6 +27,7 @@ export default class NodeHalt extends ClusterOperationCommand {
       ask: 'node-halt',
       node: args.node,
       ...(flags.force && { force: true }),
+      ...(flags['end-drain'] && { endDrain: true }),
       dryRun: flags['dry-run'],
     });
   }

@@ -11,11 +11,16 @@ export default class PackageMove extends ClusterOperationCommand {
     '<%= config.bin %> <%= command.id %> web',
     '<%= config.bin %> <%= command.id %> web --to beta',
     '<%= config.bin %> <%= command.id %> web --to beta --dry-run',
+    '<%= config.bin %> <%= command.id %> web --to beta --end-drain',
   ];
   static override enableJsonFlag = true;
   static override args = { name: Args.string({ description: 'Name of the package', required: true }) };
   static override flags = {
     to: Flags.string({ description: 'Node to move the package to (default: the best available node)' }),
+    'end-drain': Flags.boolean({
+      description: 'Reset the connections that are or would be draining, also if the package is already on that node',
+      dependsOn: ['to'],
+    }),
     ...forceMoveFlag,
     ...dryRunFlag,
   };
@@ -28,6 +33,7 @@ export default class PackageMove extends ClusterOperationCommand {
       package: args.name,
       ...to,
       ...(flags.force && { force: true }),
+      ...(flags['end-drain'] && { endDrain: true }),
       dryRun: flags['dry-run'],
     });
   }

@@ -3,7 +3,7 @@ import type { Input, Ms } from '../../input.js';
 import { describeAgentOutcome, lastOutputLineAsErrorSuffix } from '../../journal.js';
 import { findPackage } from '../../lookup.js';
 import { compareVersions, type ClusterState } from '../../membership/cluster-state.js';
-import { DRAIN_HOOK_PREFIX, type DrainAction } from '../../relay.js';
+import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../relay.js';
 import { secretsInCommand } from '../../secret.js';
 import type { PackageStatus } from '../../status.js';
 import type { NodeContext } from '../../world.js';
@@ -37,7 +37,7 @@ export function askAboutConnections(
 /** Records the driver's count. If counting fails, the drain assumes that connections remain, and ends at its deadline. */
 export function handleConnectionsCounted(
   context: TakeoverContext,
-  { relay: id, does, count, error }: Input & { kind: 'connections-counted' },
+  { relay: id, does, count, seen = count, cut, waits, uncovered, harm, error }: ConnectionsCounted,
 ): void {
   const { state, now } = context;
   const name = packageOfRelayId(id);
@@ -46,6 +46,10 @@ export function handleConnectionsCounted(
   relay.countAt = now + Math.min(Math.max(count / CONNECTIONS_PER_MS, COUNT_INTERVAL_MIN_MS), COUNT_INTERVAL_MAX_MS);
   if (error === undefined) {
     relay.connections = count;
+    relay.seen = Math.max(relay.seen ?? 0, seen);
+    Object.assign(relay, cut && { cut }, uncovered && { uncovered }, harm && { harm });
+    if (waits) relay.waits = waits;
+    else delete relay.waits;
     delete relay.countError;
   } else if (error !== relay.countError) {
     relay.countError = error;
@@ -96,12 +100,18 @@ export function drainStatuses(
 ): Record<string, PackageStatus['drain']> {
   const found: Record<string, PackageStatus['drain']> = {};
   const remaining = (endsAt: Ms): Ms => Math.max(0, Math.round(endsAt - now));
-  for (const [name, { epoch, connections, endsAt }] of Object.entries(relays?.drains ?? {})) {
+  for (const [name, { epoch, endsAt, ...progress }] of Object.entries(relays?.drains ?? {})) {
     const placement = document?.placements[name];
     if (placement?.giver !== undefined && compareVersions(placement.epoch, epoch) === 0)
-      found[name] = { node: placement.giver.node, connections, remainingMs: remaining(endsAt) };
+      found[name] = { node: placement.giver.node, ...progress, remainingMs: remaining(endsAt) };
   }
-  for (const [name, { step, connections, since, drainMs = 0 }] of Object.entries(relays?.outgoing ?? {}))
-    if (step === 'draining') found[name] = { node: self.name, connections, remainingMs: remaining(since + drainMs) };
+  for (const [name, { step, connections, since, drainMs = 0, uncovered }] of Object.entries(relays?.outgoing ?? {}))
+    if (step === 'draining')
+      found[name] = {
+        node: self.name,
+        connections,
+        remainingMs: remaining(since + drainMs),
+        ...(uncovered && { uncovered }),
+      };
   return found;
 }

@@ -6,10 +6,11 @@ import { isJobServing, jobNeedsAddresses } from '../floating/job.js';
 import { areAddressesInPlace } from '../floating/placing.js';
 import { activeNicForNet, otherObservedNics } from '../own-nets.js';
 import { areProgramsUp } from '../program/start-order.js';
+import { isReturningSegments } from './reversal.js';
 import { relayId, type IncomingRelay, type OutgoingRelay } from './state.js';
 import { rulesIn } from './written-rules.js';
 
-type Rule = Pick<GateRelay, 'step' | 'drains'>;
+type Rule = Pick<GateRelay, 'step' | 'drains' | 'returns'>;
 
 export function netsOfPackage({ world }: TakeoverContext, name: string): string[] {
   return [...new Set(floatingAddressesOfPackage(world.cluster, name).map(({ net }) => net))];
@@ -26,9 +27,10 @@ function idleInterfaces({ world }: TakeoverContext, net: string, active: string)
   return otherObservedNics(world, own, active).map(({ nic, mac }) => ({ nic, mac }));
 }
 
-function sourceRule({ step, drainMs }: OutgoingRelay): Rule | null {
+function sourceRule(context: TakeoverContext, name: string, { step, drainMs }: OutgoingRelay): Rule | null {
   if (step === 'offered') return null;
-  if (step === 'tracking' || step === 'listing') return { step: 'tracking', drains: true };
+  if (step === 'tracking' || step === 'listing')
+    return { step: 'tracking', drains: true, ...(isReturningSegments(context, name) && { returns: true }) };
   return { step: 'forwarding', drains: drainMs !== undefined && step !== 'forwarding' };
 }
 
@@ -50,6 +52,9 @@ export function desiredGateRelays(context: TakeoverContext): GateRelay[] {
   const add = (name: string, relay: OutgoingRelay | IncomingRelay, rule: Rule | null): void => {
     if (rule === null || relay.isRefused) return;
     const all = floatingAddressesOfPackage(world.cluster, name);
+    // Rule M8: on the active interface, the tracking rules of a move back also return the segments.
+    const outgoing = state.relays?.outgoing[name];
+    const isTracking = outgoing !== undefined && sourceRule(context, name, outgoing)?.returns === true;
     for (const net of netsOfPackage(context, name)) {
       const own = activeInterface(context, net);
       const peerMac = relay.peerMacs[net];
@@ -57,10 +62,12 @@ export function desiredGateRelays(context: TakeoverContext): GateRelay[] {
       const addresses = all.filter((one) => one.net === net).map(({ prefix }) => prefix.address);
       // After an interface failover, segments can reach a standby before the gate is written again, and would be reset.
       const interfaces = rule.step === 'returning' ? [own, ...idleInterfaces(context, net, own.nic)] : [own];
-      for (const one of interfaces) wanted.push({ id: relayId(name, relay), ...rule, addresses, ...one, peerMac });
+      for (const one of interfaces.slice(isTracking && rule.step === 'returning' ? 1 : 0))
+        wanted.push({ id: relayId(name, relay), ...rule, addresses, ...one, peerMac });
     }
   };
-  for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {})) add(name, relay, sourceRule(relay));
+  for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {}))
+    add(name, relay, sourceRule(context, name, relay));
   for (const [name, relay] of Object.entries(state.relays?.incoming ?? {}))
     add(name, relay, destinationRule(context, name, relay));
   return wanted;

@@ -22,5 +22,6 @@ export function servableEpochDuringRelay(context: TakeoverContext, name: string)
   const incoming = state.relays?.incoming[name];
   if (incoming === undefined || compareVersions(incoming.epoch, granted) !== 0)
     return isRelayed(placement) ? null : granted;
+  if (incoming.peerStep === 'returning') return null;
   return incoming.peerStep === null ? null : granted;
 }

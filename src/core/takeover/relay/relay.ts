@@ -14,8 +14,16 @@ import { activeNicForNet } from '../own-nets.js';
 import type { TakeoverState } from '../state.js';
 import { handleConnectionsCounted, handleDrainHookExited } from './drain.js';
 import { incomingRelay, recordRelayReports, sendRelayReports } from './reports.js';
+import { isReturningSegments, reverses } from './reversal.js';
 import { advanceOutgoingRelay, FORWARDING_AT_STOP_MS, offerIfDue, outgoingRelayDeadlines } from './source.js';
-import { initialRelayState, isBeforeSwitch, packageOfRelayId, type IncomingRelay, type RelayState } from './state.js';
+import {
+  initialRelayState,
+  isBeforeSwitch,
+  packageOfRelayId,
+  type IncomingRelay,
+  type OutgoingRelay,
+  type RelayState,
+} from './state.js';
 
 /** Records what the input reports about relayed moves. Call it before the gate's state is updated from the input. */
 export function applyInputToRelays(context: TakeoverContext, input: Input): void {
@@ -70,11 +78,11 @@ export function advanceRelays(context: TakeoverContext): void {
     else if (move.giver.node === world.self.name) offerIfDue(context, relays, name, move);
   }
   retainEntries(relays.outgoing, (name, relay) => advanceOutgoingRelay(context, name, relay));
+  retainEntries(relays.incoming, (name, relay) => !isReplacedByMoveBack(relay, relays.outgoing[name]));
   for (const [name, job] of Object.entries(world.jobs)) {
     const outgoing = relays.outgoing[name];
-    if (mustAwaitSource(relays.incoming[name])) job.relay = 'incoming';
-    else if (outgoing !== undefined && !isBeforeSwitch(outgoing) && outgoing.step !== 'forwarding')
-      job.relay = 'outgoing';
+    if (outgoing !== undefined && !isBeforeSwitch(outgoing) && outgoing.step !== 'forwarding') job.relay = 'outgoing';
+    else if (mustAwaitSource(relays.incoming[name])) job.relay = 'incoming';
     else if (job.relay !== undefined) delete job.relay;
   }
   if (moves.length + Object.keys(relays.outgoing).length + Object.keys(relays.incoming).length === 0)
@@ -90,11 +98,18 @@ function mustAwaitSource(relay: IncomingRelay | undefined): boolean {
   return relay.isRefused === true && relay.drainMs !== undefined;
 }
 
+/** Rule M8: a node returns segments until it switches in the move back, or until the other node has ended its drain. */
+function isReplacedByMoveBack(incoming: IncomingRelay, outgoing: OutgoingRelay | undefined): boolean {
+  if (outgoing === undefined || compareVersions(outgoing.epoch, incoming.epoch) < 0) return false;
+  return !isBeforeSwitch(outgoing) || outgoing.peerStep === 'drained';
+}
+
 /** Notices the end of each drain, and forgets the moves whose source node has left the placement. */
 function endIncomingRelays(context: TakeoverContext, relays: RelayState): void {
   const placements = context.servingPermission.document?.placements ?? {};
   for (const [name, relay] of Object.entries(relays.incoming)) {
     const placement = placements[name];
+    if (reverses(placement, relay) && placement!.node === relay.peer && isReturningSegments(context, name)) continue;
     const isOver = placement?.giver === undefined || compareVersions(placement.epoch, relay.epoch) !== 0;
     if (isOver) delete relays.incoming[name];
     if (relay.drainMs === undefined || !(isOver || relay.peerStep === 'released')) continue;

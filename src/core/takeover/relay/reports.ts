@@ -18,10 +18,15 @@ import {
 import type { TakeoverContext } from '../context.js';
 import { isJobServing } from '../floating/job.js';
 import { countDroppedInput } from '../state.js';
+import { recordDrainResult } from './drain-result.js';
 import { activeInterface, isStepInEffect, netsOfPackage } from './gate-rules.js';
+import { isReturningSegments } from './reversal.js';
 import { mayHoldAddresses, silenceTimeoutMs } from './source.js';
 import { initialRelayState, isBeforeSwitch, relayId, type IncomingRelay, type RelayState } from './state.js';
-import { possibleRules } from './written-rules.js';
+import { mayAcceptThroughRelay, possibleRules } from './written-rules.js';
+
+/** For how many heartbeat intervals the result of a drain is repeated. */
+const RESULT_HEARTBEATS = 2;
 
 /** Returns the record of a move to this node, and creates it if necessary. */
 export function incomingRelay(relays: RelayState, name: string, { epoch, giver }: RelayedPlacement): IncomingRelay {
@@ -46,15 +51,27 @@ export function recordRelayReports(context: TakeoverContext): boolean {
       if (kind !== PART_KIND.relay) continue;
       const report = decodeRelayReport(bytes);
       if (report === null) countDroppedInput(state, 'relay-report-malformed');
+      if (report?.drained !== undefined) recordReportedResult(context, node, report.epoch, report.drained);
       for (const entry of report?.packages ?? []) if (recordReport(context, node, report!, entry)) hasNews = true;
     }
   }
   return hasNews;
 }
 
+function recordReportedResult(
+  context: TakeoverContext,
+  node: string,
+  epoch: StateVersion,
+  { index, finished, reset, uncovered, endedEarly }: NonNullable<RelayReport['drained']>,
+): void {
+  const name = context.world.cluster.packages[index]?.name;
+  const outcome = { finished, reset, ...(uncovered && { uncovered }), ...(endedEarly && { endedEarly }) };
+  if (name !== undefined) recordDrainResult(context, name, { epoch, node, outcome });
+}
+
 function recordReport(context: TakeoverContext, node: string, report: RelayReport, entry: ReportedPackage): boolean {
   const { world, state, now, servingPermission } = context;
-  const { step, epoch } = report;
+  const { step, epoch, uncovered } = report;
   const [index, connections, remainingMs] = entry;
   const name = world.cluster.packages[index]?.name ?? '';
   const placement = servingPermission.document?.placements[name];
@@ -62,7 +79,8 @@ function recordReport(context: TakeoverContext, node: string, report: RelayRepor
   const relays = (state.relays ??= initialRelayState());
   if (isSourceStep(step)) {
     if (node !== placement.giver.node) return false;
-    if (connections !== undefined) relays.drains[name] = { epoch, connections, endsAt: now + remainingMs! };
+    if (connections !== undefined)
+      relays.drains[name] = { epoch, connections, endsAt: now + remainingMs!, ...(uncovered && { uncovered }) };
     if (placement.node !== world.self.name) return false;
     const relay = incomingRelay(relays, name, placement);
     if (relay.peerStep !== null && SOURCE_STEPS.indexOf(step) < SOURCE_STEPS.indexOf(relay.peerStep)) return false;
@@ -97,17 +115,27 @@ function sourceStep(context: TakeoverContext, name: string, { epoch }: RelayedPl
   const known = state.relays?.outgoing[name];
   const relay = known !== undefined && compareVersions(known.epoch, epoch) === 0 ? known : undefined;
   const rules = possibleRules(state.floating.gate, name);
+  if (relay !== undefined && isReturningSegments(context, name)) return 'returning';
   // A frame from this node opens an armed gate, so no rule of an earlier move may still forward one.
   if (relay !== undefined && (isBeforeSwitch(relay) || relay.step === 'switching'))
-    return rules.every(({ id }) => id === relayId(name, relay)) ? 'offered' : null;
+    return rules.every(({ id, returns }) => id === relayId(name, relay) && !returns) ? 'offered' : null;
   // Rule M3: report the switch only when the kernel has confirmed it, and when it can no longer be undone.
   if (mayHoldAddresses(context, name) || isJobServing(world.jobs[name]!)) return null;
   if (relay === undefined && !servingPermission.isCommitted(epoch)) return null;
   return rules.some(({ drains }) => drains) ? 'switched' : 'released';
 }
 
+/** Rule M8: tells the source node of a move back whether this node still has connections from the previous move. */
+function earlierDrainStep(context: TakeoverContext, name: string): DestinationStep | null {
+  const { relays, floating } = context.state;
+  if (relays?.outgoing[name]?.step === 'draining') return 'draining';
+  const mayAccept = mayHoldAddresses(context, name) || mayAcceptThroughRelay(floating.gate, name);
+  return mayAccept ? null : 'drained';
+}
+
 function destinationStep(context: TakeoverContext, name: string, relay: IncomingRelay): DestinationStep | null {
   const job = context.world.jobs[name]!;
+  if (relay.peerStep === 'returning') return earlierDrainStep(context, name);
   if (relay.peerStep === null || relay.peerStep === 'released' || !isJobServing(job)) return null;
   if (relay.isRefused) return 'declined';
   if (job.state === 'running') return 'serving';
@@ -129,6 +157,8 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
     const report = reports.get(key) ?? { to, step, epoch, macs: {}, packages: [] };
     reports.set(key, report);
     const index = packageIndex(world.cluster, name);
+    const uncovered = drain && relays.outgoing[name]!.uncovered;
+    if (uncovered) report.uncovered = uncovered;
     report.packages.push(drain === undefined ? [index] : [index, ...drain]);
     for (const net of netsOfPackage(context, name)) {
       const mac = activeInterface(context, net)?.mac;
@@ -149,6 +179,12 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
   for (const [name, relay] of Object.entries(relays.incoming)) {
     const step = destinationStep(context, name, relay);
     if (step !== null) add(relay.peer, step, relay.epoch, name);
+  }
+  for (const [name, { epoch, node, outcome, at }] of Object.entries(context.state.drainResults ?? {})) {
+    if (node !== world.self.name || now >= at + RESULT_HEARTBEATS * world.cluster.timing.heartbeatMs) continue;
+    const drained = { index: packageIndex(world.cluster, name), ...outcome };
+    for (const to of otherNodeNames(world))
+      reports.set(`${to} drained ${name}`, { to, step: 'released', epoch, macs: {}, packages: [], drained });
   }
   return reports;
 }

@@ -15,6 +15,7 @@ import type { RelayedPlacement } from '../../membership/relayed-move.js';
 import type { Ms } from '../../input.js';
 import { findPackage } from '../../lookup.js';
 import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
+import { placementReasons } from '../../membership/reasons.js';
 import { RELAY_LINGER_MS } from '../../relay.js';
 import { logEvent } from '../alarms.js';
 import { forwardingMs } from '../../relay.js';
@@ -23,9 +24,11 @@ import { floatingAddressesOfPackage } from '../floating-address.js';
 import { mayPassGate } from '../floating/gate-request.js';
 import { setJobState } from '../floating/job.js';
 import { hasShutdownHandoverEnded, hasValidLease, isPlacedHere } from '../serving-permission.js';
+import { finishDrain } from './drain-result.js';
 import { askAboutConnections, runDrainHook } from './drain.js';
 import { isStepInEffect } from './gate-rules.js';
-import { isBeforeSwitch, type OutgoingRelay, type RelayState } from './state.js';
+import { isComingBack, isReturningSegments } from './reversal.js';
+import { hasSourceSwitched, isBeforeSwitch, isDraining, type OutgoingRelay, type RelayState } from './state.js';
 
 /** How long a stopping daemon keeps forwarding. It covers two rounds of announcements. */
 export const FORWARDING_AT_STOP_MS: Ms = 300;
@@ -69,12 +72,17 @@ export function advanceOutgoingRelay(context: TakeoverContext, name: string, rel
   const { world, now, servingPermission } = context;
   const job = world.jobs[name]!;
   const granted = servingPermission.may[name];
-  if (granted !== undefined && compareVersions(granted, relay.epoch) > 0) {
+  const isReversed = isComingBack(context, name, relay);
+  // Rule M8: the drain goes on until the other node has switched in the move back.
+  const awaitsSwitch = isReversed && isDraining(relay) && !hasSourceSwitched(context.state.relays!.incoming[name]);
+  if (granted !== undefined && compareVersions(granted, relay.epoch) > 0 && !awaitsSwitch) {
     // The package has returned. Its addresses and programs are still here, so it resumes without stopping first.
-    if (job.relay === 'outgoing' && servingPermission.document?.placements[name]?.giver === undefined)
+    if (job.relay === 'outgoing' && (isReversed || servingPermission.document?.placements[name]?.giver === undefined))
       setJobState(context, name, 'suspended', 'resumed');
+    logEnding(context, name, relay);
     return false;
   }
+  if (isReversed) relay.giveUpAt = now + silenceTimeoutMs(context);
   if (relay.step === 'forwarding')
     return mayContinue(context, relay) && now < relay.since + forwardingMs(context.world.cluster, name);
   if (!mayContinue(context, relay) || job.failure !== undefined)
@@ -84,10 +92,9 @@ export function advanceOutgoingRelay(context: TakeoverContext, name: string, rel
     return abandon(context, name, relay, 'the gate of this node has closed');
   const problem = whyMoveCannotContinue(context, name, relay);
   if (problem !== null && isBeforeSwitch(relay)) return abandon(context, name, relay, problem);
-  if (problem !== null && relay.step === 'draining') {
-    abandon(context, name, relay, problem);
-    resetConnections(context, name, relay);
-  } else takeNextStep(context, name, relay);
+  if (problem !== null && relay.step === 'draining')
+    resetConnections(context, name, relay, { cause: 'abandoned', evidence: { text: problem, step: relay.step } });
+  else takeNextStep(context, name, relay);
   return true;
 }
 
@@ -104,9 +111,14 @@ function whyNodeCannotContinue(context: TakeoverContext, { isRefused }: Outgoing
 /** Returns why the relay must end early although this node could continue it, or null if it goes on. */
 function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: OutgoingRelay): string | null {
   const placement = context.servingPermission.document?.placements[name];
-  const isOrdered = placement?.giver?.relay === 'run' && compareVersions(placement.epoch, relay.epoch) === 0;
-  const isReturning = isPlacedHere(context, name) && placement!.giver === undefined;
-  if (!isOrdered && !isReturning) return 'the move was canceled';
+  const isSameMove = placement?.giver !== undefined && compareVersions(placement.epoch, relay.epoch) === 0;
+  const isOrdered = isSameMove && placement.giver!.relay === 'run';
+  const isReturning =
+    (isPlacedHere(context, name) && placement!.giver === undefined) || isComingBack(context, name, relay);
+  if (!isOrdered && !isReturning)
+    return isSameMove && placement.state === 'run' ? 'an operator ended the drain' : 'the move was canceled';
+  const harm = relay.drainMs === undefined ? null : whyDrainHarmsClients(context, name, relay);
+  if (harm !== null) return harm;
   if (relay.hasLostConnections) return 'another program removed the nftables rules for it';
   if (isOrdered && relay.peerStep === 'declined')
     return `the kernel of ${relay.peer} refused the nftables rules for it`;
@@ -115,6 +127,22 @@ function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: Ou
   // A destination node that was told to stop is silent, and the package will return once it has stopped.
   const isExpected = isOrdered && placement.state === 'run';
   return isExpected && context.now >= relay.giveUpAt ? `${relay.peer} does not respond` : null;
+}
+
+/**
+ * Rule M9: returns why the clients are better off without this drain, or null if they are not. After the switch, a
+ * service may close its listener in order to finish, and one that dies takes its sockets with it.
+ */
+function whyDrainHarmsClients(
+  { servingPermission }: TakeoverContext,
+  name: string,
+  relay: OutgoingRelay,
+): string | null {
+  if (relay.harm !== undefined) return relay.harm;
+  const isMovedByCheck = placementReasons(servingPermission.document!, name).at(-1)?.cause === 'check-failed';
+  const trouble = servingPermission.checkTrouble?.(name, isMovedByCheck);
+  if (trouble?.isHung) return `the health check ${trouble.check} gets no answer`;
+  return trouble && isBeforeSwitch(relay) ? `the health check ${trouble.check} fails` : null;
 }
 
 /**
@@ -149,16 +177,18 @@ function takeNextStep(context: TakeoverContext, name: string, relay: OutgoingRel
     case 'draining':
       return advanceDrain(context, name, relay);
     case 'resetting':
-      if (relay.countAt !== null || now >= relay.since + RESET_TIMEOUT_MS) enter(context, relay, 'forwarding');
-      return;
+      if (relay.countAt === null && now < relay.since + RESET_TIMEOUT_MS) return;
+      logEnding(context, name, relay);
+      return enter(context, relay, 'forwarding');
     case 'forwarding':
       return;
   }
 }
 
-/** Rule M2: the source node switches only when the destination node's kernel is ready to accept the packets. */
-function maySwitch({ servingPermission }: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
-  const { node, state } = servingPermission.document!.placements[name]!;
+/** Rules M2 and M8: the source node switches only when the destination node's kernel is ready to accept the packets. */
+function maySwitch(context: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
+  const { node, state } = context.servingPermission.document!.placements[name]!;
+  if (relay.peerStep === 'draining') return isReturningSegments(context, name) && state === 'run';
   return relay.peerStep === 'armed' && node === relay.peer && state === 'run';
 }
 
@@ -176,7 +206,7 @@ function finishSwitch(context: TakeoverContext, name: string, relay: OutgoingRel
   enter(context, relay, drainMs === undefined ? 'lingering' : 'draining');
   if (drainMs === undefined) return;
   // Connections may have been opened since the list was made, so only the next count can end the drain.
-  relay.connections = Math.max(connections, 1);
+  relay.waits = true;
   relay.countAt = context.now + RELAY_LINGER_MS;
   runDrainHook(context, name, relay);
 }
@@ -184,19 +214,33 @@ function finishSwitch(context: TakeoverContext, name: string, relay: OutgoingRel
 function advanceDrain(context: TakeoverContext, name: string, relay: OutgoingRelay): void {
   const { now } = context;
   const tookMs = Math.round(now - relay.since);
-  if (relay.connections === 0) {
-    logRelay(context, name, relay, 'drained', { tookMs });
+  const isTimeOver = now >= relay.since + relay.drainMs!;
+  // Rule M8: in a move back, these rules accept the packets that the other node is about to forward.
+  const waits = relay.waits === true || isComingBack(context, name, relay);
+  if (relay.connections === 0 && relay.countError === undefined && (isTimeOver || !waits)) {
+    finishDrain(context, name, relay, 'drained', { tookMs });
     enter(context, relay, 'forwarding');
-  } else if (now >= relay.since + relay.drainMs!) {
-    logRelay(context, name, relay, 'drain-timeout', { tookMs, connections: relay.connections });
-    resetConnections(context, name, relay);
+  } else if (isTimeOver) {
+    const evidence = { tookMs, connections: relay.connections };
+    resetConnections(context, name, relay, { cause: 'drain-timeout', evidence });
   } else if (relay.countAt !== null && now >= relay.countAt) askAboutConnections(context, name, relay, 'keep');
 }
 
 /** Aborts the remaining connections while the gate still lets their resets reach the clients. */
-function resetConnections(context: TakeoverContext, name: string, relay: OutgoingRelay): void {
+function resetConnections(
+  context: TakeoverContext,
+  name: string,
+  relay: OutgoingRelay,
+  ending: NonNullable<OutgoingRelay['ending']>,
+): void {
+  relay.ending = ending;
   enter(context, relay, 'resetting');
   askAboutConnections(context, name, relay, 'reset');
+}
+
+function logEnding(context: TakeoverContext, name: string, relay: OutgoingRelay): void {
+  if (relay.ending !== undefined) finishDrain(context, name, relay, relay.ending.cause, relay.ending.evidence);
+  delete relay.ending;
 }
 
 function enter({ now }: TakeoverContext, relay: OutgoingRelay, step: OutgoingRelay['step']): void {
@@ -205,7 +249,11 @@ function enter({ now }: TakeoverContext, relay: OutgoingRelay, step: OutgoingRel
 }
 
 function abandon(context: TakeoverContext, name: string, relay: OutgoingRelay, text: string): false {
-  logRelay(context, name, relay, 'abandoned', { text, step: relay.step });
+  const evidence = { text, step: relay.step };
+  if (relay.ending !== undefined) logEnding(context, name, relay);
+  // Before the first count, nothing is known about the connections.
+  else if (relay.seen === undefined) logRelay(context, name, relay, 'abandoned', evidence);
+  else finishDrain(context, name, relay, 'abandoned', evidence);
   return false;
 }
 

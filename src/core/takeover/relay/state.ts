@@ -1,6 +1,8 @@
 /** Defines this node's state for the relayed moves that it takes part in, as plain data. */
+import type { Cause } from '../../cause.js';
 import type { Ms } from '../../input.js';
 import type { StateVersion } from '../../membership/cluster-state.js';
+import type { ConnectionsCounted, DrainOutcome } from '../../relay.js';
 import type { DestinationStep, SourceStep } from '../../wire/relay-report.js';
 
 interface Relay {
@@ -17,7 +19,8 @@ interface Relay {
 }
 
 /** A package that this node hands to another one. `source.ts` describes the steps. */
-export interface OutgoingRelay extends Relay {
+export interface OutgoingRelay
+  extends Relay, Pick<ConnectionsCounted, 'seen' | 'cut' | 'waits' | 'uncovered' | 'harm'> {
   step: 'offered' | 'tracking' | 'listing' | 'switching' | 'lingering' | 'draining' | 'resetting' | 'forwarding';
   /** The time at which the current step began. */
   since: Ms;
@@ -33,6 +36,8 @@ export interface OutgoingRelay extends Relay {
   countError?: string;
   /** Set if another program has removed the nftables set in which this drain had recorded its connections. */
   hasLostConnections?: true;
+  /** The event that is logged once the driver has said how many connections it has reset. */
+  ending?: { cause: Cause; evidence: Record<string, unknown> };
 }
 
 /** A package that this node receives from another one. */
@@ -46,6 +51,16 @@ export interface ReportedDrain {
   epoch: StateVersion;
   connections: number;
   endsAt: Ms;
+  uncovered?: string;
+}
+
+export interface DrainResult {
+  epoch: StateVersion;
+  /** The node that drained the connections. */
+  node: string;
+  outcome: DrainOutcome;
+  /** The time at which this node learned of the result. */
+  at: Ms;
 }
 
 export interface RelayState {
@@ -65,6 +80,16 @@ export function initialRelayState(): RelayState {
 /** Returns whether the source node still serves the package at this step of the relay. */
 export function isBeforeSwitch({ step }: OutgoingRelay): boolean {
   return step === 'offered' || step === 'tracking' || step === 'listing';
+}
+
+/** Returns whether the source node has switched, and still has connections of its own. */
+export function isDraining({ step }: OutgoingRelay): boolean {
+  return step === 'draining' || step === 'resetting';
+}
+
+/** Returns whether the source node has reported that its gate no longer holds the addresses (rule M3). */
+export function hasSourceSwitched(relay: IncomingRelay | undefined): boolean {
+  return relay?.peerStep === 'switched' || relay?.peerStep === 'released';
 }
 
 /** Returns the ID under which the gate knows the move. */

@@ -1,6 +1,7 @@
 /**
  * Defines the strategy for relayed moves and drains. Each seed starts one planned move under client load, waits for a
- * random step of the relay, and then disturbs the source node, the destination node or the coordinator.
+ * random step of the relay, and then disturbs the source node, the destination node or the coordinator. Some drains
+ * are caused by a health check, and some are reversed or ended by an operator before the disturbance.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/input.js';
@@ -45,8 +46,10 @@ interface MovePlan {
   order: string[];
   source: string;
   destination: string;
-  how: 'move' | 'failback' | 'node-halt' | 'stop';
+  how: 'move' | 'failback' | 'node-halt' | 'stop' | 'check';
   drains: boolean;
+  /** What an operator does once the drain has begun. */
+  sequel: 'none' | 'move-back' | 'end-drain';
   hasProgram: boolean;
   hasStandby: boolean;
 }
@@ -57,7 +60,10 @@ function planMove(random: Random): MovePlan {
   const [source, destination] = (how === 'failback' ? [order[1], order[0]] : order) as [string, string];
   const drains = chance(random, 0.6);
   const hasProgram = drains && chance(random, 0.2);
-  return { order, source, destination, how, drains, hasProgram, hasStandby: chance(random, 0.25) };
+  const plan = { order, source, destination, drains, hasProgram, hasStandby: chance(random, 0.25) };
+  if (!drains || how !== 'move') return { ...plan, how, sequel: 'none' };
+  const sequel = pick(random, ['none', 'move-back', 'move-back', 'move-back', 'end-drain'] as const);
+  return { ...plan, how: sequel === 'none' ? pick(random, ['move', 'check', 'check'] as const) : how, sequel };
 }
 
 function packagesFor(
@@ -71,6 +77,9 @@ function packagesFor(
     nodes: plan.order,
     ...(plan.drains && { drain: `${DRAIN_MS}ms` }),
     ...(plan.how === 'failback' && { failback: 'automatic' }),
+    ...(plan.how === 'check' && {
+      checks: [{ noFile: '/lab/maintenance', every: '100ms', timeout: '100ms', fall: 1 }],
+    }),
     ...(plan.hasProgram && {
       exclusive: false,
       movesWindow: '4s',
@@ -119,9 +128,21 @@ function startMove({ how, source, destination }: MovePlan, at: Ms): Injection[] 
       return [ask(at, { ask: 'node-halt', node: source })];
     case 'stop':
       return [faultAt(at, `stop ${source}`, FAULT_DURATION_UNTIL_RECOVERY_MS)];
+    case 'check':
+      return [faultAt(at, `service-off ${source} web`, FAULT_DURATION_UNTIL_RECOVERY_MS)];
     case 'failback':
       return [faultAt(RUNNING_BY_MS, `kill ${destination}`, at - RUNNING_BY_MS)];
   }
+}
+
+/** Waits for the drain, and then moves the package back (rule M8) or ends the drain. */
+function sequelOfMove(random: Random, { sequel, source, destination }: MovePlan, at: Ms): Injection[] {
+  if (sequel === 'none') return [];
+  const target = sequel === 'move-back' ? { to: source } : { to: destination, endDrain: true };
+  return [
+    { at, do: 'await', step: 'returning', withinMs: STEP_WITHIN_MS },
+    ask(at + randomDuration(random, [1, 1000]), { ask: 'package-move', package: 'web', ...target }),
+  ];
 }
 
 /** Returns a fault that makes the steps of the relay last long enough for another fault to land between them. */
@@ -226,8 +247,9 @@ function relayedMoves(random: Random): GeneratedClusterAndSchedule {
   const at = RUNNING_BY_MS + (plan.how === 'failback' ? 900 : 0) + Math.floor(random.between(0, 100));
   const isFaultFree = chance(random, 0.15);
   const injections = [...(!isFaultFree && chance(random, 0.3) ? [slowDown(random, plan, at - 50)] : [])];
-  injections.push(...startMove(plan, at));
-  if (!isFaultFree) injections.push(...disturbance(random.stream('first'), plan, at));
+  injections.push(...startMove(plan, at), ...sequelOfMove(random.stream('sequel'), plan, at));
+  const disturbedAt = plan.sequel === 'none' ? at : injections.at(-1)!.at;
+  if (!isFaultFree) injections.push(...disturbance(random.stream('first'), plan, disturbedAt));
   if (!isFaultFree && chance(random, 0.3)) {
     const next = injections.at(-1)!.at + randomDuration(random, [1, 900]);
     const second = random.stream('second');

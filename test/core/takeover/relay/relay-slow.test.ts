@@ -1,5 +1,7 @@
 /** Tests relayed moves and drains on a simulated cluster. The fixture also checks all invariants. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { SimulatedGateWorker } from '../../../../drivers/simulator/gate-worker.js';
+import type { ConnectionsCounted } from '../../../../src/core/relay.js';
 import {
   addressResource,
   createChangeFixture,
@@ -47,6 +49,17 @@ async function cluster({
     owner: () => fixture.lab.currentOwner(VIP),
     web: async (node: string) => (await fixture.status(node)).packages[0]!,
   };
+}
+
+/** Makes the simulated driver add what only a real host can find out to each count of connections. */
+function addToCounts(fields: Partial<ConnectionsCounted>): void {
+  // eslint-disable-next-line @typescript-eslint/unbound-method
+  const { drain } = SimulatedGateWorker.prototype;
+  const spy = vi.spyOn(SimulatedGateWorker.prototype, 'drain');
+  spy.mockImplementation(function (this: SimulatedGateWorker, action, counted) {
+    drain.call(this, action, (input) => counted({ ...(input as ConnectionsCounted), ...fields }));
+  });
+  onTestFinished(() => spy.mockRestore());
 }
 
 describe('a relayed move', () => {
@@ -136,6 +149,50 @@ describe('a drain', () => {
     expect(one.traffic()).toEqual({ lost: 0, reset: 3 });
   });
 
+  test.each([
+    ['package move web --to beta --end-drain', 'beta', true],
+    ['node halt alpha --end-drain', 'beta', true],
+    ['package move web --to gamma --end-drain', 'gamma', true],
+    ['package move web --to beta --end-drain', 'beta', false],
+  ])('is ended by "%s", which leaves the package on %s (already draining: %s)', async (command, owner, isDraining) => {
+    const one = await cluster({ web: { drain: '10m' }, lasts: 'for ever' });
+    if (isDraining) await one.do('alpha', 'package move web --to beta');
+    expect((await one.do('gamma', command)).code).toBe(0);
+    const endedEarly = 'an operator ended the drain';
+    for (const node of THREE_NODES) expect((await one.web(node)).lastDrain).toMatchObject({ endedEarly });
+    expect(one.events('relay')[1]).toMatchObject({ node: 'alpha', evidence: { finished: 0, reset: 3 } });
+    expect(one.owner()).toBe(owner);
+    expect(one.traffic().lost).toBe(0);
+  });
+
+  test('reports on every node what the driver has counted, and what it could not cover', async () => {
+    const uncovered = 'IPVS connections';
+    addToCounts({ seen: 10, cut: 2, uncovered });
+    const one = await cluster({ web: { drain: '1s' }, lasts: 'for ever' });
+    await one.do('alpha', 'package move web --to beta');
+    await one.pass(300);
+    expect((await one.web('gamma')).drain).toMatchObject({ uncovered });
+    await one.pass(1000);
+    for (const node of THREE_NODES)
+      expect((await one.web(node)).lastDrain).toMatchObject({ node: 'alpha', finished: 5, reset: 5, uncovered });
+  });
+
+  test('lasts while the driver waits for late answers, and then ends without a reset', async () => {
+    addToCounts({ waits: true });
+    const one = await cluster({ web: { drain: '1s' } });
+    await one.do('alpha', 'node halt alpha');
+    expect(one.events('relay').at(-1)).toMatchObject({ cause: 'drained', evidence: { tookMs: 1000, reset: 0 } });
+  });
+
+  test('M9: does not begin if the driver finds that it would harm clients', async () => {
+    addToCounts({ harm: 'this host is a router' });
+    const one = await cluster({ web: { drain: '10m' } });
+    await one.inflict('disk-slow gamma 2');
+    await one.do('alpha', 'package move web --to beta');
+    expect(one.relayEvents()).toEqual(['alpha abandoned']);
+    expect(await one.web('beta')).toMatchObject({ node: 'beta', lastDrain: { endedEarly: 'this host is a router' } });
+  });
+
   test('makes an orderly stop wait, also with quorum: none', async () => {
     const one = await cluster({ web: { drain: '30s' }, lasts: '3s', nodes: PAIR, more: { quorum: 'none' } });
     await one.inflict('stop alpha');
@@ -203,6 +260,79 @@ describe('a drain', () => {
     await one.pass(3000);
     expect(await instances()).toEqual([0, 1]);
     expect(one.traffic()).toEqual({ lost: 0, reset: 0 });
+  });
+});
+
+describe('M8: a move back during a drain', () => {
+  const resources = [{ service: ['/lab/program', 'serve'] }, addressResource(100)];
+
+  test.each([
+    ['package move web --to alpha', {}, {}],
+    ['node halt beta --force', { nodes: PAIR }, {}],
+    ['package move web --to alpha', { exclusive: false, resources }, {}],
+    ['package move web --to alpha', {}, { nodes: PAIR, more: { quorum: 'none' } }],
+  ])('by "%s" begins at once and keeps the connections of both nodes (%#)', async (command, web, options) => {
+    const one = await cluster({ web: { drain: '10m', ...web }, lasts: '2s', ...options });
+    const servers = () =>
+      [...one.lab.network.clients.get('client')!.load!.sessions.values()].map((it) => it.server?.name);
+    await one.do('alpha', 'package move web --to beta');
+    while (!servers().includes('beta')) await one.pass(10);
+    expect(servers()).toContain('alpha');
+    one.lab.startCommand('alpha', command.split(' '));
+    await one.pass(150);
+    expect(one.owner()).toBe('alpha');
+    await one.pass(3000);
+    expect(one.relayEvents()).toEqual(['alpha switched', 'beta switched', 'beta drained']);
+    expect(one.traffic()).toEqual({ lost: 0, reset: 0 });
+  });
+
+  test('is also how a failback returns the package after node run', async () => {
+    const web = { drain: '10m', failback: 'automatic', failbackDelay: '1s' };
+    const one = await cluster({ web, lasts: 'for ever' });
+    one.lab.startCommand('alpha', ['node', 'halt', 'alpha']);
+    await one.pass(500);
+    expect(one.owner()).toBe('beta');
+    await one.do('alpha', 'node run alpha');
+    await one.pass(2000);
+    expect(one.owner()).toBe('alpha');
+    expect(one.traffic()).toEqual({ lost: 0, reset: 0 });
+  });
+});
+
+describe('M9: a failing health check', () => {
+  const timing = { every: '200ms', timeout: '200ms', fall: 1 };
+  const file = { noFile: '/lab/maintenance', ...timing };
+  const http = { http: 'http://127.0.0.1/ready', ...timing };
+  const command = { command: ['/lab/ready'], ...timing };
+
+  test.each([
+    ['a maintenance file', [file], false, true],
+    ['a command that fails promptly', [command], false, true],
+    ['a command that hangs', [command], true, false],
+    ['a server that hangs', [http], true, false],
+    ['a server that refuses connections', [http], false, false],
+    ['a maintenance file on a node whose server is dead', [file, { tcp: 80, ...timing }], false, false],
+    ['a required check', [{ ...file, required: true }], false, false],
+  ])('drains only if it fails on purpose: %s', async (_, checks, hangs, drains) => {
+    const one = await cluster({ web: { drain: '10m', nodes: PAIR, checks }, lasts: 'for ever' });
+    one.lab.network.hosts.get('alpha')!.services.hangs = hangs;
+    await one.inflict('service-off alpha web');
+    await one.pass(1000);
+    expect(one.owner()).toBe('beta');
+    expect(one.relayEvents().includes('alpha switched')).toBe(drains);
+    expect(one.traffic().reset).toBe(drains ? 0 : 3);
+  });
+
+  test.each([
+    ['ends a drain if the server hangs', true, 3],
+    ['leaves a drain alone if the server has only closed its listener', false, 0],
+  ])('%s', async (_, hangs, reset) => {
+    const one = await cluster({ web: { drain: '10m', checks: [http] }, lasts: 'for ever' });
+    await one.do('alpha', 'package move web --to beta');
+    one.lab.network.hosts.get('alpha')!.services.hangs = hangs;
+    await one.inflict('service-off alpha web');
+    await one.pass(1000);
+    expect(one.traffic().reset).toBe(reset);
   });
 });
 

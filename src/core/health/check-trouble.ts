@@ -1,0 +1,42 @@
+/**
+ * Judges from the way in which a health check fails whether the service can still finish its connections (rule M9). A
+ * maintenance file or a readiness endpoint fails on purpose, and does so with a prompt answer.
+ */
+import type { HealthCheck, Package } from '../../config/cluster.js';
+import type { Ms } from '../input.js';
+import { describeCheck } from './check-text.js';
+import type { HealthCheckState, HealthState } from './state.js';
+
+/** A failing check that is no sign of maintenance. With `isHung`, the service did not answer at all. */
+export interface CheckTrouble {
+  check: string;
+  isHung: boolean;
+}
+
+/** A command that fails this much more slowly than it passes has probably given up waiting, as `curl --max-time` does. */
+const COMMAND_DELAY_MAX_MS: Ms = 400;
+/** The share of its timeout after which an attempt counts as timed out, because the driver uses another timer. */
+const TIMED_OUT_SHARE = 0.9;
+
+/** Returns whether the check can fail while the service works, and permits the node to go on serving meanwhile. */
+export function mayFailOnPurpose({ target: { kind }, required, leader }: HealthCheck): boolean {
+  return !required && !leader && (kind === 'file' || kind === 'http' || kind === 'command');
+}
+
+function isHung({ target, timeoutMs }: HealthCheck, { failedInMs = 0, passedInMs }: HealthCheckState): boolean {
+  if (failedInMs >= TIMED_OUT_SHARE * timeoutMs) return true;
+  return target.kind === 'command' && failedInMs >= (passedInMs ?? 0) + COMMAND_DELAY_MAX_MS;
+}
+
+/** Returns the worst trouble among this node's checks of the package, or null if they pass or fail on purpose. */
+export function ownCheckTrouble(state: HealthState, one: Package, countsWeighted: boolean): CheckTrouble | null {
+  let found: CheckTrouble | null = null;
+  for (const [index, own] of (state.checks.own[one.name] ?? []).entries()) {
+    const check = one.checks![index]!;
+    if (own.passes !== false || (check.weight !== undefined && !countsWeighted)) continue;
+    if (isHung(check, own)) return { check: describeCheck(check.target), isHung: true };
+    const isAnswered = check.target.kind !== 'http' || own.text.startsWith('HTTP status');
+    if (!mayFailOnPurpose(check) || !isAnswered) found ??= { check: describeCheck(check.target), isHung: false };
+  }
+  return found;
+}
