@@ -103,8 +103,9 @@ const ADDRESSES = {
     `Another node confirmed that the virtual IPs of package ${name} now lead to ${node}`,
   'connections-reset': ({ name, cause, fact }) => {
     const connections = `${fact('count')} TCP connection${fact('count') === '1' ? '' : 's'}`;
+    const unsent = optional('; a firewall rule or a missing route blocked the prompt for ', fact('unsent'));
     return cause === 'takeover'
-      ? `Prompted the clients of package ${name} to reset ${connections} from before the takeover`
+      ? `Prompted the clients of package ${name} to reset ${connections} from before the takeover${unsent}`
       : `Closed ${connections} that package ${name} left behind when it moved to another node`;
   },
   'address-conflict': ({ address, nic, fact }) =>

@@ -31,6 +31,10 @@ test.each<[LoggedEvent, string]>([
     'Prompted the clients of package db to reset 201 TCP connections from before the takeover',
   ],
   [
+    { event: 'connections-reset', package: 'db', cause: 'takeover', evidence: { count: 0, unsent: 5 } },
+    'Prompted the clients of package db to reset 0 TCP connections from before the takeover; a firewall rule or a missing route blocked the prompt for 5',
+  ],
+  [
     { event: 'connections-reset', package: 'db', cause: 'placed-elsewhere', evidence: { count: 1 } },
     'Closed 1 TCP connection that package db left behind when it moved to another node',
   ],
