@@ -105,4 +105,18 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
     await expect.poll(relayTables, PATIENTLY).toEqual([]);
     expect(await ask(fresh)).toEqual(['beta', 'beta']);
   });
+
+  it('M8: a move back during a drain keeps the connections of both nodes, until an operator ends the drain', async () => {
+    const [stayed, begun, latest] = [connections(WEB, 20_002), connections(WEB, 20_003), connections(WEB, 20_004)];
+    const request = { ask: 'package-move', package: 'web' } as const;
+    expect(await control.ask({ ...request, to: 'alpha' })).toMatchObject({ ok: true });
+    expect(await ask([...stayed, ...begun])).toEqual(['beta', 'beta', 'alpha', 'alpha']);
+    await move('web');
+    expect(await ask([...stayed, ...begun, ...latest])).toEqual(['beta', 'beta', 'alpha', 'alpha', 'beta', 'beta']);
+    const { code, stdout } = await lab.runCommand('beta', 'package move web --to beta --end-drain'.split(' '));
+    expect(code).toBe(0);
+    expect(stdout).toContain('0 connections finished and 2 were reset');
+    expect(await client.call('listen', begun, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
+    expect(await ask([...stayed, ...latest])).toEqual(['beta', 'beta', 'beta', 'beta']);
+  });
 });

@@ -124,7 +124,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S19'],
     aim: 'relayed-moves',
-    seed: 1,
+    seed: 7,
   },
   {
     name: 'relay-outlives-lease',
