@@ -331,6 +331,8 @@ export class LinuxDriver implements Driver {
     switch (action.kind) {
       case 'send-frame':
         return this.#wire.outbox.add(action.nic, action.bytes, action.until, action.timedAt);
+      case 'receive-path-tests':
+        return this.#wire.pathTests.listen(action.family, action.forMs);
       case 'send-echo':
         return this.#wire.echo.send(action.nic, action.target);
       case 'ping-from':

@@ -12,6 +12,7 @@ import { IcmpEcho } from './echo.js';
 import { NicRegistry } from './nics.js';
 import { FrameSender } from './frame-sender.js';
 import { FrameReceiver } from './frame-receiver.js';
+import { PathTestReceiver } from './path-test-receiver.js';
 import { monotonicMs } from './wake-timer.js';
 
 /** The socket and polling settings that come from the configuration file. */
@@ -36,6 +37,7 @@ export class NetworkIo {
   readonly carrier: CarrierPoller;
   readonly counters: CounterReader;
   readonly packets: FrameReceiver;
+  readonly pathTests: PathTestReceiver;
   readonly outbox: FrameSender;
   readonly echo: IcmpEcho;
   readonly datagrams: HeartbeatSockets;
@@ -51,6 +53,7 @@ export class NetworkIo {
       drop,
       () => take({ kind: 'receive-overflowed' }),
     );
+    this.pathTests = new PathTestReceiver(nics, (nic, bytes) => take({ kind: 'frame-received', nic, bytes }), drop);
     this.outbox = new FrameSender(nics, drop, monotonicMs);
     this.echo = new IcmpEcho(
       nics,
@@ -71,6 +74,7 @@ export class NetworkIo {
    */
   start(beat: Float64Array, enter: () => void, leave: () => void): void {
     this.packets.start(enter, leave);
+    this.pathTests.start(enter, leave);
     this.datagrams.start(enter, leave);
     this.carrier.checkNow(this.wiring.nics);
     this.carrier.start(this.wiring.carrierPollMs, beat, enter, leave);
@@ -88,6 +92,7 @@ export class NetworkIo {
   }
 
   close(): void {
+    this.pathTests.close();
     for (const component of [this.packets, this.outbox, this.echo, this.datagrams, this.counters, this.carrier])
       component.close();
   }

@@ -434,6 +434,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
         throw new Error(
           'clock drift is available only in the simulator, because all network namespaces share one clock',
         );
+      case 'source-guard':
+      case 'mtu':
       case 'drop-trunk':
       case 'clog':
       case 'clog-trunk':

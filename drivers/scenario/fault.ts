@@ -59,6 +59,10 @@ const FAULTS = {
   drop: [direction, nic],
   /** Enables port security: the switch port accepts only frames from the NIC's own MAC. */
   'bind-port': [nic],
+  /** Makes the switch port drop the node's packets that have another host's source address. It works only in the simulator. */
+  'source-guard': [nic],
+  /** Sets the MTU of the NIC. It works only in the simulator. */
+  mtu: [nic, requiredArg('bytes', positiveIntegerParser('the MTU'))],
   /**
    * Drops frames at random on the cable of a NIC, on a trunk, or on every cable. `in` means toward the node, or toward
    * the trunk's first switch. `large` spares frames of up to `SMALL_FRAME_MAX_BYTES`. With `for`, the fault is one burst

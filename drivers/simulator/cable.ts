@@ -6,6 +6,7 @@ import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../src/core/wire/ethe
 import { POLL_LENGTH_MAX } from '../../src/core/wire/poll.js';
 import type { Ms } from '../../src/core/input.js';
 import { SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
+import { frameLength, hasForeignSource } from './port-filters.js';
 import type { Random } from './random.js';
 import { HOPS_MAX, type Frame, type HealFault, type SimulationEnvironment } from './wire.js';
 
@@ -45,6 +46,8 @@ export class Cable {
   readonly drops: [boolean, boolean] = [false, false];
   /** Injected fault: only frames with this source MAC pass toward end 1. If it is null, all frames pass. */
   bound: string | null = null;
+  /** Injected fault: whether frames toward end 1 are dropped if they have another host's source IP address. */
+  guardsSources = false;
   /** Injected fault: frames longer than this are dropped in both directions. */
   longest = Infinity;
   /** Injected fault: the extra delay that is added to each frame. */
@@ -168,7 +171,8 @@ export class Cable {
     const towards = from === this.ends[0] ? 1 : 0;
     if (!this.#carrier || this.drops[towards] || hops >= HOPS_MAX) return;
     if (towards === 1 && this.bound !== null && frame.source !== this.bound) return;
-    if (frame.bytes.length > this.longest) return;
+    if (towards === 1 && this.guardsSources && hasForeignSource(frame)) return;
+    if (frameLength(frame) > this.longest) return;
     if (this.#losses.length > 0 && this.#loses(frame, towards)) return;
     const end = this.ends[towards];
     if (frame.packet !== undefined) end.receive(frame, hops + 1);

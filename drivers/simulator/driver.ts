@@ -16,6 +16,7 @@ import type { Action, KernelNetworkChange } from '../../src/core/action.js';
 import type { Package, Timing } from '../../src/config/cluster.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/core/wire/ethernet.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
+import { decodePathTestFrame, PATH_TEST_IP } from '../../src/core/wire/path-test.js';
 import type { ArbiterAnswer } from '../../src/core/membership/arbiter-record.js';
 import type { NicCounters, Input, Ms } from '../../src/core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../src/core/provider-command.js';
@@ -100,6 +101,8 @@ export interface DriverOptions extends SimulatorDriverConfig {
 }
 
 export class SimulatorDriver implements Driver {
+  /** Maps an EtherType to the time until which the frames of path tests are received. */
+  readonly #pathTestsUntil = new Map<number, Ms>();
   #options: DriverOptions;
   readonly #netlinkWorker: SimulatedNetlinkWorker;
   /** All interfaces whose changes are reported to the state machine. */
@@ -252,6 +255,9 @@ export class SimulatorDriver implements Driver {
         case 'send-frame':
           if (action.until !== undefined && this.now() >= action.until) break;
           this.#options.host.nics.get(action.nic)?.transmitBytes(action.bytes);
+          break;
+        case 'receive-path-tests':
+          this.#pathTestsUntil.set(PATH_TEST_IP[action.family].etherType, this.now() + action.forMs);
           break;
         case 'send-echo':
           this.#echo(action.nic, action.target);
@@ -495,7 +501,9 @@ export class SimulatorDriver implements Driver {
     const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
     const wanted =
       etherType === ETHERTYPE_POLL ||
-      etherType === ETHERTYPE_IPV6 ||
+      (decodePathTestFrame(bytes) === null
+        ? etherType === ETHERTYPE_IPV6
+        : this.now() < (this.#pathTestsUntil.get(etherType) ?? -Infinity)) ||
       (etherType === ETHERTYPE_ARP && passesArpFilter(this.#options.wiring.arp, bytes));
     if (wanted && this.#options.nics.includes(nic)) this.#deliver({ kind: 'frame-received', nic, bytes });
   }

@@ -65,6 +65,21 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
       cable.bound = nicAt(network, fault.at).nic.mac;
       return () => (cable.bound = null);
     }
+    case 'source-guard': {
+      const cable = cableAt(network, fault.at);
+      cable.guardsSources = true;
+      return () => (cable.guardsSources = false);
+    }
+    case 'mtu': {
+      const { host, nic } = nicAt(network, fault.at);
+      const setMtu = (mtu: number): void => {
+        nic.mtu = mtu;
+        host.notifyChanged(nic.name);
+      };
+      const before = nic.mtu;
+      setMtu(fault.bytes);
+      return () => setMtu(before);
+    }
     case 'drop-trunk':
       return dropBetween(network, fault.trunk);
     case 'small-frames': {

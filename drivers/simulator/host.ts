@@ -357,7 +357,14 @@ export class Host {
     if (relayed > HOPS_MAX) this.world.onTraffic?.({ kind: 'looped', host: this.name, packet });
     else {
       const marked: Packet = relay.step === 'forwarding' ? { ...packet, isForwarded: true } : packet;
-      nic.transmit({ ...frame, packet: marked, source: relay.mac, destination: relay.peerMac, relayed });
+      nic.transmit({
+        ...frame,
+        packet: marked,
+        source: relay.mac,
+        destination: relay.peerMac,
+        relayed,
+        isRelayedByNode: true,
+      });
     }
     return true;
   }

@@ -2,11 +2,12 @@
  * Simulates a NIC with its carrier, counters and MAC. The physical carrier changes immediately, but the kernel notices
  * the change after a delay.
  */
-import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../src/core/wire/ethernet.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../src/core/wire/ethernet.js';
 import { isMulticastMac, readMac } from '../../src/core/wire/mac.js';
 import type { Address, LagPort, Ms } from '../../src/core/input.js';
 import type { Cable, CableEnd } from './cable.js';
 import type { SimulatedFirewallGate } from './gate.js';
+import { frameLength } from './port-filters.js';
 import { CABLE_DELAY_MS, type Frame, type SimulationEnvironment } from './wire.js';
 
 /** The IFA_F_* address flags from linux/if_addr.h. */
@@ -53,7 +54,7 @@ export class Nic implements CableEnd {
   readonly host: HostAccessForNic;
   readonly ifindex: number;
   mac: string;
-  readonly mtu = 1500;
+  mtu = 1500;
   readonly addresses: Address[] = [];
   /** The multicast groups that programs have joined, and the groups that the daemon has joined and leaves when it exits. */
   readonly groups = { programs: new Set<string>(), daemon: new Set<string>() };
@@ -164,7 +165,7 @@ export class Nic implements CableEnd {
 
   transmit(frame: Frame): void {
     const outlet = this.lag === undefined ? this : this.lag.active;
-    if (!this.#admin || !this.#carrier || !outlet?.cable) return;
+    if (!this.#admin || !this.#carrier || !outlet?.cable || this.#isTooLong(frame)) return;
     this.tx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'tx' });
     this.host.world.onSent?.(this.host.name, outlet.name, outlet.cable, frame);
@@ -189,8 +190,12 @@ export class Nic implements CableEnd {
     this.host.world.clock.after(hops * CABLE_DELAY_MS, () => this.#accept(frame));
   }
 
+  #isTooLong(frame: Frame): boolean {
+    return frameLength(frame) > ETHERNET_HEADER_LENGTH + this.mtu;
+  }
+
   #accept(frame: Frame): void {
-    if (!this.#admin || !this.#carrier) return;
+    if (!this.#admin || !this.#carrier || this.#isTooLong(frame)) return;
     if (this.host.deafTo.size > 0 && this.host.deafTo.has(frame.origin ?? frame.source)) return;
     this.rx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'rx' });

@@ -84,6 +84,8 @@ export interface Frame {
   datagram?: Datagram;
   /** The number of times that the router or the rules of a relayed move have forwarded the packet. */
   relayed?: number;
+  /** Set if the rules of a relayed move have forwarded the packet. */
+  isRelayedByNode?: true;
   /** The MAC of the first sender, if the router has forwarded the packet. */
   origin?: string;
   /** The decoded payload, cached so that it is parsed only once for all receivers. */

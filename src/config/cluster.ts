@@ -49,6 +49,8 @@ export interface Net {
   announceRate?: number;
   /** If this is false, baton takes a virtual IP for the first time even if another host answers for it. */
   probeBeforeClaim?: boolean;
+  /** If this is false, no planned move is relayed or drained on this network. */
+  relay?: boolean;
   /** The fraction of lost frames at which a path is lossy, the round trip at which it is slow, and whether loss moves nothing. */
   quality?: { lossRatio?: number; latencyMs?: Ms; reportOnly?: true };
   /**

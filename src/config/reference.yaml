@@ -93,6 +93,9 @@ nets:
     # probeBeforeClaim: Whether baton probes for a virtual IP before the cluster first takes it, and waits while another
     #   host answers. Set this to `false` if a router answers for the virtual IPs with proxy ARP. Default: `true`.
     probeBeforeClaim: true
+    # relay: Whether the nodes forward clients' packets to each other during a planned move. Set this to `false` if the
+    #   network learns IP addresses from data packets. `drain` then has no effect. Default: `true`.
+    relay: true
     # quality: The thresholds for loss and latency between the interfaces of this network.
     quality:
       # loss: The share of lost frames at which a path counts as lossy, from `0.5%` to `50%`. Default: `1%`.

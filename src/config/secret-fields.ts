@@ -163,7 +163,7 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
 
 const NET_FIELDS: SecrecyRulesByField = {
   ...publicFields('heartbeat', 'targets', 'failureDetection', 'mac', 'autoSwitchBack', 'upDelay'),
-  ...publicFields('flapMax', 'flapWindow', 'announceEvery', 'announceRate', 'probeBeforeClaim', 'routed'),
+  ...publicFields('flapMax', 'flapWindow', 'announceEvery', 'announceRate', 'probeBeforeClaim', 'relay', 'routed'),
   quality: publicFields('loss', 'latency', 'reportOnly'),
 };
 

@@ -154,6 +154,8 @@ export type Action =
    * nftables rules that block virtual IPs. `timedAt` is the timestamp in a link probe.
    */
   | { kind: 'send-frame'; nic: string; bytes: Uint8Array; until?: Ms; timedAt?: Ms }
+  /** Delivers the path tests' frames of this IP family as `frame-received`, from now until `forMs` have passed. */
+  | { kind: 'receive-path-tests'; family: 4 | 6; forMs: Ms }
   /** Sends an ICMP or ICMPv6 echo request to an on-link target, from a NIC that has an address. */
   | { kind: 'send-echo'; nic: string; target: string }
   /**

@@ -30,10 +30,15 @@ export function warnUnusableDrains(cluster: Cluster): ConfigFinding[] {
 }
 
 function whyDrainIsUnusable(
-  { fence, packages }: Cluster,
+  { fence, nets, packages }: Cluster,
   { name, resources, dependsOn, answers }: Package,
 ): string | null {
   if (fence !== 'gate') return `it needs the nftables rules of fence: gate, and this cluster has fence: ${fence}`;
+  const unrelayed = nets.find(
+    (net) => net.relay === false && resources.some((it) => it.kind === 'address' && it.net === net.name),
+  );
+  if (unrelayed !== undefined)
+    return `the nodes must forward packets to each other during a drain, and network ${unrelayed.name} has relay: false, so a planned move ends the open connections; remove one of the two keys`;
   if (resources.some((resource) => resource.kind === 'address' && resource.mac !== undefined))
     return `a virtual IP of package ${name} has its own MAC address, which only one node can use at a time; remove the mac key or the drain key`;
   if (answers === 'in-order')

@@ -74,7 +74,7 @@ export function warnNodesWithoutTargets(net: Net, nodes: readonly ClusterNode[])
 
 export function warnUnusedLayer2Settings({ nets }: Cluster): ConfigFinding[] {
   return nets.flatMap((net) =>
-    (['announceRate', 'probeBeforeClaim'] as const)
+    (['announceRate', 'probeBeforeClaim', 'relay'] as const)
       .filter((key) => net.routed && net[key] !== undefined)
       .map((key) => ({
         ...atKey(

@@ -7,6 +7,7 @@ import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { NodeContext } from '../world.js';
 import type { ClusterState, MoveSource, Placement } from './cluster-state.js';
+import { lastRelayPathFailure } from './relay-paths.js';
 import { otherNodeNames, type MembershipState } from './state.js';
 
 export type RelayedPlacement = Placement & { node: string; giver: MoveSource };
@@ -39,6 +40,10 @@ function whyConfigForbidsRelay({ cluster }: NodeContext, one: Package): string |
   if (one.exclusive === true) return 'the package is exclusive';
   if (addresses.length === 0) return 'the package has no virtual IP';
   if (routedNetOf(cluster, one) !== undefined) return 'a virtual IP of the package is on a routed network';
+  const unrelayed = cluster.nets.find(
+    ({ name, relay }) => relay === false && addresses.some(({ net }) => net === name),
+  );
+  if (unrelayed !== undefined) return `network ${unrelayed.name} is configured with "relay: false"`;
   if (addresses.some(({ mac }) => mac !== undefined)) return 'a virtual IP of the package has its own MAC address';
   if (addresses.length < one.resources.length && one.drainMs === undefined) return 'the package has programs';
   if (one.answers === 'in-order') return 'the package is configured with "answers: in-order"';
@@ -87,5 +92,8 @@ export function canRelayMove(
 export function describeMoveFallback(world: NodeContext, state: MembershipState, one: Package): string | null {
   const forbidden = whyConfigForbidsRelay(world, one);
   if (forbidden !== null) return one.drainMs === undefined ? null : forbidden;
-  return one.nodes.length < 2 ? null : whyNodesCannotRelay(world, state, one.nodes);
+  if (one.nodes.length < 2) return null;
+  const failed = lastRelayPathFailure(state, one);
+  const tested = failed ? `at the last move from ${failed.path.from} to ${failed.path.to}, ${failed.failure}` : null;
+  return whyNodesCannotRelay(world, state, one.nodes) ?? tested;
 }

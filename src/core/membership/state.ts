@@ -26,6 +26,7 @@ import type {
 } from './arbiter-record.js';
 import type { FencingState } from './fence-state.js';
 import { BLANK_VERSION, type ClusterState, type StateVersion, type Voter } from './cluster-state.js';
+import type { FailedRelayPaths } from './relay-paths.js';
 
 /** A time far in the past, for events that never happened. The state must survive JSON, which has no -Infinity. */
 export const NEVER: Ms = -1e15;
@@ -289,7 +290,7 @@ export interface OutboxEntry {
 }
 
 /** The complete state of the membership stage, as plain data. */
-export interface MembershipState {
+export interface MembershipState extends FailedRelayPaths {
   /** The mode of operation. It is `off` if no packages are configured, and `solo` under the rules of `quorum: none`. */
   kind: 'off' | 'voting' | 'solo';
   started: boolean;

@@ -16,6 +16,7 @@ import { whyPackageCannotRunOnNode } from './eligibility.js';
 import * as membership from '../membership/member.js';
 import { packageStopsAndStartsInPlan } from './dry-run.js';
 import { disabledPackageText, mustDisableFailedPackage, describeIncompletePackageStop } from './failed-programs.js';
+import { describeUnrelayedMoves } from './unrelayed-moves.js';
 import { dependencyGroup } from './group.js';
 import { lockOrMaintenanceRefusal } from './lock-requests.js';
 import { maxMoveDelayByListenersMs } from './listeners.js';
@@ -206,7 +207,7 @@ function answerOnceVerified(
   else
     finish(context, task, {
       ok: true,
-      text: [doneText(task), ...warnings].join('\n'),
+      text: [doneText(task), ...describeUnrelayedMoves(context, task), ...warnings].join('\n'),
       data: { targets: task.targets },
     });
 }

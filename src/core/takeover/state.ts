@@ -15,6 +15,7 @@ import { emptyOwnedResources, type OwnedResources } from './owned-resources.js';
 import { ensureProgramState, type ProgramStatesByPackage, type WatchdogState } from './program/state.js';
 import type { ProviderState } from './provider/state.js';
 import type { SysctlChange } from './settings.js';
+import type { PathTests } from './relay/path-state.js';
 import type { DrainResult, RelayState } from './relay/state.js';
 import { type NetState, initialNetState } from './switch/state.js';
 
@@ -29,6 +30,8 @@ export interface TakeoverState {
   relays?: RelayState;
   /** The result of each package's last drain, on any node. It is absent until there is one. */
   drainResults?: Record<string, DrainResult>;
+  /** The tests of the paths that relayed moves need. It is absent if there are none. */
+  pathTests?: PathTests;
   /** The state of the provider addresses. It is absent if the configuration has never had one. */
   provider?: ProviderState;
   startedAt: Ms;

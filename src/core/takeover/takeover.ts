@@ -39,6 +39,8 @@ import type { ReachabilityState } from '../reachability/state.js';
 import { announceUnreachablePackages } from './announce/refresh.js';
 import { advanceProviderAddresses } from './provider/provider.js';
 import { initialProviderState, providerTargets } from './provider/state.js';
+import { nextPathTestStepAt } from './relay/path-state.js';
+import { advancePathTests, hasPathTestWork } from './relay/path-test.js';
 
 export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
 export { providerStatus } from './provider/status.js';
@@ -64,6 +66,7 @@ export function handleInput(context: TakeoverStageContext, input: Input): void {
     announceUnreachablePackages(buildStepContext(context, currentPermission(context, false)), context.reachability);
   handleInputForHost(context, input);
   handleInputForProviders(context, input);
+  if (hasPathTestWork(context)) handleInputForPathTests(context, input);
   // The report comes last, or the peers would take an address that awaits its provider for a confirmed one.
   if (context.state.floating.hasUnreportedStart) reportStartToPeers(context);
 }
@@ -102,6 +105,12 @@ function reportStrandedNets({ world, state, now, health, membership }: TakeoverS
     if (isNetUp(world, health, world.self.name, own.net)) stranded.push(index);
   }
   setStrandedNets({ world, state: membership, now }, health, stranded);
+}
+
+function handleInputForPathTests(stage: TakeoverStageContext, input: Input): void {
+  if (stage.state.stopping?.phase === 'done') return void delete stage.state.pathTests;
+  const context = buildStepContext(stage, currentPermission(stage, false));
+  advancePathTests({ ...context, membership: stage.membership }, input);
 }
 
 /** Claims and verifies the provider addresses. It must follow `handleInputForHost`, whose package states it reads. */
@@ -308,5 +317,5 @@ export function usesOutdatedMac(
 }
 
 export function deadline(_world: NodeContext, state: TakeoverState): Ms {
-  return Math.min(state.dueAt ?? Infinity, state.provider?.dueAt ?? Infinity);
+  return Math.min(state.dueAt ?? Infinity, state.provider?.dueAt ?? Infinity, nextPathTestStepAt(state.pathTests));
 }

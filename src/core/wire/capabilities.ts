@@ -2,7 +2,7 @@
  * Encodes the features that the sender supports and older daemons do not. This part is sent alongside the heartbeat
  * header, and a node that omits it runs version 0.1.0. Later versions may add flags and append bytes.
  *
- *   flags 1 · baton version: major 1, minor 1, patch 1
+ *   flags 1 · baton version: major 1, minor 1, patch 1 · more flags 1
  */
 import { PART_KIND, type HeartbeatPart } from './part.js';
 
@@ -14,6 +14,8 @@ const KNOWS_RELAYS = 16;
 const KERNEL_REFUSES_RELAYS = 32;
 const PROBES_REACHABILITY = 64;
 const KEEPS_SERVING = 128;
+/** The flags in the second byte of flags. */
+const ANSWERS_PATH_TESTS = 1;
 const ALWAYS_SUPPORTED =
   HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | PROBES_REACHABILITY | KEEPS_SERVING;
 
@@ -37,6 +39,8 @@ export interface NodeCapabilities {
   probesReachability: boolean;
   /** Whether the node follows the membership rules that keep the active node serving while its peers come and go. */
   keepsServing: boolean;
+  /** Whether the node answers the test of the path that precedes a relayed move. */
+  answersPathTests: boolean;
   version: string;
 }
 
@@ -49,6 +53,7 @@ export const NO_CAPABILITIES: NodeCapabilities = {
   kernelRefusesRelays: false,
   probesReachability: false,
   keepsServing: false,
+  answersPathTests: false,
   version: '0.1.0',
 };
 
@@ -58,7 +63,7 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
   const relays = KNOWS_RELAYS | (kernelRefusesRelays ? KERNEL_REFUSES_RELAYS : 0);
   return {
     kind: PART_KIND.abilities,
-    bytes: Uint8Array.of(ALWAYS_SUPPORTED | relays, major, minor, patch),
+    bytes: Uint8Array.of(ALWAYS_SUPPORTED | relays, major, minor, patch, ANSWERS_PATH_TESTS),
   };
 }
 
@@ -75,6 +80,7 @@ export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabil
     kernelRefusesRelays: (flags & KERNEL_REFUSES_RELAYS) !== 0,
     probesReachability: (flags & PROBES_REACHABILITY) !== 0,
     keepsServing: (flags & KEEPS_SERVING) !== 0,
+    answersPathTests: ((bytes[4] ?? 0) & ANSWERS_PATH_TESTS) !== 0,
     version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
   };
 }

@@ -61,6 +61,8 @@ export const PART_KIND = {
   heard: 43,
   /** The progress of a relayed move, which its source and destination nodes report to each other. */
   relay: 46,
+  /** The test of the path between the two nodes of a relayed move. */
+  pathTest: 48,
 } as const;
 
 export type PartKind = number;

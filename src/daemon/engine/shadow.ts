@@ -41,6 +41,7 @@ export function suppressActionsInShadowMode(
       case 'exit':
         return [action];
       case 'send-frame':
+      case 'receive-path-tests':
       case 'send-echo':
       case 'ping-from':
       case 'watch-handshakes':

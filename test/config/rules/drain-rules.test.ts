@@ -16,6 +16,7 @@ const addPackage = (text: string): TextReplacement => [
   'packages:\n',
   `packages:\n  db: { ${text}nodes: [alpha, beta], resources: [{ address: 10.77.0.101, net: public }] }\n`,
 ];
+const NO_RELAY: TextReplacement = ['heartbeat: public', 'heartbeat: public, relay: false'];
 const ALL_KEYS = keys('drain: 30s, onDrain: /bin/true, resetConnections: false');
 
 test('drain, onDrain and resetConnections are parsed, and the default does not change the digest', () => {
@@ -46,6 +47,7 @@ test.each<[string, TextReplacement[]]>([
 
 test.each<[string, TextReplacement[]]>([
   ['this cluster has fence: none', [['packages:', 'fence: none\npackages:']]],
+  ['network public has relay: false, so a planned move ends the open connections', [NO_RELAY]],
   ['has its own MAC address', [['net: public }', 'net: public, mac: "02:00:5e:00:01:01" }']]],
   ['starts them one by one', [keys('exclusive: false, answers: in-order'), PROGRAM]],
   ['package db depends on package web', [addPackage('dependsOn: web, ')]],
@@ -53,6 +55,12 @@ test.each<[string, TextReplacement[]]>([
 ])('a drain that cannot work gets a warning: %s', (text, changes) => {
   const warnings = configWarningsWith([keys('drain: 30s'), ...changes]);
   expect(warnings).toContainEqual(expect.stringMatching(`^packages.web.drain: drain has no effect, because .*${text}`));
+});
+
+test('relay: false is accepted without a drain, and adding it restarts nothing', () => {
+  expect(configWarningsWith([NO_RELAY])).toEqual([]);
+  const [before, after] = [TWO_NODE_CONFIG, twoNodeConfigWith([NO_RELAY])].map((text) => parseCluster(text));
+  expect(computeConfigChange(before!, after!)).toMatchObject({ restarts: false, halts: [], cold: [], barred: [] });
 });
 
 test('adding the drain keys restarts nothing, and only onDrain is a privileged setting', () => {

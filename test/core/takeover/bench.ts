@@ -336,6 +336,7 @@ export class TakeoverBench {
         this.exited = action.code;
         return;
       case 'send-echo':
+      case 'receive-path-tests':
       case 'read-links':
       case 'ping-from':
       case 'watch-handshakes':

@@ -126,6 +126,7 @@ function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: Ou
     return `${relay.peer} did not get ready in time`;
   // A destination node that was told to stop is silent, and the package will return once it has stopped.
   const isExpected = isOrdered && placement.state === 'run';
+  if (isExpected && typeof relay.pathTest === 'object') return relay.pathTest.failure;
   return isExpected && context.now >= relay.giveUpAt ? `${relay.peer} does not respond` : null;
 }
 
@@ -188,6 +189,7 @@ function takeNextStep(context: TakeoverContext, name: string, relay: OutgoingRel
 /** Rules M2 and M8: the source node switches only when the destination node's kernel is ready to accept the packets. */
 function maySwitch(context: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
   const { node, state } = context.servingPermission.document!.placements[name]!;
+  if (relay.pathTest === 'running' || typeof relay.pathTest === 'object') return false;
   if (relay.peerStep === 'draining') return isReturningSegments(context, name) && state === 'run';
   return relay.peerStep === 'armed' && node === relay.peer && state === 'run';
 }

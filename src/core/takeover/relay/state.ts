@@ -4,6 +4,7 @@ import type { Ms } from '../../input.js';
 import type { StateVersion } from '../../membership/cluster-state.js';
 import type { ConnectionsCounted, DrainOutcome } from '../../relay.js';
 import type { DestinationStep, SourceStep } from '../../wire/relay-report.js';
+import type { PathTestOutcome } from './path-state.js';
 
 interface Relay {
   /** The epoch of the placement on the destination node, which identifies the move. */
@@ -38,6 +39,8 @@ export interface OutgoingRelay
   hasLostConnections?: true;
   /** The event that is logged once the driver has said how many connections it has reset. */
   ending?: { cause: Cause; evidence: Record<string, unknown> };
+  /** The state of the path tests, which begin in the step in which the package is offered. */
+  pathTest?: 'running' | PathTestOutcome;
 }
 
 /** A package that this node receives from another one. */

@@ -159,6 +159,13 @@ function slowDown(random: Random, { source, destination }: MovePlan, at: Ms): In
   return faultAt(at, pick(random, faults), FAULT_DURATION_UNTIL_RECOVERY_MS);
 }
 
+/** Returns a fault that keeps relayed frames from passing, so that the test of the path should fail. */
+function blockRelayPath(random: Random, { source, destination }: MovePlan, at: Ms): Injection {
+  const nic = `${pick(random, [source, destination])}.eth0`;
+  const fault = pick(random, [`source-guard ${nic}`, `source-guard ${nic}`, `mtu ${nic} 1400`, `small-frames ${nic}`]);
+  return faultAt(at, fault, FAULT_DURATION_UNTIL_RECOVERY_MS);
+}
+
 function nodeFault(random: Random, plan: MovePlan, at: Ms): Injection[] {
   const { source, destination } = plan;
   const node = pick(random, [source, source, destination, destination, COORDINATOR_PLACEHOLDER]);
@@ -247,6 +254,8 @@ function relayedMoves(random: Random): GeneratedClusterAndSchedule {
   const at = RUNNING_BY_MS + (plan.how === 'failback' ? 900 : 0) + Math.floor(random.between(0, 100));
   const isFaultFree = chance(random, 0.15);
   const injections = [...(!isFaultFree && chance(random, 0.3) ? [slowDown(random, plan, at - 50)] : [])];
+  const path = random.stream('path');
+  if (!isFaultFree && chance(path, 0.12)) injections.push(blockRelayPath(path, plan, at - 40));
   injections.push(...startMove(plan, at), ...sequelOfMove(random.stream('sequel'), plan, at));
   const disturbedAt = plan.sequel === 'none' ? at : injections.at(-1)!.at;
   if (!isFaultFree) injections.push(...disturbance(random.stream('first'), plan, disturbedAt));

@@ -1,0 +1,16 @@
+/** Tells the operator which moves of a request were not relayed, because the test of their path failed. */
+import { findPackage } from '../lookup.js';
+import { lastRelayPathFailure } from '../membership/relay-paths.js';
+import type { OperatorRequestTask, PlacementStageContext } from './state.js';
+
+/** Returns one sentence for each reason, because a path affects many packages at once. */
+export function describeUnrelayedMoves(
+  { world, membership }: PlacementStageContext,
+  { targets, awaits, since }: OperatorRequestTask,
+): string[] {
+  const failures = [...Object.keys(targets), ...awaits].flatMap((name) => {
+    const one = findPackage(world.cluster, name);
+    return (one && lastRelayPathFailure(membership, one, since)?.failure) ?? [];
+  });
+  return [...new Set(failures)].map((failure) => `The move was not relayed or drained, because ${failure}`);
+}
