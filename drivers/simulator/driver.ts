@@ -164,7 +164,7 @@ export class SimulatorDriver implements Driver {
       tokenMs: timing.renewLateMaxMs,
       now: () => this.now(),
       written: (id, outcome, tookMs) => this.#deliver({ kind: 'gate-written', id, outcome, tookMs }),
-      lost: (text) => this.#deliver({ kind: 'gate-lost', text }),
+      lost: (input) => this.#deliver(input),
       mayPause: () => {
         const ms = pauseMs?.('gate') ?? 0;
         if (ms > 0) this.freezeFor(ms);

@@ -4,7 +4,7 @@
  * be frozen between any two steps, but a submitted transaction still completes.
  */
 import type { Action } from '../../src/core/action.js';
-import type { GateOutcome, Ms } from '../../src/core/input.js';
+import type { GateOutcome, Input, Ms } from '../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../src/core/relay.js';
 import { generateGateTransactions, type GateTransactionResult, type GateTransaction } from '../gate-write.js';
 import type { Host } from './host.js';
@@ -34,7 +34,7 @@ export interface GateWorkerOptions {
   /** Returns the time on this node's own clock, in which leases are expressed. */
   now: () => Ms;
   written: (id: number, outcome: GateOutcome, tookMs: Ms) => void;
-  lost: (text: string) => void;
+  lost: (input: Extract<Input, { kind: 'gate-lost' }>) => void;
   /**
    * Called between any two steps of a write, at the points where the whole process, including this worker, may be
    * frozen.
@@ -217,7 +217,12 @@ export class SimulatedGateWorker {
     const { host, lost } = this.#options;
     this.#commit(
       () => host.gate.install([...this.#floating, ...this.#previousAddresses]),
-      () => lost("baton's nftables tables were removed"),
+      () =>
+        lost({
+          kind: 'gate-lost',
+          text: "baton's nftables tables were removed",
+          ...(host.gate.hasRelays && { relaysRestored: true }),
+        }),
     );
   }
 

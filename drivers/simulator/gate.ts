@@ -100,11 +100,22 @@ export class SimulatedFirewallGate {
   /** Applies the output rules, and returns whether the packet may be sent. */
   passesOutput(packet: Packet): boolean {
     const { source } = packet;
+    if (!this.isInstalled && packet.segment?.flag === 'rst') return !this.#isGuardedFromResets(source);
     if (this.relays.length === 0) return this.allowsAddress(source);
     this.#relayRules.track(packet);
     return (
       this.acceptsNewTraffic(source) || this.#relayRules.isLingering(source, this.#clock.now) || this.isDraining(source)
     );
+  }
+
+  /** During a drain, a table that survives a flush drops the resets until the rules are restored. */
+  #isGuardedFromResets(address: string): boolean {
+    return this.#relayRules.relays.some(({ drains, addresses }) => drains && addresses.includes(address));
+  }
+
+  /** Whether a relayed move has rules, even if they have no effect at present. */
+  get hasRelays(): boolean {
+    return this.#relayRules.relays.length > 0;
   }
 
   /** Replaces the recorded connections of a relayed move. */
@@ -155,17 +166,21 @@ export class SimulatedFirewallGate {
     this.#world.changed();
   }
 
-  /** Simulates `nft flush ruleset`. */
+  /** Simulates `nft flush ruleset`. The relays have no effect without a lease, and stay because batond restores them. */
   flush(): void {
     if (this.#floating === null) return;
-    this.forget();
+    this.#deleteTables();
     this.onFlushed();
   }
 
   /** Discards all gate state, as when the kernel goes down. */
   forget(): void {
-    this.#floating = null;
     this.#writeRelays(NO_RELAYS);
+    this.#deleteTables();
+  }
+
+  #deleteTables(): void {
+    this.#floating = null;
     this.#held = new Set();
     this.#leaseEnd = -Infinity;
     this.#token = null;

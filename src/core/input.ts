@@ -366,9 +366,10 @@ export type Input =
   | { kind: 'gate-written'; id: number; outcome: GateOutcome; tookMs: Ms }
   /**
    * Reports that another program flushed or changed the gate, which is the set of nftables rules that blocks virtual
-   * IPs without a lease. The rules are restored in the blocking state until the next `write-gate` action.
+   * IPs without a lease. The rules are restored in the blocking state until the next `write-gate` action. With
+   * `relaysRestored`, they still have the relayed moves and the connections that those have kept.
    */
-  | { kind: 'gate-lost'; text: string }
+  | { kind: 'gate-lost'; text: string; relaysRestored?: true }
   | RelayInput
   | ProbeInput
   /** The result of `run-agent`. `output` is the tail of the combined stdout and stderr, with secrets masked. */

@@ -1,4 +1,4 @@
-/** Measures how long a gate renewal takes, and how late the gate closes after its lease expires. */
+/** Measures how long a gate renewal takes, how late the gate closes after its lease expires, and its cost per packet. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,12 +8,13 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 import { packageRoot } from '../../src/config/version.js';
 import { parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
+import { measurePacketCosts, showPacketCosts, type PacketCost } from './gate-packet-cost.js';
 import type { GateWriteSample, GateWriterOptions } from './gate-writer.js';
 import { formatBenchTable } from './table.js';
 
 const run = promisify(execFile);
-const PARTS = ['cost', 'idle', 'churn', 'firewall'] as const;
-type Part = (typeof PARTS)[number];
+const PARTS = ['cost', 'idle', 'churn', 'firewall', 'packet'] as const;
+type Part = Exclude<(typeof PARTS)[number], 'packet'>;
 const ADDRESSES = [1, 500];
 const ELEMENTS = 100_000;
 const ADDRESS = '10.77.9.200';
@@ -215,7 +216,7 @@ function show(figures: readonly GateFigures[]): string[] {
 
 const OPTIONS = { writes: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
 
-function read(words: readonly string[]): { writes: number; parts: readonly Part[] } {
+function read(words: readonly string[]): { writes: number; parts: readonly (typeof PARTS)[number][] } {
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
     return {
@@ -234,16 +235,22 @@ export const gateBench: Bench = {
     const folder = mkdtempSync(join(tmpdir(), 'baton-gate-'));
     const network = new Network();
     const figures: GateFigures[] = [];
+    let packets: PacketCost[] = [];
     try {
       await network.build();
       for (const part of parts) {
-        figures.push(...(await measure(part, network, writes, folder)));
+        if (part === 'packet') packets = await measurePacketCosts();
+        else figures.push(...(await measure(part, network, writes, folder)));
         say(`gate, ${part}: done`);
       }
     } finally {
       await network.destroy();
       rmSync(folder, { recursive: true, force: true });
     }
-    return { figures: { gate: figures }, text: show(figures), missed: missedOf(figures) };
+    return {
+      figures: { gate: figures, gatePackets: packets },
+      text: [...(figures.length > 0 ? show(figures) : []), ...showPacketCosts(packets)],
+      missed: missedOf(figures),
+    };
   },
 };

@@ -21,7 +21,10 @@ export const GATE_SELECTIONS = {
     ],
   },
   // The first part matches every test. The others require the tests that a kernel without the feature would skip.
-  transit: { file: 'test/drivers/linux/gate-transit-kernel.test', titles: ['', 'in a VRF', 'behind IPVS'] },
+  transit: {
+    file: 'test/drivers/linux/gate-transit-kernel.test',
+    titles: ['', 'in a VRF', 'address of a VRF', 'behind IPVS'],
+  },
 } satisfies Record<string, Selection>;
 
 async function runTests(fixture: VmFixture, { file, titles }: Selection): Promise<void> {
@@ -42,7 +45,7 @@ export const GATE_CASES: readonly VmCase[] = [
   },
   {
     name: 'gate-passing',
-    title: 'forwarded traffic passes a closed gate, including in a VRF and through IPVS',
+    title: 'forwarded traffic passes a closed gate, and the gate works in a VRF and with IPVS',
     run: (fixture) => runTests(fixture, GATE_SELECTIONS.transit),
   },
 ];

@@ -25,6 +25,8 @@ const CHECK_DELAY_MS: Ms = 5;
 const CHECK_PAUSE_MAX_MS: Ms = 100;
 /** The kernel's support for relayed moves is tested this long after the tables exist, so as not to delay the startup. */
 const PROBE_DELAY_MS: Ms = 50;
+/** A firewall reload may consist of several transactions, each of which can delete the tables again. */
+const RELOAD_ATTEMPTS = 3;
 const RETRY_MS: Ms = 20;
 const RETRY_MAX_MS: Ms = 1000;
 
@@ -156,13 +158,18 @@ export class Gate implements FirewallGateChannel {
     const newest = (): GateAction => (action = this.#newestFrom(action));
     if (!this.#keeper.tablesExist) await this.#establish();
     let outcome = await this.#keeper.write(newest(), newest);
+    // A write that only met a firewall reload is repeated, because a failed write ends the relayed moves.
+    for (let attempt = 1; !this.#keeper.tablesExist; attempt++) {
+      if (!(await this.#restoreTables("baton's nftables tables were removed"))) break;
+      if (attempt < RELOAD_ATTEMPTS) outcome = await this.#keeper.write(newest(), newest);
+    }
     try {
       if (outcome.ok) await this.#keeper.gateAllExcept(action.ungated ?? []);
     } catch (error) {
       outcome = { ok: false, why: 'failed', text: errorText(error) };
     }
     this.#handleInput({ kind: 'gate-written', id: action.id, outcome, tookMs: monotonicMs() - begin });
-    if (!this.#keeper.tablesExist) await this.#restoreTables("baton's nftables tables were removed");
+    await this.#keeper.guardDrains();
   }
 
   /** Creates the nftables tables or adopts the ones that an earlier run left, and schedules a retry on failure. */
@@ -196,9 +203,22 @@ export class Gate implements FirewallGateChannel {
     this.#handleInput({ kind: 'relay-probed', error });
   }
 
-  async #restoreTables(what: string): Promise<void> {
-    await this.#establish('closed');
-    this.#handleInput({ kind: 'gate-lost', text: what });
+  /** Recreates the tables without a lease, and reports that. Returns whether they exist afterward. */
+  async #restoreTables(text: string): Promise<boolean> {
+    const { relays } = this.#keeper;
+    let isRestored = false;
+    for (let attempt = 0; attempt < RELOAD_ATTEMPTS && !isRestored; attempt++) {
+      await this.#establish('closed');
+      isRestored =
+        this.#keeper.tablesExist &&
+        (await relays.restore().then(
+          () => true,
+          () => false,
+        ));
+    }
+    if (!isRestored) relays.forget();
+    this.#handleInput({ kind: 'gate-lost', text, ...(relays.current.length > 0 && { relaysRestored: true }) });
+    return this.#keeper.tablesExist;
   }
 
   #watchIfNeeded(): void {

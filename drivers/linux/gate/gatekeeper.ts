@@ -17,6 +17,7 @@ import { NetlinkError } from '../netlink/message.js';
 import { deleteTable, newTable, NFT_TABLE_F_OWNER, NFT_TABLE_F_PERSIST, type NftMessage } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
 import { monotonicMs } from '../wake-timer.js';
+import type { GateConfigLists } from './hook-rules.js';
 import {
   gateListMatchesKernelSets,
   inspectGateTables,
@@ -28,14 +29,15 @@ import {
 import { RELAY_TABLE } from './relay-rules.js';
 import { RelayWriter } from './relay-writer.js';
 import { closeGateBatch, expireLeaseBatch, LeaseRenewalBatches, RENEWAL_MESSAGES } from './renewal.js';
+import { ResetGuard } from './reset-guard.js';
 import {
   addToGateList,
   repairGateTable,
   createGateTables,
   flushGateList,
-  INET_GATE_TABLE,
   GATE_TABLES,
-  type GateConfigLists,
+  rewriteHookRules,
+  INET_GATE_TABLE,
 } from './rules.js';
 
 /** The name of the thread that makes the blocking nftables system calls. */
@@ -81,6 +83,7 @@ export class GateTableWriter {
   readonly #session = new NftablesSession(GATE_THREAD_NAME);
   readonly #renewal: LeaseRenewalBatches;
   readonly relays: RelayWriter;
+  readonly #resetGuard = new ResetGuard((messages) => this.#commit(messages));
   #renewLateMaxMs: Ms;
   readonly #history = { wasQuick: false };
   readonly #now: () => Ms;
@@ -139,15 +142,16 @@ export class GateTableWriter {
   /**
    * Ensures that the nftables tables exist with the correct rules. With `adopt`, a lease from an earlier run or version
    * stays in effect (rule N7), unless the tables have unexpected sets or chains. Otherwise a single transaction
-   * replaces any existing tables with ones that block all floating addresses. Throws `NetlinkError`.
+   * replaces any existing tables with ones that block all floating addresses. After `closed`, the caller must restore or
+   * forget the relays. Throws `NetlinkError`.
    */
   async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<GateSetupResult> {
-    const found = await inspectGateTables(this.#session);
+    const lists = start === 'adopt' ? await this.#listsWithLeftovers() : this.#lists;
+    const found = await inspectGateTables(this.#session, lists);
     this.#refuseForeignOwner(found);
-    if (start === 'adopt' && found.tables.some(({ table }) => table === INET_GATE_TABLE))
-      this.#lists = await this.#listsWithLeftovers();
+    if (found.tables.some(({ table }) => table === INET_GATE_TABLE)) this.#lists = lists;
     const fits = found.tables.length === GATE_TABLES.length && found.tables.every(({ lacks }) => lacks !== null);
-    this.relays.forget();
+    if (start === 'adopt') this.relays.forget();
     if (start === 'adopt' && fits) return this.#adopt(found);
     const old = found.tables.map(({ table }) => deleteTable(table));
     if (await tableExists(this.#session, RELAY_TABLE)) old.push(deleteTable(RELAY_TABLE));
@@ -158,7 +162,7 @@ export class GateTableWriter {
     );
     this.#tablesExist = true;
     this.#held = addressSetKey([]);
-    this.relays.cleared();
+    if (start === 'adopt') this.relays.cleared();
     return { is: old.length === 0 ? 'made' : 'replaced' };
   }
 
@@ -178,7 +182,9 @@ export class GateTableWriter {
     this.#renewLateMaxMs = renewLateMaxMs;
     const grown = FILE_LISTS.filter((list) => this.#lists[list].length > before[list].length);
     if (this.#tablesExist && grown.length > 0)
-      await this.#commit(grown.flatMap((list) => addToGateList(list, this.#lists[list].slice(before[list].length))));
+      await this.#commitLists(
+        grown.flatMap((list) => addToGateList(list, this.#lists[list].slice(before[list].length))),
+      );
   }
 
   #listsOf({ addresses, nics, probePorts = [] }: GateConfig): GateConfigLists {
@@ -193,12 +199,12 @@ export class GateTableWriter {
   async gateAllExcept(still: readonly string[]): Promise<void> {
     const added = this.#ungated.filter((address) => !still.includes(address));
     if (added.length === 0) return;
-    await this.#commit(addToGateList('floating', added));
-    this.#ungated = this.#ungated.filter((address) => still.includes(address));
     const extend = (lists: GateConfigLists): GateConfigLists => ({
       ...lists,
       floating: [...new Set([...lists.floating, ...added])],
     });
+    await this.#commitLists(addToGateList('floating', added), extend(this.#lists));
+    this.#ungated = this.#ungated.filter((address) => still.includes(address));
     [this.#configuredLists, this.#lists] = [extend(this.#configuredLists), extend(this.#lists)];
   }
 
@@ -220,7 +226,7 @@ export class GateTableWriter {
     if (claimable) await this.#commit(GATE_TABLES.map((table) => newTable(table, OWNED)));
     const isRight = found.wrong.length === 0;
     const drafts = [
-      ...(isRight ? [] : found.tables.flatMap(({ table, lacks }) => repairGateTable(table, lacks!))),
+      ...(isRight ? [] : found.tables.flatMap(({ table, lacks }) => repairGateTable(table, lacks!, this.#lists))),
       ...(isRight ? await this.#mismatchedLists() : FILE_LISTS).flatMap((list) => this.#rewriteList(list)),
     ];
     if (drafts.length > 0) await this.#commit(drafts);
@@ -257,7 +263,12 @@ export class GateTableWriter {
     const withLeftovers = FILE_LISTS.filter((list) => this.#lists[list].length > this.#configuredLists[list].length);
     if (withLeftovers.length === 0) return;
     this.#lists = this.#configuredLists;
-    await this.#commit(withLeftovers.flatMap((list) => this.#rewriteList(list)));
+    await this.#commitLists(withLeftovers.flatMap((list) => this.#rewriteList(list)));
+  }
+
+  /** Commits changes to the configured lists, together with the rules that depend on them. */
+  #commitLists(changes: readonly NftMessage[], lists = this.#lists): Promise<void> {
+    return this.#commit([...changes, ...rewriteHookRules(lists)]);
   }
 
   async #withFlags(make: (flags: number) => Promise<void>): Promise<void> {
@@ -286,7 +297,7 @@ export class GateTableWriter {
    * `NetlinkError`.
    */
   async check(): Promise<string | null> {
-    const { wrong } = await inspectGateTables(this.#session);
+    const { wrong } = await inspectGateTables(this.#session, this.#lists);
     if (wrong.length === 0)
       wrong.push(
         ...(await this.#mismatchedLists()).map((list) => `the nftables set of ${LIST_LABELS[list]} was changed`),
@@ -346,6 +357,11 @@ export class GateTableWriter {
     } catch (error) {
       return this.#failed(error);
     }
+  }
+
+  /** Protects the current drains from a firewall reload, if the tables have no owner. It never throws. */
+  async guardDrains(): Promise<void> {
+    await this.#resetGuard.cover(this.#isOwner ? [] : this.relays.current);
   }
 
   async #transact(asked: GateTransaction): Promise<GateTransactionResult> {
@@ -409,11 +425,16 @@ export class GateTableWriter {
    */
   async #explainFailedWrite(error: unknown): Promise<unknown> {
     if (!this.relays.isInvolved) return error;
-    const isRejected = error instanceof NftTransactionError;
-    if (!isRejected || !(await this.relays.matchesKernel().catch(() => false))) this.relays.forget();
+    if (!(error instanceof NftTransactionError)) {
+      this.relays.forget();
+      return error;
+    }
     // The first message is the token, which may have expired as well.
-    const ofRelays = isRejected ? error.refusals.find(({ at }) => at !== 0) : undefined;
+    const ofRelays = error.refusals.find(({ at }) => at !== 0);
     if (ofRelays === undefined || ofRelays.at < RENEWAL_MESSAGES) return error;
+    // The relays are restored together with the gate if another program has deleted their table.
+    if (this.relays.hasTable && !(await tableExists(this.#session, RELAY_TABLE).catch(() => true))) return error;
+    if (!(await this.relays.matchesKernel().catch(() => false))) this.relays.forget();
     return new Error(`the kernel rejected the rules of a relayed move: ${ofRelays.error.message}`);
   }
 

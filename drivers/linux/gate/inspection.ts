@@ -21,6 +21,7 @@ import {
   type NftTable,
 } from '../netlink/nftables.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
+import type { GateConfigLists } from './hook-rules.js';
 import { LEASE_ETHERTYPES } from './rule-parts.js';
 import {
   ARP_GATE_TABLE,
@@ -28,10 +29,11 @@ import {
   nicNameFromSetKey,
   nftSetsForGateList,
   GATE_TABLES,
-  type GateConfigLists,
+  chainsOf,
+  OBSOLETE_SETS,
   type GateTable,
   type GateListName,
-  type GateTableContents,
+  type GateTableRepairs,
 } from './rules.js';
 
 export interface GateInspection {
@@ -39,7 +41,7 @@ export interface GateInspection {
    * The tables that exist. `lacks` lists the missing sets and chains, and is null if the table has an unexpected or
    * altered one.
    */
-  tables: { table: GateTable; flags: number; owner?: number; lacks: GateTableContents | null }[];
+  tables: { table: GateTable; flags: number; owner?: number; lacks: GateTableRepairs | null }[];
   /** Descriptions of the differences, or an empty list if there are none. The elements of the sets are not compared. */
   wrong: string[];
 }
@@ -47,7 +49,7 @@ export interface GateInspection {
 type Dumping = Pick<NftablesSession, 'dump'>;
 
 /** Reads baton's two nftables tables and compares them with their definitions. Throws `NetlinkError`. */
-export async function inspectGateTables(session: Dumping): Promise<GateInspection> {
+export async function inspectGateTables(session: Dumping, lists: GateConfigLists): Promise<GateInspection> {
   const tables: GateInspection['tables'] = [];
   const wrong: string[] = [];
   for (const table of GATE_TABLES) {
@@ -58,7 +60,7 @@ export async function inspectGateTables(session: Dumping): Promise<GateInspectio
       wrong.push(`table ${table.family} ${table.name} is missing`);
       continue;
     }
-    const { lacks, words } = await differences(session, table);
+    const { lacks, words } = await differences(session, table, chainsOf(table, lists));
     tables.push({ table, ...found, lacks });
     wrong.push(...words);
   }
@@ -83,27 +85,30 @@ export async function ruleCountsMatch(
 async function differences(
   session: Dumping,
   table: GateTable,
-): Promise<{ lacks: GateTableContents | null; words: string[] }> {
+  wantedChains: readonly NftChain[],
+): Promise<{ lacks: GateTableRepairs | null; words: string[] }> {
   const name = `${table.family} ${table.name}`;
   const sets = await session.dump(NFT_MSG_GETSET, encodeFamilyDump(table), (payload) => decodeSet(payload, table));
   const chains = await session.dump(NFT_MSG_GETCHAIN, encodeFamilyDump(table), (payload) =>
     decodeChain(payload, table),
   );
   const rules = await session.dump(NFT_MSG_GETRULE, encodeRuleDump(table), (payload) => decodeRule(payload, table));
-  const missingSets = findMissing(table.sets, sets, (set) => set);
-  const missingChains = findMissing(table.chains, chains, (chain) => ({
+  const obsoleteSets = sets.map((set) => set.name).filter((set) => OBSOLETE_SETS.includes(set));
+  const currentSets = sets.filter((set) => !obsoleteSets.includes(set.name));
+  const missingSets = findMissing(table.sets, currentSets, (set) => set);
+  const missingChains = findMissing(wantedChains, chains, (chain) => ({
     name: chain.name,
     form: chainSignature(chain),
   }));
   const words: string[] = [];
-  if (missingSets?.length !== 0) words.push(`the sets of table ${name} were changed`);
+  if (missingSets?.length !== 0 || obsoleteSets.length > 0) words.push(`the sets of table ${name} were changed`);
   if (missingChains?.length !== 0) words.push(`the chains of table ${name} were changed`);
-  for (const chain of table.chains) {
+  for (const chain of wantedChains) {
     const found = rules.filter((rule) => rule.chain === chain.name).map((rule) => rule.expressions);
     if (JSON.stringify(found) !== JSON.stringify(chain.rules))
       words.push(`the rules of chain ${name} ${chain.name} were changed`);
   }
-  return { lacks: missingSets && missingChains && { sets: missingSets, chains: missingChains }, words };
+  return { lacks: missingSets && missingChains && { sets: missingSets, chains: missingChains, obsoleteSets }, words };
 }
 
 /** Returns the items of `wanted` that were not found, or null if anything unexpected was found. */

@@ -20,6 +20,7 @@ import {
   dynamic,
   equal,
   field,
+  hasLease,
   IP_FAMILIES,
   isIn,
   isNotIn,
@@ -65,8 +66,7 @@ function openOnForwardedFrame({ version, inInet, destination }: IpFamily): Rule 
     destination,
     { ...field.sourceMac, into: version === 4 ? 9 : 2 },
     isIn(`armed${version}`),
-    meta(NFT_META_KEY.protocol),
-    isIn('lease'),
+    ...hasLease,
     destination,
     { do: 'remember', set: `opened${version}`, forMs: OPENED_MS },
   ];

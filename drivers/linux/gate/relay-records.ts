@@ -70,6 +70,10 @@ export class RelayRecords {
     return this.#switched.has(id);
   }
 
+  get allKept(): KeptConnections[] {
+    return [...this.#kept.values()].flat();
+  }
+
   /** Returns an empty list unless the kernel's rules keep connections for this move. */
   keptOf(id: string): readonly KeptConnections[] {
     return this.#kept.get(id) ?? [];

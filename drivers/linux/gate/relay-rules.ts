@@ -13,7 +13,7 @@ import {
   dynamic,
   IP_FAMILIES,
   isIn,
-  isNotIn,
+  lacksLease,
   meta,
   setOfAddresses,
   setOfFlows,
@@ -105,7 +105,7 @@ export function relayTableContents(
     const name = `${way}_${numberOf(`interface ${device}`)}`;
     const exceptions = [
       [meta(NFT_META_KEY.packetType), unequal(PACKET_HOST), accept],
-      [meta(NFT_META_KEY.protocol), isNotIn('lease'), accept],
+      [...lacksLease, accept],
     ];
     if (!chains.has(name)) chains.set(name, { name, ...HOOKS[way], device, rules: way === 'in' ? exceptions : [] });
     return chains.get(name)!;

@@ -6,6 +6,7 @@ import { isDeepEqual } from '../../../src/core/equality.js';
 import type { GateRelay } from '../../../src/core/relay.js';
 import { encodeNftBatch } from '../netlink/batch.js';
 import {
+  addElements,
   deleteTable,
   newSet,
   newTable,
@@ -68,6 +69,11 @@ export class RelayWriter {
     this.#cachedFlowsMax = cachedFlowsMax;
   }
 
+  /** The relays in the kernel, as far as they are known. */
+  get current(): readonly GateRelay[] {
+    return this.#state?.relays ?? [];
+  }
+
   get hasTable(): boolean {
     return this.#state !== null && needsTable(this.#state);
   }
@@ -101,6 +107,22 @@ export class RelayWriter {
       else await session.commit(encodeNftBatch(writeExemptions([])));
     }
     this.cleared();
+  }
+
+  /**
+   * Writes the relays and their kept connections again, after the tables have been recreated. They have no effect until
+   * the next write adds the lease. Throws `NetlinkError`.
+   */
+  async restore(): Promise<void> {
+    this.#held = [];
+    this.#prepared = null;
+    if (this.#state === null || this.#state.relays.length === 0) return;
+    const { create, update } = this.#messagesFor(NO_RELAYS, this.#state);
+    await this.#kernel.commit([...create, ...update]);
+    for (const { set, flows } of this.records.allKept) {
+      const elements = [...flows.keys()].map((key) => ({ key: Buffer.from(key, 'latin1') }));
+      for (const message of addElements(RELAY_TABLE, set, elements)) await this.#kernel.commit([message]);
+    }
   }
 
   async clearIfUnknown(): Promise<void> {
@@ -166,7 +188,8 @@ export class RelayWriter {
   /** Commits changes to a `kept` set. Throws if that fails, or if a write has ended the move's drain. */
   async changeKept(id: string, kept: KeptConnections, messages: readonly NftMessage[]): Promise<void> {
     if (!this.records.keptOf(id).includes(kept)) throw new Error('the rules of this drain were removed');
-    await this.#kernel.commit(messages);
+    // This transaction is not counted, because the rules may have added its elements already.
+    await this.#kernel.session.commit(encodeNftBatch(messages));
   }
 
   /** Reads a set that the rules fill. Throws `NetlinkError`. */

@@ -32,13 +32,12 @@ export const RELAYS_UNCHANGED: Record<'withTable' | 'withoutTable', RelayMessage
   withoutTable: { create: [], hasLease: false, update: [] },
 };
 
-const ipLeases = (timeoutMs: Ms): NftSetElement[] =>
-  [LEASE_ETHERTYPES.ip, LEASE_ETHERTYPES.ip6].map((key) => ({ key, timeoutMs }));
+const ipLease = (timeoutMs: Ms): NftSetElement[] => [{ key: LEASE_ETHERTYPES.ip, timeoutMs }];
 
 function addLeases(timeoutMs: Ms): NftMessage[] {
   return [
     ...addElements(ARP_GATE_TABLE, 'lease', [{ key: LEASE_ETHERTYPES.arp, timeoutMs }]),
-    ...addElements(INET_GATE_TABLE, 'lease', ipLeases(timeoutMs)),
+    ...addElements(INET_GATE_TABLE, 'lease', ipLease(timeoutMs)),
   ];
 }
 
@@ -106,7 +105,7 @@ export class LeaseRenewalBatches {
       ...addLeases(TIMEOUT_MARK_MS),
       ...create,
       ...(hasLease
-        ? [flushSet(RELAY_TABLE, 'lease'), ...addElements(RELAY_TABLE, 'lease', ipLeases(TIMEOUT_MARK_MS))]
+        ? [flushSet(RELAY_TABLE, 'lease'), ...addElements(RELAY_TABLE, 'lease', ipLease(TIMEOUT_MARK_MS))]
         : []),
     ];
   }

@@ -9,7 +9,7 @@ import {
 
 export type Rule = NftExpression[];
 
-/** The elements of the `lease` sets, which are EtherTypes in network byte order. */
+/** EtherTypes in network byte order. The element of `lease` is `arp` in the ARP table, and `ip` in the others. */
 export const LEASE_ETHERTYPES = {
   arp: Buffer.from('0806', 'hex'),
   ip: Buffer.from('0800', 'hex'),
@@ -21,7 +21,7 @@ export const TYPE = { integer: 4, ipv4: 7, ipv6: 8, mac: 9, etherType: 10, port:
 /** Returns the nft(8) type number of a key that concatenates several fields. */
 export const typeOfKey = (...types: number[]): number => types.reduce((all, type) => (all << 6) | type, 0);
 
-/** The offsets of header fields, from RFC 791, RFC 8200, RFC 826 (Ethernet and IPv4) and RFC 4861 section 4.4. */
+/** The offsets of header fields, from RFC 791, RFC 8200 and RFC 826 (Ethernet and IPv4). */
 export const field = {
   sourceMac: payload(NFT_PAYLOAD_BASE.link, 6, 6),
   senderOfArp: payload(NFT_PAYLOAD_BASE.network, 14, 4),
@@ -31,7 +31,6 @@ export const field = {
   destination6: payload(NFT_PAYLOAD_BASE.network, 24, 16),
   sourcePort: payload(NFT_PAYLOAD_BASE.transport, 0, 2),
   icmpType: payload(NFT_PAYLOAD_BASE.transport, 0, 1),
-  target: payload(NFT_PAYLOAD_BASE.transport, 8, 16),
 };
 /**
  * A flow key consists of both addresses and both ports (or whatever the protocol has at those offsets), because a
@@ -170,3 +169,21 @@ export const setOfAddresses = (name: string, ip: IpFamily): NftSet => plain(name
 export const setOfFlows = (name: string, { addressType, addressBytes }: IpFamily): NftSet =>
   plain(name, typeOfKey(addressType, addressType, TYPE.port, TYPE.port), 2 * addressBytes + 8);
 export const LEASE_SET: NftSet = timed('lease', TYPE.etherType, 2);
+
+/**
+ * Looks up the lease under a constant key, because a packet in a VRF may have no EtherType yet. nft(8) could not list
+ * that, so the constant starts in register 11 and overwrites a value in register 2, which nft lists instead. That value
+ * is never in the set, so a lease that was loaded from a saved ruleset opens nothing.
+ */
+function lookUpLease(key: Buffer, not: boolean): Rule {
+  return [
+    { do: 'meta', key: NFT_META_KEY.protocol, into: 2 },
+    { do: 'mask', bytes: '00ff', into: 2 },
+    { do: 'constant', bytes: `00000000${key.toString('hex')}0000`, into: 11 },
+    { do: 'lookup', set: LEASE_SET.name, not, from: 2 },
+  ];
+}
+
+export const hasLease = lookUpLease(LEASE_ETHERTYPES.ip, false);
+export const lacksLease = lookUpLease(LEASE_ETHERTYPES.ip, true);
+export const lacksArpLease = lookUpLease(LEASE_ETHERTYPES.arp, true);

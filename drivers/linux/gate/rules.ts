@@ -1,13 +1,16 @@
 /**
  * Defines the gate's nftables rules (rule G1). Packets are dropped if one of the following fields is a floating address
- * that is not in `held`, or if the lease has no element for their protocol:
+ * that is not in `held`, or if `lease` has no element:
  *
  *   arp baton    output           sender
  *   inet baton   prerouting -400  destination, if it is an address of this host
+ *                input      -400  destination, if the packet was received in a VRF
  *                output     -400  source, and target of a neighbor advertisement. Without a lease, all output of baton's
  *                                 macvlans is dropped too, because multicast reports would move the MAC back to this port.
  *                postrouting 400  source after NAT, if the packet leaves by a NIC in `nic` and is not in `passing`. Replies
  *                                 of a service behind DNAT, local or remote, have a different source until this hook.
+ *
+ * The chains at these hooks (`hook-rules.ts`) jump to the chains of this file for the packets of floating addresses.
  *
  * The destination of outgoing packets and the source of incoming packets are never checked, because a standby node may
  * be a client of the active node, and so may a host that it routes, bridges or translates for. The active node's
@@ -28,10 +31,10 @@
  * Conntrack could provide the same information, but a conntrack rule would enable it for every packet on a host that
  * may not need it, and IPVS translates without it.
  */
-import { MACVLAN_PREFIX } from '../../../src/core/wire/macvlan.js';
 import { ipTextToBytes } from '../netlink/address-text.js';
 import {
   addElements,
+  deleteSet,
   flushRules,
   flushSet,
   newChain,
@@ -43,38 +46,32 @@ import {
   type NftSet,
   type NftTable,
 } from '../netlink/nftables.js';
-import {
-  NFT_META_KEY,
-  nftUserDataForPayloadSet,
-  nftUserDataForIfnameSet,
-  type NftExpression,
-  type NftPayloadField,
-} from '../netlink/nftables-expression.js';
+import { NFT_META_KEY, NFT_PAYLOAD_BASE, nftUserDataForIfnameSet } from '../netlink/nftables-expression.js';
+import { hookChains, type GateConfigLists } from './hook-rules.js';
 import { EXEMPTION_CHAINS, EXEMPTION_SETS, jumpToExemptions } from './relay-exemptions.js';
+import { markResetAsPassed } from './reset-guard.js';
 import {
   drop,
   dynamic,
   equal,
   field,
-  flow4,
-  flow6,
-  ICMP6_TYPE,
+  hasLease,
+  IP_FAMILIES,
   IPV4,
   IPV6,
   isIn,
   isNotIn,
+  lacksArpLease,
+  lacksLease,
   LEASE_SET,
   meta,
-  ofIcmp6,
-  ofIp,
   ofIp6,
-  ofTcp,
   plain,
   setOfFlows,
-  TCP_FLAG,
-  tcpFlags,
   timed,
   TYPE,
+  type IpFamily,
+  type Rule,
 } from './rule-parts.js';
 
 export interface GateTableContents {
@@ -84,7 +81,7 @@ export interface GateTableContents {
 
 export type GateTable = NftTable & GateTableContents;
 
-const HOOK = { arpOutput: 1, inetPrerouting: 0, inetForward: 2, inetOutput: 3, inetPostrouting: 4 } as const;
+const ARP_OUTPUT_HOOK = 1;
 /**
  * The key length of the expiring set element (token) that guards a lease write. The key has the MAC address type,
  * because nft(8) can reload a listed ruleset only if it knows all types.
@@ -107,55 +104,71 @@ const PASSING_MAX = 65_536;
 /** RTN_LOCAL in host byte order, because it is compared with a value that the kernel puts into a register. */
 const RTN_LOCAL = Buffer.from(Uint32Array.of(2).buffer).toString('hex');
 
-/** The suffix of the nftables sets that an address field is looked up in, such as the 4 in `floating4` and `held4`. */
-type SetSuffix = 4 | 6 | '6raw';
+/** The names of the sets that earlier versions used. An upgrade deletes them without closing the gate. */
+export const OBSOLETE_SETS: readonly string[] = ['floating6raw', 'held6raw'];
+
+/** Matches if an address is in the set, which is named without its IP version, or with `not` if it is not in the set. */
+type AddressLookup = (set: string, not?: boolean) => Rule;
+
+const lookupOf =
+  (load: Rule, version: 4 | 6, from?: number): AddressLookup =>
+  (set, not = false) => [...load, { do: 'lookup', set: `${set}${version}`, not, ...(from !== undefined && { from }) }];
+
+const sender = lookupOf([field.senderOfArp], 4);
+/**
+ * Looks up the target of a neighbor advertisement. A saved firewall is loaded atomically, so nft(8) must be able to
+ * load what it lists, but version 1.0.6 has no name for this field, and 1.0.2 cannot list a set for a nameless
+ * field. The source address is therefore loaded into register 2, and then overwritten with the target by
+ * a load that starts four bytes earlier. Every version lists the result as `ip6 saddr`.
+ */
+const target = lookupOf(
+  [
+    ...ofIp6,
+    { ...field.source6, into: 2 },
+    { do: 'payload', base: NFT_PAYLOAD_BASE.transport, offset: 4, length: 20, into: 11 },
+  ],
+  6,
+  2,
+);
 
 /**
- * Returns two rules that drop a packet with a floating address in this field: one if this node does not hold the
- * address, and one if it has no lease. `ifNotHeld` replaces the verdict of the first rule.
+ * Returns two rules that drop a packet that matches `only`: one if this node does not hold the address, and one if it
+ * has no lease. `ifNotHeld` replaces the verdict of the first rule.
  */
-function dropUnlessLeased(
-  before: NftExpression[],
-  address: NftPayloadField,
-  keys: SetSuffix,
-  after: NftExpression[] = [],
-  ifNotHeld: NftExpression[] = drop,
-): NftExpression[][] {
-  const concerned = [...before, address, isIn(`floating${keys}`)];
+function dropUnlessLeased(address: AddressLookup, only: Rule, ifNotHeld = drop, isUnleased = lacksLease): Rule[] {
   return [
-    [...concerned, address, isNotIn(`held${keys}`), ...after, ...ifNotHeld],
-    [...concerned, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...after, ...drop],
+    [...address('held', true), ...only, ...ifNotHeld],
+    [...isUnleased, ...only, ...drop],
   ];
 }
 
-/** Matches only if this host is not a load balancer's real server for the address. */
-const unlessReal = (address: NftPayloadField, keys: 4 | 6): NftExpression[] => [address, isNotIn(`real${keys}`)];
+/** Returns the rules for IP packets, which real servers and relayed moves are exempt from. */
+function guard(direction: 'in' | 'out', ip: IpFamily, only: Rule): Rule[] {
+  const address = lookupOf([...ip.inInet, direction === 'in' ? ip.destination : ip.source], ip.version);
+  return dropUnlessLeased(address, [...address('real', true), ...only], jumpToExemptions(direction));
+}
 
-/**
- * Matches neighbor advertisements. A saved firewall is loaded atomically, so nft(8) must be able to reload what it
- * lists. The advertisement's target field has no name in nft 1.0.6, but in 1.1.3 it has a name and a different key
- * type. If it is matched before the protocol is known, neither version names it.
- */
-const ofAdvertisement = [...ofIp6, field.icmpType, equal(ICMP6_TYPE.advertisement)];
-const byMacvlan = [meta(NFT_META_KEY.outNic), equal(Buffer.from(MACVLAN_PREFIX).toString('hex'))];
-const acceptsProbe = [
-  ...ofTcp,
-  field.sourcePort,
-  isIn('probe'),
-  ...tcpFlags(TCP_FLAG.synAndAck),
-  equal(TCP_FLAG.synAndAck),
-];
-const toNets = [meta(NFT_META_KEY.outNic), isIn('nic')];
-const remember = (set: string): NftExpression => ({ do: 'remember', set, forMs: PASSING_MS });
-const toThisHost: NftExpression[] = [{ do: 'type-of-destination' }, equal(RTN_LOCAL)];
+function chainsOfFamily(ip: IpFamily): NftChain[] {
+  const { version, inInet, destination, flow } = ip;
+  const passing = `passing${version}`;
+  const isOpen = [...inInet, destination, isIn(`held${version}`), ...hasLease];
+  return Object.entries<Rule[]>({
+    in: [
+      [...isOpen, { do: 'return' }],
+      ...guard('in', ip, [{ do: 'type-of-destination' }, equal(RTN_LOCAL)]),
+      // Older kernels find an address in a VRF only on the interface that received the packet. `local` covers the
+      // other interfaces, but runs after destination NAT.
+      ...guard('in', ip, [{ do: 'type-of-destination', onInNic: true }, equal(RTN_LOCAL)]),
+    ],
+    local: guard('in', ip, []),
+    through: [[...inInet, ...flow, { do: 'remember', set: passing, forMs: PASSING_MS }]],
+    out: guard('out', ip, []),
+    post: [...guard('out', ip, [meta(NFT_META_KEY.outNic), isIn('nic'), ...flow, isNotIn(passing)]), markResetAsPassed],
+  }).map(([name, rules]) => ({ name: `${name}${version}`, rules }));
+}
 
 const sets4 = [plain('floating4', TYPE.ipv4, 4), plain('held4', TYPE.ipv4, 4), LEASE_SET];
-const nameless = (name: string): NftSet => ({
-  ...plain(name, TYPE.integer, 16),
-  userData: nftUserDataForPayloadSet(field.target),
-});
 const sets6 = [plain('floating6', TYPE.ipv6, 16), plain('held6', TYPE.ipv6, 16)];
-const setsOfTargets = [nameless('floating6raw'), nameless('held6raw')];
 const setsOfReal = [plain('real4', TYPE.ipv4, 4), plain('real6', TYPE.ipv6, 16)];
 const setsOfPassing = [setOfFlows('passing4', IPV4), setOfFlows('passing6', IPV6)].map((set) =>
   dynamic(set, PASSING_MAX),
@@ -166,16 +179,23 @@ export const ARP_GATE_TABLE: GateTable = {
   family: 'arp',
   name: 'baton',
   sets: sets4,
-  chains: [{ name: 'out', hook: HOOK.arpOutput, priority: 0, rules: dropUnlessLeased([], field.senderOfArp, 4) }],
+  chains: [
+    {
+      name: 'out',
+      hook: ARP_OUTPUT_HOOK,
+      priority: 0,
+      rules: dropUnlessLeased(sender, sender('floating'), drop, lacksArpLease),
+    },
+  ],
 };
 
+/** The chains at the hooks are missing here, because they depend on the configuration (`chainsOf`). */
 export const INET_GATE_TABLE: GateTable = {
   family: 'inet',
   name: 'baton',
   sets: [
     ...sets4,
     ...sets6,
-    ...setsOfTargets,
     ...setsOfReal,
     ...setsOfPassing,
     ...EXEMPTION_SETS,
@@ -184,82 +204,17 @@ export const INET_GATE_TABLE: GateTable = {
     timed('token', TYPE.mac, GATE_TOKEN_KEY_BYTES),
   ],
   chains: [
-    {
-      name: 'in',
-      hook: HOOK.inetPrerouting,
-      priority: -400,
-      rules: [
-        ...dropUnlessLeased(
-          ofIp,
-          field.destination4,
-          4,
-          [...unlessReal(field.destination4, 4), ...toThisHost],
-          jumpToExemptions('in'),
-        ),
-        ...dropUnlessLeased(
-          ofIp6,
-          field.destination6,
-          6,
-          [...unlessReal(field.destination6, 6), ...toThisHost],
-          jumpToExemptions('in'),
-        ),
-      ],
-    },
-    {
-      name: 'through',
-      hook: HOOK.inetForward,
-      // This priority runs before IPVS translates the replies of a server behind this host.
-      priority: -400,
-      rules: [
-        [...ofIp, field.source4, isIn('floating4'), ...flow4, remember('passing4')],
-        [...ofIp6, field.source6, isIn('floating6'), ...flow6, remember('passing6')],
-      ],
-    },
-    {
-      name: 'out',
-      hook: HOOK.inetOutput,
-      priority: -400,
-      rules: [
-        ...dropUnlessLeased(ofIp, field.source4, 4, unlessReal(field.source4, 4), jumpToExemptions('out')),
-        ...dropUnlessLeased(ofIp6, field.source6, 6, unlessReal(field.source6, 6), jumpToExemptions('out')),
-        ...dropUnlessLeased(ofAdvertisement, field.target, '6raw', ofIcmp6),
-        [...byMacvlan, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...drop],
-        [...acceptsProbe, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...drop],
-      ],
-    },
-    {
-      name: 'post',
-      hook: HOOK.inetPostrouting,
-      // This priority runs after source NAT (NF_IP_PRI_NAT_SRC, 100).
-      priority: 400,
-      rules: [
-        ...dropUnlessLeased(
-          ofIp,
-          field.source4,
-          4,
-          [...unlessReal(field.source4, 4), ...toNets, ...flow4, isNotIn('passing4')],
-          jumpToExemptions('out'),
-        ),
-        ...dropUnlessLeased(
-          ofIp6,
-          field.source6,
-          6,
-          [...unlessReal(field.source6, 6), ...toNets, ...flow6, isNotIn('passing6')],
-          jumpToExemptions('out'),
-        ),
-      ],
-    },
+    ...IP_FAMILIES.flatMap(chainsOfFamily),
+    { name: 'target6', rules: dropUnlessLeased(target, target('floating')) },
     ...EXEMPTION_CHAINS,
   ],
 };
 
 export const GATE_TABLES = [ARP_GATE_TABLE, INET_GATE_TABLE] as const;
 
-/**
- * The gate's lists from the configuration file: all floating addresses, this node's NICs on which they may be used, and
- * the probe ports as decimal numbers.
- */
-export type GateConfigLists = Record<'floating' | 'nic' | 'probe', readonly string[]>;
+export const chainsOf = (table: GateTable, lists: GateConfigLists): readonly NftChain[] =>
+  table === INET_GATE_TABLE ? [...hookChains(lists), ...table.chains] : table.chains;
+
 /**
  * The name of one of the address or NIC lists that the rules look up. Each list is stored in one or more nftables sets,
  * which are written together.
@@ -283,11 +238,7 @@ export function nftSetsForGateList(
     { table: INET_GATE_TABLE, set: `${list}6`, keys: ip6 },
   ];
   if (list === 'real') return ofPackets;
-  return [
-    { table: ARP_GATE_TABLE, set: `${list}4`, keys: ip },
-    ...ofPackets,
-    { table: INET_GATE_TABLE, set: `${list}6raw`, keys: ip6 },
-  ];
+  return [{ table: ARP_GATE_TABLE, set: `${list}4`, keys: ip }, ...ofPackets];
 }
 
 function nicKey(name: string): Buffer {
@@ -323,32 +274,42 @@ export const flushGateList = (list: GateListName): NftMessage[] =>
  * Returns the messages that create both nftables tables, with all floating addresses blocked. The tables must not exist
  * yet.
  */
-export function createGateTables({ floating, nic, probe }: GateConfigLists, tableFlags: number): NftMessage[] {
+export function createGateTables(lists: GateConfigLists, tableFlags: number): NftMessage[] {
   return [
     ...GATE_TABLES.flatMap((table) => [
       newTable(table, tableFlags),
       ...table.sets.map((set, i) => newSet(table, set, i + 1)),
     ]),
-    ...addToGateList('floating', floating),
-    ...addToGateList('nic', nic),
-    ...addToGateList('probe', probe),
-    ...GATE_TABLES.flatMap((table) => [...table.chains.map((chain) => newChain(table, chain)), ...ruleMessages(table)]),
+    ...addToGateList('floating', lists.floating),
+    ...addToGateList('nic', lists.nic),
+    ...addToGateList('probe', lists.probe),
+    ...GATE_TABLES.flatMap((table) => {
+      const chains = chainsOf(table, lists);
+      return [...chains.map((chain) => newChain(table, chain)), ...ruleMessages(table, chains)];
+    }),
   ];
 }
 
-/**
- * Returns the messages that add the missing sets and chains to an existing table and rewrite its rules. The sets keep
- * their elements, so a lease continues.
- */
-export function repairGateTable(table: GateTable, { sets, chains }: GateTableContents): NftMessage[] {
+/** The sets and chains that a table lacks, and the obsolete sets that it has. */
+export type GateTableRepairs = GateTableContents & { obsoleteSets: readonly string[] };
+
+/** Returns the messages that repair an existing table and rewrite its rules. The sets keep their elements, so a lease continues. */
+export function repairGateTable(table: GateTable, repairs: GateTableRepairs, lists: GateConfigLists): NftMessage[] {
   return [
-    ...sets.map((set, i) => newSet(table, set, i + 1)),
-    ...chains.map((chain) => newChain(table, chain)),
+    ...repairs.sets.map((set, i) => newSet(table, set, i + 1)),
+    ...repairs.chains.map((chain) => newChain(table, chain)),
     flushRules(table),
-    ...ruleMessages(table),
+    ...repairs.obsoleteSets.map((name) => deleteSet(table, name)),
+    ...ruleMessages(table, chainsOf(table, lists)),
   ];
 }
 
-function ruleMessages(table: GateTable): NftMessage[] {
-  return table.chains.flatMap(({ name, rules }) => rules.map((rule) => newRule(table, name, rule)));
+/** Returns the messages that must be part of each transaction that changes these lists. */
+export function rewriteHookRules(lists: GateConfigLists): NftMessage[] {
+  const chains = hookChains(lists);
+  return [...chains.map(({ name }) => flushRules(INET_GATE_TABLE, name)), ...ruleMessages(INET_GATE_TABLE, chains)];
+}
+
+function ruleMessages(table: NftTable, chains: readonly NftChain[]): NftMessage[] {
+  return chains.flatMap(({ name, rules }) => rules.map((rule) => newRule(table, name, rule)));
 }

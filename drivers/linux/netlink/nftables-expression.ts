@@ -26,11 +26,14 @@ export interface NftPayloadField {
   into?: number;
 }
 
+/** `into` and `from` name another register than 1. */
 export type NftExpression =
-  | { do: 'meta'; key: number }
+  | { do: 'meta'; key: number; into?: number }
+  /** Copies the register into the packet's metadata. */
+  | { do: 'set-meta'; key: number }
   | NftPayloadField
   /** Matches if the register's value is in the set or, with `not`, if it is not in the set. */
-  | { do: 'lookup'; set: string; not: boolean }
+  | { do: 'lookup'; set: string; not: boolean; from?: number }
   /** Adds the registers' value to the set, with a timeout of `forMs`. */
   | { do: 'remember'; set: string; forMs: Ms }
   /** Matches if the register starts with these bytes, given in hex. */
@@ -38,15 +41,15 @@ export type NftExpression =
   /** Matches unless the register starts with these bytes, given in hex. */
   | { do: 'unequal'; bytes: string }
   /** Clears the bits of the register that are not set in these bytes, given in hex. */
-  | { do: 'mask'; bytes: string }
+  | { do: 'mask'; bytes: string; into?: number }
   /** Loads these bytes, given in hex. */
-  | { do: 'constant'; bytes: string }
+  | { do: 'constant'; bytes: string; into?: number }
   /** Copies the register into a header, and corrects the Internet checksum at the offset `checksumAt`. */
   | { do: 'write-header'; base: number; offset: number; length: number; checksumAt?: number }
   /** Sends the frame, or a copy of it, through the interface whose index is in the register. */
   | { do: 'fwd' | 'dup' }
-  /** Loads the route type (RTN_*) of the destination address on this host, in host byte order. */
-  | { do: 'type-of-destination' }
+  /** Loads the route type (RTN_*) of the destination address on this host or on the input interface, in host byte order. */
+  | { do: 'type-of-destination'; onInNic?: true }
   | { do: 'count' }
   | { do: 'drop' | 'accept' | 'return' }
   | { do: 'jump' | 'goto'; chain: string }
@@ -55,6 +58,7 @@ export type NftExpression =
 
 export const NFT_META_KEY = {
   protocol: 1,
+  priority: 2,
   inIndex: 4,
   inNic: 6,
   outNic: 7,
@@ -62,12 +66,13 @@ export const NFT_META_KEY = {
   nfproto: 15,
   l4proto: 16,
   packetType: 19,
+  inKind: 26,
 } as const;
 export const NFT_PAYLOAD_BASE = { link: 0, network: 1, transport: 2 } as const;
 
 const NFTA_LIST_ELEM = 1;
 const NFTA_EXPR = { name: 1, data: 2 } as const;
-const NFTA_META = { dreg: 1, key: 2 } as const;
+const NFTA_META = { dreg: 1, key: 2, sreg: 3 } as const;
 const NFTA_PAYLOAD = { dreg: 1, base: 2, offset: 3, length: 4, sreg: 5, checksumType: 6, checksumAt: 7 } as const;
 const NFTA_LOOKUP = { set: 1, sreg: 2, flags: 5 } as const;
 const NFTA_DYNSET = { set: 1, op: 3, sreg: 4, timeout: 6, flags: 9 } as const;
@@ -87,44 +92,26 @@ const INTERNET_CHECKSUM = 1;
 const COMPARE = { equal: 0, unequal: 1 } as const;
 const FIB_ADDRESS_TYPE = 3;
 const FIB_DESTINATION = 2;
+const FIB_IN_NIC = 8;
 const VERDICT = { drop: 0, accept: 1, jump: -3, goto: -4, return: -5 } as const;
 
-/** The type numbers in the user data that nft(8) stores with a set. */
-const UDATA_SET = { keyByteOrder: 0, keyTypeOf: 3 } as const;
-const UDATA_EXPRESSION = { kind: 0, data: 1 } as const;
+/** The item of a set's user data that gives the byte order of its keys. See libnftnl's udata.h. */
+const UDATA_KEY_BYTE_ORDER = 0;
 const HOST_ENDIAN = 1;
-const BIG_ENDIAN = 2;
-const PAYLOAD = 7;
 
 const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
 
 const dataValue = (type: number, hex: string): Buffer =>
   nest(type, [attribute(NFTA_DATA.value, Buffer.from(hex, 'hex'))]);
 
-const item = (type: number, value: Buffer): Buffer => Buffer.concat([Buffer.of(type, value.length), value]);
-function number(type: number, value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  writeU32(bytes, value, 0);
-  return item(type, bytes);
-}
-
 /**
  * Returns, in hex, the user data that nft(8) stores with a set of interface names. Without it, nft lists the names as
  * empty.
  */
-export const nftUserDataForIfnameSet = (): string => number(UDATA_SET.keyByteOrder, HOST_ENDIAN).toString('hex');
-
-/**
- * Returns, in hex, the user data that nft(8) stores with a set such as `typeof @th,64,128`. Without it, nft cannot
- * reload its own listing. See libnftnl's udata.h and `payload_expr_build_udata` in nftables.
- */
-export function nftUserDataForPayloadSet({ base, offset, length }: NftPayloadField): string {
-  // The two zeros mean no protocol and no protocol field. nft numbers the headers from 1, and gives the offset and
-  // length in bits.
-  const field = Buffer.concat([0, 0, base + 1, 8 * offset, 8 * length].map((value, type) => number(type, value)));
-  const expression = [number(UDATA_EXPRESSION.kind, PAYLOAD), item(UDATA_EXPRESSION.data, field)];
-  const parts = [number(UDATA_SET.keyByteOrder, BIG_ENDIAN), item(UDATA_SET.keyTypeOf, Buffer.concat(expression))];
-  return Buffer.concat(parts).toString('hex');
+export function nftUserDataForIfnameSet(): string {
+  const item = Buffer.of(UDATA_KEY_BYTE_ORDER, 4, 0, 0, 0, 0);
+  writeU32(item, HOST_ENDIAN, 2);
+  return item.toString('hex');
 }
 
 /**
@@ -141,7 +128,12 @@ export function encodeExpressions(rule: readonly NftExpression[]): Buffer[] {
 function encodeExpression(expression: NftExpression): [name: string, parts: Buffer[]] {
   switch (expression.do) {
     case 'meta':
-      return ['meta', [attributeBe32(NFTA_META.dreg, REGISTER), attributeBe32(NFTA_META.key, expression.key)]];
+      return [
+        'meta',
+        [attributeBe32(NFTA_META.dreg, expression.into ?? REGISTER), attributeBe32(NFTA_META.key, expression.key)],
+      ];
+    case 'set-meta':
+      return ['meta', [attributeBe32(NFTA_META.key, expression.key), attributeBe32(NFTA_META.sreg, REGISTER)]];
     case 'payload':
       return [
         'payload',
@@ -156,7 +148,11 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
       const flags = attributeBe32(NFTA_LOOKUP.flags, expression.not ? LOOKUP_NOT : 0);
       return [
         'lookup',
-        [attributeString(NFTA_LOOKUP.set, expression.set), attributeBe32(NFTA_LOOKUP.sreg, REGISTER), flags],
+        [
+          attributeString(NFTA_LOOKUP.set, expression.set),
+          attributeBe32(NFTA_LOOKUP.sreg, expression.from ?? REGISTER),
+          flags,
+        ],
       ];
     }
     case 'remember':
@@ -179,8 +175,8 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
       return [
         'bitwise',
         [
-          attributeBe32(NFTA_BITWISE.sreg, REGISTER),
-          attributeBe32(NFTA_BITWISE.dreg, REGISTER),
+          attributeBe32(NFTA_BITWISE.sreg, expression.into ?? REGISTER),
+          attributeBe32(NFTA_BITWISE.dreg, expression.into ?? REGISTER),
           attributeBe32(NFTA_BITWISE.length, expression.bytes.length / 2),
           dataValue(NFTA_BITWISE.mask, expression.bytes),
           dataValue(NFTA_BITWISE.xor, '0'.repeat(expression.bytes.length)),
@@ -189,7 +185,10 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
     case 'constant':
       return [
         'immediate',
-        [attributeBe32(NFTA_IMMEDIATE.dreg, REGISTER), dataValue(NFTA_IMMEDIATE.data, expression.bytes)],
+        [
+          attributeBe32(NFTA_IMMEDIATE.dreg, expression.into ?? REGISTER),
+          dataValue(NFTA_IMMEDIATE.data, expression.bytes),
+        ],
       ];
     case 'write-header':
       return [
@@ -216,7 +215,7 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
         [
           attributeBe32(NFTA_FIB.dreg, REGISTER),
           attributeBe32(NFTA_FIB.result, FIB_ADDRESS_TYPE),
-          attributeBe32(NFTA_FIB.flags, FIB_DESTINATION),
+          attributeBe32(NFTA_FIB.flags, FIB_DESTINATION | (expression.onInNic ? FIB_IN_NIC : 0)),
         ],
       ];
     case 'count':
@@ -292,22 +291,23 @@ function guessExpression(
   inside: (type: number, inner: number) => Buffer | undefined,
   attributes: Map<number, Buffer>,
 ): NftExpression | null {
+  const into = (type: number): { into?: number } => (value(type) === REGISTER ? {} : { into: value(type) ?? 0 });
   switch (name) {
     case 'meta':
-      return { do: 'meta', key: value(NFTA_META.key) ?? 0 };
-    case 'payload': {
-      const into = value(NFTA_PAYLOAD.dreg) ?? REGISTER;
+      if (attributes.has(NFTA_META.sreg)) return { do: 'set-meta', key: value(NFTA_META.key) ?? 0 };
+      return { do: 'meta', key: value(NFTA_META.key) ?? 0, ...into(NFTA_META.dreg) };
+    case 'payload':
       return {
         do: 'payload',
         base: value(NFTA_PAYLOAD.base) ?? 0,
         offset: value(NFTA_PAYLOAD.offset) ?? 0,
         length: value(NFTA_PAYLOAD.length) ?? 0,
-        ...(into !== REGISTER && { into }),
+        ...into(NFTA_PAYLOAD.dreg),
       };
-    }
     case 'lookup': {
       const set = readStringAttribute(attributes.get(NFTA_LOOKUP.set)) ?? '';
-      return { do: 'lookup', set, not: value(NFTA_LOOKUP.flags) === LOOKUP_NOT };
+      const from = value(NFTA_LOOKUP.sreg) ?? REGISTER;
+      return { do: 'lookup', set, not: value(NFTA_LOOKUP.flags) === LOOKUP_NOT, ...(from !== REGISTER && { from }) };
     }
     case 'dynset': {
       const timeout = attributes.get(NFTA_DYNSET.timeout);
@@ -320,12 +320,18 @@ function guessExpression(
         bytes: inside(NFTA_CMP.data, NFTA_DATA.value)?.toString('hex') ?? '',
       };
     case 'bitwise':
-      return { do: 'mask', bytes: inside(NFTA_BITWISE.mask, NFTA_DATA.value)?.toString('hex') ?? '' };
+      return {
+        do: 'mask',
+        bytes: inside(NFTA_BITWISE.mask, NFTA_DATA.value)?.toString('hex') ?? '',
+        ...into(NFTA_BITWISE.dreg),
+      };
     case 'fib':
-      return { do: 'type-of-destination' };
+      return { do: 'type-of-destination', ...(value(NFTA_FIB.flags) !== FIB_DESTINATION && { onInNic: true }) };
     case 'counter':
       return { do: 'count' };
     case 'immediate': {
+      const constant = inside(NFTA_IMMEDIATE.data, NFTA_DATA.value);
+      if (constant) return { do: 'constant', bytes: constant.toString('hex'), ...into(NFTA_IMMEDIATE.dreg) };
       const verdict = attributeMap(inside(NFTA_IMMEDIATE.data, NFTA_DATA.verdict) ?? Buffer.alloc(0));
       const bytes = verdict.get(NFTA_VERDICT.code);
       const code = bytes?.length === 4 ? bytes.readInt32BE(0) : undefined;

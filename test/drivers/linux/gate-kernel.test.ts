@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
-import { ARP_GATE_TABLE, INET_GATE_TABLE } from '../../../drivers/linux/gate/rules.js';
+import { chainsOf, GATE_TABLES } from '../../../drivers/linux/gate/rules.js';
 import { macvlanName } from '../../../src/core/wire/macvlan.js';
 import { asRoot, isKernelBefore, Namespace } from './inside.js';
 import { formatAsNftDebug } from './nft-debug-format.js';
@@ -140,9 +140,9 @@ function addAddresses(addresses = BOTH): void {
 }
 
 /** Gives the client permanent neighbor entries, so that address resolution does not affect the measurement. */
-function addStaticNeighbors(): void {
+function addStaticNeighbors(addresses = BOTH): void {
   const mac = /link\/ether (\S+)/.exec(a.ip('link show eth0'))![1]!;
-  for (const address of BOTH) b.ip(`neigh replace ${address} lladdr ${mac} dev eth0 nud permanent`);
+  for (const address of addresses) b.ip(`neigh replace ${address} lladdr ${mac} dev eth0 nud permanent`);
 }
 
 /** Returns whether the address answers a client that must first resolve its MAC. */
@@ -339,16 +339,19 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
   });
 
   it('nft(8) lists exactly the expressions that the gate was meant to install', async () => {
-    await startWriter();
+    // nft prints everything twice if a transaction interrupts it.
+    await (await startWriter()).end();
     const shown = a.run('nft', '--debug=netlink', 'list', 'ruleset').match(/^ {2}\[ .* \]$/gm) ?? [];
-    const meant = [ARP_GATE_TABLE, INET_GATE_TABLE].flatMap(({ chains }) =>
-      chains.flatMap(({ rules }) => rules.flat().map(formatAsNftDebug)),
+    const meant = GATE_TABLES.flatMap((table) =>
+      chainsOf(table, { floating: BOTH, nic: [], probe: [] }).flatMap(({ rules }) =>
+        rules.flat().map(formatAsNftDebug),
+      ),
     );
     expect(shown.map((line) => line.trim()).sort()).toEqual(meant.sort());
   });
 
   it.each([true, false])(
-    'a firewall ruleset that was saved while the gate was installed can be loaded again (owned: %s)',
+    'a firewall ruleset that was saved while the gate was installed can be loaded again, and its lease opens nothing (owned: %s)',
     async (owned) => {
       const writer = await startWriter({ owned });
       await write(writer, BOTH, 60_000);
@@ -356,6 +359,14 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
       await writer.end();
       nft(a, 'flush ruleset');
       expect(errorOutput(() => nft(a, saved))).toBe('');
+      // The kernel deletes a table with the owner flag when nft exits.
+      if (owned) return;
+      expect(nft(a, 'list set inet baton lease')).toContain('expires');
+      addAddresses();
+      expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
+      expect(b.ip('neigh show')).not.toMatch(/200 .*lladdr/);
+      addStaticNeighbors();
+      expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
     },
   );
 
@@ -480,13 +491,14 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     expect(await third.next(is('inspected'))).toMatchObject({ wrong: [], held: [], leftMs: 0 });
   });
 
-  it('N7: a gate left by an earlier version, with fewer sets and different rules, is upgraded and stays open', async () => {
+  it('N7: a gate left by an earlier version, with other sets and different rules, is upgraded and stays open', async () => {
     addAddresses();
     const first = await startWriter();
     await write(first, [V4], 60_000);
     await first.end();
     nft(a, 'delete chain inet baton through; flush table inet baton; delete set inet baton passing4');
     nft(a, 'delete chain inet baton relay_in; delete chain inet baton relay_out; delete set inet baton opened4');
+    nft(a, 'add set inet baton held6raw { typeof @th,64,128; }');
     const second = await startWriter();
     second.send({ ask: 'inspect' });
     expect(await second.next(is('inspected'))).toMatchObject({ wrong: [], held: [V4] });
@@ -512,6 +524,21 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     await write(second, [V4], 60_000);
     expect(all.map((address) => answers(address))).toEqual([true, false, true]);
     expect(nics()).toEqual(['"eth0"']);
+  });
+
+  it('G1: the gate blocks an address that a new configuration adds, and one that other software has stopped serving', async () => {
+    const inherited = '10.77.9.55';
+    addAddresses([...BOTH, inherited]);
+    const writer = await startWriter({ addresses: [V4, inherited], ungated: [inherited] });
+    const answering = (): boolean[] => [V6, inherited].map((address) => answers(address));
+    addStaticNeighbors([V6, inherited]);
+    expect(answering()).toEqual([true, true]);
+    const config = { kind: 'mind-file', addresses: [...BOTH, inherited], nics: ['eth0'], renewLateMaxMs: 20 } as const;
+    writer.send({ ask: 'burst', orders: [config, { kind: 'settle', id: 1 }] });
+    await writer.next(is('settled'));
+    expect(answering()).toEqual([false, true]);
+    await write(writer, [], null);
+    expect(answering()).toEqual([false, false]);
   });
 
   it('addresses from an earlier configuration stay blocked when the rules are replaced, and when a daemon is killed before its first write', async () => {

@@ -243,7 +243,49 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
 
     a.nft('flush table netdev baton');
     expect((await a.next('gate-lost')).text).toBe('the nftables rules of a relayed move were changed');
-    expect(hasRelayTable(a)).toBe(false);
     await a.write(VIPS);
+    expect(hasRelayTable(a)).toBe(false);
+  });
+
+  it('M5, M6: without table ownership, a drain survives firewall reloads, and no connection is reset meanwhile', async () => {
+    await network.start({ owned: false });
+    const [old, fresh] = [targets(20_000), targets(20_010)];
+    const writes = [
+      () => a.write([], [a.relay('forwarding', true)]),
+      () => b.write(VIPS, [b.relay('returning', true)]),
+    ];
+    const answers = async (): Promise<string[]> => [await ask(old, 30_000), await ask(fresh, 30_000)];
+    expect(await ask(old)).toBe('a');
+    await a.write(VIPS, [a.relay('tracking', true)]);
+    await a.drain('keep');
+    await flipWithDrain();
+    await writes[1]!();
+    expect(await answers()).toEqual(['a', 'b']);
+
+    for (const [i, node] of [a, b].entries())
+      for (const script of ['flush ruleset', `flush ruleset\n${node.nft('list ruleset')}`]) {
+        client.sendTo(node);
+        // The gate's process is suspended, so that the requests for the other node arrive before the rules are back.
+        node.signalGate('SIGSTOP');
+        node.nft(script);
+        expect(await ask(node === a ? fresh : old, 100)).toBe('silent');
+        const delayed = client.call<string[]>('listen', node === a ? fresh : old, 30_000);
+        // Once, a write is already waiting, and is the first to notice the loss.
+        const waiting = node === a && script === 'flush ruleset' ? writes[i]!() : undefined;
+        node.signalGate('SIGCONT');
+        if (waiting === undefined) expect(await node.next('gate-lost')).toMatchObject({ relaysRestored: true });
+        await (waiting ?? writes[i]!());
+        expect(distinct(await delayed)).toBe(node === a ? 'b' : 'a');
+        expect(await answers()).toEqual(['a', 'b']);
+      }
+
+    // A connection that neither node knows is still reset, and the guard ends with the drain.
+    a.nft('add table inet mute; add chain inet mute out { type filter hook output priority 0; policy drop; }');
+    expect(await a.drain('reset')).toBe(4);
+    a.nft('delete table inet mute');
+    for (let count = 0; count < 2; count++) await a.drain('keep');
+    expect(await ask(old, 30_000)).toBe('ECONNRESET');
+    await b.write(VIPS);
+    await expect.poll(() => b.nft('list tables')).not.toContain('drain');
   });
 });

@@ -233,6 +233,45 @@ describe.skipIf(!asRoot)(
       await answers(false);
     });
 
+    const placesInVrf = [
+      ['the receiving interface', 'eth0', false],
+      ['the receiving interface and is translated to a guest', 'eth0', true],
+      ['another interface', 'inner0', false],
+      ['the VRF device', 'red', false],
+    ] as const;
+    it.each(hasVrf ? placesInVrf : [])(
+      'G1: the gate opens and closes for an address of a VRF that is on %s',
+      async (_, nic, isTranslated) => {
+        inVrf();
+        for (const address of [`${V4}/32`, `${V6}/128`]) {
+          b.ip(`addr del ${address} dev eth0`);
+          b.ip(`route add ${address} via ${address.includes(':') ? 'fd77:9::1' : '10.77.9.1'}`);
+          addAddresses(a, nic, address);
+        }
+        if (isTranslated) {
+          translate('ip', 'prerouting', `ip daddr ${V4} dnat to 10.79.9.3`);
+          translate('ip6', 'prerouting', `ip6 daddr ${V6} dnat to fd79:9::3`);
+        }
+        const requestsReceived = (): string[] | null =>
+          (isTranslated ? c : a).run('cat', '/proc/net/snmp', '/proc/net/snmp6').match(/^(Icmp:|Icmp6InEchos)\s+\d+/gm);
+        const writer = await startClosedGate(['eth0', 'inner0']);
+        await write(writer, BOTH, 600_000);
+        expect(BOTH.map((address) => reaches(address, b))).toEqual([true, true]);
+        const before = requestsReceived();
+        expect(before).toHaveLength(2);
+        // First the lease expires, and then the node has a lease but does not hold the addresses.
+        for (const [held, forMs] of [
+          [BOTH, 500],
+          [[], 600_000],
+        ] as const) {
+          await write(writer, [...held], forMs);
+          await sleep(500);
+          expect(BOTH.map((address) => reaches(address, b))).toEqual([false, false]);
+          expect(requestsReceived()).toEqual(before);
+        }
+      },
+    );
+
     it.skipIf(!hasIpvs)(
       'G1: a server behind IPVS becomes unreachable when the firewall blocks the virtual IP, although conntrack does not track it',
       async () => {

@@ -7,13 +7,15 @@ import type { NftExpression } from '../../../drivers/linux/netlink/nftables-expr
 export function formatAsNftDebug(expression: NftExpression): string {
   switch (expression.do) {
     case 'meta':
-      return `[ meta load ${{ 1: 'protocol', 7: 'oifname', 8: 'iiftype', 15: 'nfproto', 16: 'l4proto' }[expression.key]} => reg 1 ]`;
+      return `[ meta load ${{ 1: 'protocol', 6: 'iifname', 7: 'oifname', 8: 'iiftype', 15: 'nfproto', 16: 'l4proto', 26: 'iifkind' }[expression.key]} => reg ${expression.into ?? 1} ]`;
+    case 'set-meta':
+      return '[ meta set priority with reg 1 ]';
     case 'payload': {
       const header = ['link', 'network', 'transport'][expression.base];
       return `[ payload load ${expression.length}b @ ${header} header + ${expression.offset} => reg ${expression.into ?? 1} ]`;
     }
     case 'lookup':
-      return `[ lookup reg 1 set ${expression.set} 0x${expression.not ? 1 : 0} ]`;
+      return `[ lookup reg ${expression.from ?? 1} set ${expression.set} 0x${expression.not ? 1 : 0} ]`;
     case 'remember':
       return `[ dynset update reg_key 1 set ${expression.set} timeout ${expression.forMs}ms ]`;
     case 'equal':
@@ -21,9 +23,11 @@ export function formatAsNftDebug(expression: NftExpression): string {
     case 'unequal':
       return `[ cmp neq reg 1 ${toHostWords(expression.bytes).join(' ')} ]`;
     case 'mask':
-      return `[ bitwise reg 1 = ( reg 1 & ${toHostWords(expression.bytes).join(' ')} ) ^ 0x00000000 ]`;
+      return `[ bitwise reg ${expression.into ?? 1} = ( reg ${expression.into ?? 1} & ${toHostWords(expression.bytes).join(' ')} ) ^ 0x00000000 ]`;
+    case 'constant':
+      return `[ immediate reg ${expression.into ?? 1} ${toHostWords(expression.bytes).join(' ')} ]`;
     case 'type-of-destination':
-      return '[ fib daddr type => reg 1 ]';
+      return `[ fib daddr${expression.onInNic ? ' . iif' : ''} type => reg 1 ]`;
     case 'count':
       return '[ counter pkts 0 bytes 0 ]';
     case 'drop':

@@ -73,6 +73,10 @@ export class Host {
     prioritize(this.#gate.pid);
   }
 
+  signalGate(signal: 'SIGSTOP' | 'SIGCONT'): void {
+    this.#gate!.signal(signal);
+  }
+
   next<K extends FromWriter['kind']>(kind: K): Promise<Extract<FromWriter, { kind: K }>> {
     return this.#gate!.next((said): said is Extract<FromWriter, { kind: K }> => said.kind === kind);
   }

@@ -72,7 +72,7 @@ beforeEach(() => {
     tokenMs: TOKEN_MS,
     now: () => host.clock.now,
     written: (id, outcome) => written.push({ id, outcome, at: world.clock.now }),
-    lost: (text) => lost.push(text),
+    lost: ({ text }) => lost.push(text),
     mayPause: () => {
       const ms = pauses.shift() ?? 0;
       if (ms === 0) return;

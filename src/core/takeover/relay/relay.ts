@@ -34,13 +34,13 @@ export function applyInputToRelays(context: TakeoverContext, input: Input): void
     handleConnectionsCounted(context, input);
     state.floating.lookAt = now;
   }
-  if (input.kind === 'gate-lost') markConnectionsAsLost(context);
+  if (input.kind === 'gate-lost' && !input.relaysRestored) markConnectionsAsLost(context);
   if (input.kind === 'gate-written' && !input.outcome.ok && input.outcome.why === 'failed')
     markAsRefused(context, state.floating.gate.pending.find(({ id }) => id === input.id)?.relays ?? []);
 }
 
 /**
- * Ends the drains whose recorded connections were flushed with the gate. The restored rules forward those connections,
+ * Ends the drains whose recorded connections could not be restored with the gate. The new rules forward those connections,
  * and the destination node resets them, so this node must not record them again (rule M5).
  */
 function markConnectionsAsLost({ state, now }: TakeoverContext): void {

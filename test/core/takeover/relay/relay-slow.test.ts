@@ -229,10 +229,21 @@ describe('a drain', () => {
     expect(one.owner()).toBe('beta');
   });
 
-  test('M5: ends when the rules of the source node are flushed', async () => {
+  test.each(PAIR)('M5, M6: continues when the rules of %s are flushed', async (node) => {
+    const one = await cluster({ web: { drain: '30s' }, lasts: 'for ever' });
+    expect((await one.do('alpha', 'package move web --to beta')).code).toBe(0);
+    await one.inflict(`flush-firewall ${node}`);
+    await one.pass(1000);
+    expect(one.relayEvents()).toEqual(['alpha switched']);
+    expect((await one.web('beta')).drain).toMatchObject({ connections: 3 });
+    expect(one.traffic().reset).toBe(0);
+  });
+
+  test('M5: ends when the rules of the source node are flushed, and its connections cannot be restored', async () => {
     const one = await cluster({ web: { drain: '30s' }, lasts: 'for ever' });
     expect((await one.do('alpha', 'package move web --to beta')).code).toBe(0);
     await one.inflict('flush-firewall alpha');
+    one.lab.network.hosts.get('alpha')!.gate.forget();
     await one.pass(1000);
     expect(one.relayEvents()).toEqual(['alpha switched', 'alpha abandoned']);
     expect((await one.web('beta')).drain).toBeUndefined();

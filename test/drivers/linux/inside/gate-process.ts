@@ -4,7 +4,7 @@
  */
 import type { GatekeeperOptions } from '../../../../drivers/linux/gate/gatekeeper.js';
 import { Gate } from '../../../../drivers/linux/gate/gate.js';
-import { inspectGateTables, readGateLease } from '../../../../drivers/linux/gate/inspection.js';
+import { inspectGateTables, readGateLease, readGateLists } from '../../../../drivers/linux/gate/inspection.js';
 import { CACHED_FLOWS_MAX } from '../../../../drivers/linux/gate/relay-rules.js';
 import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
 import { monotonicMs } from '../../../../drivers/linux/wake-timer.js';
@@ -59,7 +59,7 @@ function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSet
   const take = async (message: ToWriter): Promise<void> => {
     if (message.ask === 'inspect') {
       await settled();
-      const { wrong, tables } = await inspectGateTables(session);
+      const { wrong, tables } = await inspectGateTables(session, await readGateLists(session));
       return say({
         kind: 'inspected',
         wrong,

@@ -7,9 +7,11 @@ import { endianness } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import {
   ARP_GATE_TABLE,
+  chainsOf,
   createGateTables,
   INET_GATE_TABLE,
   GATE_TABLES,
+  type GateTable,
 } from '../../../../drivers/linux/gate/rules.js';
 import { LEASE_ETHERTYPES } from '../../../../drivers/linux/gate/rule-parts.js';
 import { LeaseRenewalBatches } from '../../../../drivers/linux/gate/renewal.js';
@@ -37,8 +39,6 @@ import {
   decodeExpressions,
   encodeExpressions,
   type NftExpression,
-  NFT_META_KEY,
-  nftUserDataForPayloadSet,
 } from '../../../../drivers/linux/netlink/nftables-expression.js';
 
 const littleEndian = endianness() === 'LE';
@@ -89,12 +89,6 @@ describe.skipIf(!littleEndian)('nftables encoding compared with nft(8) (on a lit
     );
   });
 
-  it('the user data of a set with `typeof @th,64,128` is encoded as nft(8) stores it', () => {
-    expect(nftUserDataForPayloadSet({ do: 'payload', base: 2, offset: 8, length: 16 })).toBe(
-      '0004020000000326000407000000011e000400000000010400000000020403000000030440000000040480000000',
-    );
-  });
-
   it('a table with the owner and persist flags is encoded as nft(8) sends it', () => {
     const { type, parts } = newTable(INET_GATE_TABLE, NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST);
     expect(type).toBe(0x0a00);
@@ -102,15 +96,9 @@ describe.skipIf(!littleEndian)('nftables encoding compared with nft(8) (on a lit
   });
 });
 
-const HOOKED_RULES = GATE_TABLES.flatMap(({ chains }) =>
-  chains.flatMap(({ hook, rules }) => (hook === undefined ? [] : rules)),
-);
-/** A jump leads to the exemptions of relayed moves, which drop every other packet. */
-const isDropping = (rule: readonly NftExpression[]): boolean => ['drop', 'jump'].includes(rule.at(-1)!.do);
-
 describe('nftables transactions', () => {
   it('G1: a chain of exemptions ends by dropping the packet, and never accepts one, so that the lease is still checked', () => {
-    const chains = INET_GATE_TABLE.chains.filter(({ hook }) => hook === undefined);
+    const chains = INET_GATE_TABLE.chains.filter(({ name }) => name.startsWith('relay_'));
     expect(chains.map(({ name }) => name)).toEqual(['relay_in', 'relay_out']);
     for (const { rules } of chains) {
       expect(rules.at(-1)).toEqual([{ do: 'count' }, { do: 'drop' }]);
@@ -131,46 +119,26 @@ describe('nftables transactions', () => {
     expect(ack.filter(Boolean)).toHaveLength(1);
   });
 
-  it("G1: every baton nftables chain drops traffic for a virtual IP that is not owned or has no lease, except on a load balancer's back end, and all macvlan traffic without a lease", () => {
-    const dropping = HOOKED_RULES.filter(isDropping);
-    const isOfMacvlans = ([first]: readonly NftExpression[]): boolean =>
-      first?.do === 'meta' && first.key === NFT_META_KEY.outNic;
-    const [ofMacvlans, ...others] = dropping.filter(isOfMacvlans);
-    expect(others).toEqual([]);
-    expect(ofMacvlans?.filter(({ do: what }) => what === 'lookup')).toEqual([
-      { do: 'lookup', set: 'lease', not: true },
-    ]);
-    const isOfProbes = (rule: readonly NftExpression[]): boolean =>
-      rule.some((each) => each.do === 'lookup' && each.set === 'probe');
-    const rules = dropping.filter((rule) => !isOfMacvlans(rule) && !isOfProbes(rule));
-    const lookups = rules.map((rule) => rule.flatMap((each) => (each.do === 'lookup' ? [[each.set, each.not]] : [])));
-    for (const [i, rule] of rules.entries()) {
-      const keys = /^floating(4|6|6raw)$/.exec(String(lookups[i]![0]![0]))?.[1];
-      const missing = i % 2 === 0 ? `held${keys}` : 'lease';
-      const isOfPackets = keys !== '6raw' && !ARP_GATE_TABLE.chains.some((chain) => chain.rules.includes(rule));
-      const isLast = INET_GATE_TABLE.chains.find(({ name }) => name === 'post')!.rules.includes(rule);
-      const ownOnly = isLast
-        ? [
-            ['nic', false],
-            [`passing${keys}`, true],
-          ]
-        : [];
-      const notReal = isOfPackets ? [[`real${keys}`, true]] : [];
-      expect(lookups[i]).toEqual([[`floating${keys}`, false], [missing, true], ...notReal, ...ownOnly]);
+  it('G1: each chain drops the packets of an address that is not held or has no lease, with only these exceptions', () => {
+    const lookupsIn = (table: GateTable, chain: string): string[] =>
+      table.chains
+        .find(({ name }) => name === chain)!
+        .rules.map((rule) => {
+          const lookups = rule.flatMap((each) => (each.do === 'lookup' ? `${each.not ? '!' : ''}${each.set}` : []));
+          return `${lookups.join(' ')}: ${rule.at(-1)!.do}`;
+        });
+    expect(lookupsIn(ARP_GATE_TABLE, 'out')).toEqual(['!held4 floating4: drop', '!lease floating4: drop']);
+    expect(lookupsIn(INET_GATE_TABLE, 'target6')).toEqual(['!held6 floating6: drop', '!lease floating6: drop']);
+    for (const v of [4, 6]) {
+      const guard = (more = ''): string[] => [`!held${v} !real${v}${more}: jump`, `!lease !real${v}${more}: drop`];
+      expect(['in', 'local', 'through', 'out', 'post'].map((name) => lookupsIn(INET_GATE_TABLE, name + v))).toEqual([
+        [`held${v} lease: return`, ...guard(), ...guard()],
+        guard(),
+        [': remember'],
+        guard(),
+        [...guard(` nic !passing${v}`), ': set-meta'],
+      ]);
     }
-  });
-
-  it('G1: transit traffic with a virtual IP as its source is recorded in a set and otherwise left alone', () => {
-    const others = HOOKED_RULES.filter((rule) => !isDropping(rule));
-    expect(others).toEqual(INET_GATE_TABLE.chains.find(({ name }) => name === 'through')!.rules);
-    expect(
-      others.map((rule) => rule.filter(({ do: what }) => what !== 'payload' && what !== 'meta' && what !== 'equal')),
-    ).toEqual(
-      ['4', '6'].map((family) => [
-        { do: 'lookup', set: `floating${family}`, not: false },
-        { do: 'remember', set: `passing${family}`, forMs: 1000 },
-      ]),
-    );
   });
 
   it('the nftables transaction that renews a lease has a constant size, a new one-time token, and the remaining lease time as its timeout', () => {
@@ -189,14 +157,12 @@ describe('nftables transactions', () => {
       const times = [...acting.toString('hex').matchAll(/0c000400([0-9a-f]{16})/g)].map((match) =>
         parseInt(match[1]!, 16),
       );
-      if (littleEndian) expect(times).toEqual([i, i, i]);
+      if (littleEndian) expect(times).toEqual([i, i]);
     }
     expect([keys.size, sizes.size]).toEqual([100, 1]);
     // When the addresses change, the renewal grows only by those addresses and is still a single transaction.
     const many = decodeMessages(renewal.act(5, ['10.0.0.1', 'fd00::1']).bytes);
-    expect(many.map(({ type }) => type & 0xff)).toEqual([
-      0x10, 14, 14, 14, 12, 12, 14, 14, 14, 14, 12, 12, 12, 12, 0x11,
-    ]);
+    expect(many.map(({ type }) => type & 0xff)).toEqual([0x10, 14, 14, 14, 12, 12, 14, 14, 14, 12, 12, 12, 0x11]);
   });
 
   it('set elements are split into messages of at most 1000 elements', () => {
@@ -221,7 +187,9 @@ describe('nftables transactions', () => {
 
 describe('decoding of nftables dumps', () => {
   const rules = GATE_TABLES.flatMap((table) =>
-    table.chains.flatMap((chain) => chain.rules.map((rule) => ({ table, chain, rule }))),
+    chainsOf(table, { floating: ['10.0.0.1', '10.0.0.2', 'fd00::1'], nic: [], probe: ['62000'] }).flatMap((chain) =>
+      chain.rules.map((rule) => ({ table, chain, rule })),
+    ),
   );
 
   it('every nftables rule that guards the virtual IPs decodes to the rule that was encoded', () => {
@@ -244,9 +212,9 @@ describe('decoding of nftables dumps', () => {
   }
 
   it('flipping any bit of a name or value makes an nftables rule decode differently', () => {
-    for (const { rule } of rules) {
-      const wanted = JSON.stringify(rule);
-      const list = Buffer.concat(encodeExpressions(rule));
+    const expressions = new Map(rules.flatMap(({ rule }) => rule.map((one) => [JSON.stringify([one]), one])));
+    for (const [wanted, expression] of expressions) {
+      const list = Buffer.concat(encodeExpressions([expression]));
       for (const leaf of leavesOf(list))
         for (let bit = 0; bit < 8 * leaf.length; bit++) {
           leaf[bit >> 3]! ^= 1 << (bit & 7);
