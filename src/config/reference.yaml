@@ -466,7 +466,7 @@ packages:
       - { address: 10.77.0.101/24, net: public }
   proxy:
     nodes: [alpha, beta]
-    # drain: How long established TCP connections may stay on the old node after a planned move, from `1s` to `1h`. New
+    # drain: How long established connections may stay on the old node after a planned move, from `1s` to `1h`. New
     #   connections go to the new node at once. Connections that remain after this time are reset. An exclusive package
     #   cannot be drained. baton 0.2.0 does not accept this key. Default: connections are not drained.
     drain: 30s
