@@ -19,6 +19,11 @@ export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
       },
       { file: 'drivers/simulator/daemon.ts', find: 'new Node(', replace: 'new (seed % 2 ? ReleasedNode : Node)(' },
       {
+        file: 'drivers/simulator/daemon.ts',
+        find: 'version: VERSION }',
+        replace: `version: seed % 2 ? '${RELEASES.at(-1)}' : VERSION }`,
+      },
+      {
         file: 'src/simulation/invariant/scene.ts',
         find: 'allInvariants(this, options)',
         replace: `allInvariants(this, options).filter(({ name }) => !${JSON.stringify(NEWER_INVARIANTS)}.includes(name))`,

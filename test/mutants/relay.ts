@@ -40,7 +40,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1'],
     aim: 'relayed-moves',
-    seed: 2,
+    seed: 5,
   },
   {
     name: 'linger-skipped',
@@ -68,7 +68,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L9'],
     aim: 'relayed-moves',
-    seed: 5,
+    seed: 2,
   },
   {
     name: 'drain-left-hanging',
@@ -96,7 +96,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S19'],
     aim: 'relayed-moves',
-    seed: 5,
+    seed: 2,
   },
   {
     name: 'returned-after-switch',
