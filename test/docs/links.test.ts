@@ -16,20 +16,11 @@ import {
   type MarkdownPage,
 } from './markdown.js';
 
-/** Release 0.2.0 had these pages, and its units and messages name many of them. Each path must keep leading to the new page. */
-const MOVED_PAGES =
-  `addresses changing checks client coming-from commands console copies disk-arbiter drills fencing first-file
-  foresight gate how-it-decides install installing invariants keeper keys-and-etcd macs measured membership metrics mutants
-  notifications ocf operating pictures programs recordings report safety serial-line storage support upgrading voters`
-    .split(/\s+/)
-    .map((name) => `docs/${name}.md`);
-
 const pages = allPages();
 const anchors = new Map(pages.map((page) => [page.path, pageAnchors(page)]));
 
 function problemWith(path: string, anchor: string | undefined): string | null {
   if (!existsSync(join(REPOSITORY_ROOT, path))) return `${path} does not exist`;
-  if (MOVED_PAGES.includes(path)) return `${path} has moved; refer to its new location`;
   return anchor !== undefined && anchors.get(path)?.has(anchor) === false ? `${path} has no anchor #${anchor}` : null;
 }
 
@@ -71,19 +62,7 @@ test('every documentation page that the source code mentions exists, including i
 test('docs/README.md lists every page of the manual', () => {
   const listed = localLinks(readPage('docs/README.md')).map(({ path }) => path);
   const paths = manualPages().map(({ path }) => path);
-  expect(paths.filter((path) => /^docs\/.+\//.test(path) && !listed.includes(path))).toEqual([]);
-});
-
-test('each page of release 0.2.0 is one sentence that links to its new location, and no other page is directly in docs/', () => {
-  expect(
-    pages
-      .map(({ path }) => path)
-      .filter((path) => /^docs\/(?!README)[^/]+$/.test(path))
-      .sort(),
-  ).toEqual([...MOVED_PAGES].sort());
-  const link = String.raw`\[[^\]]+\]\(\w[\w-]*/[\w/-]+\.md\)`;
-  const sentence = new RegExp(`^This page has moved to ${link}(?: and ${link})?\\.\n$`);
-  for (const path of MOVED_PAGES) expect(readRepositoryFile(path), path).toMatch(sentence);
+  expect(paths.filter((path) => /^docs\/(?!README)/.test(path) && !listed.includes(path))).toEqual([]);
 });
 
 test('the link checker finds a missing file or anchor, and ignores links in code', () => {
@@ -91,12 +70,6 @@ test('the link checker finds a missing file or anchor, and ignores links in code
   expect(brokenLinks(parsePage('page.md', markdown))).toEqual([
     'page.md:1: none.txt does not exist',
     'page.md:1: README.md has no anchor #none',
-  ]);
-});
-
-test('the link checker finds a link to the old path of a moved page', () => {
-  expect(brokenLinks(parsePage('page.md', `[a](${MOVED_PAGES[0]})`))).toEqual([
-    `page.md:1: ${MOVED_PAGES[0]} has moved; refer to its new location`,
   ]);
 });
 
