@@ -8,6 +8,9 @@
  *
  * A datagram on a catch-all socket is delivered with its ingress NIC, and the state machine counts it as `wrong-net`.
  * Without that socket the kernel would reply "port unreachable", and the cabling mistake would go unnoticed.
+ *
+ * An interface that the configuration does not name also answers ARP requests for the address if it is on the same
+ * switch, and a peer then sends to that interface. Such a datagram counts as received by the NIC that has the address.
  */
 import type { Cluster, ClusterNode } from '../../src/config/cluster.js';
 import { formatIp, ipBytes, parseIp } from '../../src/core/wire/ip.js';
@@ -206,7 +209,7 @@ export class HeartbeatSockets {
   }
 
   #receive(to: string, boundNic: string | null, from: Uint8Array, arrival: number, bytes: Uint8Array): void {
-    const nic = boundNic ?? this.#nics.nameOf(arrival);
+    const nic = boundNic ?? this.#nics.nameOf(arrival) ?? this.#bound.get(to)?.nic;
     if (nic === undefined) return this.#drop('datagram-of-a-foreign-nic');
     this.#handleInput({ kind: 'datagram-received', nic, to, from: formatIp(from), bytes: bytes.slice() });
   }

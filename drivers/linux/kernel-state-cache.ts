@@ -57,6 +57,7 @@ export interface KernelStateCacheOptions {
 export interface NicChanges {
   nics: NicObservation[];
   missing: string[];
+  otherMacs?: string[];
 }
 
 export class KernelStateCache {
@@ -72,6 +73,9 @@ export class KernelStateCache {
   /** Whether any NIC may have changed since the last flush. */
   #touched = true;
   #hasLostCarrier = false;
+  /** The last reported MAC addresses of the links that are not monitored, and whether they may have changed since. */
+  #otherMacs: string[] = [];
+  #areOtherMacsStale = true;
 
   constructor(session: RtnetlinkSession, options: KernelStateCacheOptions) {
     this.#session = session;
@@ -181,6 +185,7 @@ export class KernelStateCache {
     const before = this.links.get(link.ifindex);
     if (type === RTM_DELLINK) this.links.delete(link.ifindex);
     else this.links.put(link);
+    if (!this.isMonitored(link.name) || before?.name !== link.name) this.#areOtherMacsStale = this.#touched = true;
     this.#touchRelated(before, link);
     this.#touchLag(before, link);
     const monitored = this.#byIndex.get(link.ifindex);
@@ -286,6 +291,7 @@ export class KernelStateCache {
       monitored.touched = true;
     }
     this.#linksStale = false;
+    this.#areOtherMacsStale = true;
   }
 
   /**
@@ -346,7 +352,18 @@ export class KernelStateCache {
       if (observation === null) changes.missing.push(monitored.nic);
       else changes.nics.push(observation);
     }
+    const otherMacs = this.#takeChangedOtherMacs();
+    if (otherMacs !== null) return { ...changes, otherMacs };
     return changes.nics.length + changes.missing.length > 0 ? changes : null;
+  }
+
+  #takeChangedOtherMacs(): string[] | null {
+    if (!this.#areOtherMacsStale) return null;
+    this.#areOtherMacsStale = false;
+    const macs = this.links.answeringMacs(({ name }) => !this.isMonitored(name));
+    if (macs.join() === this.#otherMacs.join()) return null;
+    this.#otherMacs = macs;
+    return macs;
   }
 
   /** Builds the NIC's state as it is reported to the state machine, or returns null if the NIC does not exist. */

@@ -13,6 +13,9 @@ const LAG_KINDS = ['bond', 'team'];
 /** The kernel's limit for stacked devices (MAX_NEST_DEV). */
 const VLAN_DEPTH_MAX = 8;
 
+/** The virtual router MAC addresses of VRRP (RFC 5798 section 7.3), which every router of a group has. */
+const VRRP_MAC = /^00:00:5e:00:0[12]:/;
+
 function portState(port: Link): LagPort['state'] {
   if (!port.admin || !port.carrier) return 'down';
   return port.bondPort ?? 'up';
@@ -99,6 +102,18 @@ export class LinkTable implements InterfaceNameLookup {
     for (let depth = 0; lower.kind === 'vlan' && depth < VLAN_DEPTH_MAX; depth++)
       lower = this.get(lower.below) ?? lower;
     return lower;
+  }
+
+  /**
+   * Returns the MAC addresses with which the links that `isWanted` selects may answer ARP requests, those of bond ports
+   * and physical NICs first. A bridge answers for its ports, of which a container host has hundreds.
+   */
+  answeringMacs(isWanted: (link: Link) => boolean): string[] {
+    const mayAnswer = ({ admin, silent, master, mac }: Link): boolean =>
+      admin && !silent && mac !== '' && this.get(master)?.kind !== 'bridge' && !VRRP_MAC.test(mac);
+    const rank = ({ bondPort, kind }: Link): number => (bondPort ? 0 : kind === undefined ? 1 : 2);
+    const links = [...this.#links.values()].filter((link) => mayAnswer(link) && isWanted(link));
+    return [...new Set(links.sort((a, b) => rank(a) - rank(b)).map(({ mac }) => mac))];
   }
 
   /** Returns the sorted names of the links that are stacked on this link. */

@@ -322,8 +322,9 @@ export type Input =
   /**
    * Reports the current kernel state of the listed NICs, including the macvlans of floating addresses. Configured NICs
    * that do not exist are listed in `missing`. It is sent at startup and within milliseconds of any change.
+   * `otherMacs` lists the MAC addresses of the host's other interfaces, and is absent while they are unchanged.
    */
-  | { kind: 'host-observed'; nics: NicObservation[]; missing: string[] }
+  | { kind: 'host-observed'; nics: NicObservation[]; missing: string[]; otherMacs?: string[] }
   /**
    * Reports a carrier change found by the lock-free poll, which runs every `carrierPoll`. It is sent only if the state
    * differs from the last one sent. `blinked` means that carrier was lost and regained between two polls.

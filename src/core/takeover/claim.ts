@@ -7,7 +7,6 @@ import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../wire/ethernet.
 import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../wire/ip.js';
 import { decodeNdp } from '../wire/ndp.js';
 import { configuredNicNames } from '../health/nic-index.js';
-import type { NodeContext } from '../world.js';
 import type { TakeoverContext } from './context.js';
 
 export interface AddressClaim {
@@ -39,15 +38,24 @@ export function parseAddressClaim(bytes: Uint8Array): AddressClaim | null {
   return { address: ndp.source, mac: ndp.sourceLinkLayer ?? frame.source, answers: false, gratuitous: false };
 }
 
-/** Returns whether the MAC address belongs to this node. */
-export function isOwnMac({ host }: NodeContext, mac: string): boolean {
-  return Object.values(host).some((observed) => observed.mac === mac);
+/**
+ * Returns whether the MAC address belongs to any interface of this host. By default, Linux answers ARP requests for an
+ * address on all of its interfaces, and a balance-alb bond answers with the MAC address of any port.
+ */
+export function isOwnMac(context: Pick<TakeoverContext, 'world' | 'state'>, mac: string): boolean {
+  return Object.values(context.world.host).some((observed) => observed.mac === mac) || isOtherOwnMac(context, mac);
+}
+
+/** Returns whether the MAC address belongs to an interface of this host that the configuration does not name. */
+export function isOtherOwnMac({ state }: Pick<TakeoverContext, 'state'>, mac: string): boolean {
+  return state.floating.otherMacs?.includes(mac) === true;
 }
 
 /**
- * Returns the MACs of this node's NICs. They are sent with probe requests and results, so that a peer can tell a
- * cluster node from a conflicting host.
+ * Returns the MACs of this host, those of the configured NICs first. The first few are sent with probe requests and
+ * results, so that a peer can tell a cluster node from a conflicting host.
  */
-export function ownMacs({ world }: TakeoverContext): string[] {
-  return configuredNicNames(world.self).flatMap((nic) => world.host[nic]?.mac ?? []);
+export function ownMacs({ world, state }: TakeoverContext): string[] {
+  const configured = configuredNicNames(world.self).flatMap((nic) => world.host[nic]?.mac ?? []);
+  return [...configured, ...(state.floating.otherMacs ?? [])];
 }

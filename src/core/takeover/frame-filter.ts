@@ -24,7 +24,7 @@ export function isRelevantFrame(world: NodeContext, state: TakeoverState, nic: s
   if (floating !== undefined && state.floating.firstClaims?.probes[floating.package]) return true;
   if (claim === null || floating === undefined || world.jobs[floating.package]?.state !== 'running') return false;
   // Ignore this node's own announcements on its other NICs, which receive hundreds at once after a failover.
-  return nic === activeNicForNet({ world, state }, floating.net) || !isOwnMac(world, claim.mac);
+  return nic === activeNicForNet({ world, state }, floating.net) || !isOwnMac({ world, state }, claim.mac);
 }
 
 /** Which ARP frames a driver passes to the state machine. Each level includes the ones before it. */

@@ -130,6 +130,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
       if (input.inherited) enableFirstClaimChecks(context, input.inherited);
       return loadSavedState(context, input.run);
     case 'host-observed':
+      if (input.otherMacs) context.state.floating.otherMacs = input.otherMacs;
       return handleHostObserved(context, input);
     case 'host-changed':
       return handleHostChanged(context, input);

@@ -101,6 +101,14 @@ describe.skipIf(!asRoot)('heartbeat sockets between two namespaces (needs root)'
     expect(answers).toEqual([]);
   });
 
+  it('a datagram that arrives on an unconfigured interface counts for the NIC that has its address', async () => {
+    const mac = '02:aa:00:00:00:01';
+    alpha.ip(`link add mgmt0 up type veth peer name mgmt0 address ${mac} netns ${beta.name}`);
+    beta.ip('link set mgmt0 up');
+    await call('sendToOtherInterface', folder, 'mgmt0', mac).finally(() => alpha.ip('link del mgmt0'));
+    expect(cases.readReceivedDatagrams(folder)).toContain('hb0 10.7.0.1 10.7.0.2 detour');
+  });
+
   it('a heartbeat socket is rebound when its address moves to another NIC, and never sends from a NIC that lacks the address', async () => {
     // Beta's addresses stay on hb0, so datagrams that alpha sends through hb1 are identified by the NIC on which they
     // arrive.

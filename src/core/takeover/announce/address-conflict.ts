@@ -43,7 +43,7 @@ export function checkForAddressConflict(context: TakeoverContext, nic: string, c
     packageEpochIfAllowedToServe(context, floating.package) === null
   )
     return;
-  if (!isOwnMac(world, claim.mac) || isDuplicateOfOurMac(context, floating, claim, nic))
+  if (!isOwnMac(context, claim.mac) || isDuplicateOfOurMac(context, floating, claim, nic))
     defendAddress(context, floating, claim.mac, nic);
 }
 
@@ -93,13 +93,14 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
   else startAnnouncementBurst(state.announcer, now, { net, nic: active, address, cause: 'rival' });
 }
 
-function conflictText({ world }: TakeoverContext, address: string, mac: string, net: string): string {
-  if (!isOwnMac(world, mac))
+function conflictText(context: TakeoverContext, address: string, mac: string, net: string): string {
+  if (!isOwnMac(context, mac))
     return `${address} is also used by another host, with the MAC address ${mac}, on network ${net}`;
   return `${address} is announced by another host that uses this node's MAC address ${mac}, or network ${net} has a loop`;
 }
 
-function nodeOfMac({ state, peers }: TakeoverContext, mac: string): string | null {
+/** Returns the cluster node that has reported or sent poll frames from the MAC address, or null. */
+export function nodeOfMac({ state, peers }: TakeoverContext, mac: string): string | null {
   const reported = Object.entries(state.floating.macs).find(([, macs]) => macs.includes(mac));
   return reported?.[0] ?? peers.nodeOf(mac);
 }

@@ -14,7 +14,7 @@ import { encodeProbeRequest, PROBE_ADDRESSES_MAX, type AddressProbeResult } from
 import type { Ms } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../back-off.js';
-import { isOwnMac, ownMacs } from '../claim.js';
+import { isOtherOwnMac, isOwnMac, ownMacs } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, floatingNets, findFloatingAddress } from '../floating-address.js';
 import { macOfInterface } from '../mac/macvlan.js';
@@ -126,8 +126,11 @@ export function handleProbeResult(context: TakeoverContext, node: string, { toke
     const open = verification.unconfirmed[address];
     if (floating === undefined || open === undefined || !round.waiting.includes(address)) continue;
     const nic = activeNicForNet(context, net);
-    if (mac === macOfInterface(context, targetInterfaceFor(context, floating))) confirm(context, address, node);
-    else if (!isOwnMac(world, mac)) {
+    // A balance-alb bond answers each host with the MAC address of the port that it has assigned to that host.
+    const isBondPort = nic !== null && world.host[nic]?.ports !== undefined && isOtherOwnMac(context, mac);
+    if (isBondPort || mac === macOfInterface(context, targetInterfaceFor(context, floating)))
+      confirm(context, address, node);
+    else if (!isOwnMac(context, mac)) {
       if (!open.others.includes(mac)) open.others = [...open.others, mac].slice(-4);
       if (nic !== null) defendAddress(context, floating, mac, nic);
     }

@@ -18,7 +18,7 @@ import type { OperatorRequest } from '../../request.js';
 import type { NodeContext } from '../../world.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { isWithinProbeRate } from '../announce/peer-probe.js';
-import { type AddressClaim, isOwnMac } from '../claim.js';
+import { type AddressClaim, isOtherOwnMac, isOwnMac } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
 import {
   findFloatingAddress,
@@ -41,6 +41,8 @@ const WATCH_INTERVAL_MS: Ms = 250;
 const SILENT_ROUNDS_AFTER_ANSWER = 4;
 /** One answered round raises no alarm, because it may come from a node that has only just started the package. */
 export const ANSWERED_ROUNDS_UNTIL_ALARM = 2;
+/** The other nodes learn of that start only from a heartbeat, so they wait this many intervals longer. */
+const HEARTBEATS_UNTIL_STANDBY_ALARM = 3;
 
 const HUNG_NODE_ADVICE =
   '. If it is a node whose batond hangs or has died, restart batond there or power that node off';
@@ -89,7 +91,11 @@ export function recordFirstClaimAnswer({ world, state, now }: TakeoverContext, {
   const probe = floating && state.floating.firstClaims?.probes[floating.package];
   if (!probe || findNetConfig(world, floating.net)?.probeBeforeClaim === false) return;
   // Every node has the address's virtual MAC, but this one does not answer for a package that it probes.
-  if (isOwnMac(world, mac) && mac !== floating.mac) return;
+  // keepalived, too, may have given one MAC to an interface on each of its hosts.
+  const isInherited = state.floating.firstClaims?.inherited[floating.package]?.addresses.includes(address) === true;
+  const mayBeShared = mac === floating.mac || (!isInherited && isOtherOwnMac({ state }, mac));
+  if (isOwnMac({ world, state }, mac) && !mayBeShared) return;
+  probe.firstAnsweredAt ??= now;
   if (!probe.answer || probe.silentRounds > 0) probe.answeredRounds++;
   probe.answer = { address, mac };
   probe.silentRounds = 0;
@@ -250,10 +256,16 @@ export function isFirstClaimPending(context: TakeoverContext, name: string): boo
   return addressesToProbe(context, claims, name).length > 0 && (probe === undefined || !isSilent(probe));
 }
 
+function isAnsweredByOther(context: TakeoverContext, name: string, probe: FirstClaimProbe): boolean {
+  if (probe.answeredRounds < ANSWERED_ROUNDS_UNTIL_ALARM || isSilent(probe)) return false;
+  const waitMs = HEARTBEATS_UNTIL_STANDBY_ALARM * context.world.cluster.timing.heartbeatMs;
+  return isPlacedHere(context, name) || context.now >= (probe.firstAnsweredAt ?? -Infinity) + waitMs;
+}
+
 function reportOtherOwner(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
   const job = context.world.jobs[name]!;
   const [inherited, probe] = [claims.inherited[name], claims.probes[name]];
-  const isAnswered = probe !== undefined && probe.answeredRounds >= ANSWERED_ROUNDS_UNTIL_ALARM && !isSilent(probe);
+  const isAnswered = probe !== undefined && isAnsweredByOther(context, name, probe);
   const raise = (text: string): void => raiseTakeoverAlarm(context, alarmKey(name), 'address-in-use', text);
   if (inherited !== undefined && job.state === 'halted') {
     job.servedByOther = 'here';

@@ -74,6 +74,7 @@ export interface FirstClaimProbe {
   /** The number of rounds that have begun since the last answer. */
   silentRounds: number;
   answeredRounds: number;
+  firstAnsweredAt?: Ms;
   /** The index of the address with which the next round begins. */
   next: number;
   /** The latest answer from another host. */
@@ -142,6 +143,8 @@ export interface FloatingAddressesState {
   shared: string[];
   /** The MAC addresses that each node has reported for its NICs. */
   macs: Record<string, string[]>;
+  /** The MAC addresses of this host's other interfaces, as `host-observed` last reported them. */
+  otherMacs?: string[];
   /** The state of each macvlan, by name. */
   macvlans: Record<string, MacvlanState>;
   macTests: MacReachabilityTestsState;

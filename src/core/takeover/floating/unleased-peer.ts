@@ -2,6 +2,7 @@
  * Rule O7: ends a split brain in which the peer's daemon hung while both nodes served alone. That node's gate stays
  * open, so only this node can give way. It resumes when its probes go unanswered.
  */
+import { nodeOfMac } from '../announce/address-conflict.js';
 import { cancelAnnouncements } from '../announce/announce.js';
 import type { AddressClaim } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
@@ -21,7 +22,7 @@ export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim
   if (!firstClaims || !floating || world.jobs[floating.package]!.state !== 'running') return false;
   // A standby NIC also receives this node's own replies.
   if (nic !== activeNicForNet(context, floating.net)) return false;
-  const node = peers.nodeOf(claim.mac);
+  const node = nodeOfMac(context, claim.mac);
   if (claim.mac !== floating.mac && (node === null || node === world.self.name)) return false;
   const answer = { address: claim.address, mac: claim.mac };
   firstClaims.probes[floating.package] = {

@@ -231,6 +231,32 @@ describe('address conflicts', () => {
     expect(bench.state.alarms).toEqual({});
   });
 
+  it('an answer from another interface of this host is no conflict, for as long as the host has that interface', () => {
+    const bench = running();
+    const reply = arpReply(FOREIGN_MAC, FLOATING_V4, OWN, '0.0.0.0');
+    bench.handleInput({ kind: 'host-observed', nics: [], missing: [], otherMacs: [FOREIGN_MAC] });
+    bench.observe();
+    receiveFrame(bench, reply);
+    expect(bench.state.alarms).toEqual({});
+    bench.handleInput({ kind: 'host-observed', nics: [], missing: [], otherMacs: [] });
+    receiveFrame(bench, reply);
+    expect(Object.values(bench.state.alarms)).toMatchObject([{ what: 'address-conflict' }]);
+  });
+
+  it.each([
+    ['a port of the bond confirms the announcement', [{ nic: 'eth7', state: 'active' as const }], 1],
+    ['an unrelated interface of this host does not confirm the announcement', undefined, 0],
+  ])('an answer from %s, and is no conflict', (_, ports, confirmed) => {
+    const bench = new FloatingBench().start();
+    bench.peers = ['beta'];
+    bench.grant({ web: 5 });
+    const nics = [{ ...bench.world.host['eth0']!, ...(ports && { ports }) }];
+    bench.handleInput({ kind: 'host-observed', nics, missing: [], otherMacs: [FOREIGN_MAC] });
+    answer(bench, { address: FLOATING_V4, mac: FOREIGN_MAC }, { address: FLOATING_V6, mac: OWN });
+    expect(bench.events('announce-confirmed')).toHaveLength(confirmed);
+    expect(bench.state.alarms).toEqual({});
+  });
+
   it('a conflicting MAC is recognized as a cluster node if that node has reported it as its own', () => {
     const bench = running();
     receiveHeartbeatPart(

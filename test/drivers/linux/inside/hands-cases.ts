@@ -11,6 +11,7 @@ import type { FromNetlinkWorker } from '../../../../drivers/linux/netlink-worker
 import { MulticastMemberships } from '../../../../drivers/linux/multicast.js';
 import { readRunDirectoryFiles } from '../../../../drivers/linux/run-directory.js';
 import { isKernelBefore } from '../inside.js';
+import { until } from './kernel.js';
 import { address, NetlinkWorkerBench, buildNics, ip, route, sleep, interfaceFailoverSteps } from './hands.js';
 
 const tables = () =>
@@ -340,12 +341,43 @@ export async function quiet() {
   for (const state of ['stale', 'delay', 'probe', 'reachable', 'stale'])
     ip(`neigh replace 10.7.0.254 lladdr 02:00:00:00:00:fe dev eth0 nud ${state}`);
   ip('link add foreign0 type veth peer name foreign1');
-  ip('link set foreign0 up');
+  ip('link set foreign0 arp off up');
   ip('addr add 10.250.0.1/24 dev foreign0');
   await sleep(1500);
   const said = bench.said.slice(before).filter(({ kind }) => kind === 'host-observed').length;
   await bench.end();
   return { said };
+}
+
+/** Adds, changes and removes interfaces that are not monitored, and returns the MAC addresses reported after each step. */
+export async function otherMacs() {
+  buildNics();
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
+  await bench.until((said) => said.kind === 'host-observed' && said);
+  const reported = (): string[] =>
+    (
+      bench.said.flatMap((said) => (said.kind === 'host-observed' && said.otherMacs ? [said.otherMacs] : [])).at(-1) ??
+      []
+    ).filter((mac) => /^(02:aa|00:00:5e):/.test(mac));
+  const after = async (...commands: string[]): Promise<string[]> => {
+    const before = reported().join();
+    for (const command of commands) ip(command);
+    await until(() => reported().join() !== before);
+    return reported();
+  };
+  const seen = [
+    await after(
+      'link add vrrp.51 link eth0 address 00:00:5e:00:01:33 up type macvlan',
+      'link add br0 address 02:bb:00:00:00:01 type bridge',
+      'link add guest0 address 02:aa:00:00:00:09 master br0 type veth peer name guest1',
+      'link set guest0 up',
+      'link add mgmt0 address 02:aa:00:00:00:01 up type veth peer name mgmt1',
+    ),
+    await after('link set mgmt0 address 02:aa:00:00:00:02'),
+    await after('link del mgmt0'),
+  ];
+  await bench.end();
+  return seen;
 }
 
 /**

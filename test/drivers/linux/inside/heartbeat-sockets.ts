@@ -74,6 +74,17 @@ export const readReceivedDatagrams = (folder: string): string[] => {
   }
 };
 
+/** Sends to the peer's MAC address `mac`, as after an ARP reply from another of its interfaces, through `nic`. */
+export async function sendToOtherInterface(folder: string, nic: string, mac: string): Promise<void> {
+  ip(`route add 10.7.0.2 dev ${nic} src 10.7.0.1`);
+  ip(`neigh add 10.7.0.2 lladdr ${mac} dev ${nic}`);
+  const plain = createSocket('udp4');
+  await until(() => {
+    plain.send('detour', PORT, '10.7.0.2');
+    return readReceivedDatagrams(folder).some((line) => line.endsWith(' detour'));
+  }).finally(() => plain.close());
+}
+
 /** Sends more than one batch of datagrams per address family in one event loop turn. */
 export async function sendMany(folder: string) {
   const { datagrams, drops } = open(1);
