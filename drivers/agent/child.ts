@@ -5,7 +5,7 @@
 import { closeSync, readSync } from 'node:fs';
 import type { AgentOutcome } from '../../src/core/input.js';
 import { unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../linux/line.js';
-import { reapChildProcess, spawn } from '../linux/spawn.js';
+import { discardOutput, reapChildProcess, spawn } from '../linux/spawn.js';
 import { signalName } from './signal.js';
 
 /** The read buffer is as large as a pipe's capacity, so that a single read empties the pipe. */
@@ -41,6 +41,8 @@ export const DIRECT_SPAWN_RESERVATION: CommandSpawnReservation = {
 
 class Child implements RunningCommand {
   static readonly #running = new Set<Child>();
+  /** The PIDs of the processes that discard the output of what a command left behind. */
+  static readonly #discarding = new Set<number>();
   static #isListening = false;
 
   readonly ended: Promise<AgentOutcome>;
@@ -52,7 +54,7 @@ class Child implements RunningCommand {
   #end: (outcome: AgentOutcome) => void = () => undefined;
 
   constructor(command: string[], environment: string[], stdin: string, onOutput: (bytes: Buffer) => void) {
-    if (!Child.#isListening) process.on('SIGCHLD', () => Child.#running.forEach((child) => child.#reapIfExited()));
+    if (!Child.#isListening) process.on('SIGCHLD', () => Child.#reapAll());
     Child.#isListening = true;
     ({ pid: this.#pid, output: this.#output } = spawn(command, environment, stdin));
     Child.#running.add(this);
@@ -70,14 +72,19 @@ class Child implements RunningCommand {
     }
   }
 
+  static #reapAll(): void {
+    for (const child of Child.#running) child.#reapIfExited();
+    for (const pid of Child.#discarding) if (reapChildProcess(pid) !== undefined) Child.#discarding.delete(pid);
+  }
+
   #reapIfExited(): void {
     const code = reapChildProcess(this.#pid);
     if (code === undefined) return;
     Child.#running.delete(this);
-    // Read only the output that is available now. A process that the command left behind may keep the pipe open, so end
-    // of file may never come.
+    // The first read empties the pipe, and the second finds its end, unless a process that the command left behind keeps it open.
     this.#read();
-    this.#close();
+    this.#read();
+    this.#close({ hasWriter: true });
     this.#end(code < 0 ? { how: 'killed', signal: signalName(-code) } : { how: 'exited', code });
   }
 
@@ -92,9 +99,12 @@ class Child implements RunningCommand {
     }
   }
 
-  #close(): void {
+  /** A remaining writer gets another reader, because its next output would otherwise kill it with SIGPIPE. */
+  #close({ hasWriter = false } = {}): void {
     if (this.#watch === null) return;
     unwatchSerialLine(this.#watch);
+    const reader = hasWriter ? discardOutput(this.#output) : 0;
+    if (reader > 0) Child.#discarding.add(reader);
     closeSync(this.#output);
     this.#watch = null;
   }

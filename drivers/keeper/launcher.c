@@ -59,6 +59,13 @@ static pid_t start_command(const Order *order, const Block *text, int output[2],
   _exit(write(failure[1], &errno, sizeof errno) < 0 ? 126 : 127);
 }
 
+/* Reads until the processes that a command left behind have closed the pipe. Without a reader, their output would kill them. */
+static void discard_output(int output) {
+  static char bytes[1 << 12];
+  if (fcntl(output, F_SETFL, 0) < 0) return;
+  while (read(output, bytes, sizeof bytes) > 0) continue;
+}
+
 static void serve(int client) {
   sigset_t child_exits;
   sigemptyset(&child_exits);
@@ -97,6 +104,8 @@ static void serve(int client) {
   if (read(failure[0], &error, sizeof error) == sizeof error) reply(client, 'r', error);
   else if (WIFEXITED(status)) reply(client, 'x', WEXITSTATUS(status));
   else reply(client, 'k', WTERMSIG(status));
+  close(client);
+  discard_output(output[0]);
 }
 
 /* A check must see the network that batond sees, even if batond runs in a network namespace of its own. */

@@ -97,6 +97,18 @@ static napi_value spawn(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+/* Implements `discardOutput(fd)`, which returns the PID of a process that reads the pipe until its end, or -errno. */
+static napi_value discard_output(napi_env env, napi_callback_info info) {
+  ARGUMENTS(1);
+  int input = to_int(env, argv[0]);
+  if (fcntl(input, F_SETFL, 0) < 0) return from_int(env, -errno);
+  int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+  if (nowhere < 0) return from_int(env, -errno);
+  int pid = start((char *[]){"/bin/cat", NULL}, (char *[]){NULL}, input, nowhere);
+  close(nowhere);
+  return from_int(env, pid);
+}
+
 /*
  * Implements `reapChildProcess(pid)`, which returns the exit code, the negated number of the fatal signal, or undefined while the
  * process runs.
@@ -122,6 +134,7 @@ static napi_value replace_process(napi_env env, napi_callback_info info) {
 }
 
 void define_spawn(napi_env env, napi_value exports) {
-  napi_property_descriptor functions[] = {ENTRY("spawn", spawn), ENTRY("reapChildProcess", reap), ENTRY("replaceProcess", replace_process)};
+  napi_property_descriptor functions[] = {ENTRY("spawn", spawn), ENTRY("discardOutput", discard_output), ENTRY("reapChildProcess", reap),
+                                          ENTRY("replaceProcess", replace_process)};
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
 }

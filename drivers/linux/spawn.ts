@@ -7,13 +7,18 @@ const addon = nativeAddon as {
    * undefined while it is running.
    */
   reapChildProcess: (pid: number) => number | undefined;
+  /**
+   * Starts a process that reads the pipe until its end, and that can outlive this one. Returns its PID, which must be
+   * reaped, or a negated errno.
+   */
+  discardOutput: (fd: number) => number;
   spawn(command: Uint8Array, environment: Uint8Array, stdin: Uint8Array, result: Int32Array): void;
   replaceProcess(words: Uint8Array): never;
 };
 
 const packed = (words: readonly string[]): Buffer => Buffer.from(`${words.join('\0')}\0`);
 
-export const { reapChildProcess } = addon;
+export const { discardOutput, reapChildProcess } = addon;
 
 /**
  * Starts a program in its own session. `environment` holds `NAME=value` strings, and the returned `output` is a pipe

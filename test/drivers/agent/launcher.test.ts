@@ -1,10 +1,19 @@
 /** Tests commands that run through a real launcher, started here without systemd, and commands that run as other users. */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { CommandLauncherClient } from '../../../drivers/agent/launcher.js';
-import { runConfiguredCommand, type RunOptions } from '../../../drivers/agent/run-once.js';
+import { runCommandInSandbox, runConfiguredCommand, type RunOptions } from '../../../drivers/agent/run-once.js';
 import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
 import { programs, type Programs } from './inside-program.js';
 
@@ -56,6 +65,17 @@ describe.skipIf(process.getuid?.() !== 0)('the launcher (needs root)', () => {
     const stat = `/proc/${Number(readFileSync(mark, 'utf8'))}/stat`;
     await vi.waitFor(() => expect(existsSync(stat) ? readFileSync(stat, 'utf8') : ') Z').toContain(') Z'), PATIENCE);
     expect((await run(['/bin/sleep', '60'], { withinMs: 50 })).outcome).toEqual({ how: 'timed-out' });
+  });
+
+  test.each([
+    ['through the launcher', run],
+    ['without a launcher', (command: string[]) => runCommandInSandbox(command, '', 20_000)],
+  ])('a background process of a command that runs %s survives its later output', async (how, start) => {
+    const mark = join(made.folder, how.replaceAll(' ', '-'));
+    const later = `for i in $(seq 1000); do [ -e ${mark}.go ] && break; sleep 0.02; done; seq 100000 && touch ${mark}.alive`;
+    expect(await start([made.write('starts', `(${later}) & echo begun`)])).toMatchObject({ output: 'begun' });
+    writeFileSync(`${mark}.go`, '');
+    await vi.waitFor(() => expect(existsSync(`${mark}.alive`)).toBe(true), PATIENCE);
   });
 
   test('the launcher is restarted after it is killed, and a running command survives', async () => {
