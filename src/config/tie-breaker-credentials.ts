@@ -6,6 +6,7 @@ import { createHmac } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { KeyError } from './key.js';
 import { MIB, readFailureReason, readRegularFileSync } from './reading/bounded-file.js';
+import { STORED_FORMAT, whyFormatIsUnknown } from './reading/stored-format.js';
 import { isTieBreakerPort, parseTieBreakerAddress } from './values/tie-breaker-address.js';
 
 export const DEFAULT_CREDENTIALS_PATH = '/etc/baton/tie-breaker.key';
@@ -24,16 +25,19 @@ export function deriveTransportKey(clusterKey: Uint8Array): Buffer {
   return createHmac('sha256', clusterKey).update('baton tie-breaker transport 1').digest();
 }
 
-export const serializeCredentials = (credentials: TieBreakerCredentials): string => `${JSON.stringify(credentials)}\n`;
+export const serializeCredentials = (credentials: TieBreakerCredentials): string =>
+  `${JSON.stringify({ format: STORED_FORMAT, ...credentials })}\n`;
 
-/** Returns null if the text does not hold valid credentials. */
-export function parseCredentials(text: string): TieBreakerCredentials | null {
+/** Returns null if the text does not hold valid credentials. Throws `KeyError`, naming `source`, if their format is unknown. */
+export function parseCredentials(text: string, source = 'from the node'): TieBreakerCredentials | null {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
     return null;
   }
+  const why = whyFormatIsUnknown(value);
+  if (why !== null) throw new KeyError(`tie-breaker credentials ${source}: ${why}; upgrade baton on this host`);
   const { cluster, host, port, keys } = (value ?? {}) as Record<string, unknown>;
   if (typeof cluster !== 'string' || !/^[\w.-]{1,63}$/.test(cluster) || !isTieBreakerPort(port)) return null;
   if (typeof host !== 'string' || parseTieBreakerAddress(host)?.host !== host) return null;
@@ -56,7 +60,7 @@ export function readCredentials(path: string): TieBreakerCredentials {
   // The group's bits are not checked, because systemd passes the file to the service with an ACL, which sets them.
   if ((statSync(path).mode & 0o007) !== 0)
     throw failure(`other users have access to the file; run: chmod 0600 ${path}`);
-  const credentials = parseCredentials(text);
+  const credentials = parseCredentials(text, path);
   if (credentials === null) throw failure(`the file is not valid; ${fetch}`);
   return credentials;
 }

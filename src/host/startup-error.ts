@@ -1,3 +1,6 @@
+/** The errors with which batond refuses to start. */
+import { whyFormatIsUnknown } from '../config/reading/stored-format.js';
+
 /**
  * The error for a batond that cannot start. The message says why and what to do, and `exitCode` is one of the exit
  * codes that all commands share.
@@ -45,3 +48,13 @@ export const anotherBatondError = (does: string): StartupError =>
     `another batond ${does}\nStop that batond first. To run with --shadow beside it, pass a separate --run-dir and --state-dir.`,
     1,
   );
+
+/** Throws if a later version wrote the record. Ignoring it would lose what that version has stored. */
+export function assertKnownFormat(path: string, record: unknown): void {
+  const why = whyFormatIsUnknown(record);
+  if (why !== null)
+    throw new StartupError(
+      `${path} cannot be used: ${why}\nInstall the version that wrote the file, or delete the file.`,
+      2,
+    );
+}

@@ -2,7 +2,9 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { HOOK_STATES, type HookState } from '../../config/model/hook.js';
+import { STORED_FORMAT } from '../../config/reading/stored-format.js';
 import { replaceFileSync } from '../../config/replace-file.js';
+import { assertKnownFormat } from '../../host/startup-error.js';
 
 export interface HookRecord {
   state: HookState;
@@ -24,10 +26,13 @@ export class HookRecords {
     this.#onError = onError;
   }
 
-  /** Reads the records of these packages and returns their states. Other records are outdated, and are deleted. */
+  /**
+   * Reads the records of these packages and returns their states. Other records are outdated, and are deleted. Throws
+   * `StartupError` if a record has an unknown format.
+   */
   load(packages: ReadonlySet<string>): Map<string, HookState> {
     for (const name of orUndefined(() => readdirSync(this.#folder)) ?? []) {
-      const record = packages.has(name) ? orUndefined(() => this.#read(name)) : undefined;
+      const record = packages.has(name) ? this.#read(name) : undefined;
       if (record === undefined) this.delete(name);
       else this.#records.set(name, record);
     }
@@ -43,7 +48,7 @@ export class HookRecords {
     const path = join(this.#folder, name);
     try {
       mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
-      const text = JSON.stringify({ owner: this.#owner, ...record });
+      const text = JSON.stringify({ format: STORED_FORMAT, owner: this.#owner, ...record });
       replaceFileSync(path, text, { ignoreExisting: true, volatile: true });
     } catch (error) {
       // An outdated record could make the next daemon demote the active node.
@@ -58,8 +63,11 @@ export class HookRecords {
   }
 
   #read(name: string): HookRecord | undefined {
-    const text = readFileSync(join(this.#folder, name), 'utf8');
-    const { owner, state, previous, finished } = JSON.parse(text) as HookRecord & { owner: string };
+    const path = join(this.#folder, name);
+    const record = orUndefined(() => JSON.parse(readFileSync(path, 'utf8')) as (HookRecord & { owner: string }) | null);
+    if (!record) return undefined;
+    assertKnownFormat(path, record);
+    const { owner, state, previous, finished } = record;
     const hasStates = HOOK_STATES.includes(state) && (previous === null || HOOK_STATES.includes(previous));
     return owner === this.#owner && hasStates && Array.isArray(finished) ? { state, previous, finished } : undefined;
   }

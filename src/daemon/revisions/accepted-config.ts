@@ -5,6 +5,8 @@
 import { join } from 'node:path';
 import { replaceFile } from '../../config/replace-file.js';
 import { readRegularFile } from '../../config/reading/bounded-file.js';
+import { STORED_FORMAT } from '../../config/reading/stored-format.js';
+import { assertKnownFormat } from '../../host/startup-error.js';
 
 const FILE = 'accepted.json';
 
@@ -19,23 +21,22 @@ export interface AcceptedConfig {
   isUntested?: boolean;
 }
 
-/** Returns null if the record is missing, damaged or unreadable. */
+/** Returns null if the record is missing, damaged or unreadable. Throws `StartupError` if it has an unknown format. */
 export async function readAcceptedConfig(stateDir: string): Promise<AcceptedConfig | null> {
-  try {
-    const { text, key, isUntested } = JSON.parse(
-      (await readRegularFile(join(stateDir, FILE))).toString(),
-    ) as Partial<AcceptedConfig>;
-    return typeof text === 'string' && typeof key === 'string'
-      ? { text, key, ...(isUntested === true && { isUntested }) }
-      : null;
-  } catch {
-    return null;
-  }
+  const path = join(stateDir, FILE);
+  const record = await readRegularFile(path)
+    .then((bytes) => JSON.parse(bytes.toString()) as Partial<AcceptedConfig> | null)
+    .catch(() => null);
+  assertKnownFormat(path, record);
+  const { text, key, isUntested } = record ?? {};
+  return typeof text === 'string' && typeof key === 'string'
+    ? { text, key, ...(isUntested === true && { isUntested }) }
+    : null;
 }
 
 /** Throws `ErrnoException`. */
 export async function writeAcceptedConfig(stateDir: string, accepted: AcceptedConfig): Promise<void> {
   const known = await readAcceptedConfig(stateDir);
   if (known?.text !== accepted.text || known.key !== accepted.key || !known.isUntested !== !accepted.isUntested)
-    await replaceFile(join(stateDir, FILE), JSON.stringify(accepted));
+    await replaceFile(join(stateDir, FILE), JSON.stringify({ format: STORED_FORMAT, ...accepted }));
 }

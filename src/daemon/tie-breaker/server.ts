@@ -16,6 +16,7 @@ import { readFailureReason } from '../../config/reading/bounded-file.js';
 import type { TieBreakerCredentials } from '../../config/tie-breaker-credentials.js';
 import type { Ms } from '../../core/input.js';
 import { Admission } from './admission.js';
+import { StartupError } from '../../host/startup-error.js';
 import { RECORD_FILE_NAME, RegisterStore } from './store.js';
 
 const IDLE_MS: Ms = 60_000;
@@ -66,6 +67,7 @@ export async function startTieBreaker(options: TieBreakerOptions): Promise<Runni
     store = new RegisterStore(stateDir, credentials.cluster, log);
   } catch (error) {
     server.close();
+    if (error instanceof StartupError) throw new TieBreakerStartError(error.message);
     throw new TieBreakerStartError(
       `cannot use ${RECORD_FILE_NAME} in ${stateDir}: ${readFailureReason(error)}\nChoose a directory that this user can write with --state-dir. If the file is unreadable, delete it.`,
     );

@@ -14,7 +14,9 @@ import {
   type Result,
 } from '../../../drivers/arbiter/tie-breaker/protocol.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
+import { STORED_FORMAT } from '../../config/reading/stored-format.js';
 import { makeFolder } from '../../host/folder.js';
+import { assertKnownFormat } from '../../host/startup-error.js';
 import { replaceFileSync, syncDirectory } from '../../config/replace-file.js';
 
 export const RECORD_FILE_NAME = 'tie-breaker.record';
@@ -29,7 +31,7 @@ export class RegisterStore {
   /** The errno name of the last write, or null if it succeeded. */
   #writeError: string | null = null;
 
-  /** Throws if the directory cannot be created, or the file exists and cannot be read. */
+  /** Throws if the directory cannot be created, or the file exists and cannot be read or has an unknown format. */
   constructor(stateDir: string, cluster: string, log: (line: string) => void) {
     this.#path = join(stateDir, RECORD_FILE_NAME);
     this.#cluster = cluster;
@@ -72,6 +74,7 @@ export class RegisterStore {
     }
     const [sum, json = ''] = text.split('\n');
     const fields = parseFields(json);
+    assertKnownFormat(this.#path, fields);
     const register = sum === checksum(json) ? parseRegister(fields) : null;
     if (register !== null && fields['cluster'] === this.#cluster) return register;
     const why = register === null ? 'is damaged' : 'belongs to another cluster';
@@ -80,7 +83,7 @@ export class RegisterStore {
   }
 
   #save(register: Register): void {
-    const json = JSON.stringify({ cluster: this.#cluster, ...register });
+    const json = JSON.stringify({ format: STORED_FORMAT, cluster: this.#cluster, ...register });
     replaceFileSync(this.#path, `${checksum(json)}\n${json}\n`, { ignoreExisting: true });
   }
 }
