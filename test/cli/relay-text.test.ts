@@ -1,5 +1,6 @@
 /** Checks how the status, `baton why` and the metrics show a drain, and a package whose moves are not relayed. */
 import { expect, test } from 'vitest';
+import type { Cluster } from '../../src/config/cluster.js';
 import { buildStatusDocument } from '../../src/cli/output/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
 import type { DaemonStatus } from '../../src/client/document.js';
@@ -35,7 +36,7 @@ test('every node shows the connections that remain during a drain, and the resul
       severity: 'ok',
       packages: [{ node: 'beta', availability: 'up', drain: { node: 'alpha', connections: 3 } }],
     });
-    expect(gauge.samples(daemon)).toEqual([[{ package: 'web' }, 3]]);
+    expect(gauge.samples(daemon, {} as Cluster)).toEqual([[{ package: 'web' }, 3]]);
   }
   await cluster.pass(2000, false);
   const daemon = await statusOf(cluster, 'gamma');
@@ -43,7 +44,7 @@ test('every node shows the connections that remain during a drain, and the resul
   const result = 'on alpha has ended: 0 connections finished and 3 were reset';
   expect(statusText(daemon, paint)).toContain(`The drain of web ${result}`);
   expect(whyText(daemon)).toContain(result);
-  expect(gauge.samples(daemon)).toEqual([[{ package: 'web' }, 0]]);
+  expect(gauge.samples(daemon, {} as Cluster)).toEqual([[{ package: 'web' }, 0]]);
 });
 
 test('a kernel that cannot relay is a note in the status, and not an alarm', async () => {

@@ -2,8 +2,10 @@
  * The metrics of packages, their health checks and their programs. Every node reports all packages, but only its own
  * programs.
  */
+import type { Cluster } from '../../config/cluster.js';
 import { failingWeightedCheck, serviceStates } from '../../core/alarm/service-state.js';
 import type { PlacementCause } from '../../core/cause.js';
+import { needsManualFencing } from '../../core/membership/exclusive.js';
 import type { PackageStatus, ProgramStatus } from '../../core/status.js';
 import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSample } from './status-metric.js';
 
@@ -39,6 +41,14 @@ function samplesPerProgram(
 function isWanted({ state, enabled, reasons }: PackageStatus): boolean {
   if (state === 'failed' || state === 'running') return true;
   return enabled && !DELIBERATE_STOP_CAUSES.includes(reasons?.[0]?.cause ?? '');
+}
+
+/** The status makes no prediction for an exclusive package that fails over only after an operator has confirmed the failure. */
+function isReady({ name, state, node, ready }: PackageStatus, cluster: Cluster): boolean | undefined {
+  if (ready !== undefined || state !== 'running' || node === null) return ready?.ok;
+  const one = cluster.packages.find((it) => it.name === name);
+  const hasStandby = one !== undefined && one.nodes.length > 1 && one.enabled && one.failover !== 'never';
+  return hasStandby && needsManualFencing(cluster, name, node) ? false : undefined;
 }
 
 export const PACKAGE_METRICS: readonly StatusMetric[] = [
@@ -95,7 +105,7 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
   {
     name: 'baton_package_ready',
     help: '1 if the package could fail over to a standby node now.',
-    samples: samplesPerPackage(({ ready }, labels) => [[labels, ready?.ok]]),
+    samples: ({ status }, cluster) => status.packages.map((one) => [{ package: one.name }, isReady(one, cluster)]),
   },
   {
     name: 'baton_package_checks_pass',

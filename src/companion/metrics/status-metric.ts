@@ -1,5 +1,6 @@
 /** Defines a metric that is computed from the daemon's status at each scrape. */
 import type { DaemonStatus } from '../../client/document.js';
+import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 
 export type MetricLabels = Record<string, string>;
@@ -14,7 +15,7 @@ export interface StatusMetric {
   /** The metric name. A name that ends in `_total` is a counter, and any other is a gauge. */
   name: string;
   help: string;
-  samples: (daemon: DaemonStatus) => MetricSample[];
+  samples: (daemon: DaemonStatus, cluster: Cluster) => MetricSample[];
 }
 
 export function msToSeconds(ms: Ms | null | undefined): number | undefined {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { DaemonStatus } from '../../../src/client/document.js';
 import type { CompanionContext } from '../../../src/companion/service.js';
-import { readClusterFile } from '../../../src/config/parse.js';
+import { parseCluster, readClusterFile } from '../../../src/config/parse.js';
 import { startPrometheusMetrics, STATUS_METRICS } from '../../../src/companion/metrics/metrics.js';
 import { EventCounters } from '../../../src/companion/metrics/event-counters.js';
 import type { JournalEntry, NodeStatus, PackageStatus } from '../../../src/core/status.js';
@@ -83,6 +83,19 @@ test.each<[Partial<PackageStatus>, number]>([
   [{ state: 'failed', enabled: false }, 1],
 ])('for a package with status %j, the metric baton_package_wanted has the value %d', async (more, wanted) => {
   expect(await scrape({ packages: [{ ...web, ...more }] })).toContain(`baton_package_wanted{package="web"} ${wanted}`);
+});
+
+test.each([
+  ['has no fencing', { exclusive: true }, false],
+  ['has a watchdog', { exclusive: true, onLeaseLoss: 'reboot' }, undefined],
+  ['has one node', { exclusive: true, nodes: ['alpha'] }, undefined],
+])('baton_package_ready of an exclusive package without a prediction that %s', (_, settings, value) => {
+  const unfenced = parseCluster(`{ cluster: shop, key: /key, quorum: none, nets: { public: { heartbeat: public } },
+    nodes: { alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }, beta: { public: { primary: eth0, address: 10.77.0.2/24 } } },
+    packages: { web: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net: public }] } } }`);
+  const packages = [Object.assign({}, unfenced.packages[0]!, settings)];
+  const { samples } = STATUS_METRICS.find(({ name }) => name === 'baton_package_ready')!;
+  expect(samples(daemonWith({ packages: [web] }), { ...unfenced, packages })).toEqual([[{ package: 'web' }, value]]);
 });
 
 test('a package that waits for its provider is not available', async () => {
