@@ -85,6 +85,7 @@ const TO_TEST = {
   conntrackd: 'conntrackd',
   patroni: 'patroni',
   '/usr/lib/python3/dist-packages/etcd': 'python3-etcd',
+  '/usr/lib/python3/dist-packages/yaml': 'python3-yaml',
   sshd: 'openssh-server',
   ifup: 'ifupdown',
   'aarch64-linux-gnu-gcc': 'gcc-aarch64-linux-gnu',

@@ -1,5 +1,6 @@
 /** Edits the text of a configuration file while preserving its comments and the spelling of its values. */
 import { isMap, isScalar, isSeq, visit, type Document } from 'yaml';
+import { portableYamlText } from './portable-yaml.js';
 import { parseYamlDocument } from './reading/yaml-reader.js';
 
 interface Layout {
@@ -44,6 +45,6 @@ export class ConfigEditor {
   }
 
   text(): string {
-    return this.#document.toString({ lineWidth: 0, singleQuote: true, flowCollectionPadding: true });
+    return portableYamlText(this.#document, { lineWidth: 0, singleQuote: true, flowCollectionPadding: true });
   }
 }

@@ -309,7 +309,7 @@ packages:
     #   delay or fail a move. See docs/configuring/hooks.md. baton 0.2.0 does not accept this key.
     hooks:
       # on: The state that runs the hook, or a list of states: `active`, `standby`, `fault` or `stop`.
-      - on: [active, standby, fault, stop]
+      - 'on': [active, standby, fault, stop]
         # command: The command to run, without a shell. It gets the new state in the environment variable `BATON_STATE`.
         command: [/usr/local/bin/web-role, --quiet]
         # user: The user that the command runs as. Default: root.

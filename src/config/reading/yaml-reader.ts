@@ -9,7 +9,6 @@ import {
   isScalar,
   LineCounter,
   parseAllDocuments,
-  stringify,
   visit,
   type Document,
   type Scalar,
@@ -17,6 +16,7 @@ import {
   type YAMLError,
 } from 'yaml';
 import { findInvisibleCharacter } from './characters.js';
+import { stringifyPortableYaml } from '../portable-yaml.js';
 import type { LocatedConfigProblem } from '../problem.js';
 import { yamlErrorWithoutSource } from '../redaction/problem-text.js';
 import { assertExpansionWithinLimits, parseSyntaxWithinLimits, YamlLimitError } from './yaml-limits.js';
@@ -54,7 +54,7 @@ const TEXTS: SchemaOptions = {
 
 /** Serializes a value that was parsed with `asWritten` back to YAML. */
 export function stringifyYaml(value: unknown): string {
-  return stringify(value, TEXTS);
+  return stringifyPortableYaml(value, TEXTS);
 }
 
 /** Parses a YAML document, and throws `YamlDocumentError` if it is invalid. An empty text has the value null. */

@@ -1,5 +1,5 @@
 /** Records what happened to an explored cluster as a scenario. The same seed and the same steps reproduce the same run. */
-import { stringify } from 'yaml';
+import { stringifyPortableYaml } from '../../config/portable-yaml.js';
 import type { Ms } from '../../core/input.js';
 import type { Scenario, ScenarioStep } from '../../../drivers/scenario/scenario.js';
 
@@ -89,7 +89,7 @@ export function formatScenarioYaml({
     until: ms(until),
     always: { checkShortcuts, ...(mildFrom !== undefined && { mildFrom: ms(mildFrom) }) },
   };
-  return stringify(content, { lineWidth: 120, aliasDuplicateObjects: false });
+  return stringifyPortableYaml(content, { lineWidth: 120 });
 }
 
 function ms(span: Ms): string {
