@@ -34,6 +34,15 @@ export function shippedClusterFiles(release: Release): Record<string, string> {
   return Object.fromEntries(files.filter(([, text]) => /^cluster: /m.test(text)));
 }
 
+/** Maps the path of each scenario that a release shipped to a function that reads it. */
+export function shippedScenarios(release: Release): Record<string, () => string> {
+  const commit = COMMITS[release];
+  const paths = git('ls-tree', '-r', '--name-only', commit, 'scenarios/')
+    .toString()
+    .match(/^.*\.yaml$/gm)!;
+  return Object.fromEntries(paths.map((path) => [path, () => git('show', `${commit}:${path}`).toString()]));
+}
+
 /** Compiles the targets in the release's binding.gyp directly, which is several times faster than node-gyp. */
 function compileC(home: string): void {
   const headers = join(dirname(dirname(realpathSync(process.execPath))), 'include/node');

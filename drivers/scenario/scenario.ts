@@ -226,7 +226,7 @@ const expectation = z.strictObject({
    * at all.
    */
   voters: z.record(name, z.array(z.string())).optional(),
-  /** Maps a node to the text with which its reported reason for waiting must begin. */
+  /** Maps a node to the code of its reason for waiting (`QuorumWaitCode`), or to the text with which that reason must begin. */
   waiting: z.record(name, z.string()).optional(),
   /**
    * The nodes that must have reached a steady state: they agree, and every package that they may run is running. If all

@@ -58,11 +58,7 @@ steps:
     heal: power-off beta
     expect:
       within: 6s
-      waiting:
-        {
-          alpha: 'waiting until the data of an earlier cluster is removed',
-          beta: 'waiting until the data of an earlier cluster is removed',
-        }
+      waiting: { alpha: arbiter-clearing, beta: arbiter-clearing }
       alarms: { alpha: [arbiter-foreign, no-quorum], beta: [arbiter-foreign, no-quorum] }
   - at: 14s
     expect:

@@ -32,7 +32,7 @@ steps:
     expect:
       within: 5s
       alarms:
-        alpha: ['cabling: the cables of two interfaces of alpha are swapped: eth0 (network public) and hb0']
-        beta: ['cabling: the cables of two interfaces of alpha are swapped: eth0 (network public) and hb0']
-        gamma: ['cabling: the cables of two interfaces of alpha are swapped: eth0 (network public) and hb0']
+        alpha: [cabling]
+        beta: [cabling]
+        gamma: [cabling]
 until: 8s

@@ -38,7 +38,7 @@ steps:
       within: 30s
       carried: { 10.77.0.1: alpha.eth1, 10.77.0.2: beta.eth0 }
       health: { alpha.eth0: up lossy, alpha.eth1: up, beta.eth0: up, beta.eth1: up }
-      alarms: { alpha: ['link-degraded: eth0 on alpha loses'] }
+      alarms: { alpha: [link-degraded] }
   - at: 40s
     heal: loss 5% alpha.eth0 out
     expect:

@@ -41,6 +41,6 @@ steps:
       within: 40s
       holder: { web: beta }
       health: { alpha.eth0: up lossy, beta.eth0: up }
-      alarms: { alpha: ['link-degraded: eth0 on alpha loses'] }
+      alarms: { alpha: [link-degraded] }
       noAlarms: { beta: [link-degraded] }
 until: 48s

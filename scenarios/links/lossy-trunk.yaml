@@ -36,6 +36,6 @@ steps:
       within: 30s
       carried: { 10.77.0.1: alpha.eth1, 10.77.0.2: beta.eth1 }
       health: { alpha.eth0: up, alpha.eth1: up, beta.eth0: up, beta.eth1: up }
-      alarms: { alpha: ['path-degraded: the link between two switches'] }
+      alarms: { alpha: [path-degraded] }
       noAlarms: { alpha: [link-degraded], beta: [link-degraded] }
 until: 38s

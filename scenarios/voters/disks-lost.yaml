@@ -60,7 +60,7 @@ steps:
     heal: power-off gamma
     expect:
       within: 4s
-      waiting: { alpha: 'waiting for beta, gamma' }
+      waiting: { alpha: lost-state }
   - at: 12s
     do: 'beta: cluster run --force'
     exit: 1

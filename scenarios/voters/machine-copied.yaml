@@ -49,8 +49,8 @@ steps:
     expect:
       within: 6s
       alarms:
-        alpha: ['node-copied: two machines are running as beta (eth0 has']
-        beta: ['node-copied: another machine is also running as beta (eth0 has']
+        alpha: [node-copied]
+        beta: [node-copied]
   - at: 12s
     expect:
       within: 4s

@@ -66,7 +66,7 @@ steps:
     heal: power-off beta
     expect:
       within: 8s
-      waiting: { beta: 'waiting for alpha, because only alpha has the latest cluster state' }
+      waiting: { beta: latest-state }
   - at: 24s
     expect:
       within: 3s

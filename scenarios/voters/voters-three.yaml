@@ -63,7 +63,7 @@ steps:
       within: 2s
       throughout: true
       dark: [10.77.0.100]
-      waiting: { gamma: 'waiting for alpha, beta' }
+      waiting: { gamma: voters }
   - at: 14s
     heal: power-off alpha
     expect:

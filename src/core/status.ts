@@ -316,14 +316,32 @@ export interface PackageStatus {
  * This node's view of cluster membership. It is null in `NodeStatus` if no packages are configured, because no cluster
  * is formed then.
  */
+export type QuorumWaitCode =
+  | 'state-directory'
+  | 'ping-target'
+  | 'quorum-switch'
+  | 'operator'
+  | 'start-wait'
+  | 'election'
+  | 'lost-state'
+  | 'voters'
+  | 'latest-state'
+  | 'founders'
+  | 'coordinator'
+  | 'arbiter'
+  | 'arbiter-clearing'
+  | 'formation';
+
 export interface MembershipStatus {
   coordinator: string | null;
   role: 'follower' | 'pre-candidate' | 'candidate' | 'coordinator';
   term: number;
   /** Whether there is a coordinator with a majority, as far as this node knows. */
   quorum: boolean;
-  /** A description of what the node is waiting for, such as `waits for beta, gamma`. */
+  /** A description of what the node is waiting for, such as `waiting for beta, gamma`. */
   waiting?: string;
+  /** The stable code for `waiting`. */
+  waitingFor?: QuorumWaitCode;
   version: string;
   committed: string | null;
   /** The names of the voters. The arbiter is listed as `@arbiter`. */

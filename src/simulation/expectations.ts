@@ -13,6 +13,7 @@ import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/input.js';
 import type { JournalEntry, PackageStatus } from '../core/status.js';
 import { floatingAddresses, packageAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
+import { beginsWithExpectedText } from './earlier-wording.js';
 import { formatConvergenceProblem, findConvergenceProblems } from './invariant/convergence.js';
 import { checkSplitBrainLimit } from './invariant/single-owner.js';
 import { findMacFlaps } from './invariant/one-port.js';
@@ -80,7 +81,10 @@ export async function checkExpectation(
     const has = raised.map(({ what }) => what).join(', ') || 'none';
     for (const word of words)
       if (
-        !raised.some(({ what, text }) => what === word || (word.includes(': ') && `${what}: ${text}`.startsWith(word)))
+        !raised.some(
+          ({ what, text }) =>
+            what === word || (word.includes(': ') && beginsWithExpectedText(`${what}: ${text}`, word)),
+        )
       )
         wrong.push(`${node} did not raise the expected alarm ${word} (active alarms: ${has})`);
   }
@@ -269,9 +273,9 @@ async function checkVoters(
     if (found !== wanted) wrong.push(`${node} runs revision ${found}, expected ${wanted}`);
   }
   for (const [node, wanted] of Object.entries(waiting ?? {})) {
-    const found = (await lab.status(node))?.membership?.waiting ?? 'nothing';
-    if (!found.startsWith(wanted))
-      wrong.push(`${node} reports "${found}" as its reason for waiting, expected "${wanted}"`);
+    const { waiting: text = 'nothing', waitingFor: code = 'nothing' } = (await lab.status(node))?.membership ?? {};
+    if (code !== wanted && !beginsWithExpectedText(text, wanted))
+      wrong.push(`${node} reports "${text}" as its reason for waiting, expected "${wanted}" (its code is ${code})`);
   }
   return wrong;
 }

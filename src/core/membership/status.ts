@@ -1,7 +1,7 @@
 /** Produces the membership stage's status, event log entries and alarms. */
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
-import type { MembershipStatus } from '../status.js';
+import type { MembershipStatus, QuorumWaitCode } from '../status.js';
 import type { NodeContext } from '../world.js';
 import { hasTieBreaker } from './arbiter.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
@@ -48,18 +48,32 @@ export function hasQuorum(context: MembershipContextWithoutActions): boolean {
   return currentCoordinator(context) !== null && isInContact;
 }
 
+interface QuorumWait {
+  code: QuorumWaitCode;
+  text: string;
+}
+
+const waitingFor = (code: QuorumWaitCode, text: string): QuorumWait => ({ code, text });
+
 /** Describes what this node is waiting for to reach a quorum. Returns undefined if it is not waiting. */
-export function describeQuorumWait(context: MembershipContextWithoutActions): string | undefined {
+export function describeQuorumWait(context: MembershipContextWithoutActions): QuorumWait | undefined {
   const { world, state, now } = context;
   if (state.kind === 'off' || hasQuorum(context)) return undefined;
   const { document } = state.record;
-  if (state.alarms['state-not-stored'] !== undefined) return 'waiting for the state directory to become writable';
+  if (state.alarms['state-not-stored'] !== undefined)
+    return waitingFor('state-directory', 'waiting for the state directory to become writable');
   if (state.kind === 'solo')
-    return `waiting until a ping target answers and ${otherNodeNames(world).join(', ')} either comes online or is known to be offline`;
+    return waitingFor(
+      'ping-target',
+      `waiting until a ping target answers and ${otherNodeNames(world).join(', ')} either comes online or is known to be offline`,
+    );
   if (document === null) return waitingToForm(context);
   if (document.toQuorum?.leader !== undefined)
-    return `waiting for ${document.toQuorum.leader}, which was switching the cluster to a quorum. If that node is off, run: baton cluster run --force`;
-  if (document.alone === true) return RAN_ALONE_TEXT;
+    return waitingFor(
+      'quorum-switch',
+      `waiting for ${document.toQuorum.leader}, which was switching the cluster to a quorum. If that node is off, run: baton cluster run --force`,
+    );
+  if (document.alone === true) return waitingFor('operator', RAN_ALONE_TEXT);
   const missing = absentVoters(world, state, document);
   const nodes = missing.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');
   const names =
@@ -68,16 +82,23 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): st
       : missing.map(voterDisplayName).join(', ');
   if (isWaitingForPeersAfterBoot(context, document)) {
     const seconds = Math.ceil((state.patientUntil - now) / 1000);
-    return `waiting up to ${seconds} s for ${nodes} to come online`;
+    return waitingFor('start-wait', `waiting up to ${seconds} s for ${nodes} to come online`);
   }
-  if (isQuorum(document.voters, allBut(missing))) return 'waiting for the election of a coordinator';
+  if (isQuorum(document.voters, allBut(missing)))
+    return waitingFor('election', 'waiting for the election of a coordinator');
   const areBack = missing.every((name) => name === world.self.name || state.peers[name]?.health === 'alive');
   if (areBack)
-    return `waiting for ${names}, which came back with an empty state directory. If the old state cannot be restored, run: baton cluster run --force`;
+    return waitingFor(
+      'lost-state',
+      `waiting for ${names}, which came back with an empty state directory. If the old state cannot be restored, run: baton cluster run --force`,
+    );
   // A voter just names the nodes that it waits for. A node that is not a voter also says why it waits: it cannot know
   // what the voters have decided since it lost its vote.
-  if (isVoter(document.voters, selfVoter(context))) return `waiting for ${names}`;
-  return `waiting for ${names}, because only ${names} ${missing.length > 1 ? 'have' : 'has'} the latest cluster state`;
+  if (isVoter(document.voters, selfVoter(context))) return waitingFor('voters', `waiting for ${names}`);
+  return waitingFor(
+    'latest-state',
+    `waiting for ${names}, because only ${names} ${missing.length > 1 ? 'have' : 'has'} the latest cluster state`,
+  );
 }
 
 /**
@@ -102,20 +123,24 @@ export function voterDisplayName(name: string): string {
   return name === ARBITER_VOTER_NAME ? 'the arbiter' : name;
 }
 
-function waitingToForm(context: MembershipContextWithoutActions): string {
+function waitingToForm(context: MembershipContextWithoutActions): QuorumWait {
   const { world, state } = context;
   const { arbiter } = state;
   const absent = otherNodeNames(world).filter((name) => {
     const { health, standing } = state.peers[name] ?? {};
     return health !== 'alive' || !standing;
   });
-  if (absent.length > 0) return `waiting for ${absent.join(', ')}`;
-  if (nodesBlockingFormation(context).length > 0) return 'waiting for a coordinator';
-  if (arbiter !== null && !arbiter.missing && arbiter.seen === null) return 'waiting for the arbiter';
+  if (absent.length > 0) return waitingFor('founders', `waiting for ${absent.join(', ')}`);
+  if (nodesBlockingFormation(context).length > 0) return waitingFor('coordinator', 'waiting for a coordinator');
+  if (arbiter !== null && !arbiter.missing && arbiter.seen === null)
+    return waitingFor('arbiter', 'waiting for the arbiter');
   const former = findOldClusterOnArbiter(context);
   if (former !== null)
-    return `waiting until the data of an earlier cluster is removed from the arbiter. Run: ${former.command}`;
-  return 'waiting for the cluster to be formed';
+    return waitingFor(
+      'arbiter-clearing',
+      `waiting until the data of an earlier cluster is removed from the arbiter. Run: ${former.command}`,
+    );
+  return waitingFor('formation', 'waiting for the cluster to be formed');
 }
 
 /** Logs the changes of role, coordinator, lease and voters since the last step, and updates the alarms. */
@@ -199,7 +224,7 @@ function reviewAlarms(context: MembershipContext): void {
   const waiting = describeQuorumWait(context);
   if (waiting === undefined) clearMembershipAlarm(state, 'no-quorum', now, out);
   else if (now >= state.quorumMissedAt + world.cluster.timing.nodeTimeoutMs)
-    raiseMembershipAlarm(state, 'no-quorum', `the cluster has no quorum: this node is ${waiting}`, now, out);
+    raiseMembershipAlarm(state, 'no-quorum', `the cluster has no quorum: this node is ${waiting.text}`, now, out);
   if (waiting === undefined) state.quorumMissedAt = now;
   if (arbiter !== null) {
     reviewArbiterAlarms(context, arbiter);
@@ -291,7 +316,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
     role: election.role,
     term: record.term,
     quorum: hasQuorum(context),
-    ...(waiting !== undefined && { waiting }),
+    ...(waiting !== undefined && { waiting: waiting.text, waitingFor: waiting.code }),
     version: formatStateVersion(clusterStateVersionInRecord(record)),
     committed: committedText(state),
     voters: voterNames(record.document?.voters.next ?? []),
