@@ -43,6 +43,10 @@ export class RecordingPlayer {
   isReworded = false;
   /** The number of inputs played so far. */
   inputs = 0;
+  /** The simulated requests that have no result yet, such as `write-gate 7`. */
+  readonly #requests = new Set<string>();
+  /** Requests with a lower ID were made before the recording began. */
+  readonly #firstRequestId: number;
   #at: Ms;
   #seals: string[] = [];
   #opened: (string | null)[] = [];
@@ -77,6 +81,7 @@ export class RecordingPlayer {
     } catch (error) {
       throw new RecordingError(`${tape.path}: ${error instanceof Error ? error.message : String(error)}`);
     }
+    this.#firstRequestId = this.machine.state.takeover.nextId;
   }
 
   /** Feeds one recorded input to the state machine, compares the events with the recording, and returns the actions. */
@@ -85,6 +90,7 @@ export class RecordingPlayer {
     this.#seals = [...this.#sealOfOwnPoll(entry), ...(entry.seals ?? [])];
     this.#opened = [...(entry.opened ?? [])];
     this.inputs++;
+    this.#checkAnswer(entry);
     let actions: Action[];
     try {
       actions = this.machine.step(entry.at, entry.input);
@@ -93,7 +99,22 @@ export class RecordingPlayer {
       return [];
     }
     this.#compare(entry, actions);
+    for (const action of actions)
+      if (action.kind === 'write-gate' || action.kind === 'change-host')
+        this.#requests.add(`${action.kind} ${action.id}`);
     return actions;
+  }
+
+  /**
+   * Kernel changes and gate writes are numbered from one counter, and most of them log no event. If the recording answers
+   * a request that the simulation did not make, every later answer would be matched with the wrong request.
+   */
+  #checkAnswer({ input }: RecordedInput): void {
+    if (input.kind !== 'gate-written' && input.kind !== 'host-changed') return;
+    const request = `${input.kind === 'gate-written' ? 'write-gate' : 'change-host'} ${input.id}`;
+    if (this.#requests.delete(request) || input.id < this.#firstRequestId) return;
+    const replayed = `unanswered requests: ${[...this.#requests].join(', ') || 'none'}`;
+    this.differs ??= { input: this.inputs, recorded: `the result of ${request}`, replayed };
   }
 
   /**

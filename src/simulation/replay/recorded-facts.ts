@@ -1,5 +1,6 @@
 /** Exposes a cluster's recordings to the invariants as facts: what its nodes observed of the world, on a common clock. */
 import type { Cluster } from '../../config/cluster.js';
+import type { Action } from '../../core/action.js';
 import type { RecordedInput } from '../../core/recording.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
 import type { Ms } from '../../core/input.js';
@@ -30,6 +31,7 @@ export class RecordedClusterView implements ClusterViewForInvariants {
   readonly #hosts = new Map<string, RecordedHost>();
   readonly #violated: ClusterViewForInvariants['violated'];
   readonly #timers: Timer[] = [];
+  readonly #unobservedFailovers = new Map<string, Action[]>();
   #now: Ms;
 
   constructor(
@@ -41,7 +43,7 @@ export class RecordedClusterView implements ClusterViewForInvariants {
     this.cluster = clusters[0]!;
     this.#now = from;
     this.#violated = violated;
-    this.nodes = this.cluster.nodes.map(({ name }) => name);
+    this.nodes = [...new Set(clusters.flatMap(({ nodes }) => nodes.map(({ name }) => name)))];
     this.floating = [...new Set(clusters.flatMap(floatingAddressStrings))];
     for (const name of this.nodes) this.#hosts.set(name, new RecordedHost(usesGate(this.cluster), () => this.#now));
     this.invariants = new InvariantSet(this, allInvariants(this, options));
@@ -120,6 +122,7 @@ export class RecordedClusterView implements ClusterViewForInvariants {
     invariants.stepping(node, entry.input, player.machine, entry.at);
     const made = host.handleInput(entry.input);
     const actions = player.step(entry);
+    host.configureGate(usesGate(player.machine.cluster));
     if (player.differs !== null) {
       // Although the replay has diverged, this input was really recorded, so the kernel changes that it shows are still
       // passed to the invariants.
@@ -127,13 +130,23 @@ export class RecordedClusterView implements ClusterViewForInvariants {
       this.#changed(node);
       return;
     }
+    for (const name of this.ended) if (isDeclaredOff(name, entry)) this.host(name).powerOff();
     host.recordActions(actions, this.#now - entry.at);
-    invariants.stepped(node, entry.input, actions, player.machine);
+    invariants.stepped(node, entry.input, this.#withObservedFailovers(node, entry, actions), player.machine);
     for (const step of made) invariants.made(node, step);
     for (const action of actions)
       if (action.kind === 'send-frame' && isArpOrNdp(action.bytes)) invariants.spoken(node, action.bytes);
     if (host.closesAt !== closesAt) this.#watchGate(node);
     this.#changed(node);
+  }
+
+  /** A daemon logs an interface failover before it observes the result, so the invariants get that event with the observation. */
+  #withObservedFailovers(node: string, { input }: RecordedInput, actions: readonly Action[]): Action[] {
+    const isFailover = (action: Action): boolean => action.kind === 'journal' && action.entry.event === 'switch-done';
+    const waiting = input.kind === 'started' ? [] : (this.#unobservedFailovers.get(node) ?? []);
+    const due = input.kind === 'host-observed' ? waiting.splice(0) : [];
+    this.#unobservedFailovers.set(node, [...waiting, ...actions.filter(isFailover)]);
+    return [...due, ...actions.filter((action) => !isFailover(action))];
   }
 
   /** Handles the end of the node's recorded run. */
@@ -149,9 +162,18 @@ export class RecordedClusterView implements ClusterViewForInvariants {
   }
 
   #changed(node: string): void {
-    this.invariants.changed(new Set([node]));
+    if (this.host(node).isObserved) this.invariants.changed(new Set([node]));
     this.holds.update();
   }
+}
+
+/** A recording does not show why it ends. Its gate counts as open until the lease expires, unless an agent or operator says otherwise. */
+function isDeclaredOff(node: string, { input, journal = [] }: RecordedInput): boolean {
+  if (journal.some(({ event, peer, to }) => event === 'fencing' && peer === node && to === 'done')) return true;
+  if (input.kind !== 'operator-asked') return false;
+  const { request } = input;
+  if (request.ask === 'cluster-run') return request.force === true && request.dryRun !== true;
+  return request.ask === 'node-fenced' && request.node === node && request.dryRun !== true;
 }
 
 function isArpOrNdp(bytes: Uint8Array): boolean {

@@ -14,10 +14,11 @@ export class RecordedHost implements ActualHostState {
   runsSince: Ms = Infinity;
   awakeSince: Ms = Infinity;
   readonly powered = true;
-  readonly powerLosses = 0;
+  powerLosses = 0;
   readonly heldMs = 0;
   readonly #now: () => Ms;
-  readonly #hasGate: boolean;
+  #hasGate: boolean;
+  #wantsGate: boolean;
   readonly #observed = new Map<string, NicObservation>();
   /** The link state from the lock-free carrier poll. The kernel may delay its own carrier notification by a second. */
   readonly #polled = new Map<string, Pick<ActualNicState, 'admin' | 'carrier'>>();
@@ -35,12 +36,23 @@ export class RecordedHost implements ActualHostState {
   #lastAt: Ms = -Infinity;
 
   constructor(hasGate: boolean, now: () => Ms) {
-    this.#hasGate = hasGate;
+    this.#hasGate = this.#wantsGate = hasGate;
     this.#now = now;
+  }
+
+  /** Follows the node's configuration. A gate that it adds exists from its first write. */
+  configureGate(isWanted: boolean): void {
+    this.#wantsGate = isWanted;
+    this.#hasGate &&= isWanted;
   }
 
   get gateStands(): boolean {
     return this.#hasGate;
+  }
+
+  /** Whether the daemon has reported the host's interfaces. Until then, their addresses and routes are unknown, not absent. */
+  get isObserved(): boolean {
+    return this.#observed.size > 0;
   }
 
   get leaseLeftMs(): Ms {
@@ -66,7 +78,9 @@ export class RecordedHost implements ActualHostState {
     return this.#routes;
   }
 
+  /** Returns undefined between two daemon runs, when the last observation is out of date. */
   setting(name: string): string | undefined {
+    if (this.runsSince === Infinity) return undefined;
     const [, before, nic, after] = SYSCTL.exec(name) ?? [];
     return nic === undefined ? undefined : this.#observed.get(nic)?.settings[`${before!}{nic}${after!}`];
   }
@@ -160,7 +174,13 @@ export class RecordedHost implements ActualHostState {
   #begin(hostUpMs: Ms): void {
     this.runsSince = this.awakeSince = this.#now();
     if (this.#now() - hostUpMs <= this.#lastAt) return;
-    // The host has rebooted since the previous run, so discard the kernel state.
+    // The host has rebooted since the previous run.
+    this.powerOff();
+  }
+
+  /** Discards the kernel state. */
+  powerOff(): void {
+    if (this.isObserved) this.powerLosses++;
     this.#held = new Set();
     this.#endsAt = -Infinity;
     this.#observed.clear();
@@ -195,6 +215,7 @@ export class RecordedHost implements ActualHostState {
     const write = this.#writes.get(id);
     for (const known of [...this.#writes.keys()]) if (known <= id) this.#writes.delete(known);
     if (!isDone || write === undefined) return;
+    this.#hasGate = this.#wantsGate;
     this.#held = new Set(write.held);
     this.#relays = write.relays;
     this.#endsAt = write.endsAt;

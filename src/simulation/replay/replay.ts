@@ -88,13 +88,14 @@ export interface ReplayReport {
    */
   holds: OwnershipInterval[];
   setting: ScenarioLayout;
-  /** The time up to which the recordings were replayed. The first invariant violation ends the replay. */
+  /** The time up to which the recordings were replayed. */
   endedAt: Ms;
   /**
    * The time up to which the invariant checks and the address owners in `holds` are valid. It is before `endedAt` if
    * the simulation disagreed with a recording.
    */
   simulatedToMs: Ms;
+  /** The first violation. Later ones are often its consequences, and are not reported. */
   violation?: { invariant: InvariantName; at: Ms; text: string };
 }
 
@@ -192,11 +193,10 @@ class Replay {
       this.#playbacks.push(playback);
       if (await this.#read(playback)) playbacks.push(playback);
     }
-    while (playbacks.length > 0 && this.#violation === undefined) {
+    while (playbacks.length > 0) {
       const playback = playbacks.reduce((first, other) => (other.at < first.at ? other : first));
       if (playback.at > until) break;
       if (this.#isSimulating) this.#scene.advance(playback.at);
-      if (this.#violation !== undefined) break;
       this.#play(playback);
       if (await this.#read(playback)) continue;
       playbacks.splice(playbacks.indexOf(playback), 1);

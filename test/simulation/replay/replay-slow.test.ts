@@ -147,8 +147,31 @@ describe('recordings of all nodes', () => {
   }, 120_000);
 });
 
+it.each(['cable-pulled', 'nic-renamed', 'gate-given-up', 'fence-earlier'])(
+  'the recordings of %s replay without a violation',
+  async (name) => {
+    const to = join(folder, name);
+    await runScenario(loadScenario(name), new SimulatorLab(), { record: to });
+    const report = await replayRecordings(readdirSync(to).map((file) => join(to, file)));
+    expect(report.recordings.filter(({ differs }) => differs)).toEqual([]);
+    expect(report.violation).toBeUndefined();
+  },
+  120_000,
+);
+
 describe('a modified recording', () => {
-  it('a replay stops at the first invariant violation', async () => {
+  it('the simulation ends when a recording answers a request that was not simulated', async () => {
+    const renumbered = altered(files[0]!, 'renumbered.jsonl', (line) =>
+      'input' in line && line.input.kind === 'gate-written' && line.input.id > 12
+        ? { ...line, input: { ...line.input, id: line.input.id + 1000 } }
+        : line,
+    );
+    const report = await replayRecordings([renumbered]);
+    expect(report.recordings[0]!.differs?.recorded).toMatch(/^the result of write-gate 10\d\d$/);
+    expect(report.violation).toBeUndefined();
+  });
+
+  it('a replay reports the first invariant violation, and shows every recorded event', async () => {
     const start = parseRecordingLine(readFileSync(of('beta'), 'utf8').split('\n')[0]!) as RecordingStart;
     const [stationary] = start.cluster.nodes.find(({ name }) => name === 'alpha')!.nets[0]!.addresses;
     const { family, address: local, prefixLength } = stationary!;
@@ -164,9 +187,10 @@ describe('a modified recording', () => {
       }),
     );
     const report = await replayRecordings(told);
-    expect(report.violation).toMatchObject({ invariant: 'S3', at: report.endedAt });
+    expect(report.violation).toMatchObject({ invariant: 'S3' });
     expect(report.violation?.text).toMatch(new RegExp(`${local} belongs to alpha, but is configured on beta\\.`));
-    expect(report.timeline.every(({ at }) => at <= report.endedAt)).toBe(true);
+    expect(report.timeline.at(-1)!.at).toBeGreaterThan(report.violation!.at);
+    expect(report.timeline).toHaveLength(drill.timeline.filter(({ what }) => what === 'journal').length);
   });
 });
 

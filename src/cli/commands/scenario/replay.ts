@@ -15,7 +15,7 @@ export default class ScenarioReplay extends BatonCommand {
     'batond writes recordings to its state directory if the configuration file sets "record: true". ' +
     '"baton scenario run --record" also writes them. This command merges the recordings of one or more nodes into one ' +
     'timeline and prints the recorded events. It also simulates each node and checks the invariants, for as long as the ' +
-    'simulation agrees with the recordings. The replay stops if an invariant is violated. The exit code is 1 if the ' +
+    'simulation agrees with the recordings. The exit code is 1 if the ' +
     'simulation differs from a recording or an invariant is violated.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> /var/lib/baton/recording-000001.jsonl',
