@@ -55,15 +55,31 @@ function expandPattern(pattern: string): string[] {
   return pattern.split('/').slice(1).reduce(expand, ['']);
 }
 
-/** Returns whether the file, or one that it includes, has the keyword. Returns null if the file cannot be read. */
-export function keepalivedConfigHas(path: string, keyword: string, depth = 0): boolean | null {
+/** Returns the file and those that it includes, without comments. Returns null if the file cannot be read. */
+function readKeepalivedConfig(path: string, depth = 0): string | null {
   const text = readFileOrNull(path)?.replace(/[#!].*/g, '');
   if (text === undefined) return null;
-  if (new RegExp(`(?:^|\\s)${keyword}\\s`).test(text)) return true;
   const patterns = depth < INCLUDE_DEPTH_MAX ? [...text.matchAll(/(?:^|\s)include[a-z]?\s+"?([^\s"]+)/g)] : [];
-  return patterns
-    .flatMap(([, pattern]) => expandPattern(resolve(dirname(path), pattern!)))
-    .some((included) => keepalivedConfigHas(included, keyword, depth + 1) === true);
+  const included = patterns.flatMap(([, pattern]) => expandPattern(resolve(dirname(path), pattern!)));
+  return [text, ...included.map((it) => readKeepalivedConfig(it, depth + 1) ?? '')].join('\n');
+}
+
+/** Returns whether the file, or one that it includes, has the keyword. Returns null if the file cannot be read. */
+export function keepalivedConfigHas(path: string, keyword: string): boolean | null {
+  const text = readKeepalivedConfig(path);
+  return text === null ? null : new RegExp(`(?:^|\\s)${keyword}\\s`).test(text);
+}
+
+/** Returns the longest time that a keepalived without a peer needs from its start until it is master. */
+export function longestTimeToMasterMs(path: string): number {
+  const text = readKeepalivedConfig(path) ?? '';
+  const largest = (keyword: string, least: number): number =>
+    [...text.matchAll(new RegExp(`${keyword}\\s+(\\d+(?:\\.\\d+)?)`, 'g'))].reduce(
+      (most, [, it]) => Math.max(most, Number(it)),
+      least,
+    );
+  // The skew time adds up to one more interval.
+  return 1000 * (largest('vrrp_startup_delay', 0) + (largest('down_timer_adverts', 3) + 1) * largest('advert_int', 1));
 }
 
 /** Returns whether the process may move addresses. A keepalived that only manages IPVS does not. */

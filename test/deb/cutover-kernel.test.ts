@@ -43,3 +43,35 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
     for (const client of clients) expect(client).toMatchObject({ lost: 0, isConnectionAlive: true });
   },
 );
+
+const SLOW_WITH_IPVS = `gcc -shared -fPIC -o /root/ipvs.so /srv/shared/test/deb/ipvs-imitation.c
+echo LD_PRELOAD=/root/ipvs.so >> /etc/default/keepalived
+sed -i 's/nopreempt/&\\n  advert_int 9/' /etc/keepalived/keepalived.conf
+printf 'virtual_server 10.77.0.100 8080 {\\n protocol TCP\\n lb_algo rr\\n lb_kind DR\\n real_server 10.77.0.254 8080 {\\n weight 1\\n }\\n}\\n' >> /etc/keepalived/keepalived.conf
+echo 'timing: { nodeTimeout: 27s }' >> /etc/baton/cluster.yaml`;
+
+test.skipIf(!asRoot || !hasSystemd || !hasServers)(
+  'a pair with a slow advert_int is cut over and back, and keepalived keeps running for IPVS (needs root, systemd, keepalived and haproxy)',
+  { timeout: 900_000, tags: 'release' },
+  async () => {
+    const pair = new LoadBalancerPair('keepalived');
+    onTestFinished(() => pair.remove());
+    const [master, backup] = await bootKeepalivedPair(pair);
+    for (const node of pair.nodes) await node.runAsync(SLOW_WITH_IPVS);
+
+    for (const node of [backup, master]) await cutOver(pair, node, '', master);
+    for (const node of pair.nodes) {
+      expect(await node.runAsync(UNITS)).toBe('active enabled active enabled');
+      expect(await node.runAsync('pgrep -ax keepalived')).toContain('--check');
+    }
+    expect(await cutOver(pair, master, '', master)).toContain('has already been cut over');
+
+    for (const node of [master, backup]) await cutOver(pair, node, '--back', master);
+    for (const node of pair.nodes) {
+      expect(await node.runAsync(UNITS)).toBe('active enabled inactive disabled');
+      expect(await node.runAsync('pgrep -ax keepalived')).not.toContain('--check');
+      // Both starts of keepalived added the service (2) and its real server (7), and nothing was deleted.
+      expect(await node.runAsync('xargs < /run/ipvs-commands')).toBe('2 7 2 7');
+    }
+  },
+);

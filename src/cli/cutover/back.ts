@@ -8,7 +8,7 @@ import type { NodeStatus } from '../../core/status.js';
 import { findFloatingAddress } from '../../core/takeover/floating-address.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { type HostNic, listHostNics } from '../../host/host.js';
-import { keepalivedConfigHas } from '../../host/keepalived-processes.js';
+import { keepalivedConfigHas, longestTimeToMasterMs } from '../../host/keepalived-processes.js';
 import { formatHostAddress } from '../../host/network/address-removal.js';
 import { isAddedOutsideBaton, RELEASED_LIFETIME_S } from '../../host/network/inherited-addresses.js';
 import { CommandFailure } from '../command.js';
@@ -18,6 +18,7 @@ import {
   type CutoverContext,
   type CutoverPlan,
   type CutoverStep,
+  electionMs,
   otherNodes,
   readStatus,
   releaseHandBackLocks,
@@ -26,8 +27,8 @@ import { inspectKeepalived, killKeepalived, retireKeepalived, startKeepalived } 
 import { handBackLock } from './locks.js';
 import { run, succeeds, waitUntilClear, writeDropIn } from './system.js';
 
-/** keepalived becomes master after a little more than three advertisement intervals. */
-const MASTER_WAIT_MS = 30_000;
+/** The time that keepalived gets to start and run its scripts, in addition to its own wait for a master. */
+const START_WAIT_MS = 26_000;
 const ANNOUNCE_EVERY_MS = 600;
 const KEEP_ADDRESSES_FILE = '/run/systemd/system/batond.service.d/baton-keep-addresses.conf';
 
@@ -78,7 +79,8 @@ export async function giveAddressesToKeepalived(
         const missing = addresses.find(({ address }) => !added.includes(address));
         return missing ? `keepalived has not added ${missing.address}` : null;
       };
-      await waitUntilClear(obstacle, { withinMs: Math.min(context.timeoutMs, MASTER_WAIT_MS), log: context.log });
+      const waitMs = START_WAIT_MS + longestTimeToMasterMs((await inspectKeepalived()).config);
+      await waitUntilClear(obstacle, { withinMs: Math.min(context.timeoutMs, waitMs), log: context.log });
     } catch (error) {
       const keepalived = await inspectKeepalived();
       await killKeepalived(keepalived);
@@ -194,7 +196,7 @@ export async function planHandBack(context: CutoverContext): Promise<CutoverPlan
     if ((await readStatus(context)) === null) await run('systemctl', 'start', 'batond.service');
     const obstacle = async (): Promise<string | null> =>
       (await readStatus(context))?.membership?.quorum ? null : 'the cluster has no quorum';
-    await waitUntilClear(obstacle, { withinMs: 30_000, log });
+    await waitUntilClear(obstacle, { withinMs: 30_000 + electionMs(context), log });
     if (done.entered) await releaseHandBackLocks(context);
     return 'batond is in charge of this node as before.';
   };

@@ -58,13 +58,19 @@ export async function readStatus({ runDir }: Pick<CutoverContext, 'runDir'>): Pr
  * Sends a request to batond. A cluster that has only just formed refuses requests briefly, so a refusal is retried before
  * it is thrown as `CommandFailure`.
  */
-export async function ask({ runDir }: CutoverContext, request: OperatorRequest): Promise<void> {
+export async function ask(context: CutoverContext, request: OperatorRequest): Promise<void> {
+  const { runDir } = context;
   const refusal = async (): Promise<string | null> => {
     const answer = await withControl(runDir, (control) => control.ask(request));
     if (!answer.ok) await sleep(RETRY_PAUSE_MS);
     return answer.ok ? null : answer.text;
   };
-  await waitUntilClear(refusal, { withinMs: RETRY_FOR_MS });
+  await waitUntilClear(refusal, { withinMs: RETRY_FOR_MS + electionMs(context) });
+}
+
+/** Returns the time that daemons which have just started may need to elect a coordinator and wait out earlier leases. */
+export function electionMs({ cluster }: CutoverContext): number {
+  return 3 * cluster.timing.nodeTimeoutMs;
 }
 
 export function otherNodes({ cluster, self }: CutoverContext): string[] {

@@ -17,6 +17,7 @@ import {
   type CutoverContext,
   type CutoverPlan,
   type CutoverStep,
+  electionMs,
   otherNodes,
   readStatus,
   releaseHandBackLocks,
@@ -185,7 +186,11 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
     addStep(
       `Check that batond is online on ${others || 'this node'}, and that this node may run ${mine.join(', ')}.`,
       async () => {
-        const wait = { withinMs: hasOtherMasters ? timeoutMs : Math.min(timeoutMs, STANDBY_WAIT_MS), signal, log };
+        const wait = {
+          withinMs: hasOtherMasters ? timeoutMs : Math.min(timeoutMs, STANDBY_WAIT_MS + electionMs(context)),
+          signal,
+          log,
+        };
         await waitUntilClear(async () => whyClusterIsNotReady(await readStatus(context), mine), wait);
         await releaseHandBackLocks(context);
         for (const name of mine)
@@ -247,13 +252,18 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
     live.length > 0
       ? `keepalived serves ${shown} on ${self.name}.`
       : `keepalived serves no virtual IP on ${self.name}.`;
+  const ipvsAdvice =
+    keepalived.isRunning && keepalived.managesIpvs && !keepalived.hasUnit
+      ? 'Start keepalived with --check now, because nothing else checks the real servers of IPVS. '
+      : '';
   return {
     summary: steps.length === 0 ? `${self.name} has already been cut over to baton.` : role,
     steps,
     recover,
     next:
-      live.length > 0
+      ipvsAdvice +
+      (live.length > 0
         ? `baton is serving ${shown}. To check the cluster, run "baton status". To return to keepalived, run "baton cutover --back".`
-        : `If keepalived is still running on ${others || 'another node'}, run "baton cutover" there, on its master last.`,
+        : `If keepalived is still running on ${others || 'another node'}, run "baton cutover" there, on its master last.`),
   };
 }

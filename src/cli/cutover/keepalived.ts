@@ -4,6 +4,7 @@ import {
   KEEPALIVED_CONFIG,
   keepalivedConfigHas,
   keepalivedConfigPath,
+  type KeepalivedProcess,
   listKeepalivedProcesses,
   runsVrrp,
 } from '../../host/keepalived-processes.js';
@@ -53,14 +54,18 @@ function sendSignal(pid: number, signal: NodeJS.Signals): void {
 export async function killKeepalived({ hasUnit }: KeepalivedState): Promise<void> {
   if (hasUnit && (await run('systemctl', 'show', '--value', '--property=Restart', UNIT)) !== 'no')
     await writeDropIn(NO_RESTART_FILE, 'Restart=no');
-  const all = listKeepalivedProcesses().filter(runsVrrp);
-  const isChild = ({ parentPid }: (typeof all)[number]): boolean => all.some(({ pid }) => pid === parentPid);
+  await killProcesses(() => listKeepalivedProcesses().filter(runsVrrp));
+}
+
+async function killProcesses(list: () => KeepalivedProcess[]): Promise<void> {
+  const all = list();
+  const isChild = ({ parentPid }: KeepalivedProcess): boolean => all.some(({ pid }) => pid === parentPid);
   const parents = all.filter((one) => !isChild(one));
   // A parent restarts a child that dies, and a child stops in order when its parent dies.
   for (const { pid } of parents) sendSignal(pid, 'SIGSTOP');
   for (const { pid } of [...all.filter(isChild), ...parents]) sendSignal(pid, 'SIGKILL');
   const obstacle = (): string | null =>
-    listKeepalivedProcesses().some(runsVrrp) ? 'keepalived is still running' : null;
+    list().some(({ pid }) => all.some((one) => one.pid === pid)) ? 'keepalived is still running' : null;
   await waitUntilClear(obstacle, { withinMs: 5000 });
 }
 
@@ -85,6 +90,9 @@ export async function startKeepalived(): Promise<void> {
   await run('systemctl', 'enable', UNIT);
   if (listKeepalivedProcesses().some(runsVrrp)) return;
   // A keepalived that manages IPVS would empty the IPVS table in an orderly stop.
-  if (listKeepalivedProcesses().length > 0) await succeeds('systemctl', 'kill', '--signal=KILL', UNIT);
+  const unitPid = Number(await run('systemctl', 'show', '--value', '--property=MainPID', UNIT));
+  await killProcesses(() =>
+    listKeepalivedProcesses().filter(({ pid, parentPid }) => unitPid > 0 && [pid, parentPid].includes(unitPid)),
+  );
   await run('systemctl', 'restart', UNIT);
 }
