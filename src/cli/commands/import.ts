@@ -44,15 +44,20 @@ export default class Import extends GenerateConfigCommand {
       const base: ConfigDraft = existsSync(flags.config)
         ? { text: readClusterFile(flags.config).text, notes: [] }
         : await this.generateInitialConfig(flags.config, flags.node);
-      const { text, notes } = importKeepalived(base.text, parseCluster(base.text, flags.config), {
+      const imported = importKeepalived(base.text, parseCluster(base.text, flags.config), {
         files: argv as string[],
         self: flags.node,
         configIds: flags['config-id'] ?? [],
       });
-      return this.writeOrPrint(
-        { text, notes: [...withNoteOnAddingNicsByHand(base.notes, flags.node), ...notes.map(escapeControlCharacters)] },
-        flags.write ? flags.config : null,
-      );
+      const notes = [
+        ...withNoteOnAddingNicsByHand(base.notes, flags.node),
+        ...imported.notes.map(escapeControlCharacters),
+      ];
+      const mustFix = imported.mustFix.map(escapeControlCharacters);
+      const remarks = notes.filter((note) => !mustFix.includes(note));
+      const result = this.writeOrPrint({ text: imported.text, notes: remarks }, flags.write ? flags.config : null);
+      for (const note of mustFix) this.logToStderr(`must fix: ${note}`);
+      return { ...result, notes, mustFix };
     } catch (error) {
       throw error instanceof KeepalivedError
         ? new CommandFailure(escapeControlCharacters(error.message), EXIT.usage)

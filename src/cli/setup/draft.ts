@@ -12,6 +12,8 @@ export interface ConfigDraft {
   text: string;
   /** The things that the administrator has to know or do. */
   notes: string[];
+  /** The notes that the administrator must act on before using the file. They are also in `notes`. */
+  mustFix?: string[];
 }
 
 const HEADER = `# The baton configuration file. It must be the same on every node.

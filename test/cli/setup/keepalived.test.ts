@@ -31,17 +31,17 @@ nodes:
   beta: { public: { primary: eth0, address: 10.77.0.2/24 }, inner: { primary: eth1, address: 10.78.0.2/24 } }
 `;
 
-function imported(conf: string, { beta = '', configIds = [] as string[], users = ['nobody'] } = {}) {
+function imported(conf: string, { beta = '', configIds = [] as string[], users = ['nobody'], base = BASE } = {}) {
   const [own, other] = [join(folder, 'k.conf'), join(folder, 'other.conf')];
   writeFileSync(own, conf);
   writeFileSync(other, beta);
   const locate = (program: string) => (program === 'killall' ? '/usr/bin/killall' : program);
   const host = { ...thisHost, locate, hasUser: (name: string) => users.includes(name) };
   const request = { files: beta ? [own, other] : [own], self: 'alpha', configIds };
-  const { text, notes } = importKeepalived(BASE, parseCluster(BASE), request, host);
+  const { text, notes, mustFix } = importKeepalived(base, parseCluster(base), request, host);
   parseCluster(text);
   const { packages } = parse(text) as { packages: Record<string, object> };
-  return { text, packages, notes: notes.map((note) => note.replaceAll(`${folder}/`, '')) };
+  return { text, packages, mustFix, notes: notes.map((note) => note.replaceAll(`${folder}/`, '')) };
 }
 
 const instance = (more = '', name = 'web', address = '10.77.0.100') =>
@@ -101,7 +101,7 @@ test.each([
 test.each([
   [
     'script "killall -0 haproxy"',
-    { command: ['/usr/bin/killall', -0, 'haproxy'], every: '1s', timeout: '1s', fall: 1 },
+    { command: ['/usr/bin/killall', '-0', 'haproxy'], every: '1s', timeout: '1s', fall: 1 },
   ],
   ['script /ok\n interval 5\n fall 3\n rise 2', { command: ['/ok'], every: '5s', timeout: '5s', fall: 3, rise: 2 }],
   ['script "/bin/ps ax | grep x"', { command: ['/bin/sh', '-c', '/bin/ps ax | grep x'] }],
@@ -161,8 +161,7 @@ test.each([
   ['virtual_ipaddress { 10.77.0.9 scope link }', 'k.conf:5: the address option scope link'],
   ['virtual_routes { 10.1.0.0/16 made_up 1 }', 'cannot translate the option made_up'],
   ['unicast_peer { 10.77.0.9 }', 'no node has this address'],
-  ['advert_int 5', 'about 15s of silence, but baton does so after 1s'],
-  ['advert_int 2\n down_timer_adverts 4', 'set timing: { nodeTimeout: 8s }'],
+  ['advert_int 5', 'about 15s of silence, which became timing.nodeTimeout'],
   ['advert_int 0.1', 'use timing: fast'],
   ['', 'with the default advert_int, keepalived fails over after about 3s'],
   ['priority 99.5', 'k.conf:5: priority 99.5 was not imported'],
@@ -198,7 +197,10 @@ test('the command assigns NODE=FILE arguments and --config-id, and baton check a
   const baton = (...words: string[]) =>
     spawnSync(process.execPath, ['bin/baton.js', ...words, '--config', config], { encoding: 'utf8' });
   const files = [`beta=${folder}/first.conf`, `alpha=${folder}/second.conf`];
-  expect(baton('import', '--config-id', 'beta=main', ...files, '--config-id', 'alpha=spare', '--write').status).toBe(0);
+  expect(baton('import', '--config-id', 'beta=main', ...files, '--config-id', 'alpha=spare', '--write')).toMatchObject({
+    status: 0,
+    stderr: expect.stringMatching(/^note: [^]*\nmust fix: .*\/tell is missing/) as string,
+  });
   expect(parse(readFileSync(config, 'utf8'))).toMatchObject({
     packages: { web: { nodes: ['beta', 'alpha'], hooks: [{ command: ['/tell'], nodes: ['alpha'] }] } },
   });
@@ -299,6 +301,77 @@ test('the import warns of a script that baton would refuse to run, because other
   writeFileSync(path, '#!/bin/sh\n');
   chmodSync(path, 0o777);
   expect(imported(instance(`notify_stop ${path}`)).notes.join()).toContain('baton does not run this script as root');
+});
+
+test.each([
+  ['advert_int 5', 'advert_int 10', '', 15_000],
+  ['advert_int 2\n down_timer_adverts 4', 'advert_int 5', '', 8000],
+  ['advert_int 5', '', '', 1000],
+  ['advert_int 5', 'advert_int 5', 'timing: default', 1000],
+  [
+    'advert_int 5',
+    'advert_int 5',
+    'packages: { old: { nodes: [alpha], resources: [{ address: 10.77.0.9, net: public }] } }\nquorum: none',
+    1000,
+  ],
+])('instances with %j and %j, imported into a file with %j, get a nodeTimeout of %d ms', (web, db, more, ms) => {
+  const conf = instance(web) + instance(`${db}\n virtual_router_id 52`, 'db', '10.77.0.101');
+  const { timing, packages } = parseCluster(imported(conf, { base: BASE + more }).text);
+  expect(timing.nodeTimeoutMs).toBe(ms);
+  expect(packages.at(-1)!.failbackDelayMs).toBe(ms === 1000 ? undefined : ms);
+});
+
+const tracking = (line: string): string => script(`script "${line}"`) + instance('state MASTER\n track_script { ok }');
+
+test.each([
+  ['http://10.77.0.1:8080/', 'http://10.77.0.2:8080/'],
+  ['-h10.77.0.1', '-h10.77.0.2'],
+  ['--host=10.78.0.1', '--host=10.78.0.2'],
+  ['http://[fd77:0::1]/', 'http://[fd77::2]/'],
+  ['10.77.0.10', null],
+  ['110.77.0.1', null],
+])("with only alpha's file, a check with the argument %s has the argument %s on beta", (own, theirs) => {
+  const base = BASE.replace(/10\.77\.0\.(\d)\/24/g, "[$&, 'fd77::$1/64']");
+  const { packages, mustFix } = imported(tracking(`/bin/true ${own}`), { base });
+  const checkOn = (node: string, word: string): object => ({ command: ['/bin/true', word], nodes: [node] });
+  const checks = theirs === null ? [{ command: ['/bin/true', own] }] : [checkOn('beta', theirs), checkOn('alpha', own)];
+  expect(packages['web']).toMatchObject({ checks });
+  expect(mustFix).toEqual([]);
+});
+
+test('a check or route that ties beta to alpha must be fixed, if the import cannot translate it', () => {
+  writeFileSync(join(folder, 'own.sh'), '#!/bin/sh\nnc -z 10.77.0.1 80\n', { mode: 0o700 });
+  const copied = tracking('/bin/true 10.77.0.1');
+  const results = [
+    imported(tracking(`${folder}/own.sh`)),
+    imported(tracking('/bin/true http://alpha/')),
+    imported(copied, { beta: copied }),
+  ];
+  for (const { mustFix } of results) expect(mustFix.join()).toContain('the check on beta may fail when alpha does');
+  expect(imported(instance('virtual_routes { src 10.77.0.1 10.88.0.0/16 dev eth0 }')).mustFix.join()).toContain(
+    'beta cannot add the route',
+  );
+});
+
+test.each([
+  ['[ $(ps -C nginx --no-header | wc -l) -eq 0 ]', '{ process: nginx, required: true }'],
+  ['! ps -ef | grep -v grep | grep haproxy', '{ process: haproxy, required: true }'],
+  ['pgrep keepalived && ! killall -0 mysqld', '{ process: mysqld, required: true }'],
+  ['! ss -lnt | grep -q ":3306"', '{ tcp: 3306, required: true }'],
+  ['! curl -sf http://127.0.0.1:8080/up', "{ http: 'http://127.0.0.1:8080/up', required: true }"],
+  ['! systemctl -q is-active redis', '{ command: [/bin/systemctl, is-active, --quiet, redis], required: true }'],
+  ['[ -e /down ]', 'give its check required: true and no weight'],
+])('for a script that stops keepalived if %j, the import proposes %s', (condition, check) => {
+  writeFileSync(join(folder, 'stops.sh'), `#!/bin/sh\nif ${condition}; then\n  systemctl stop keepalived\nfi\n`);
+  const advice = imported(tracking(`${folder}/stops.sh`)).mustFix.find((it) => it.includes('stops keepalived'));
+  expect(advice!.slice(-check.length)).toBe(check);
+});
+
+test('a local real server whose failure stops keepalived gets a check of its port, and IPVS itself needs no fix', () => {
+  const conf = (more: string) =>
+    `${instance()}virtual_server 10.77.0.100 80 { real_server 10.77.0.1 3306 { ${more} } }`;
+  expect(imported(conf('notify_down "killall keepalived"')).mustFix.join()).toContain('{ tcp: 3306, required: true }');
+  expect(imported(conf('weight 1')).mustFix).toEqual([]);
 });
 
 test('mail alerts become a notification receiver', () => {

@@ -8,11 +8,13 @@ import { stripCommentedConfigSamples, type ConfigDraft } from '../draft.js';
 import { thisHost, type ImportHost } from './host.js';
 import type { ImportedMail } from './mail.js';
 import { mergeViews } from './merge.js';
+import { noteDependenceOnOtherNodes } from './node-addresses.js';
 import { NodeFile, type ImportContext } from './node-file.js';
 import { translateNodeFile, type PackageView } from './node-packages.js';
 import { pairViews, withAssumedViews } from './pairing.js';
 import { readSources, type ImportRequest } from './sources.js';
 import { ImportNotes, KeepalivedError } from './statement.js';
+import { translateTiming } from './timing.js';
 
 /** Returns the configuration `text`, which describes `cluster`, with the translated packages added. Throws `KeepalivedError`. */
 export function importKeepalived(
@@ -20,7 +22,7 @@ export function importKeepalived(
   cluster: Cluster,
   request: ImportRequest,
   host: ImportHost = thisHost,
-): ConfigDraft {
+): Required<ConfigDraft> {
   const context = { cluster, host: withCachedAnswers(host), notes: new ImportNotes() };
   const translated = readSources(request, context).map((source) => translateNodeFile(new NodeFile(source, context)));
   const editor = new ConfigEditor(stripCommentedConfigSamples(text));
@@ -31,6 +33,11 @@ export function importKeepalived(
     });
   const names = new Set(cluster.packages.map(({ name }) => name));
   const allViews = translated.flatMap(({ views }) => views);
+  const nodeTimeoutMs = translateTiming(
+    editor,
+    allViews.flatMap(({ masterDownTimes }) => masterDownTimes),
+    context,
+  );
   for (const known of pairViews(allViews, context)) {
     const name = packageName(known[0]!);
     if (names.has(name))
@@ -40,19 +47,20 @@ export function importKeepalived(
     names.add(name);
     const views = translated.length === 1 ? withAssumedViews(known[0]!, context) : known;
     if (translated.length > 1) noteMissingNodes(views, context);
-    editor.set(['packages', name], mergeViews(views, context));
+    for (const view of views) noteDependenceOnOtherNodes(view, context);
+    editor.set(['packages', name], mergeViews(views, context, nodeTimeoutMs));
   }
   addMailReceivers(
     editor,
     translated.flatMap(({ mail }) => mail ?? []),
     context,
   );
-  const notes = context.notes.list();
+  const { notes, mustFix } = context.notes.list();
   if (needsQuorum)
     notes.push(
       'the file uses quorum: none, so as with keepalived, both nodes may serve if they lose contact (split brain); add an arbiter to prevent this',
     );
-  return { text: editor.text(), notes };
+  return { text: editor.text(), notes, mustFix };
 }
 
 function packageName({ name }: PackageView): string {

@@ -7,7 +7,12 @@ import { OWNER_PRIORITY } from './protocol.js';
 /** A package needs a resource, but an instance may consist of notify scripts alone. */
 const EMPTY_RESOURCE = { name: 'placeholder', exec: { start: '/bin/true', stop: '/bin/true' } };
 
-export function mergeViews(unordered: readonly PackageView[], context: ImportContext): object {
+/** `nodeTimeoutMs` is the timeout that the import has set, if any. */
+export function mergeViews(
+  unordered: readonly PackageView[],
+  context: ImportContext,
+  nodeTimeoutMs: number | null,
+): object {
   const views = [...unordered].sort((a, b) => b.priority - a.priority || +b.startsAsMaster - +a.startsAsMaster);
   const first = views[0]!;
   const checks = mergeLists(views, (view) => view.checks);
@@ -16,6 +21,8 @@ export function mergeViews(unordered: readonly PackageView[], context: ImportCon
   const hasTie = views.some((view, i) => view.priority === views[i + 1]?.priority);
   const passesPriority = hooks.some(({ keepalivedArguments }) => keepalivedArguments?.[0] === 'INSTANCE');
   noteElection(views, hasWeights, hasTie, context);
+  // keepalived preempts after one timeout, whereas baton's default delay is several.
+  const failbackDelayS = first.preemptDelayS || (nodeTimeoutMs ?? 0) / 1000;
   const resources = mergeResources(views, context);
   return {
     nodes: views.map(({ node }) => node),
@@ -24,7 +31,7 @@ export function mergeViews(unordered: readonly PackageView[], context: ImportCon
     }),
     // keepalived preempts however often the address has moved, so the limit on failbacks is raised to its maximum.
     ...(first.preempts && { failback: 'automatic', movesMax: '1000' }),
-    ...(first.preempts && first.preemptDelayS > 0 && { failbackDelay: `${first.preemptDelayS}s` }),
+    ...(first.preempts && failbackDelayS > 0 && { failbackDelay: `${failbackDelayS}s` }),
     ...(checks.length > 0 && { checks }),
     ...(hooks.length > 0 && { hooks }),
     ...(resources.some((it) => !('address' in it)) && { exclusive: 'false' }),
@@ -101,7 +108,7 @@ function mergeResources(views: readonly PackageView[], { notes }: ImportContext)
     const [preferred, own] = [textsOf(first), textsOf(view)];
     const differences = [...preferred, ...own].filter((text) => preferred.has(text) !== own.has(text));
     if (differences.length > 0)
-      notes.add(
+      notes.mustFix(
         view.at,
         `the files of ${first.node} and ${view.node} differ in "${differences.join('", "')}", but a package has the same resources on every node; it has all the addresses, with the options, routes and rules of ${first.node}`,
       );

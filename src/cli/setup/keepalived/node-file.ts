@@ -42,10 +42,14 @@ export class NodeFile {
     this.context.notes.add(at, text);
   }
 
+  mustFix({ at }: KeepalivedStatement, text: string): void {
+    this.context.notes.mustFix(at, text);
+  }
+
   /** Reports a statement, together with its block, as not imported. */
-  skip(statement: KeepalivedStatement, why: string): void {
+  skip(statement: KeepalivedStatement, why: string, kind: 'note' | 'mustFix' = 'note'): void {
     this.handled.set(statement, false);
-    this.note(statement, `${statementText(statement)} was not imported, because ${why}`);
+    this[kind](statement, `${statementText(statement)} was not imported, because ${why}`);
   }
 
   /** Returns the statements with this keyword without marking them as handled. */

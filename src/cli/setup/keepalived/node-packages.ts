@@ -5,10 +5,11 @@ import { interfaceCheck, translateTracked, withWeight, type ImportedCheck } from
 import { translateNotifyScripts, type ImportedHook } from './hooks.js';
 import { translateMail, type ImportedMail } from './mail.js';
 import type { NodeFile } from './node-file.js';
-import { noteAdvertInterval, readElection, readPeers, type Election } from './protocol.js';
+import { readElection, readPeers, type Election } from './protocol.js';
 import { routingNics, translateRouting, type ImportedRouting } from './routing.js';
 import { warnOfIpvsScripts } from './scripts.js';
 import { KeepalivedError, type KeepalivedStatement } from './statement.js';
+import { readMasterDownTime, type MasterDownTime } from './timing.js';
 import { listTracked } from './tracking.js';
 import { noteUnimported } from './unimported.js';
 
@@ -20,6 +21,7 @@ export interface PackageView extends Election {
   /** The network and `virtual_router_id` of each instance, by which VRRP finds the instance on other nodes. */
   routers: string[];
   peers: string[] | null;
+  masterDownTimes: MasterDownTime[];
   addresses: ImportedAddress[];
   routing: ImportedRouting[];
   checks: ImportedCheck[];
@@ -86,7 +88,6 @@ function translatePackage(file: NodeFile, head: KeepalivedStatement, members: Ke
       head,
       `the members of ${head.words[0]} differ in state, priority or preemption; the package has the priority of ${members[0]!.words[0]}, and fails back only if all members do`,
     );
-  for (const member of members) noteAdvertInterval(file, member);
   const addressLists = members.map((it) => translateAddresses(file, it));
   const addresses = addressLists.flat();
   return {
@@ -102,6 +103,7 @@ function translatePackage(file: NodeFile, head: KeepalivedStatement, members: Ke
       return `${file.netOf(file.value(it, 'interface'))?.net} ${family} ${id}`;
     }),
     peers: members.map((it) => readPeers(file, it))[0]!,
+    masterDownTimes: members.map((it) => readMasterDownTime(file, it)),
     addresses,
     routing: members.flatMap((it) => translateRouting(file, it)),
     checks: translateChecks(file, head, members, new Set(addresses.map(({ net }) => net))),

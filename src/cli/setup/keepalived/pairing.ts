@@ -1,4 +1,5 @@
 /** Finds the instances in the nodes' files that belong together, and fills in the nodes whose file is missing. */
+import { withAddressesOf } from './node-addresses.js';
 import type { ImportContext } from './node-file.js';
 import type { PackageView } from './node-packages.js';
 import { OWNER_PRIORITY } from './protocol.js';
@@ -41,9 +42,19 @@ export function withAssumedViews(view: PackageView, { cluster, notes }: ImportCo
   const peers = candidates.filter(({ name }) => view.peers?.includes(name));
   const others = peers.length > 0 ? peers : candidates;
   const isFirst = view.startsAsMaster || view.priority === OWNER_PRIORITY;
-  const assumed = others.map(({ name, nets }, i): PackageView => {
+  const assumed = others.map((other, i): PackageView => {
+    const { name, nets } = other;
     const priority = view.priority + (isFirst ? -1 - i : others.length - i);
     const checks = view.checks.map((check) => {
+      if (check.command) {
+        const command = check.command.map((word) => withAddressesOf(other, own, word));
+        if (command.join() !== check.command.join())
+          notes.add(
+            view.at,
+            `the check "${check.command.join(' ')}" names an address of ${own.name}, so each node checks its own address instead`,
+          );
+        return { ...check, command };
+      }
       const net = own.nets.find(({ primary }) => primary === check.interface)?.net;
       const nic = nets.find((it) => it.net === net)?.primary;
       return nic === undefined ? check : { ...check, interface: nic };

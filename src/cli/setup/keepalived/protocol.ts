@@ -1,5 +1,4 @@
 /** Reads the VRRP settings of an instance that decide which node is the master, and reports those that baton replaces. */
-import { formatConfigDuration } from '../../../config/values/duration.js';
 import { parseAddress } from '../../../config/values/address.js';
 import type { Cluster } from '../../../config/cluster.js';
 import type { NodeFile } from './node-file.js';
@@ -54,35 +53,11 @@ function noteStrictMode(file: NodeFile, instance: KeepalivedStatement, priority:
   const strict = isStrict ? (file.last(instance, 'strict_mode') ?? file.last(file.globals, 'vrrp_strict')) : undefined;
   const cause = refuse ?? (accept ? undefined : strict);
   if (cause && priority !== OWNER_PRIORITY)
-    file.note(
+    file[refuse ? 'mustFix' : 'note'](
       cause,
       `${cause.keyword} was not imported: it makes keepalived drop packets that are addressed to the virtual IPs, and baton accepts them; add a firewall rule if you rely on that`,
     );
   return isStrict;
-}
-
-/**
- * `advert_int` is not translated, because `timing.nodeTimeout` applies to every package of the cluster, and also sets the
- * length of leases and the default failback delay.
- */
-export function noteAdvertInterval(file: NodeFile, instance: KeepalivedStatement): void {
-  const seconds = file.number(instance, 'advert_int', 0.01, 255);
-  const adverts =
-    file.integer(instance, 'down_timer_adverts', 1, 100) ??
-    file.integer(file.globals, 'vrrp_down_timer_adverts', 1, 100) ??
-    3;
-  const theirsMs = Math.round((seconds ?? 1) * adverts * 1000);
-  const oursMs = file.context.cluster.timing.nodeTimeoutMs;
-  if (theirsMs === oursMs) return;
-  const [theirs, ours] = [theirsMs, oursMs].map(formatConfigDuration);
-  const advice =
-    theirsMs > oursMs
-      ? `to tolerate pauses as long as keepalived does, set timing: { nodeTimeout: ${theirs} }`
-      : 'for a faster failover, use timing: fast or lower the values under timing';
-  file.note(
-    file.last(instance, 'advert_int') ?? instance,
-    `with ${seconds === undefined ? 'the default advert_int' : `advert_int ${seconds}`}, keepalived fails over after about ${theirs} of silence, but baton does so after ${ours}, because the import does not change the timing of the cluster; ${advice}`,
-  );
 }
 
 /** Returns the names of the nodes that `unicast_peer` lists, or null if the instance does not identify its peers. */
@@ -105,7 +80,7 @@ export function readPeers(file: NodeFile, instance: KeepalivedStatement): string
   const peers = entries.map((entry) => {
     const peer = nodeWithAddress(cluster, entry.keyword);
     if (peer === undefined)
-      file.skip(entry, 'no node has this address; add that server with baton join and import again');
+      file.skip(entry, 'no node has this address; add that server with baton join and import again', 'mustFix');
     else file.noteSurplus(entry, 0);
     return peer;
   });

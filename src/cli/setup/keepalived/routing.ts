@@ -97,7 +97,11 @@ function parseOptions(file: NodeFile, entry: KeepalivedStatement, grammar: Gramm
     else if (grammar.withValue.test(name) && words.length > 0)
       options.push([name, ...words.splice(0, /^(?:lock|inet6?)$/.test(words[0]!) ? 2 : 1)]);
     else {
-      file.skip(entry, `baton import cannot translate the option ${word}; use an exec resource that runs ip`);
+      file.skip(
+        entry,
+        `baton import cannot translate the option ${word}; use an exec resource that runs ip`,
+        'mustFix',
+      );
       return null;
     }
   }
@@ -114,7 +118,7 @@ function textOf(file: NodeFile, entry: KeepalivedStatement, options: readonly Op
   // baton recognizes IPv6 by a colon in the arguments.
   const losesFamily = [entry.keyword, ...entry.words].includes('inet6') && !text.includes(':');
   if (/^[\w:][\w:./@ -]*$/.test(text) && !losesFamily) return text;
-  file.skip(entry, 'a route or rule resource cannot express it; use an exec resource that runs ip');
+  file.skip(entry, 'a route or rule resource cannot express it; use an exec resource that runs ip', 'mustFix');
   return null;
 }
 

@@ -1,5 +1,6 @@
 /** Translates the command line and the user of a check or notify script, and warns of scripts that cannot work under baton. */
 import type { NodeFile } from './node-file.js';
+import { checkForRealServer, checkForScript } from './replacement-check.js';
 import type { KeepalivedStatement } from './statement.js';
 import { splitCommandLine } from './syntax.js';
 
@@ -34,7 +35,7 @@ export function translateScript(
   const command = commandOf(file, statement, line);
   const danger = user === 'root' && file.context.host.inspect(command[0]!)?.whyUnsafe;
   if (danger)
-    file.note(statement, `baton does not run this script as root, because ${danger}; correct that on every node`);
+    file.mustFix(statement, `baton does not run this script as root, because ${danger}; correct that on every node`);
   return { command, ...(user !== 'root' && { user }) };
 }
 
@@ -51,7 +52,7 @@ function commandOf(file: NodeFile, statement: KeepalivedStatement, line: string)
   }
   const found = path.startsWith('/') ? host.inspect(path) : null;
   if (!found?.isExecutable)
-    file.note(
+    file.mustFix(
       statement,
       `${program} is ${found ? 'not executable' : 'missing'} on this host; keepalived ignores a script that it cannot find or run, but baton counts it as failed, so install it on every node or remove it from the package`,
     );
@@ -64,7 +65,7 @@ function userOf(file: NodeFile, statement: KeepalivedStatement, owner: readonly 
   const global = file.last(file.globals, 'script_user', 2);
   const [user, group] = owner.length > 0 ? owner : (global?.words ?? []);
   if (user !== undefined && !/^[A-Za-z_][\w.@-]*\$?$/.test(user)) {
-    file.note(
+    file.mustFix(
       statement,
       `${user} stands where keepalived expects a user name, so the script was imported to run as nobody; if ${user} is an argument, put the whole command in quotes and import again`,
     );
@@ -77,7 +78,7 @@ function userOf(file: NodeFile, statement: KeepalivedStatement, owner: readonly 
     );
   if (user !== undefined) {
     if (user !== 'root' && !file.context.host.hasUser(user))
-      file.note(
+      file.mustFix(
         statement,
         `the user ${user} does not exist on this host, so keepalived ignores the script, and baton counts it as failed; create the user on every node${statement.words[1] === user ? `, or if ${user} is an argument, put the whole command in quotes and import again` : ''}`,
       );
@@ -85,7 +86,7 @@ function userOf(file: NodeFile, statement: KeepalivedStatement, owner: readonly 
   }
   if (global !== undefined || file.context.host.hasUser(DEFAULT_USER)) return DEFAULT_USER;
   const security = file.peek(file.globals, 'enable_script_security').length > 0;
-  file.note(
+  file[security ? 'mustFix' : 'note'](
     statement,
     `the script runs as root, because it names no user and the default user ${DEFAULT_USER} does not exist on this host${security ? '; with enable_script_security, keepalived does not run such a script at all, so test it, or remove it from the package' : ''}`,
   );
@@ -95,21 +96,39 @@ function userOf(file: NodeFile, statement: KeepalivedStatement, owner: readonly 
 /** The scripts of a virtual server stay with keepalived, but they often force a VRRP failover by stopping it. */
 export function warnOfIpvsScripts(file: NodeFile): void {
   const servers = file.peek(file.root, 'virtual_server');
-  const statements = servers.flatMap(({ block }) => block.flatMap((it) => [it, ...it.block]));
-  for (const statement of statements.filter(({ keyword }) => keyword === 'notify_down' || keyword === 'quorum_down')) {
-    const line = statement.words[0] ?? '';
-    const { host } = file.context;
-    if (host.inspect(host.locate(splitCommandLine(line)[0] ?? '')) === null)
-      file.note(
-        statement,
-        `the ${statement.keyword} script is missing on this host; if it stops keepalived to force a failover, that has no effect on baton, so add a required health check for the same condition`,
-      );
-    warnOfDependenceOnKeepalived(file, statement, line);
-  }
+  for (const owner of servers.flatMap((server) => [server, ...server.block]))
+    for (const statement of ['notify_down', 'quorum_down'].flatMap((keyword) => file.peek(owner, keyword))) {
+      const line = statement.words[0] ?? '';
+      const { host } = file.context;
+      const check = checkForRealServer(file, owner);
+      if (host.inspect(host.locate(splitCommandLine(line)[0] ?? '')) === null)
+        file.mustFix(
+          statement,
+          `the ${statement.keyword} script is missing on this host; if it stops keepalived to force a failover, that has no effect on baton, so ${adviceToAdd(check)}`,
+        );
+      warnOfDependenceOnKeepalived(file, statement, line, check);
+    }
+}
+
+function adviceToAdd(check: string | null): string {
+  return check === null
+    ? 'add a required health check for the same condition'
+    : `add this to the package's checks: ${check}`;
+}
+
+function adviceOnStopping({ keyword }: KeepalivedStatement, check: string | null): string {
+  if (keyword !== 'script') return `remove that command, and ${adviceToAdd(check)}`;
+  const edit = 'make the script exit with 1 there instead, and give its check required: true and no weight';
+  return check === null ? edit : `${edit}, or replace its check with: ${check}`;
 }
 
 /** Reads the command, the scripts that it names, and the scripts that those name. None of them is run. */
-function warnOfDependenceOnKeepalived(file: NodeFile, statement: KeepalivedStatement, line: string): void {
+function warnOfDependenceOnKeepalived(
+  file: NodeFile,
+  statement: KeepalivedStatement,
+  line: string,
+  check: string | null = null,
+): void {
   const { host } = file.context;
   const texts = new Map([['', `${host.locate(splitCommandLine(line)[0] ?? '')}\n${line}`]]);
   for (const [path, text] of texts) {
@@ -118,16 +137,12 @@ function warnOfDependenceOnKeepalived(file: NodeFile, statement: KeepalivedState
       const mentions = commands.filter((it) => NAMES_KEEPALIVED.test(it) && !ONLY_PRINTS.test(it));
       const where = path === '' ? 'this command' : `${path}:${i + 1}`;
       if (mentions.some((it) => STOPS_A_PROGRAM.test(it)))
-        file.note(
+        file.mustFix(
           statement,
-          `${where} stops keepalived to force a failover, which has no effect on baton; ${
-            statement.keyword === 'script'
-              ? 'make the script exit with 1 there instead, and give its check required: true and no weight'
-              : 'remove that command, and add a required health check for the same condition'
-          }`,
+          `${where} stops keepalived to force a failover, which has no effect on baton; ${adviceOnStopping(statement, check ?? checkForScript(text))}`,
         );
       else if (mentions.length > 0)
-        file.note(statement, `${where} refers to the keepalived process, which no longer manages the virtual IPs`);
+        file.mustFix(statement, `${where} refers to the keepalived process, which no longer manages the virtual IPs`);
       for (const [named] of commands.join(' ').matchAll(/(?<![\w./-])\/[\w./@+-]+/g)) {
         if (texts.size > FILES_TO_INSPECT_MAX || texts.has(named) || /^\/(?:proc|sys|dev)\//.test(named)) continue;
         const inner = host.inspect(named);

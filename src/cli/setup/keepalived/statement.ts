@@ -17,20 +17,29 @@ export class KeepalivedError extends Error {
 /** Collects what the operator must know about an import. A note that applies to several lines is listed once. */
 export class ImportNotes {
   readonly #positions = new Map<string, Set<string>>();
+  readonly #mustFix = new Set<string>();
 
   add(at: string, text: string): void {
     this.#positions.set(text, (this.#positions.get(text) ?? new Set<string>()).add(at));
   }
 
-  /** Returns the notes in the order of their files and lines. */
-  list(): string[] {
+  /** Adds a note about something that worked with keepalived, and that fails with baton until the operator acts. */
+  mustFix(at: string, text: string): void {
+    this.add(at, text);
+    this.#mustFix.add(text);
+  }
+
+  /** Returns the notes in the order of their files and lines. `mustFix` repeats those that need action. */
+  list(): { notes: string[]; mustFix: string[] } {
     const { compare } = new Intl.Collator('en', { numeric: true });
-    return [...this.#positions]
-      .map(([text, positions]) => {
-        const [first, ...others] = [...positions].sort(compare);
-        return `${first}: ${text}${others.length > 0 ? ` (also at ${others.join(', ')})` : ''}`;
-      })
-      .sort(compare);
+    const linesOf = (texts: Iterable<string>): string[] =>
+      [...texts]
+        .map((text) => {
+          const [first, ...others] = [...this.#positions.get(text)!].sort(compare);
+          return `${first}: ${text}${others.length > 0 ? ` (also at ${others.join(', ')})` : ''}`;
+        })
+        .sort(compare);
+    return { notes: linesOf(this.#positions.keys()), mustFix: linesOf(this.#mustFix) };
   }
 }
 

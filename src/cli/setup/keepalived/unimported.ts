@@ -58,6 +58,10 @@ const REASONS: readonly [keywords: RegExp, reason: string][] = [
   [/^use_ipvlan$/, 'baton puts virtual IPs on the interface itself, or on a macvlan device if they have a mac'],
 ];
 
+/** Matches the settings without which the host loses an address, a route, a reason to fail over or a script's effect. */
+const NEEDS_REPLACEMENT =
+  /^(?:static_|lvs_sync_daemon$|track_bfd$|(?:vrrp_)?notify_fifo$|notify_(?:deleted|master_rx_lower_pri)$|(?:startup|shutdown)_script$|net_namespace$)/;
+
 const DEFINITIONS = /^(?:vrrp_script|vrrp_track_process|(?:vrrp_)?track_file)$/;
 
 export function noteUnimported(file: NodeFile, parent: KeepalivedStatement = file.root): void {
@@ -76,6 +80,9 @@ export function noteUnimported(file: NodeFile, parent: KeepalivedStatement = fil
     // The arguments are left out, because those of a misspelled keyword could be a password.
     const reason = REASONS.find(([keywords]) => keywords.test(keyword))?.[1];
     const place = parent === file.root ? 'at the top level' : `in ${parent.keyword}`;
-    file.note(statement, `${keyword} was not imported: ${reason ?? `baton import has no translation for it ${place}`}`);
+    file[NEEDS_REPLACEMENT.test(keyword) ? 'mustFix' : 'note'](
+      statement,
+      `${keyword} was not imported: ${reason ?? `baton import has no translation for it ${place}`}`,
+    );
   }
 }

@@ -1,0 +1,63 @@
+/** Finds the nodes' own addresses in a package. A node whose check tests another node cannot take over when that node fails. */
+import type { ClusterNode } from '../../../config/cluster.js';
+import { parseAddress } from '../../../config/values/address.js';
+import type { ImportContext } from './node-file.js';
+import type { PackageView } from './node-packages.js';
+
+const ADDRESS = /(?<![\d.])\d+(?:\.\d+){3}(?!\.?\w)|(?<![\w:])[\da-f]*:[\da-f]*:[\da-f:]*(?![\w.])/gi;
+
+/** Replaces each address of `from` with the one that `to` has on the same network, if there is one. */
+export function withAddressesOf(to: ClusterNode, from: ClusterNode, word: string): string {
+  return word.replace(ADDRESS, (text) => {
+    const found = parseAddress(text);
+    const net = from.nets.find(({ addresses }) => addresses.some(({ address }) => address === found?.address))?.net;
+    const theirs = to.nets.find((it) => it.net === net)?.addresses ?? [];
+    return theirs.find(({ family }) => family === found?.family)?.address ?? text;
+  });
+}
+
+/** Returns an address or the host name of the node that occurs in the text. */
+function mentionOf({ name, nets }: ClusterNode, text: string): string | undefined {
+  const own = nets.flatMap(({ addresses }) => addresses.map(({ address }) => address));
+  const address = text.match(ADDRESS)?.find((it) => own.includes(parseAddress(it)?.address ?? ''));
+  // A name counts only where a host is expected, because a node may be named like its service.
+  const asHost = new RegExp(
+    `(?://|@|/dev/tcp/|(?:-h|-H|--host)[ =]?|\\b(?:ping|nc|ncat)(?: -\\w+(?: \\d+)?)* )${name}(?![\\w-])`,
+  );
+  return address ?? (asHost.test(text) ? name : undefined);
+}
+
+/** Reports each check, route or rule of the view that names another node, but not the view's own. */
+export function noteDependenceOnOtherNodes(view: PackageView, { cluster, host, notes }: ImportContext): void {
+  const own = cluster.nodes.find(({ name }) => name === view.node)!;
+  const scriptsOf = (command: readonly string[]): [string, string][] =>
+    (command.join(' ').match(/(?<![\w./:-])\/[\w./@+-]+/g) ?? [])
+      .slice(0, 8)
+      .filter((path) => !/^\/(?:proc|sys|dev)\//.test(path))
+      .map((path) => [
+        `the script ${path}, as it is on this host,`,
+        host.inspect(path)?.text?.replace(/(?:^|\s)#.*/gm, '') ?? '',
+      ]);
+  const texts = view.checks.flatMap(({ command = [] }): [string, string][] => [
+    [`the check "${command.join(' ')}"`, command.join(' ')],
+    ...scriptsOf(command),
+  ]);
+  for (const other of cluster.nodes.filter((node) => node !== own)) {
+    for (const [what, text] of texts) {
+      const mention = mentionOf(own, text) === undefined ? mentionOf(other, text) : undefined;
+      if (mention !== undefined)
+        notes.mustFix(
+          view.at,
+          `${what} names ${mention}, so the check on ${own.name} may fail when ${other.name} does, and prevent the failover; make it test the local service, for example at 127.0.0.1`,
+        );
+    }
+    for (const text of view.routing.flatMap((it) => Object.values(it) as string[])) {
+      const source = mentionOf(other, /\bsrc (\S+)/.exec(text)?.[1] ?? '');
+      if (source !== undefined)
+        notes.mustFix(
+          view.at,
+          `${own.name} cannot add the route "${text}", because ${source} belongs to ${other.name}; remove src, or use a virtual IP`,
+        );
+    }
+  }
+}
