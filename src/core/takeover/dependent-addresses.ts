@@ -18,6 +18,8 @@ import { PROMOTE_SECONDARIES_SYSCTL, type SysctlChange, sysctlStep } from './set
 /** The address flag IFA_F_SECONDARY. */
 const SECONDARY = 0x01;
 
+export const isSecondary = ({ flags }: Address): boolean => (flags & SECONDARY) !== 0;
+
 /**
  * Sets `promote_secondaries` on the NIC if the address has secondaries. Call it before removing the address, and for an
  * address that would expire without a daemon.
@@ -78,7 +80,7 @@ const secondariesOn = memoizeByObject(({ addresses }: NicObservation): readonly 
   addresses.filter(({ family, flags }) => family === 4 && (flags & SECONDARY) !== 0),
 );
 
-function isSecondaryOf(secondary: Address, { local, prefixLength }: Address): boolean {
+export function isSecondaryOf(secondary: Address, { local, prefixLength }: Address): boolean {
   return secondary.prefixLength === prefixLength && samePrefix(secondary.local, local, prefixLength);
 }
 

@@ -65,6 +65,31 @@ it.each([
   },
 );
 
+it.each([
+  ['single addresses', 32, ''],
+  ['in the subnet of the own address', 24, '/24'],
+])('virtual IPs that are %s follow an own address that DHCP has added again, and then stay', (_, length, suffix) => {
+  const virtual = [FLOATING_V4, '10.77.0.101'];
+  const packages = [packageWithAddresses('web', ...virtual.map((address) => address + suffix))];
+  const bench = new FloatingBench({ packages }).start();
+  const nic = bench.kernel.nics['eth0']!;
+  const deletions = (): string[] => bench.orders.filter((each) => each.includes('delete-address'));
+  nic.settings[PROMOTE] = '1';
+  bench.grant({ web: 5 });
+  bench.pass(3000);
+  expect(deletions()).toEqual([]);
+  const own = nic.addresses.filter(({ family, local }) => family === 4 && !virtual.includes(local));
+  for (const address of own) bench.kernel.apply({ do: 'delete-address', nic: 'eth0', address });
+  for (const address of own) bench.kernel.apply({ do: 'add-address', nic: 'eth0', address: { ...address, flags: 0 } });
+  expect(has(bench.kernel)[0]).toBe(`${FLOATING_V4}/${length}`);
+  bench.observe();
+  bench.pass(20_000);
+  expect(has(bench.kernel)[0]).toBe('10.77.0.1/24');
+  expect(has(bench.kernel)).toHaveLength(own.length + virtual.length);
+  expect(deletions()).toEqual(virtual.map((address) => `delete-address eth0 ${address}`));
+  expect(bench.state.alarms).toEqual({});
+});
+
 it('promote_secondaries is enabled when baton renews an existing service address, so that its expiry removes no other address', () => {
   const bench = new FloatingBench(
     { packages: [packageWithAddresses('web', `${FLOATING_V4}/24`)] },

@@ -39,6 +39,7 @@ import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import { metricField, withHostRoutes } from './host-route.js';
 import { hasAddressExpired, addressLifetimeS, mustRenewAddress } from './lifetime.js';
 import { withPrefixLengthForReplies } from './reply-route.js';
+import { precedesOwnAddress } from './source-order.js';
 import type { RequestedAddressChange } from './state.js';
 import { isRepairDelayed, recordTampering, wasLostWithLink } from './tampering.js';
 
@@ -181,10 +182,14 @@ function mayRemove(context: TakeoverContext, floating: FloatingAddress, { nic, a
   return true;
 }
 
-/** Returns whether the address must be removed and added again now, to change its label or its metric. */
+/** Returns whether the address must be removed and added again now, to change its label, its metric or its position. */
 function beginReplacing(context: TakeoverContext, floating: FloatingAddress, location: AddressLocation): boolean {
   const { until, ordered, refusals } = context.state.floating;
-  if (!hasWrongLabel(context, floating, location) && !hasMetricOfEarlierTurn(context, floating, location)) return false;
+  const isWrong =
+    hasWrongLabel(context, floating, location) ||
+    hasMetricOfEarlierTurn(context, floating, location) ||
+    precedesOwnAddress(context, location.nic, location.address);
+  if (!isWrong) return false;
   const key = nicAddressKey(location.nic, location.address);
   if (key in ordered || (refusals[key]?.until ?? 0) > context.now || addressLifetimeS(context) <= 0) return false;
   delete until[key];
