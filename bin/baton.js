@@ -9,13 +9,26 @@ const { existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { load } = require('./load.cjs');
 
+/** Without these variables, oclif reads the user's passwd entry as it loads, and fails if there is none. */
+function provideUserVariables() {
+  if (process.env.SHELL && process.env.HOME) return;
+  try {
+    require('node:os').userInfo();
+  } catch {
+    process.env.SHELL ||= '/bin/sh';
+    process.env.HOME ||= '/';
+  }
+}
+
 async function main(args) {
   // `startDaemon` returns immediately if the arguments are meant for the CLI command, such as `--help`.
   if (args[0] === 'daemon') await load('daemon').startDaemon(args.slice(1));
   if (args[0] === 'arbiter' && args[1] === 'serve') await load('tie-breaker').tryServing(args.slice(2));
   const isFrequentCommand = [undefined, '--help', 'status'].includes(args[0]);
   const isAnswered = isFrequentCommand && (await load('at-once').tryFastPath(args));
-  if (!isAnswered) await (await import('../dist/src/cli/main.js')).runCommand(args);
+  if (isAnswered) return;
+  provideUserVariables();
+  await (await import('../dist/src/cli/main.js')).runCommand(args);
 }
 
 if (!existsSync(join(__dirname, '../dist/src/cli/commands'))) {

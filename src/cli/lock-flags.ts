@@ -1,10 +1,10 @@
 /** The flags of the commands that lock a NIC, a package or a node. */
 import { Flags, type Interfaces } from '@oclif/core';
-import { userInfo } from 'node:os';
 import { parseDuration } from '../config/values/duration.js';
 import type { LockParameters } from '../core/request.js';
 import { dryRunFlag } from './cluster-command.js';
 import { EXIT, CommandFailure } from './command.js';
+import { currentUserName } from './current-user.js';
 
 export const lockFlags = {
   for: Flags.string({ description: 'How long the lock lasts, such as 30m or 2h (default: until it is unlocked)' }),
@@ -18,7 +18,7 @@ export function parseLockFlags(flags: Interfaces.InferredFlags<typeof lockFlags>
   if (forMs === null || forMs === 0)
     throw new CommandFailure(`--for: found "${flags.for}"; expected a duration such as 30m or 2h`, EXIT.usage);
   return {
-    owner: flags.owner ?? process.env['SUDO_USER'] ?? userInfo().username,
+    owner: flags.owner ?? currentUserName(),
     reason: flags.reason,
     ...(forMs === undefined ? {} : { forMs }),
     dryRun: flags['dry-run'],

@@ -1,5 +1,4 @@
 import { Args, Flags, type Interfaces } from '@oclif/core';
-import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { NoDaemon, type Control } from '../../client/control.js';
 import type { Cluster, Package } from '../../config/cluster.js';
@@ -19,6 +18,7 @@ import { formatDrillResult } from '../../companion/drill/result-text.js';
 import { createDrillEnvironment } from '../../companion/drill/drill-environment.js';
 import { dryRunFlag } from '../cluster-command.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
+import { currentUserName } from '../current-user.js';
 import { activeCopyTasks } from '../copy-command.js';
 import { runInterruptible } from '../interruption.js';
 import { throwIfRefused } from '../operator-request.js';
@@ -117,7 +117,7 @@ export default class Drill extends BatonCommand {
     const order = {
       package: one.name,
       ...(flags.to !== undefined && { to: flags.to }),
-      by: (flags.by ?? process.env['SUDO_USER'] ?? userInfo().username).slice(0, 100),
+      by: (flags.by ?? currentUserName()).slice(0, 100),
       withinMs: given('within') ?? drillDowntimeLimit(one),
       noticeMs: given('notice') ?? 0,
       stayMs: given('stay') ?? one.drill?.stayMs ?? DRILL_STAY_DEFAULT_MS,
