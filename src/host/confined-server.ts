@@ -9,12 +9,14 @@ import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import { isSystemdRunning } from '../../drivers/agent/launcher.js';
-import { keeperExecutablePath, startKeeperUnit } from '../../drivers/keeper/unit.js';
+import { keeperExecutablePath, runSystemdTool, startKeeperUnit } from '../../drivers/keeper/unit.js';
 
 const START_TIMEOUT_MS = 30_000;
 const CAP_SETGID_AND_SETUID = (1n << 6n) | (1n << 7n);
 /** The variables that configure Node.js and TLS. The rest of the environment may contain credentials. */
 const INHERITED_VARIABLES = ['LD_LIBRARY_PATH', 'NODE_OPTIONS', 'OPENSSL_CONF'];
+/** Finds the service in /proc/self/cgroup, with either version of control groups. */
+const OWN_SERVICE = /^\d+:(?:name=systemd)?:.*\/([^/\n]+\.service)(?:\/|$)/m;
 
 /** None of these settings creates a mount namespace, which could keep a shared disk mounted. */
 const UNIT_PROPERTIES = [
@@ -65,6 +67,19 @@ function networkNamespaceProperties(): string[] {
   return [`NetworkNamespacePath=/proc/${process.pid}/ns/net`, 'PrivateMounts=no'];
 }
 
+/**
+ * Returns the IP address filter of the service that this process runs in, which would also apply to a child process.
+ * Throws an Error if systemd does not answer, because the server must not run without the filter.
+ */
+async function addressFilterProperties(): Promise<string[]> {
+  const [, unit] = OWN_SERVICE.exec(readFileSync('/proc/self/cgroup', 'latin1')) ?? [];
+  if (unit === undefined) return [];
+  const shown = await runSystemdTool('systemctl', 'show', '--property=IPAddressAllow,IPAddressDeny', '--', unit);
+  return [...shown.matchAll(/^(\w+)=(.+)$/gm)].flatMap(([, name, prefixes]) =>
+    prefixes!.split(' ').map((prefix) => `${name}=${prefix}`),
+  );
+}
+
 async function startAsUnit(
   { name, description, runDir }: ConfinedServer,
   args: readonly string[],
@@ -77,6 +92,7 @@ async function startAsUnit(
     `Description=${description}`,
     ...UNIT_PROPERTIES,
     ...networkNamespaceProperties(),
+    ...(await addressFilterProperties()),
     ...Object.entries(env).map((variable) => `Environment=${JSON.stringify(variable.join('='))}`),
   ];
   mkdirSync(directory, { recursive: true, mode: 0o700 });

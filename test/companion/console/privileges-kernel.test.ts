@@ -44,41 +44,59 @@ describe.skipIf(!asRoot)('the HTTP process (needs root)', { timeout: 120_000 }, 
     expectUnprivileged(execFileSync('setpriv', args, { encoding: 'utf8' }));
   });
 
-  test.skipIf(!hasSystemd)('under batond.service it serves TLS from files that only root can read', async () => {
-    const folder = mkdtempSync('/var/lib/baton-http-');
-    const at = (name: string): string => join(folder, name);
-    for (const name of ['state', 'checkout']) mkdirSync(at(name), { mode: 0o700 });
-    writeNewKeyFile(at('key'));
-    const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=page -addext subjectAltName=IP:127.0.0.1 -out cert.pem -keyout key.pem`;
-    execFileSync('openssl', request.split(' '), { cwd: folder, stdio: 'ignore' });
-    writeFileSync(
-      at('cluster.yaml'),
-      `cluster: lone
+  test.skipIf(!hasSystemd)(
+    "under batond.service it serves TLS from files that only root can read, and has the unit's address filter",
+    async () => {
+      const folder = mkdtempSync('/var/lib/baton-http-');
+      const at = (name: string): string => join(folder, name);
+      for (const name of ['state', 'checkout']) mkdirSync(at(name), { mode: 0o700 });
+      writeNewKeyFile(at('key'));
+      const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=page -addext subjectAltName=IP:127.0.0.1 -out cert.pem -keyout key.pem`;
+      execFileSync('openssl', request.split(' '), { cwd: folder, stdio: 'ignore' });
+      writeFileSync(
+        at('cluster.yaml'),
+        `cluster: lone
 key: ${at('key')}
 nets: { public: { heartbeat: public } }
 nodes: { alpha: { public: { primary: eth0, address: 10.77.0.1/24 } } }
 console: { cert: ${at('cert.pem')}, key: ${at('key.pem')} }
 `,
-    );
-    const machine = new IsolatedSystemd({
-      daemon: `${process.execPath} ${at('checkout/bin/baton.js')} daemon --node alpha --state-dir ${at('state')} --config ${at('cluster.yaml')}`,
-      log: at('log'),
-      prepare: `mount -o bind,ro '${resolve('.')}' ${at('checkout')}
+      );
+      const machine = new IsolatedSystemd({
+        daemon: `${process.execPath} ${at('checkout/bin/baton.js')} daemon --node alpha --state-dir ${at('state')} --config ${at('cluster.yaml')}`,
+        log: at('log'),
+        prepare: `mount -o bind,ro '${resolve('.')}' ${at('checkout')}
 ip link set lo up; ip link add eth0 type veth peer name port0; ip link set eth0 up; ip link set port0 up
-ip address add 10.77.0.1/24 dev eth0`,
-    });
-    onTestFinished(async () => {
-      await machine.end();
-      rmSync(folder, { recursive: true });
-    });
-    await machine.booted();
-    const listener = (): string => pidIn(machine.run('ss', '-Hltnp', 'src', '127.0.0.1:7780'));
-    await expect.poll(listener, PATIENTLY).not.toBe('');
-    const headers = { authorization: `Bearer ${deriveConsoleToken(readClusterKeys(at('key'))[0]!, 'lone', 'watch')}` };
-    const script = `https.get('https://127.0.0.1:7780/metrics', ${JSON.stringify({ headers, ca: readFileSync(at('cert.pem'), 'utf8') })}, (response) => response.pipe(process.stdout))`;
-    await expect.poll(() => machine.run(process.execPath, '-e', script), PATIENTLY).toMatch(/^baton_up.* 1$/m);
-    expectUnprivileged(machine.run('sh', '-c', `cat /proc/${listener()}/task/*/status`));
-    machine.run('systemctl', 'stop', 'batond');
-    await expect.poll(() => machine.run('systemctl', 'list-units', '--no-legend', 'baton-http-*'), PATIENTLY).toBe('');
-  });
+ip address add 10.77.0.1/24 dev eth0
+printf '[Service]\\nIPAddressDeny=any\\nIPAddressAllow=127.0.0.1 10.77.0.0/24\\n' > /run/systemd/system/batond.service.d/filter.conf`,
+      });
+      onTestFinished(async () => {
+        await machine.end();
+        rmSync(folder, { recursive: true });
+      });
+      await machine.booted();
+      const listener = (): string => pidIn(machine.run('ss', '-Hltnp', 'src', '127.0.0.1:7780'));
+      await expect.poll(listener, PATIENTLY).not.toBe('');
+      const headers = {
+        authorization: `Bearer ${deriveConsoleToken(readClusterKeys(at('key'))[0]!, 'lone', 'watch')}`,
+      };
+      const script = `https.get('https://127.0.0.1:7780/metrics', ${JSON.stringify({ headers, ca: readFileSync(at('cert.pem'), 'utf8') })}, (response) => response.pipe(process.stdout))`;
+      await expect.poll(() => machine.run(process.execPath, '-e', script), PATIENTLY).toMatch(/^baton_up.* 1$/m);
+      expectUnprivileged(machine.run('sh', '-c', `cat /proc/${listener()}/task/*/status`));
+      const connectFrom = (localAddress: string): string =>
+        machine.run(
+          process.execPath,
+          '-e',
+          `const end = (text) => { console.log(text); process.exit(); };
+        net.connect({ host: '127.0.0.1', port: 7780, localAddress: '${localAddress}' }, () => end('connected'));
+        setTimeout(end, 1000, 'filtered');`,
+        );
+      await expect.poll(() => connectFrom('10.77.0.1'), PATIENTLY).toContain('connected');
+      expect(connectFrom('127.0.0.2')).toContain('filtered');
+      machine.run('systemctl', 'stop', 'batond');
+      await expect
+        .poll(() => machine.run('systemctl', 'list-units', '--no-legend', 'baton-http-*'), PATIENTLY)
+        .toBe('');
+    },
+  );
 });
