@@ -28,14 +28,11 @@ export class AnsibleController {
     runTool('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(this.#folder, 'id')]);
   }
 
-  /** Creates the controller's account on a server. The server cannot reach a mirror, so it also loses its apt sources. */
+  /** Creates the controller's account on a server. The server cannot reach the mirror in its apt sources. */
   admit(server: DebianMachine, address: string): void {
     const key = readFileSync(join(this.#folder, 'id.pub'), 'utf8');
     server.run(`useradd -m deploy; mkdir ~deploy/.ssh; echo '${key}' > ~deploy/.ssh/authorized_keys`);
     server.run(`echo 'deploy ALL=NOPASSWD: ALL' > /etc/sudoers.d/deploy; echo ${address} ${server.name} >> /etc/hosts`);
-    server.run(': > /etc/apt/sources.list');
-    // The sample uses only eth0. A second interface on the same LAN would also answer ARP requests for the virtual IP.
-    server.run('ip link set eth1 down');
     const hostKey = server.run('cat /etc/ssh/ssh_host_ed25519_key.pub');
     appendFileSync(join(this.#folder, 'known_hosts'), `${address} ${hostKey}\n`);
   }
