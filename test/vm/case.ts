@@ -1,4 +1,5 @@
 /** Defines a test case that runs in a virtual machine, and the fixture that it receives. */
+import type { ImageExtension } from './image.js';
 import type { VirtualMachine, VirtualMachineOptions } from './machine.js';
 
 export interface VmFixture {
@@ -16,6 +17,7 @@ export interface VmFixture {
 export interface VmCase {
   name: string;
   title: string;
+  extendImage?: ImageExtension;
   /** Runs the case, and throws an error if it fails. */
   run: (fixture: VmFixture) => Promise<void>;
 }

@@ -1,6 +1,7 @@
 /** Lists all virtual machine test cases, with the fast ones first. */
 import { CARRIER_CASE } from './carrier-case.js';
 import type { VmCase } from './case.js';
+import { DRBD_CASE } from './drbd-case.js';
 import { FREEZE_CASE } from './freeze-case.js';
 import { GATE_CASES } from './gate-case.js';
 import { LAG_CASES } from './lag-case.js';
@@ -33,6 +34,7 @@ export const VM_CASES: readonly VmCase[] = [
   WATCHDOG_CASE,
   FREEZE_CASE,
   ...GATE_CASES,
+  DRBD_CASE,
 ];
 
 /** The names that `npm run test:vm` accepts. */

@@ -3,17 +3,21 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { VmFixture } from './case.js';
-import { buildGuestImage } from './image.js';
+import { buildGuestImage, type ImageExtension } from './image.js';
 import { fetchGuestKernel, type KernelVersion } from './kernel.js';
 import { VirtualMachine } from './machine.js';
 
-export async function withVmFixture<T>(version: KernelVersion, run: (fixture: VmFixture) => Promise<T>): Promise<T> {
+export async function withVmFixture<T>(
+  version: KernelVersion,
+  run: (fixture: VmFixture) => Promise<T>,
+  extendImage?: ImageExtension,
+): Promise<T> {
   const kernel = fetchGuestKernel(version);
   const folder = mkdtempSync(join(tmpdir(), 'baton-vm-'));
   const image = join(folder, 'image.cpio');
   const machines: VirtualMachine[] = [];
   try {
-    await buildGuestImage(image, kernel);
+    await buildGuestImage(image, kernel, extendImage);
     return await run({
       folder,
       boot: async (name, options = {}) => {

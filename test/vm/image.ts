@@ -46,7 +46,7 @@ const APPLETS =
 const EXPECT = ['@vitest/expect', '@vitest/utils', '@vitest/spy', '@vitest/pretty-format', 'chai', 'tinyrainbow'];
 const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
 
-class Image {
+export class Image {
   readonly entries = new Map<string, CpioEntry>();
 
   text(path: string, text: string, mode = 0o644): void {
@@ -77,6 +77,11 @@ class Image {
     }
   }
 
+  /** Adds kernel modules, along with their dependencies. */
+  modules(kernel: GuestKernel, names: readonly string[]): void {
+    for (const path of moduleFiles(kernel, names)) this.file(relative(kernel.root, path), path);
+  }
+
   /** Adds a program from this host or from the unpacked packages, along with its shared libraries. */
   program(name: string, from: string, tools: string): void {
     this.file(`bin/${name}`, realpathSync(from));
@@ -86,6 +91,9 @@ class Image {
     }
   }
 }
+
+/** Adds the files that only one test needs, so that the other guests stay small. */
+export type ImageExtension = (image: Image, kernel: GuestKernel) => void;
 
 function librariesOf(program: string, tools: string): string[] {
   const env = { ...process.env, LD_LIBRARY_PATH: join(tools, LIBRARIES) };
@@ -151,7 +159,7 @@ function addPrograms(image: Image, tools: string): void {
 }
 
 /** Writes the initramfs archive that the virtual machine boots from. */
-export async function buildGuestImage(target: string, kernel: GuestKernel): Promise<void> {
+export async function buildGuestImage(target: string, kernel: GuestKernel, extend?: ImageExtension): Promise<void> {
   // The prober is compiled on the host, because the guest has no compiler.
   await compileProber();
   const image = new Image();
@@ -165,8 +173,9 @@ export async function buildGuestImage(target: string, kernel: GuestKernel): Prom
   image.text('etc/modprobe.d/guest.conf', MODULE_OPTIONS);
   // In later kernels, counters are part of nf_tables.
   const modules = kernel.version === '5.10' ? [...MODULES, 'nft_counter'] : MODULES;
-  for (const path of moduleFiles(kernel, modules)) image.file(relative(kernel.root, path), path);
+  image.modules(kernel, modules);
   addPrograms(image, fetchGuestTools());
   addBaton(image);
+  extend?.(image, kernel);
   writeCpioArchive(target, image.entries);
 }

@@ -86,13 +86,13 @@ function unpack(aptOptions: readonly string[], packages: readonly string[], root
     output('dpkg-deb', ['-x', join(scratch, file), root]);
 }
 
-/** Returns the folder with the unpacked tools. They come from Debian 12, so that they run with any newer C library. */
-export function fetchGuestTools(): string {
-  const digest = createHash('sha256').update(TOOL_PACKAGES.join()).digest('hex').slice(0, 8);
-  return cached(`tools-${digest}`, (root, scratch) =>
-    unpack(openSuite('bookworm', scratch), TOOL_PACKAGES, root, scratch),
-  );
+/** Returns the folder with the unpacked packages. They come from Debian 12, so that they run with any newer C library. */
+export function fetchDebianPackages(packages: readonly string[]): string {
+  const digest = createHash('sha256').update(packages.join()).digest('hex').slice(0, 8);
+  return cached(`tools-${digest}`, (root, scratch) => unpack(openSuite('bookworm', scratch), packages, root, scratch));
 }
+
+export const fetchGuestTools = (): string => fetchDebianPackages(TOOL_PACKAGES);
 
 const releaseIn = (root: string): string => readdirSync(join(root, 'lib/modules'))[0]!;
 

@@ -6,12 +6,12 @@ import type { VmCase } from './case.js';
 import { VM_CASE_NAMES, VM_CASES } from './cases.js';
 import { withVmFixture } from './fixture.js';
 
-async function passes({ name, title, run }: VmCase): Promise<boolean> {
+async function passes({ name, title, run, extendImage }: VmCase): Promise<boolean> {
   console.log(`         ${name}: ${title}`);
   const from = performance.now();
   const elapsed = (): string => `${((performance.now() - from) / 1000).toFixed(1)} s`;
   try {
-    await withVmFixture('6.1', run);
+    await withVmFixture('6.1', run, extendImage);
     console.log(`passed   ${name} (${elapsed()})`);
     return true;
   } catch (error) {

@@ -1,0 +1,32 @@
+# Two nodes replicate a file system with DRBD, and a tie-breaker has the third vote. See docs/recipes/drbd.md.
+cluster: files
+key: /etc/baton/cluster.key
+nets:
+  public: { heartbeat: public, targets: [10.77.0.254] }
+nodes:
+  alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }
+  beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
+quorum: { arbiter: { baton: { address: 10.77.0.254 } } }
+fenceAgents:
+  - agent: fence_ipmilan
+    parameters: { ip: 'bmc-{node}.example.net', username: baton, password_script: /etc/baton/ipmi-password }
+    action: reboot
+    cuts: power
+packages:
+  data:
+    nodes: [alpha, beta]
+    exclusive: true
+    resources:
+      - name: drbd
+        exec:
+          start: [/usr/local/sbin/baton-drbd, start, data]
+          stop: [/usr/local/sbin/baton-drbd, stop, data]
+          monitor: [/usr/local/sbin/baton-drbd, monitor, data]
+      - name: mount
+        mountPoint: /srv/data
+        exec:
+          start: [/bin/sh, -c, 'mount -t ext4 /dev/drbd0 /srv/data || exit 2']
+          stop: [/bin/sh, -c, '! mountpoint -q /srv/data || umount /srv/data']
+          monitor: [/bin/mountpoint, -q, /srv/data]
+      - { address: 10.77.0.100, net: public }
+      # Add the service that uses /srv/data here.
