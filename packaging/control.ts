@@ -1,4 +1,5 @@
 /** Pure functions that generate the Debian package's metadata: version, control file and changelog. */
+import { isOlderVersion, MINIMUM_VERSIONS } from '../src/host/platform.js';
 import { describeNode, majorOf, type TargetNode } from './target-node.js';
 
 export interface Release {
@@ -27,6 +28,13 @@ export function debianVersion(npmVersion: string, committed: Date): string {
   return `${npmVersion.replace('-', '~')}+${committed.toISOString().replace(/\D/g, '').slice(0, 14)}-1`;
 }
 
+/** The binaries may need a newer C library than baton's minimum, depending on the machine that built them. */
+function withMinimumVersion(dependency: string): string {
+  const [, name, version = '0'] = /^(\S+)(?: \(>= ([\d.]+))?/.exec(dependency)!;
+  const minimum = { libc6: MINIMUM_VERSIONS.glibc, nftables: MINIMUM_VERSIONS.nftables }[name!];
+  return minimum !== undefined && isOlderVersion(version, minimum) ? `${name} (>= ${minimum})` : dependency;
+}
+
 /** Returns the control file. `libraries` is the dependency list that dpkg-shlibdeps prints. */
 export function debianControlText(
   release: Release,
@@ -41,8 +49,9 @@ Version: ${release.version}
 Architecture: ${architecture}
 Maintainer: ${release.maintainer}
 Installed-Size: ${sizeKiB}
-Depends: ${[libraries, ...ofNode, ...DEBIAN_DEPENDS].join(', ')}
-Recommends: openssh-client
+Depends: ${[...libraries.split(', '), ...ofNode, ...DEBIAN_DEPENDS].map(withMinimumVersion).join(', ')}
+Breaks: systemd (<< ${MINIMUM_VERSIONS.systemd})
+Recommends: openssh-client, psmisc
 Suggests: awscli, bash-completion, etcd-server, fence-agents, hcloud-cli, resource-agents, rsync
 Section: admin
 Priority: optional

@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { debianChangelogText, debianControlText } from './control.js';
-import { DOC, readScript, reproducibleEnvironment, withStagedTree } from './package.js';
+import { DOC, readScript, reproducibleEnvironment, unpackedDirectory, withStagedTree } from './package.js';
 import type { BuildOptions, Layout, StagedTree } from './package.js';
-import { UNPACKED_DIRECTORY } from './runtime.js';
 import { SYSTEM_NODE } from './target-node.js';
 import { runTool } from './tools.js';
 import { EXECUTABLE_MODE, listFilesRecursively, type PackageTree } from './tree.js';
 
 const DEBIAN_LAYOUT: Layout = {
+  home: 'usr/lib/baton',
   units: 'lib/systemd/system',
   zshCompletions: 'usr/share/zsh/vendor-completions',
   licenses: `${DOC}/copyright`,
@@ -35,7 +35,7 @@ function sharedLibraries({ tree, binaries, scratch }: StagedTree): string {
   // dpkg-shlibdeps requires a debian/control file, although it uses nothing from it.
   mkdirSync(join(scratch, 'debian'));
   writeFileSync(join(scratch, 'debian/control'), '');
-  const ownLibraries = [`-l${tree.resolve(join(UNPACKED_DIRECTORY, 'lib'))}`, '--ignore-missing-info'];
+  const ownLibraries = [`-l${tree.resolve(join(unpackedDirectory(DEBIAN_LAYOUT), 'lib'))}`, '--ignore-missing-info'];
   return runTool('dpkg-shlibdeps', ['-O', ...ownLibraries, ...binaries], { cwd: scratch })
     .trim()
     .replace('shlibs:Depends=', '');
@@ -49,8 +49,8 @@ function addControl(staged: StagedTree, { root, release, node }: BuildOptions, a
   tree.write('DEBIAN/md5sums', sums.join(''));
   tree.write('DEBIAN/control', debianControlText(release, node, architecture, sharedLibraries(staged), sizeKiB));
   if (!node.isEmbedded) tree.write('DEBIAN/triggers', `interest-noawait ${SYSTEM_NODE}\n`);
-  for (const script of ['postinst', 'prerm', 'postrm'])
-    tree.write(`DEBIAN/${script}`, readScript(root, `debian/${script}`), EXECUTABLE_MODE);
+  for (const script of ['preinst', 'postinst', 'prerm', 'postrm'])
+    tree.write(`DEBIAN/${script}`, readScript(root, `debian/${script}`, DEBIAN_LAYOUT), EXECUTABLE_MODE);
 }
 
 function pack(tree: PackageTree, { release, out, compression }: BuildOptions, name: string): string {

@@ -2,6 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { MINIMUM_VERSIONS } from '../src/host/platform.js';
 import { generateShellCompletions } from './completion.js';
 import { configManPage } from './config-man-page.js';
 import type { Release } from './control.js';
@@ -26,6 +27,8 @@ export interface BuildOptions {
 
 /** The paths that differ between distributions. */
 export interface Layout {
+  /** The directory of baton's programs and libraries. */
+  home: string;
   units: string;
   zshCompletions: string;
   /** The file that holds all licenses. */
@@ -56,7 +59,7 @@ export async function withStagedTree(
   try {
     const tree = new PackageTree(join(scratch, 'tree'));
     addLicenses(tree, options, layout, libraries);
-    const binaries = await addRuntime(tree, root, libraries, node, scratch);
+    const binaries = await addRuntime(tree, unpackedDirectory(layout), root, libraries, node, scratch);
     addSystemFiles(tree, root, layout, scratch);
     addManPages(tree, root, release);
     addDocs(tree, root);
@@ -70,10 +73,17 @@ export async function withStagedTree(
 const readText = (root: string, path: string): string => readFileSync(join(root, path), 'utf8');
 const readJson = <T>(root: string, path: string): T => JSON.parse(readText(root, path)) as T;
 
-/** Reads an installation script below packaging/, and replaces each line `#COPIES#` with the shared shell functions. */
-export function readScript(root: string, path: string): string {
-  const functions = readText(root, 'packaging/scripts/copies.sh').trimEnd();
-  return readText(root, `packaging/${path}`).replace(/^#COPIES#$/gm, () => functions);
+/** Returns the directory into which the package is unpacked. baton runs from a copy of it, as scripts/copies.sh explains. */
+export const unpackedDirectory = ({ home }: Layout): string => `${home}/unpacked`;
+
+/** Reads a script below packaging/. A line such as `#COPIES#` includes scripts/copies.sh, and the other markers are values. */
+export function readScript(root: string, path: string, { home }: Pick<Layout, 'home'>): string {
+  return readText(root, `packaging/${path}`)
+    .replace(/^#([A-Z]+)#$/gm, (_, name: string) =>
+      readText(root, `packaging/scripts/${name.toLowerCase()}.sh`).trimEnd(),
+    )
+    .replaceAll('#HOME#', `/${home}`)
+    .replaceAll('#MINIMUM_KERNEL#', MINIMUM_VERSIONS.Linux);
 }
 
 /** Returns an environment in which the packaging tools give every file the commit's timestamp. */
@@ -96,7 +106,7 @@ function addLicenses(
 }
 
 function addSystemFiles(tree: PackageTree, root: string, layout: Layout, scratch: string): void {
-  tree.copy(join(root, 'packaging/scripts/baton'), 'usr/bin/baton', EXECUTABLE_MODE);
+  tree.write('usr/bin/baton', readScript(root, 'scripts/baton', layout), EXECUTABLE_MODE);
   for (const unit of ['batond.service', 'baton-gate.service', 'baton-tie-breaker.service'])
     tree.copy(join(root, 'docs', unit), join(layout.units, unit));
   tree.copy(join(root, 'packaging/scripts/keeper.conf'), join(layout.units, 'baton-keeper-.service.d/no-restart.conf'));

@@ -1,12 +1,15 @@
 /** Builds the RPM package from a compiled checkout. It does not need root. */
 import { copyFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { MINIMUM_VERSIONS } from '../src/host/platform.js';
 import { DESCRIPTION, SUMMARY, type Release } from './control.js';
 import { readScript, reproducibleEnvironment, withStagedTree, type BuildOptions, type Layout } from './package.js';
 import { describeNode, majorOf, SYSTEM_NODE, type TargetNode } from './target-node.js';
 import { runTool } from './tools.js';
 
 const RED_HAT_LAYOUT: Layout = {
+  // SELinux labels the files below /usr/libexec as programs, and those below /usr/lib as libraries.
+  home: 'usr/libexec/baton',
   units: 'usr/lib/systemd/system',
   zshCompletions: 'usr/share/zsh/site-functions',
   licenses: 'usr/share/licenses/baton/LICENSE',
@@ -26,14 +29,14 @@ export interface SpecFacts {
 export function rpmSpecText({ release, node, sonames, scriptlets }: SpecFacts): string {
   const [version, number] = release.version.split('-');
   const exclude = `%global __requires_exclude ^(${sonames.map((it) => it.replace(/[.+]/g, '[$&]')).join('|')})[(]`;
-  // Red Hat and Fedora give their package nodejs the epoch 1.
+  // Red Hat and Fedora give their packages nodejs and nftables the epoch 1.
   const ofNode = node.isEmbedded
     ? `Provides: bundled(nodejs) = ${node.version}`
     : `Requires: ${SYSTEM_NODE}, nodejs >= 1:${majorOf(node)}`;
   return `%global __os_install_post %{nil}
 %global debug_package %{nil}
 %global _build_id_links none
-%global __provides_exclude_from ^/usr/lib/baton/
+%global __provides_exclude_from ^/${RED_HAT_LAYOUT.home}/
 %global __requires_exclude_from ^/usr/share/
 ${sonames.length > 0 ? exclude : ''}
 
@@ -43,10 +46,11 @@ Release: ${number}
 Summary: ${SUMMARY[0]!.toUpperCase()}${SUMMARY.slice(1)}
 License: MIT
 Packager: ${release.maintainer.replaceAll('%', '%%')}
-Requires: iproute, iputils, nftables
+Requires: glibc >= ${MINIMUM_VERSIONS.glibc}, iproute, iputils, nftables >= 1:${MINIMUM_VERSIONS.nftables}, psmisc
+Conflicts: systemd < ${MINIMUM_VERSIONS.systemd}
 ${ofNode}
 Requires(posttrans): coreutils, findutils, grep
-Requires(preun): coreutils
+Requires(pre,preun): coreutils
 Recommends: openssh-clients
 Suggests: bash-completion, fence-agents-all, resource-agents, rsync
 
@@ -58,7 +62,7 @@ ${describeNode(node)}
 ${scriptlets}
 %files
 /usr/bin/baton
-/usr/lib/baton
+/${RED_HAT_LAYOUT.home}
 /${RED_HAT_LAYOUT.units}/*
 /usr/share/bash-completion/completions/baton
 /${RED_HAT_LAYOUT.zshCompletions}/_baton
@@ -73,7 +77,7 @@ export function buildRpmPackage(options: BuildOptions): Promise<string> {
   const { root, release, node, out, compression } = options;
   return withStagedTree(options, RED_HAT_LAYOUT, ({ tree, scratch, sonames }) => {
     const [spec, built] = [join(scratch, 'baton.spec'), join(scratch, 'built')];
-    const scriptlets = readScript(root, 'rpm/scriptlets.spec');
+    const scriptlets = readScript(root, 'rpm/scriptlets.spec', RED_HAT_LAYOUT);
     writeFileSync(spec, rpmSpecText({ release, node, sonames, scriptlets }));
     const macros = {
       _topdir: join(scratch, 'rpmbuild'),

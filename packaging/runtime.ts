@@ -12,9 +12,6 @@ import { SYSTEM_NODE, type TargetNode } from './target-node.js';
 import { runTool } from './tools.js';
 import { listFilesRecursively, EXECUTABLE_MODE, PLAIN_MODE, type PackageTree } from './tree.js';
 
-/** The directory into which the package is unpacked. baton runs from a copy of it, as scripts/copies.sh explains. */
-export const UNPACKED_DIRECTORY = 'usr/lib/baton/unpacked';
-
 /**
  * Matches the npm package's build-only files and documentation. The lab's C sources stay, because their digest is part
  * of the compiled programs' names.
@@ -29,9 +26,10 @@ export interface StagedBinaries {
   sonames: string[];
 }
 
-/** Adds the runtime files. Throws `PackagingError`. */
+/** Adds the runtime files below `directory`. Throws `PackagingError`. */
 export async function addRuntime(
   tree: PackageTree,
+  directory: string,
   root: string,
   libraries: readonly BundledLibrary[],
   node: TargetNode,
@@ -46,11 +44,11 @@ export async function addRuntime(
   const paths = [...packedByNpm(root).filter((path) => !NOT_NEEDED_AT_RUNTIME.test(path)), ...lab, ...ofLibraries];
   const isProgram = (path: string): boolean => path.startsWith('build/') && !path.endsWith('.node');
   for (const path of paths)
-    tree.copy(join(root, path), join(UNPACKED_DIRECTORY, path), isProgram(path) ? EXECUTABLE_MODE : undefined);
-  for (const path of paths.filter((it) => /\.[cm]?js$/.test(it))) removeShebang(tree, join(UNPACKED_DIRECTORY, path));
-  const home = tree.resolve(UNPACKED_DIRECTORY);
-  const ofNode = node.isEmbedded ? embedNode(tree, UNPACKED_DIRECTORY, node) : [];
-  if (!node.isEmbedded) tree.link(SYSTEM_NODE, join(UNPACKED_DIRECTORY, 'bin/node'));
+    tree.copy(join(root, path), join(directory, path), isProgram(path) ? EXECUTABLE_MODE : undefined);
+  for (const path of paths.filter((it) => /\.[cm]?js$/.test(it))) removeShebang(tree, join(directory, path));
+  const home = tree.resolve(directory);
+  const ofNode = node.isEmbedded ? embedNode(tree, directory, node) : [];
+  if (!node.isEmbedded) tree.link(SYSTEM_NODE, join(directory, 'bin/node'));
   adaptToNode(root, home, node, scratch);
   const own = paths.filter((path) => isProgram(path) || path.endsWith('.node')).map((path) => join(home, path));
   runTool('strip', ['--strip-unneeded', '--remove-section=.comment', ...own]);

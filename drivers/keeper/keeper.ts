@@ -9,6 +9,7 @@ import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
 import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/secret.js';
 import { cleanEnvironment } from '../agent/runner.js';
+import { programPathOnThisHost } from '../agent/program-path.js';
 import { wrapCommandForUser, commandRefusalReason, whyRunAsUserWasRefused } from '../agent/user.js';
 import { monotonicMs } from '../linux/wake-timer.js';
 import { connectKeeper, type KeeperConnection } from './connection.js';
@@ -154,7 +155,8 @@ export class KeeperClient {
     if (monotonicMs() >= until) return this.#options.take({ kind: 'program-unsent', id: run.id });
     const start = action.command === null ? this.#findStartRecord(run) : undefined;
     const check = run.device && deviceReleaseCheckCommand(run.device, action.killsHolders === true);
-    const command = check ?? action.command ?? start?.undo?.[run.does === 'look' ? 'monitor' : run.does] ?? [];
+    const configured = check ?? action.command ?? start?.undo?.[run.does === 'look' ? 'monitor' : run.does] ?? [];
+    const command = configured.map((word, i) => (i === 0 ? programPathOnThisHost(word) : word));
     // Reuse the OCF variables saved from the start command, but replace the start timeout in them with this command's
     // timeout.
     const startVariables = start?.ocf && {

@@ -1,10 +1,16 @@
+%pre
+#KERNEL#
+
 %posttrans
 # This runs after the transaction, because rpm removes the files of the previous version only after the post scriptlet.
 set -e
 #COPIES#
 
-if [ -e "$home/current" ]; then is_upgrade=yes; else is_upgrade=no; fi
+# Releases up to 0.3.0 were installed in this directory. Its link stays, because scripts import the client through it.
+former_home=/usr/lib/baton
+if [ -e "$home/current" ] || [ -e "$former_home/current" ]; then is_upgrade=yes; else is_upgrade=no; fi
 switch_to_new_copy
+if [ -L "$former_home/current" ]; then ln -sfT "$home/current" "$former_home/current"; fi
 warn_of_other_installation
 # The unit restarts batond with SIGHUP, which leaves addresses and programs in place. No unit is enabled here, because
 # keepalived may still be managing the same addresses.
@@ -15,7 +21,8 @@ if [ -d /run/systemd/system ]; then
   [ "$is_upgrade" = no ] || systemctl try-restart baton-tie-breaker.service ||
     echo "baton: The tie-breaker failed to start. For details, run: journalctl -u baton-tie-breaker" >&2
 fi
-remove_unused_copies
+remove_unused_copies "$home"
+remove_unused_copies "$former_home"
 print_first_steps
 
 %triggerin -- nodejs
@@ -28,7 +35,7 @@ write_code_cache "$home/current"
 if [ "$1" -eq 0 ]; then
   if [ -d /run/systemd/system ]; then systemctl stop batond.service baton-gate.service baton-tie-breaker.service || true; fi
   systemctl --no-reload --quiet disable batond.service baton-gate.service baton-tie-breaker.service || true
-  rm -rf /usr/lib/baton/current /usr/lib/baton/next /usr/lib/baton/copy-*
+  rm -rf #HOME#/current #HOME#/next #HOME#/copy-* /usr/lib/baton
 fi
 
 %postun

@@ -1,4 +1,4 @@
-home=/usr/lib/baton
+home=#HOME#
 
 # A V8 code cache works only with the version of Node that wrote it, and batond starts more slowly without one. A
 # package that uses the system's Node therefore writes its cache here, and again whenever Node is upgraded.
@@ -21,8 +21,9 @@ switch_to_new_copy() {
 }
 
 # A copy is kept until the next upgrade if a baton process, such as a manually started one, still runs from it.
+# The argument is the directory of the copies.
 remove_unused_copies() {
-  for old in "$home"/copy-*; do
+  for old in "$1"/copy-*; do
     [ "$old" != "$copy" ] || continue
     [ -z "$(find /proc/[0-9]*/exe -maxdepth 0 -lname "$old/bin/node" 2>/dev/null)" ] || continue
     # With the system's Node, only the command line names the copy.

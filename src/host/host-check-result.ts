@@ -10,11 +10,14 @@ import type { DnsNameFinding } from './network/name-readiness.js';
 import type { UdpPortConflictFinding } from './network/port-holder.js';
 import type { NetworkFileFinding } from './network/network-files.js';
 import type { NicFinding } from './network/nic-finding.js';
+import type { PlatformFinding } from './platform.js';
 import type { PrivilegeFinding } from './privileges.js';
 import type { ProgramFinding } from './programs/program-readiness.js';
 
 /** The findings of a host check, grouped by topic. An empty list means that no problem was found. */
 export interface HostCheckResult {
+  /** The kernel and the system software, if they are too old. */
+  platform: PlatformFinding[];
   /** Problems with the tie-breaker, or with the etcd arbiter's certificates or reachability. */
   arbiter: ArbiterFinding[];
   /** Problems with the arbiter's shared disks. */
@@ -49,6 +52,7 @@ export function allHostFindings(
   const { arbiter, disks, line, group, privileges, port, host, networkFiles, macs, names, programs, fencing } = checked;
   const daemonFindings = [...line, ...group, ...privileges, ...port];
   return [
+    ...checked.platform,
     ...arbiter,
     ...disks,
     ...daemonFindings,

@@ -13,6 +13,7 @@ import { checkDnsNames } from './network/name-readiness.js';
 import { checkHeartbeatPort } from './network/port-holder.js';
 import { checkNetworkConfigFiles } from './network/network-files.js';
 import type { HostCheckResult } from './host-check-result.js';
+import { checkPlatform } from './platform.js';
 import { checkPrivilegesIfRoot } from './privileges.js';
 import { listHostNics } from './host.js';
 import { findOwnNode } from './own-node.js';
@@ -38,6 +39,7 @@ export async function checkHost(cluster: Cluster, node: string | undefined): Pro
   const disks = await checkArbiterDisksWithTimeout(cluster, readClusterKeys(cluster.key));
   const nics = await listHostNics();
   return {
+    platform: await checkPlatform(),
     arbiter,
     disks,
     line: checkSerialLine(self),

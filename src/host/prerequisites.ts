@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { programPathOnThisHost } from '../../drivers/agent/program-path.js';
 import { runCommandInSandbox } from '../../drivers/agent/run-once.js';
 import { whyProgramIsUnsafeToRun } from '../../drivers/agent/trust.js';
 import type { Cluster, Package, PackageProgram } from '../config/cluster.js';
@@ -73,10 +74,12 @@ export const describePrerequisite = ({ kind, name }: Prerequisite): string => `t
 /** Returns a prerequisite's digest, or null if it is missing or unusable. */
 export async function prerequisiteDigest({ kind, name, user }: Prerequisite): Promise<string | null> {
   switch (kind) {
-    case 'command':
-      if (whyProgramIsUnsafeToRun(name) === null) return scriptDigest(name).catch(() => null);
+    case 'command': {
+      const path = programPathOnThisHost(name);
+      if (whyProgramIsUnsafeToRun(path) === null) return scriptDigest(path).catch(() => null);
       // batond may be unable to read another user's script, so its content is not compared.
       return user === undefined || typeof (await checkUserCanRun(name, user)) === 'string' ? null : PRESENT;
+    }
     case 'unit': {
       const text = await outputOf('/bin/systemctl', 'cat', '--', name);
       return text && hashOf(text.replace(/^#.*\n/gm, ''));

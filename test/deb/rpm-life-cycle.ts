@@ -29,7 +29,7 @@ export const RPM_STEPS: Record<string, DebTestStep> = {
         await waitUntilHealthy(on);
       }
     });
-    assert.equal(homeOfDaemon(alpha), alpha.run('readlink -e /usr/lib/baton/current'));
+    assert.equal(homeOfDaemon(alpha), alpha.run('readlink -e /usr/libexec/baton/current'));
     assert(!alpha.try(`test -e ${home}`).ok, 'the former copy is still there');
     assert.equal(alpha.try('pidof sleep').text, program, `the package has moved; ${lost} of ${sent} pings were lost`);
     assert.equal(show(alpha, 'UnitFileState'), 'enabled');

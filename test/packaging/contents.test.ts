@@ -1,4 +1,5 @@
 /** Tests the contents and metadata of the Debian package. `npm run test:deb` builds and installs it. */
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { debianChangelogText, debianVersion } from '../../packaging/control.js';
 import { libraryLicense } from '../../packaging/copyright.js';
 import { isRuntimeFile, runtimeLibraries, type NpmLockFile } from '../../packaging/libraries.js';
+import { readScript } from '../../packaging/package.js';
 import { requireTools } from '../../packaging/tools.js';
 
 const libraries = runtimeLibraries(JSON.parse(readFileSync('package-lock.json', 'utf8')) as NpmLockFile);
@@ -61,6 +63,18 @@ describe('Debian metadata', () => {
   test('the changelog ends with the trailer line that deb-changelog(5) requires', () => {
     const text = debianChangelogText({ version: '1-1', maintainer: 'A <a@example.org>', date });
     expect(text).toMatch(/\n -- A <a@example.org> {2}Wed, 04 Mar 2026 05:06:07 \+0000\n$/);
+  });
+
+  test.each([
+    ['4.18.0-553.el8_10.x86_64', 'install', 1],
+    ['5.4.0-216-generic', 'upgrade', 1],
+    ['5.4.0-216-generic', 'abort-upgrade', 0],
+    ['5.10.0-33-amd64', 'install', 0],
+    ['6.1.0-18-amd64', 'upgrade', 0],
+  ])('on Linux %s, "preinst %s" exits with %d', (release, action, code) => {
+    const script = `uname() { echo ${release}; }\n${readScript('.', 'debian/preinst', { home: 'usr/lib/baton' })}`;
+    const { status, stderr } = spawnSync('sh', ['-c', script, 'preinst', action], { encoding: 'utf8' });
+    expect([status, stderr.includes('needs Linux 5.10')]).toEqual([code, code === 1]);
   });
 
   test('the error for a missing build tool names the Debian package that provides it', () => {

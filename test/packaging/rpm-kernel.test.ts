@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { describeNodeEndOfLife } from '../../src/host/node-support.js';
+import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
 import { expectHardened } from './hardening.js';
 
 const hasRpm = spawnSync('rpmbuild', ['--version']).status === 0;
@@ -35,15 +36,21 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
   });
 
   test("it has Red Hat's paths and dependencies", () => {
+    const { Linux, nftables, systemd, glibc } = MINIMUM_VERSIONS;
     expect(query('--list')).toEqual(
       expect.arrayContaining([
+        '/usr/libexec/baton/unpacked/build/Release/baton-keeper',
         '/usr/lib/systemd/system/batond.service',
         '/usr/share/zsh/site-functions/_baton',
         '/usr/share/licenses/baton/LICENSE',
       ]),
     );
     expect(query('--list').filter((path) => !/^(?:\/usr\/|$)/.test(path))).toEqual([]);
-    expect(query('--requires')).toEqual(expect.arrayContaining(['iproute', 'iputils', 'nftables']));
+    expect(query('--requires')).toEqual(
+      expect.arrayContaining([`glibc >= ${glibc}`, 'iproute', 'iputils', `nftables >= 1:${nftables}`, 'psmisc']),
+    );
+    expect(query('--conflicts')).toContain(`systemd < ${systemd}`);
+    expect(query('--scripts').join('\n')).toContain(`needs Linux ${Linux} or later`);
   });
 
   test('it records the version of Node, and the build warns if that is past its end of life', () => {
@@ -54,7 +61,7 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
   });
 
   test('the unpacked baton runs a scenario, and its installation script writes a code cache', () => {
-    const home = join(folder, 'usr/lib/baton/unpacked');
+    const home = join(folder, 'usr/libexec/baton/unpacked');
     const script = `. ${process.cwd()}/packaging/scripts/copies.sh; write_code_cache ${home}`;
     output('sh', '-ec', script);
     expect(readdirSync(join(home, 'dist/bundles'))).toContain('engine.v8');

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { debianControlText } from '../../packaging/control.js';
+import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
 import { withoutPrefix } from '../../packaging/embedded-node.js';
 import { defaultNode, selectNode, type TargetNode } from '../../packaging/target-node.js';
 
@@ -33,8 +34,23 @@ test("the Debian metadata names the version of Node, and depends on the system's
     debianControlText({ version: '1-1', maintainer: 'A <a@example.org>', date: now }, node, 'amd64', 'libc6', 1);
   expect(control(embedded('24.1.0'))).toMatch(/^Node-Version: 24\.1\.0$/m);
   expect(control(embedded('24.1.0'))).not.toContain('nodejs');
-  expect(control(system('22.1.0'))).toMatch(/^Depends: libc6, nodejs \(>= 22\),/m);
+  expect(control(system('22.1.0'))).toMatch(/^Depends: libc6 \(>= [\d.]+\), nodejs \(>= 22\),/m);
 });
+
+test.each([
+  ['2.28', '2.31'],
+  ['2.34', '2.34'],
+])(
+  'a Debian package whose binaries need glibc %s depends on %s, and refuses an old nftables or systemd',
+  (needs, depends) => {
+    const release = { version: '1-1', maintainer: 'A <a@example.org>', date: now };
+    expect(
+      debianControlText(release, embedded('24.1.0'), 'amd64', `libc6 (>= ${needs}), libgcc-s1 (>= 3.0)`, 1),
+    ).toContain(
+      `Depends: libc6 (>= ${depends}), libgcc-s1 (>= 3.0), iproute2, iputils-ping, nftables (>= ${MINIMUM_VERSIONS.nftables})\nBreaks: systemd (<< 247)\n`,
+    );
+  },
+);
 
 test("an embedded library no longer reads files from the builder's directory", () => {
   const library = Buffer.from('\0/tmp/env/ssl\0/tmp/env/lib/ossl-modules\0/tmp/envy\0');

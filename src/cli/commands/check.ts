@@ -62,6 +62,7 @@ export default class Check extends BatonCommand {
       file,
       digest: cluster.digest,
       warnings: fileProblems.map(({ text }) => text),
+      platform: [],
       arbiter: [],
       disks: [],
       line: [],

@@ -2,6 +2,7 @@
  * Checks that this host can run the programs and health checks of the packages that may move to it, so that problems
  * show up before a failover.
  */
+import { programPathOnThisHost } from '../../../drivers/agent/program-path.js';
 import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
 import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
 import { configuredChecks } from '../../config/configured-checks.js';
@@ -44,7 +45,7 @@ export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode):
 function checkCommandPermissions(one: Package, self: ClusterNode): ProgramFinding[] {
   const paths = [
     ...packagePrerequisites(one).flatMap(({ kind, name, user }) =>
-      kind === 'command' && user === undefined ? name : [],
+      kind === 'command' && user === undefined ? programPathOnThisHost(name) : [],
     ),
     ...configuredChecks(one).flatMap(({ target, nodes = one.nodes }) =>
       target.kind === 'command' && target.user === undefined && nodes.includes(self.name) ? target.command[0]! : [],
