@@ -13,9 +13,4 @@ export const ALLOWED_SKIPS: readonly Exception[] = [
 ];
 
 /** The steps of the release tier that fail because of a known fault in baton. A listed step that passes is a failure. */
-export const KNOWN_FAILURES: Readonly<Record<string, Exception>> = {
-  'node-24/network/host-configuration-kernel': {
-    matches: /systemd-networkd.*immediately brought up\n.*default via 10\.72\.0\.254 dev eth2/,
-    reason: 'An interface loses its IPv4 routes if "networkctl up" directly follows "networkctl down".',
-  },
-};
+export const KNOWN_FAILURES: Readonly<Record<string, Exception>> = {};

@@ -147,10 +147,17 @@ function waitsForHost(context: TakeoverContext, floating: FloatingAddress, found
   if (net === undefined || !isWaitingForHostScripts(net, now) || targetInterfaceFor(context, floating) !== net.active)
     return false;
   const { family, address, prefixLength } = floating.prefix;
-  const sharesSubnet = net.portfolio.addresses.some(
+  const inSubnet = net.portfolio.addresses.filter(
     (own) => family === 4 && own.prefixLength === prefixLength && samePrefix(own.local, address, prefixLength),
   );
-  if (found.some(({ nic }) => nic === net.active)) return sharesSubnet && !world.host[net.active]!.admin;
+  const sharesSubnet = inSubnet.length > 0;
+  if (found.some(({ nic }) => nic === net.active)) {
+    if (!sharesSubnet) return false;
+    const { admin, addresses } = world.host[net.active]!;
+    // Without the subnet's route, the kernel would also refuse the routes that were lost with the link.
+    const isPromoted = !inSubnet.some((own) => addresses.some(({ local }) => local === own.local));
+    return !admin || (isPromoted && net.linkLost !== null);
+  }
   delete state.floating.until[nicAddressKey(net.active, { family, local: address, prefixLength, scope: 0, flags: 0 })];
   return sharesSubnet || world.jobs[floating.package]?.state === 'running';
 }

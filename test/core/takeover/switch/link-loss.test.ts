@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Route } from '../../../../src/core/input.js';
 import { TakeoverBench } from '../bench.js';
+import { FloatingBench, FLOATING_V4, packageWithAddresses } from '../floating/floating-bench.js';
 
-function configuredRoutes(bench: TakeoverBench): string[] {
+type Bench = Pick<TakeoverBench, 'kernel'>;
+
+function configuredRoutes(bench: Bench): string[] {
   return bench.kernel.routes
     .filter(({ protocol }) => protocol !== 2)
     .map(({ destination, gateway }) => `${destination} ${gateway ?? ''}`.trim())
@@ -10,7 +13,7 @@ function configuredRoutes(bench: TakeoverBench): string[] {
 }
 
 /** Simulates `ip link set eth0 down`, which removes all routes of the NIC. */
-function setDown(bench: TakeoverBench): void {
+function setDown(bench: Bench): void {
   const nic = bench.kernel.nics['eth0']!;
   nic.admin = nic.carrier = false;
   const gone = bench.kernel.routes.filter((route) => route.nic === 'eth0');
@@ -21,10 +24,10 @@ function setDown(bench: TakeoverBench): void {
   );
 }
 
-const kernelsOwn = new WeakMap<TakeoverBench, Route[]>();
+const kernelsOwn = new WeakMap<Bench, Route[]>();
 
 /** Simulates `ip link set eth0 up`, which brings back only the kernel's own routes. */
-function setUp(bench: TakeoverBench): void {
+function setUp(bench: Bench): void {
   const nic = bench.kernel.nics['eth0']!;
   nic.admin = nic.carrier = true;
   bench.kernel.routes.push(...(kernelsOwn.get(bench) ?? []));
@@ -96,4 +99,43 @@ describe('the only NIC of a network is set down and up', () => {
     bench.pass(100);
     expect(configuredRoutes(bench)).toEqual(ALL);
   });
+});
+
+it.each([
+  ['systemd-networkd', true],
+  ['baton', false],
+])('routes return if a virtual IP was promoted after a link loss, and %s adds the own address again', (_, isAdded) => {
+  const bench = new FloatingBench({ packages: [packageWithAddresses('web', `${FLOATING_V4}/24`)] });
+  const nic = bench.kernel.nics['eth0']!;
+  nic.settings['ipv4/conf/{nic}/promote_secondaries'] = '1';
+  bench.start().grant({ web: 5 });
+  bench.pass(3000);
+  const own = nic.addresses.filter(({ family, local }) => family === 4 && local !== FLOATING_V4);
+  setDown(bench);
+  setUp(bench);
+  // networkd reacts to the loss of carrier only when the link is up again.
+  for (const address of own) bench.kernel.apply({ do: 'delete-address', nic: 'eth0', address });
+  for (const address of isAdded ? own : [])
+    bench.kernel.apply({ do: 'add-address', nic: 'eth0', address: { ...address, flags: 0 } });
+  expect(bench.kernel.routes.filter(({ family }) => family === 4)).toEqual([]);
+  bench.handleInput({ kind: 'carrier-changed', nic: 'eth0', state: 'blinked' });
+  bench.observe();
+  bench.pass(5000);
+  expect(configuredRoutes(bench)).toEqual(ALL);
+  expect(nic.addresses.map(({ local }) => local)).toContain(FLOATING_V4);
+  expect(bench.state.alarms).toEqual({});
+});
+
+it('a promoted virtual IP stays while the link has not been lost, because the routes would go with the last address', () => {
+  const bench = new FloatingBench({ packages: [packageWithAddresses('web', `${FLOATING_V4}/24`)] }).start();
+  const nic = bench.kernel.nics['eth0']!;
+  nic.settings['ipv4/conf/{nic}/promote_secondaries'] = '1';
+  bench.grant({ web: 5 });
+  bench.pass(3000);
+  for (const address of nic.addresses.filter(({ family, local }) => family === 4 && local !== FLOATING_V4))
+    bench.kernel.apply({ do: 'delete-address', nic: 'eth0', address });
+  bench.observe();
+  bench.pass(200);
+  expect(nic.addresses.filter(({ family }) => family === 4)).toMatchObject([{ local: FLOATING_V4 }]);
+  expect(configuredRoutes(bench)).toContain('0.0.0.0/0 10.77.0.254');
 });
