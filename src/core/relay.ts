@@ -39,7 +39,8 @@ export interface GateRelay {
    *
    * - `tracking`: The addresses are still held. The kernel records every TCP connection that uses them.
    * - `forwarding`: The addresses are not held. IP packets for them that arrive in frames for `mac` are sent on to
-   *   `peerMac`, unless they came from there. An address that the previous write held may send for `RELAY_LINGER_MS`.
+   *   `peerMac`. Of those that came from there, only UDP is. An address that the previous write held may send for
+   *   `RELAY_LINGER_MS`.
    * - `armed`: The addresses are not held. The first frame from `peerMac` for an address lets that address send and
    *   receive IP packets. ARP and neighbor advertisements stay blocked.
    * - `returning`: The addresses are held, and the source node still has connections. It is used only with `drains`,
@@ -89,7 +90,7 @@ export interface ConnectionsCounted {
   count: number;
   /** The number of connections that this drain has ever kept, including those in `count` and `cut`. */
   seen?: number;
-  /** The number of connections that the driver has already reset during this drain, because they could not continue. */
+  /** The number of open connections from the destination node. They are not waited for, and count as reset. */
   cut?: number;
   /** Set while answers to earlier UDP requests may follow, so that a `count` of 0 does not end the drain yet. */
   waits?: true;

@@ -144,6 +144,8 @@ function sourceRules(context: RuleContext): Rule[] {
   if (!context.drains)
     return [
       ...always,
+      // The destination node passes new UDP flows to this node until it learns that a drain has ended.
+      [...udp, ...markAndForward],
       [...fromPeer(context), ...accept],
       ...ifIpv6(context, ICMP6_TYPE.advertisement).map((match) => [
         ...match,

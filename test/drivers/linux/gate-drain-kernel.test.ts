@@ -86,6 +86,14 @@ describe.skipIf(!asRoot)('drains on the running kernel (needs root)', { timeout:
     ]);
   });
 
+  it('M6: a new UDP flow is served while the destination node has yet to learn that the drain has ended', async () => {
+    await beginDrain();
+    await a.write([], [a.relay('forwarding', false)]);
+    await client.call('startStreams', VIPS);
+    await sleep(50);
+    expect(await client.call('endStreams')).toEqual([['b'], ['b']]);
+  });
+
   it('M5: redirected connections and those that the source node opens are kept, and each is counted once', async () => {
     a.nft(`table inet nat { chain pre { type nat hook prerouting priority -100
       tcp dport 80 redirect to :7002
