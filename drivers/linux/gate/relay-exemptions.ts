@@ -72,6 +72,15 @@ function openOnForwardedFrame({ version, inInet, destination }: IpFamily): Rule 
   ];
 }
 
+/** With br_netfilter, a frame that this host only bridges to the source node looks like a packet for the armed address. */
+function passBridgedFrame({ version, inInet, destination }: IpFamily): Rule {
+  return [
+    ...[...inInet, ...ofEthernet, destination, isIn(`sharing${version}`)],
+    ...[destination, { ...field.destinationMac, into: version === 4 ? 9 : 2 }, isIn(`armed${version}`)],
+    { do: 'return' },
+  ];
+}
+
 function recordFailures({ version, inInet, source }: IpFamily): Rule[] {
   // The reset that answers a SYN for a closed port has the sequence number 0 (RFC 9293 section 3.10.7.1).
   const refuses = [
@@ -104,7 +113,10 @@ function exemptions(direction: Direction, ip: IpFamily): Rule[] {
 export const EXEMPTION_CHAINS: readonly NftChain[] = [
   {
     name: 'relay_in',
-    rules: [...IP_FAMILIES.flatMap((ip) => [openOnForwardedFrame(ip), ...exemptions('in', ip)]), drop],
+    rules: [
+      ...IP_FAMILIES.flatMap((ip) => [openOnForwardedFrame(ip), passBridgedFrame(ip), ...exemptions('in', ip)]),
+      drop,
+    ],
   },
   {
     name: 'relay_out',

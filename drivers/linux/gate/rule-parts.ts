@@ -23,6 +23,7 @@ export const typeOfKey = (...types: number[]): number => types.reduce((all, type
 
 /** The offsets of header fields, from RFC 791, RFC 8200 and RFC 826 (Ethernet and IPv4). */
 export const field = {
+  destinationMac: payload(NFT_PAYLOAD_BASE.link, 0, 6),
   sourceMac: payload(NFT_PAYLOAD_BASE.link, 6, 6),
   senderOfArp: payload(NFT_PAYLOAD_BASE.network, 14, 4),
   source4: payload(NFT_PAYLOAD_BASE.network, 12, 4),
