@@ -47,7 +47,9 @@ export function handleConnectionsCounted(
   if (error === undefined) {
     relay.connections = count;
     relay.seen = Math.max(relay.seen ?? 0, seen);
-    Object.assign(relay, cut && { cut }, uncovered && { uncovered }, harm && { harm });
+    Object.assign(relay, uncovered && { uncovered }, harm && { harm });
+    if (cut) relay.cut = cut;
+    else delete relay.cut;
     if (waits) relay.waits = waits;
     else delete relay.waits;
     delete relay.countError;
