@@ -22,6 +22,7 @@ import {
   type ResetPackage,
   type TicklePhase,
 } from './reset-conditions.js';
+import { BypassingFlows } from './bypassing-flows.js';
 import type { ListPage } from './list-datagram.js';
 import { ListPublisher } from './list-publisher.js';
 import { ListTransport } from './list-transport.js';
@@ -60,6 +61,7 @@ export class ConnectionResets {
   readonly #node: Node;
   readonly #options: ConnectionResetsOptions;
   readonly #lists = new ReceivedLists();
+  readonly #bypassing = new BypassingFlows();
   readonly #transport: ListTransport;
   readonly #publisher: ListPublisher;
   readonly #stale: StaleSockets;
@@ -157,6 +159,7 @@ export class ConnectionResets {
     }
     this.#tickler.update(phases);
     this.#stale.update(packages.values());
+    this.#bypassing.update(state, packages.values()).catch((error: unknown) => this.#noteFailure('track', error));
     const shared: ResetPackage[] = [];
     for (const one of packages.values()) if (one.nodes.length > 1 && mustShareList(state, one.name)) shared.push(one);
     this.#publisher.update(now, shared);
