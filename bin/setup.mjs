@@ -102,7 +102,13 @@ const TO_TEST = {
   hcloud: 'hcloud-cli',
   '/usr/bin/aws': 'awscli',
 };
-const TO_RELEASE = { lintian: 'lintian', 'ansible-playbook': 'ansible-core', patchelf: 'patchelf' };
+const TO_RELEASE = {
+  lintian: 'lintian',
+  'ansible-playbook': 'ansible-core',
+  patchelf: 'patchelf',
+  unbound: 'unbound',
+  wrk: 'wrk',
+};
 
 /** The tools that this run needs, why it needs them, and what happens without them. */
 const NEEDS = [

@@ -6,7 +6,8 @@
 import { once } from 'node:events';
 import { createServer, get, type IncomingMessage, type ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BACKEND, VIRTUAL_IPS } from '../deb/load-balancers.js';
+import { VIRTUAL_IPS } from '../deb/load-balancers.js';
+import { BACKEND } from '../deb/pair-services.js';
 
 export interface DownloadCounts {
   complete: number;

@@ -1,4 +1,4 @@
-/** Reboots two HAProxy nodes one after the other, under wrk and with downloads in progress, and counts what clients notice. */
+/** Reboots two nodes one after the other while their service is under load, and counts what clients notice. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
@@ -7,6 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { waitUpToAMinute } from '../daemon/systemd.js';
 import { LoadBalancerPair, VIRTUAL_IPS } from '../deb/load-balancers.js';
 import type { DebianMachine } from '../deb/machine.js';
+import type { PairServiceName } from '../deb/pair-services.js';
+import type { DebianTestSite } from '../deb/site.js';
 import type { DownloadCounts } from './downloads.js';
 import { activeLabs } from './outage.js';
 
@@ -19,10 +21,13 @@ const CLIENT_LIFETIME_S = 900;
 
 type Family = (typeof FAMILIES)[number];
 
-export interface ClientCounts {
+export interface RequestCounts {
   requests: number;
-  /** The socket errors, timeouts and error responses that wrk reports. */
+  /** The socket errors, timeouts and error responses that wrk reports, or the DNS queries that failed. */
   errors: number;
+}
+
+export interface ClientCounts extends RequestCounts {
   /** The TCP resets that arrived from the virtual IP. */
   resets: number;
   downloads: DownloadCounts;
@@ -30,9 +35,14 @@ export interface ClientCounts {
 
 export interface RebootFigures extends Record<Family, ClientCounts> {
   program: 'baton' | 'keepalived';
+  service: PairServiceName;
   /** How long each node took to shut down. */
   shutdownsMs: number[];
 }
+
+type StartClient = (...words: string[]) => { child: ChildProcess; output: Promise<string> };
+/** Ends the clients, and returns what they saw. */
+type StopLoad = () => Promise<Record<Family, ClientCounts>>;
 
 const COUNT_RESETS = `table inet resets {
   counter ipv4 {}
@@ -45,30 +55,72 @@ const COUNT_RESETS = `table inet resets {
 }`;
 
 /** Extracts the number of requests and the sum of all kinds of errors from the report of wrk. */
-function parseWrkReport(report: string): Pick<ClientCounts, 'requests' | 'errors'> {
+function parseWrkReport(report: string): RequestCounts {
   const requests = /(\d+) requests in/.exec(report)?.[1];
   if (requests === undefined) throw new Error(`wrk printed no result: ${report}`);
   const errors = report.match(/(?<=(?:connect|read|write|timeout|responses:) )\d+/g) ?? [];
   return { requests: Number(requests), errors: errors.reduce((sum, count) => sum + Number(count), 0) };
 }
 
+/** Starts a program of this folder. The returned function ends its input, and parses its output. */
+function startProgram<T>(startClient: StartClient, name: string): () => Promise<Record<Family, T>> {
+  const { child, output } = startClient(process.execPath, fileURLToPath(new URL(name, import.meta.url)));
+  return async () => {
+    child.stdin!.end();
+    return JSON.parse(await output) as Record<Family, T>;
+  };
+}
+
+function startWebLoad(startClient: StartClient, { lan }: DebianTestSite): StopLoad {
+  lan.run('nft', COUNT_RESETS);
+  const stopDownloads = startProgram<DownloadCounts>(startClient, 'downloads.js');
+  const wrks = [VIRTUAL_IPS.ipv4, `[${VIRTUAL_IPS.ipv6}]`].map((host) =>
+    startClient('nice', 'wrk', '-t1', `-c${WRK_CONNECTIONS}`, `-d${CLIENT_LIFETIME_S}s`, `http://${host}:80/`),
+  );
+  return async () => {
+    const downloaded = await stopDownloads();
+    // The resets are read first, because wrk causes some when it abandons its connections.
+    const resets = FAMILIES.map((name) => /packets (\d+)/.exec(lan.run('nft', `list counter inet resets ${name}`))![1]);
+    for (const { child } of wrks) child.kill('SIGINT');
+    const reports = await Promise.all(wrks.map(({ output }) => output));
+    const [ipv4, ipv6] = FAMILIES.map((family, i): ClientCounts => {
+      return { ...parseWrkReport(reports[i]!), resets: Number(resets[i]), downloads: downloaded[family] };
+    });
+    return { ipv4: ipv4!, ipv6: ipv6! };
+  };
+}
+
+function startDnsLoad(startClient: StartClient): StopLoad {
+  const stopQueries = startProgram<RequestCounts>(startClient, 'dns-queries.js');
+  return async () => {
+    const { ipv4, ipv6 } = await stopQueries();
+    const withoutTcp = { resets: 0, downloads: { complete: 0, broken: 0 } };
+    return { ipv4: { ...ipv4, ...withoutTcp }, ipv6: { ...ipv6, ...withoutTcp } };
+  };
+}
+
 /** Waits until the node could take over, as an operator would before rebooting the other node. */
-async function waitUntilStandbyReady(program: RebootFigures['program'], node: DebianMachine): Promise<void> {
+async function waitUntilStandbyReady(
+  program: RebootFigures['program'],
+  service: PairServiceName,
+  node: DebianMachine,
+): Promise<void> {
   const ready =
     program === 'baton'
       ? `baton package move web --to ${node.name} --dry-run`
-      : 'systemctl is-active keepalived && systemctl is-active haproxy';
+      : `systemctl is-active keepalived && systemctl is-active ${service}`;
   await waitUpToAMinute(`${node.name} is ready`, async () => (await node.tryAsync(ready)).ok);
 }
 
 export async function measureRollingReboot(
   program: RebootFigures['program'],
+  service: PairServiceName,
   say: (line: string) => void,
 ): Promise<RebootFigures> {
-  const pair = new LoadBalancerPair(program);
+  const pair = new LoadBalancerPair(program, service);
   const { lan, alpha, beta } = pair.site;
   const clients: ChildProcess[] = [];
-  const startClient = (...words: string[]): { child: ChildProcess; output: Promise<string> } => {
+  const startClient: StartClient = (...words) => {
     const child = spawn('ip', ['netns', 'exec', lan.name, ...words], { stdio: ['pipe', 'pipe', 'inherit'] });
     clients.push(child);
     return { child, output: text(child.stdout) };
@@ -88,37 +140,25 @@ export async function measureRollingReboot(
     await sleep(STEADY_MS);
     const order = (await holds(alpha)) ? [alpha, beta] : [beta, alpha];
 
-    lan.run('nft', COUNT_RESETS);
-    const downloads = startClient(process.execPath, fileURLToPath(new URL('downloads.js', import.meta.url)));
-    const wrks = [VIRTUAL_IPS.ipv4, `[${VIRTUAL_IPS.ipv6}]`].map((host) =>
-      startClient('nice', 'wrk', '-t1', `-c${WRK_CONNECTIONS}`, `-d${CLIENT_LIFETIME_S}s`, `http://${host}:80/`),
-    );
+    const stopLoad = service === 'unbound' ? startDnsLoad(startClient) : startWebLoad(startClient, pair.site);
     const shutdownsMs: number[] = [];
     for (const [i, node] of order.entries()) {
-      await waitUntilStandbyReady(program, order[1 - i]!);
+      await waitUntilStandbyReady(program, service, order[1 - i]!);
       await sleep(STEADY_MS);
       if (!(await holds(node))) throw new Error(`${node.name} does not have the addresses before its reboot`);
       const begun = performance.now();
       await pair.shutDown(node);
       shutdownsMs.push(performance.now() - begun);
-      say(`${program}: ${node.name} shut down in ${(shutdownsMs[i]! / 1000).toFixed(1)} s`);
+      say(`${program}, ${service}: ${node.name} shut down in ${(shutdownsMs[i]! / 1000).toFixed(1)} s`);
       await pair.boot(node);
     }
-    await waitUntilStandbyReady(program, order[1]!);
+    await waitUntilStandbyReady(program, service, order[1]!);
 
-    downloads.child.stdin!.end();
-    const downloaded = JSON.parse(await downloads.output) as Record<Family, DownloadCounts>;
-    // The resets are read first, because wrk causes some when it abandons its connections.
-    const resets = FAMILIES.map((name) => /packets (\d+)/.exec(lan.run('nft', `list counter inet resets ${name}`))![1]);
-    for (const { child } of wrks) child.kill('SIGINT');
-    const reports = await Promise.all(wrks.map(({ output }) => output));
-    const [ipv4, ipv6] = FAMILIES.map((family, i): ClientCounts => {
-      return { ...parseWrkReport(reports[i]!), resets: Number(resets[i]), downloads: downloaded[family] };
-    });
-    const isClean = [ipv4!, ipv6!].every(({ errors, resets, downloads }) => errors + resets + downloads.broken === 0);
+    const { ipv4, ipv6 } = await stopLoad();
+    const isClean = [ipv4, ipv6].every(({ errors, resets, downloads }) => errors + resets + downloads.broken === 0);
     if (program === 'baton' && !isClean)
-      for (const node of order) say(node.try('journalctl --output short-precise -u batond -u haproxy').text);
-    return { program, shutdownsMs, ipv4: ipv4!, ipv6: ipv6! };
+      for (const node of order) say(node.try(`journalctl --output short-precise -u batond -u ${service}`).text);
+    return { program, service, shutdownsMs, ipv4, ipv6 };
   } finally {
     activeLabs.delete(lab);
     await lab.destroy();

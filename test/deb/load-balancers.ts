@@ -1,6 +1,6 @@
 /**
- * Two load balancers that boot this host's Debian from an overlay. They run Debian's own units for ifupdown and HAProxy,
- * and either baton's shipped units or Debian's keepalived.
+ * Two load balancers that boot this host's Debian from an overlay. They run Debian's own units for ifupdown and for one
+ * service, and either baton's shipped units or Debian's keepalived.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -11,14 +11,12 @@ import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/config/version.js';
 import { waitUpToAMinute } from '../daemon/systemd.js';
 import type { DebianMachine } from './machine.js';
+import { PAIR_SERVICES, type PairService, type PairServiceName } from './pair-services.js';
 import { DebianTestSite } from './site.js';
 
 export const VIRTUAL_IPS = { ipv4: '10.77.0.100', ipv6: 'fd77::100' } as const;
-/** HAProxy passes requests for /download to this port of the gateway, and answers all other requests itself. */
-export const BACKEND = { host: '10.77.0.254', port: 8080 } as const;
 
-/** The package and the option `idle-close-on-response` are those of docs/operating/planned-moves.md. */
-const CLUSTER_FILE = `cluster: shop
+const clusterFile = ({ packageKeys }: PairService): string => `cluster: shop
 key: /etc/baton/cluster.key
 nets:
   public: { heartbeat: public, targets: [10.77.0.254] }
@@ -29,30 +27,11 @@ quorum: none
 packages:
   web:
     nodes: [alpha, beta]
-    checks: [{ tcp: 80 }]
     drain: 30s
-    onDrain: [/bin/systemctl, kill, --kill-who=main, --signal=USR2, haproxy.service]
+    ${packageKeys.join('\n    ')}
     resources:
       - { address: ${VIRTUAL_IPS.ipv4}, net: public }
       - { address: '${VIRTUAL_IPS.ipv6}', net: public }
-`;
-
-const HAPROXY_FILE = `global
-  user haproxy
-  group haproxy
-defaults
-  mode http
-  option idle-close-on-response
-  timeout connect 5s
-  timeout client 50s
-  timeout server 50s
-frontend web
-  bind :80
-  bind :::80 v6only
-  http-request return status 200 content-type text/plain string ok unless { path /download }
-  default_backend files
-backend files
-  server files ${BACKEND.host}:${BACKEND.port}
 `;
 
 const keepalivedFile = (number: number): string => `global_defs {
@@ -90,7 +69,7 @@ printf '#!/bin/sh\\nexec %s /srv/shared/bin/baton.js "$@"\\n' "$3" > usr/bin/bat
 cp "$2"/docs/batond.service "$2"/docs/baton-gate.service etc/systemd/system/
 cp -r "$1"/files/. .; chmod 600 etc/baton/cluster.key
 mkdir -p var/log/journal
-systemctl -q --root=. enable networking.service haproxy.service "$4" 2>/dev/null
+systemctl -q --root=. enable networking.service $4 2>/dev/null
 systemctl -q --root=. mask systemd-udevd.service systemd-udev-trigger.service systemd-firstboot.service getty.target`;
 
 export class LoadBalancerPair {
@@ -98,7 +77,8 @@ export class LoadBalancerPair {
   readonly nodes: readonly [DebianMachine, DebianMachine];
   readonly #folder = mkdtempSync(join(tmpdir(), 'baton-load-balancers-'));
 
-  constructor(program: 'baton' | 'keepalived') {
+  constructor(program: 'baton' | 'keepalived', serviceName: PairServiceName = 'haproxy') {
+    const service = PAIR_SERVICES[serviceName];
     const checkout = fileURLToPath(packageRoot());
     // The upper layer of an overlay must not be inside its lower layer.
     execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', this.#folder]);
@@ -109,9 +89,9 @@ export class LoadBalancerPair {
     for (const [i, node] of this.nodes.entries()) {
       const folder = join(this.#folder, node.name);
       const files = {
-        'baton/cluster.yaml': CLUSTER_FILE,
+        'baton/cluster.yaml': clusterFile(service),
         'baton/cluster.key': key,
-        'haproxy/haproxy.cfg': HAPROXY_FILE,
+        ...service.files,
         'keepalived/keepalived.conf': keepalivedFile(i + 1),
         'network/interfaces': interfacesFile(i + 1),
       };
@@ -120,8 +100,8 @@ export class LoadBalancerPair {
         mkdirSync(dirname(path), { recursive: true });
         writeFileSync(path, text);
       }
-      const unit = program === 'baton' ? 'batond.service' : 'keepalived.service';
-      execFileSync('unshare', ['--mount', 'sh', '-c', INSTALL, '-', folder, checkout, process.execPath, unit]);
+      const units = [...service.units, program === 'baton' ? 'batond.service' : 'keepalived.service'].join(' ');
+      execFileSync('unshare', ['--mount', 'sh', '-c', INSTALL, '-', folder, checkout, process.execPath, units]);
     }
   }
 

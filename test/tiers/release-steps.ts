@@ -9,6 +9,7 @@ import type { Step } from './step.js';
 const ON_NODE_24 = ['test/tiers/with-node.sh', '24'];
 const VITEST = ['node_modules/.bin/vitest', 'run'];
 const SCENARIO = ['node', 'bin/baton.js', 'scenario'];
+const REBOOT_BENCH = ['moves', '--only', 'reboot', '--programs', 'baton'];
 const SEED_STEPS = 3;
 const SEEDS_PER_STEP = 100;
 
@@ -59,6 +60,7 @@ export function releaseSteps(seed: number, pictures: string): Step[] {
     ...debianSteps('debian-13', 'trixie', ['quick-start', 'life-cycle']),
     { name: 'sanitizers', command: ['test/sanitizers.sh'] },
     { name: 'keepalived', command: ['node', 'dist/test/bench/run.js', 'keepalived-import'] },
+    { name: 'rolling-reboot', command: ['node', 'dist/test/bench/run.js', ...REBOOT_BENCH] },
     { name: 'soak', command: ['node', 'dist/test/soak/run.js', '--seed', String(seed)] },
   ];
   return steps.map((step) => ({ ...step, knownFailure: KNOWN_FAILURES[step.name] }));
