@@ -8,7 +8,7 @@ export const MINIMUM_VERSIONS = {
   /** The gate is tested on no older kernel. */
   Linux: '5.10',
   /** batond does not run nft, but the host's firewall service lists and restores the gate with it. */
-  nftables: '1.0.2',
+  nftables: '0.9.8',
   /** The units use LoadCredential= (247), RestartKillSignal= (244) and OOMPolicy= (243). */
   systemd: '247',
   glibc: '2.31',
