@@ -8,8 +8,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { floatingAddressesBySwitch, getNamedConfig } from '../scenario/floating.js';
-import { isReachabilityFault, isRoutingFault, parseFault, type ArbiterFault, type Fault } from '../scenario/fault.js';
+import { isReachabilityFault, isRoutingFault, type ArbiterFault, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { scenarioFaults } from '../scenario/scenario-faults.js';
 import { installLaterFile } from './later-file.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type {
@@ -66,11 +67,6 @@ import { injectWireFault, type UndoFault, type LabNetwork } from './wire-faults.
 import { CLIENT_NIC, planCabling } from './wiring.js';
 
 export { kernelLabUnavailableReason };
-
-/** Returns all faults that the scenario injects. */
-function scenarioFaults(scenario: Scenario): Fault[] {
-  return [...scenario.before, ...scenario.steps.flatMap((step) => step.fault ?? [])].map(parseFault);
-}
 
 /** The time until all frames that were on the wire at a given moment have been reported. */
 const REPORT_DELAY_MS = 25;

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { chainsOf, GATE_TABLES } from '../../../drivers/linux/gate/rules.js';
 import { macvlanName } from '../../../src/core/wire/macvlan.js';
+import { buildHostBehind } from './host-behind.js';
 import { asRoot, isKernelBefore, Namespace } from './inside.js';
 import { formatAsNftDebug } from './nft-debug-format.js';
 import { NamespaceProcess } from './process.js';
@@ -52,40 +53,7 @@ function build(): void {
   }
 }
 
-function buildBehind(): Namespace {
-  c = new Namespace('gate', 'c');
-  execFileSync('ip', [
-    'link',
-    'add',
-    'inner0',
-    'netns',
-    a.name,
-    'type',
-    'veth',
-    'peer',
-    'name',
-    'eth0',
-    'netns',
-    c.name,
-  ]);
-  for (const [ns, nic, n] of [
-    [a, 'inner0', 1],
-    [c, 'eth0', 3],
-  ] as const) {
-    ns.ip(`link set ${nic} up`);
-    ns.ip(`addr add 10.79.9.${n}/24 dev ${nic}`);
-    ns.ip(`addr add fd79:9::${n}/64 dev ${nic} nodad`);
-  }
-  // For forwarded packets, the kernel sends neighbor solicitations from a link-local address, and the automatic one is
-  // tentative for a second.
-  for (const nic of ['eth0', 'inner0']) a.ip(`addr add fe80::a/64 dev ${nic} nodad`);
-  a.run('sysctl', '-qw', 'net/ipv4/ip_forward=1', 'net/ipv6/conf/all/forwarding=1');
-  c.ip('route add default via 10.79.9.1');
-  c.ip('route add default via fd79:9::1');
-  b.ip('route add 10.79.9.0/24 via 10.77.9.1');
-  b.ip('route add fd79:9::/64 via fd77:9::1');
-  return c;
-}
+const buildBehind = (): Namespace => (c = buildHostBehind(a, b));
 
 async function destroy(): Promise<void> {
   await Promise.all(processes.map((each) => each.end()));
