@@ -14,6 +14,8 @@ export interface RunOptions {
   withinMs: number;
   /** These values are masked in the output. */
   secrets?: string[];
+  /** See `RunAgentOptions`. */
+  answers?: string;
   /** Aborting it kills the program. */
   signal?: AbortSignal | undefined;
   environment?: Record<string, string>;
@@ -27,13 +29,13 @@ export interface RunOptions {
  */
 export function runConfiguredCommand(
   command: string[],
-  { stdin = '', withinMs, secrets = [], signal, environment = {}, user }: RunOptions,
+  { stdin = '', withinMs, secrets = [], answers, signal, environment = {}, user }: RunOptions,
   reserve: () => Promise<CommandSpawnReservation> | CommandSpawnReservation = reserveLauncherOrDirectSpawn,
 ): Promise<AgentExitedInput> {
   return new Promise((resolve) => {
     const runner = new AgentRunner(resolve, reserve);
     signal?.addEventListener('abort', () => runner.close(), { once: true });
-    const limits = { withinMs, outputMax: OUTPUT_MAX };
+    const limits = { withinMs, outputMax: OUTPUT_MAX, ...(answers && { answers }) };
     runner.run({ kind: 'run-agent', id: 'once', command, stdin, environment, secrets, ...limits }, user);
   });
 }

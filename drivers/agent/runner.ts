@@ -82,8 +82,13 @@ export class AgentRunner {
     );
     const refusal = whyRunAsUserWasRefused(outcome, output);
     if (refusal !== null) return { outcome: { how: 'refused', text: refusal }, output: '', tookMs: took() };
-    return { outcome: run.cut ?? outcome, output: redactSecrets(output, action.secrets), tookMs: took() };
+    return { outcome: run.cut ?? outcome, output: redactOutput(output, action), tookMs: took() };
   }
+}
+
+function redactOutput(output: string, { secrets, answers }: RunFenceAgentAction): string {
+  const parts = answers === undefined ? [output] : output.split(new RegExp(`^([ \\t]*(?:${answers})[ \\t]*)$`, 'm'));
+  return parts.map((part, i) => (i % 2 === 1 ? part : redactSecrets(part, secrets))).join('');
 }
 
 function abortRun(run: Run, why: AgentOutcome): void {

@@ -77,6 +77,8 @@ export interface RunAgentOptions {
   outputMax: number;
   /** The secret strings that are masked in the output. */
   secrets: string[];
+  /** A regular expression without capturing groups. Lines that consist of a match are answers, and are not masked. */
+  answers?: string;
 }
 
 /**

@@ -29,6 +29,8 @@ export function providerCommandOptions(
   names: { cluster: string; package: string; node: string },
 ): RunAgentOptions {
   const command = entry.commands[does];
+  const secrets = secretsInCommand(command);
+  const ids = Object.values(entry.ids).map((id) => id.replace(/\W/g, '\\$&'));
   return {
     command,
     stdin: '',
@@ -44,8 +46,9 @@ export function providerCommandOptions(
     },
     withinMs: entry.timeoutMs,
     outputMax: OUTPUT_MAX,
-    // An argument that is part of an ID must not be masked, or the answer would never match.
-    secrets: secretsInCommand(command).filter((secret) => !Object.values(entry.ids).some((id) => id.includes(secret))),
+    secrets,
+    // Only the configured IDs are known to hold no secret. Any other holder is merely displayed.
+    ...(secrets.length > 0 && { answers: `holder=[ \\t]*(?:${ids.join('|')})?|retry-after=[\\d.]+` }),
   };
 }
 
