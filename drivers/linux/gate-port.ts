@@ -31,6 +31,8 @@ export interface GateConfig {
   nics: readonly string[];
   /** The TCP ports that accept a load balancer's health probes only under a lease. */
   probePorts?: readonly number[];
+  /** The floating addresses for which each probe port answers. */
+  probedAddresses?: Readonly<Record<number, readonly string[]>>;
   /**
    * The longest delay between checking the lease and writing it to nftables. An expiring token makes the kernel reject
    * a later write (rule G2).

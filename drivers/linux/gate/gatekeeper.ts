@@ -101,6 +101,9 @@ export class GateTableWriter {
    * are unknown because an earlier run wrote them.
    */
   #real: readonly string[] | null = null;
+  #probedAddresses: NonNullable<GateConfig['probedAddresses']>;
+  /** The ports in the kernel's `served` set, as one string. It is null if they are unknown. */
+  #served: string | null = null;
   /**
    * The number of this process's transactions for which the kernel sends a notification. Transactions that only flush
    * sets are not counted, because the sets may already be empty.
@@ -118,6 +121,7 @@ export class GateTableWriter {
     this.#ungated = ungated.filter((address) => addresses.includes(address));
     this.#configuredLists = this.#listsOf(config);
     this.#lists = this.#configuredLists;
+    this.#probedAddresses = config.probedAddresses ?? {};
     this.#renewLateMaxMs = renewLateMaxMs;
     this.#renewal = new LeaseRenewalBatches();
     this.relays = new RelayWriter(
@@ -149,6 +153,7 @@ export class GateTableWriter {
     const lists = start === 'adopt' ? await this.#listsWithLeftovers() : this.#lists;
     const found = await inspectGateTables(this.#session, lists);
     this.#refuseForeignOwner(found);
+    this.#served = null;
     if (found.tables.some(({ table }) => table === INET_GATE_TABLE)) this.#lists = lists;
     const fits = found.tables.length === GATE_TABLES.length && found.tables.every(({ lacks }) => lacks !== null);
     if (start === 'adopt') this.relays.forget();
@@ -179,6 +184,7 @@ export class GateTableWriter {
     this.#ungated = this.#ungated.filter((address) => addresses.includes(address));
     this.#configuredLists = this.#listsOf(config);
     this.#lists = { floating: both('floating'), nic: both('nic'), probe: both('probe') };
+    this.#probedAddresses = config.probedAddresses ?? {};
     this.#renewLateMaxMs = renewLateMaxMs;
     const grown = FILE_LISTS.filter((list) => this.#lists[list].length > before[list].length);
     if (this.#tablesExist && grown.length > 0)
@@ -416,7 +422,19 @@ export class GateTableWriter {
     this.#held = wanted;
     this.relays.written(held);
     await this.#dropLeftovers();
+    await this.#writeServedPorts(held);
     return 'done';
+  }
+
+  async #writeServedPorts(held: readonly string[]): Promise<void> {
+    if (this.#lists.probe.length === 0) return;
+    const all = new Set(held);
+    const ports = this.#lists.probe.filter((port) => this.#probedAddresses[Number(port)]?.every((it) => all.has(it)));
+    if (addressSetKey(ports) === this.#served) return;
+    this.#served = null;
+    await this.#session.commit(encodeNftBatch([...flushGateList('served'), ...addToGateList('served', ports)]));
+    if (ports.length > 0) this.commits++;
+    this.#served = addressSetKey(ports);
   }
 
   /**

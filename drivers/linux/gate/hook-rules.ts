@@ -11,6 +11,7 @@ import {
   drop,
   equal,
   field,
+  hasLease,
   ICMP6_TYPE,
   IP_FAMILIES,
   IPV6,
@@ -53,6 +54,7 @@ const acceptsProbe = [
   field.sourcePort,
   isIn('probe'),
 ];
+const refusesProbe = [...tcpFlags(TCP_FLAG.reset), equal(TCP_FLAG.reset), ...ofTcp, field.sourcePort, isIn('served')];
 const dropWithoutLease = [...lacksLease, ...drop];
 
 /** Matches at least these addresses, by the bits of the last four bytes in which they all agree. */
@@ -92,7 +94,12 @@ export function hookChains({ floating, probe }: GateConfigLists): NftChain[] {
         ...ifFloating('source', 'out'),
         ...(families.includes(IPV6) ? [[...ofAdvertisement, ...jump('target6')]] : []),
         [...byMacvlan, ...dropWithoutLease],
-        ...(probe.length > 0 ? [[...acceptsProbe, ...dropWithoutLease]] : []),
+        ...(probe.length > 0
+          ? [
+              [...acceptsProbe, ...dropWithoutLease],
+              [...refusesProbe, ...hasLease, ...drop],
+            ]
+          : []),
       ],
     },
     { name: 'post', ...POSTROUTING, rules: ifFloating('source', 'post') },

@@ -24,7 +24,9 @@
  * (`real-server.ts`). Their packets pass, but ARP and neighbor advertisements do not.
  *
  * The kernel completes TCP handshakes on the probe ports of a hung daemon, which a load balancer would take for health.
- * Without a lease, the output hook therefore drops SYN-ACK segments from the ports in `probe`.
+ * Without a lease, the output hook therefore drops SYN-ACK segments from the ports in `probe`. While batond restarts,
+ * nothing listens on them, and Azure removes a backend at the first reset. Under a lease, the hook therefore drops
+ * resets from the ports in `served`, whose packages this node holds, and the load balancer repeats its SYN.
  *
  * During a relayed move, some IP packets pass although their address is not in `held` (`relay-exemptions.ts`).
  *
@@ -201,6 +203,7 @@ export const INET_GATE_TABLE: GateTable = {
     ...EXEMPTION_SETS,
     setOfNics,
     plain('probe', TYPE.port, 2),
+    plain('served', TYPE.port, 2),
     timed('token', TYPE.mac, GATE_TOKEN_KEY_BYTES),
   ],
   chains: [
@@ -219,7 +222,7 @@ export const chainsOf = (table: GateTable, lists: GateConfigLists): readonly Nft
  * The name of one of the address or NIC lists that the rules look up. Each list is stored in one or more nftables sets,
  * which are written together.
  */
-export type GateListName = keyof GateConfigLists | 'held' | 'real';
+export type GateListName = keyof GateConfigLists | 'held' | 'real' | 'served';
 
 /**
  * Returns the sets in both tables that store this list, with the addresses or NICs encoded as keys. Invalid addresses
@@ -230,7 +233,7 @@ export function nftSetsForGateList(
   names: readonly string[],
 ): { table: NftTable; set: string; keys: Buffer[] }[] {
   if (list === 'nic') return [{ table: INET_GATE_TABLE, set: list, keys: names.map(nicKey) }];
-  if (list === 'probe') return [{ table: INET_GATE_TABLE, set: list, keys: names.map(portKey) }];
+  if (list === 'probe' || list === 'served') return [{ table: INET_GATE_TABLE, set: list, keys: names.map(portKey) }];
   const all = names.flatMap((address) => ipTextToBytes(address) ?? []);
   const [ip, ip6] = [4, 16].map((bytes) => all.filter(({ length }) => length === bytes)) as [Buffer[], Buffer[]];
   const ofPackets = [

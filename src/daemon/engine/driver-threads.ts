@@ -12,7 +12,11 @@ import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/
 import { WorkerPort } from '../../../drivers/linux/thread-port.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/routed.js';
-import { floatingAddresses, floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import {
+  floatingAddresses,
+  floatingAddressesOfPackage,
+  floatingAddressStrings,
+} from '../../core/takeover/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
 import { OBSERVED_SYSCTLS } from '../../core/takeover/settings.js';
@@ -72,6 +76,13 @@ function gateConfig(cluster: Cluster, self: ClusterNode): Required<Omit<GateConf
     addresses: floatingAddressStrings(cluster),
     nics: floatingInterfaceNames({ cluster, self }),
     probePorts: cluster.packages.flatMap(({ probePort }) => probePort ?? []),
+    probedAddresses: Object.fromEntries(
+      cluster.packages.flatMap(({ name, probePort }) =>
+        probePort === undefined
+          ? []
+          : [[probePort, floatingAddressesOfPackage(cluster, name).map(({ prefix }) => prefix.address)]],
+      ),
+    ),
     renewLateMaxMs,
   };
 }

@@ -1,5 +1,5 @@
 /** Probes real daemons as a load balancer would, at the nodes' own addresses. Each test continues from the last. */
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { BackgroundProcess, runUnchecked } from '../../../drivers/namespaces/shell.js';
 import { plainNetwork } from '../../bench/network.js';
@@ -52,6 +52,23 @@ describe.skipIf(reason !== null)(`the probe port ${reason ?? ''}`, () => {
   it('answers only on the active node, and follows a move', async () => {
     await expectProbes(OK, 'refused');
     await move('beta');
+    await expectProbes('refused', OK);
+  });
+
+  it('sends no reset from the active node while its daemon restarts, although the standby does', async () => {
+    const loop = `import socket, sys, time
+last = None
+while True:
+    try: socket.create_connection(('10.77.0.2', ${PORT}), 0.05).close(); now = 'open'
+    except OSError as error: now = type(error).__name__
+    if now != last: print(last := now, file=sys.stderr, flush=True)
+    time.sleep(0.01)`;
+    const prober = new BackgroundProcess('ip', python('client', loop));
+    onTestFinished(() => prober.stop());
+    await vi.waitFor(() => expect(prober.stderrTail).toContain('open'), PATIENCE);
+    await lab.injectFault({ fault: 'restart', node: 'beta' });
+    await vi.waitFor(() => expect(prober.stderrTail).toMatch(/TimeoutError\nopen$/), PATIENCE);
+    expect(prober.stderrTail).not.toContain('Refused');
     await expectProbes('refused', OK);
   });
 

@@ -37,6 +37,15 @@ describe("the rules at the gate's hooks", () => {
         .flatMap(({ name, rules }) => (name === 'out' ? rules.flat() : []))
         .flatMap((step) => (step.do === 'lookup' ? step.set : step.do === 'jump' ? step.chain : []));
     expect(setsFor(['10.0.0.1'], [])).toEqual(['floating4', 'out4', 'lease']);
-    expect(setsFor(['fd00::1'], ['62000'])).toEqual(['floating6', 'out6', 'target6', 'lease', 'probe', 'lease']);
+    expect(setsFor(['fd00::1'], ['62000'])).toEqual([
+      'floating6',
+      'out6',
+      'target6',
+      'lease',
+      'probe',
+      'lease',
+      'served',
+      'lease',
+    ]);
   });
 });
