@@ -14,6 +14,6 @@ packages:
   primary:
     nodes: [alpha, beta]
     checks:
-      - { http: 'http://127.0.0.1:8008/primary', leader: true, every: 250ms, timeout: 1s, fall: 1, rise: 1 }
+      - { http: 'http://127.0.0.1:8008/primary', leader: true, every: 250ms, timeout: 5s, fall: 2, rise: 1 }
     resources:
       - { address: 10.77.0.110, net: public }

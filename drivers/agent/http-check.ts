@@ -7,6 +7,9 @@ import type { CheckTarget } from '../../src/config/cluster.js';
 import { endpointOfUrl } from '../../src/config/model/check-endpoint.js';
 
 const HEADER_BYTES_MAX = 65_536;
+/** The limits on reading the rest of a response, which may be endless. */
+const BODY_BYTES_MAX = 1 << 20;
+const BODY_WAIT_MS = 1000;
 const NOT_HTTP = 'the response is not HTTP';
 /** All sockets can share this buffer, because each read is copied at once. */
 const buffer = Buffer.allocUnsafeSlow(HEADER_BYTES_MAX);
@@ -22,14 +25,26 @@ export async function whyHttpCheckFails(
   signal.throwIfAborted();
   return new Promise((resolve, reject) => {
     let received = '';
+    let isJudged = false;
     const finish = (result: string | null): void => {
       resolve(result);
       socket.destroy();
     };
+    // The result does not wait for the body, but a server that cannot send it logs an error.
+    const finishAndDiscardBody = (result: string | null): void => {
+      resolve(result);
+      isJudged = true;
+      const timer = setTimeout(() => socket.destroy(), BODY_WAIT_MS).unref();
+      socket.once('close', () => clearTimeout(timer));
+    };
     const callback = (length: number): boolean => {
+      if (isJudged) {
+        if (socket.bytesRead > BODY_BYTES_MAX) socket.destroy();
+        return true;
+      }
       received += buffer.toString('latin1', 0, length);
       const result = judgeResponse(received);
-      if (result !== undefined) finish(result);
+      if (result !== undefined) finishAndDiscardBody(result);
       else if (received.length > HEADER_BYTES_MAX) finish('the response header is too long');
       return true;
     };
@@ -38,7 +53,7 @@ export async function whyHttpCheckFails(
     const socket: Socket = tls
       ? tls.connect({ ...options, rejectUnauthorized: false, servername: serverName(host) })
       : connect(options);
-    signal.addEventListener('abort', () => finish('canceled'));
+    signal.addEventListener('abort', () => isJudged || finish('canceled'));
     socket.on('error', reject).on('end', () => finish('ECONNRESET'));
     socket.write(
       `GET ${url.pathname}${url.search} HTTP/1.1\r\nuser-agent: baton\r\nHost: ${host}\r\nConnection: close\r\n\r\n`,

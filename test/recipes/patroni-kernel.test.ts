@@ -4,6 +4,7 @@
  */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { runOrThrow, type BackgroundProcess } from '../../drivers/namespaces/shell.js';
@@ -152,6 +153,22 @@ describe.skipIf(reason !== null)(`the Patroni recipe ${reason ?? ''}`, () => {
   afterAll(async () => {
     await lab.destroy();
     rmSync(folder, { recursive: true, maxRetries: 5 });
+  });
+
+  it('the virtual IP stays on a primary whose Patroni answers slowly once', { timeout: ROUND_MS }, async () => {
+    const since = lab.journal().length;
+    const pid = patronis.get(leader)!.pid!;
+    process.kill(pid, 'SIGSTOP');
+    await sleep(2500);
+    process.kill(pid, 'SIGCONT');
+    await expectHealthyPair();
+    expect(
+      lab
+        .journal()
+        .slice(since)
+        .filter(({ event }) => event === 'package'),
+    ).toEqual([]);
+    for (const patroni of patronis.values()) expect(patroni.stderrTail).not.toMatch(/BrokenPipe|ConnectionReset/);
   });
 
   it(

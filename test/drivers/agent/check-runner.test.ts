@@ -72,6 +72,26 @@ describe('sockets', () => {
     expect(result).toBe(expected);
   });
 
+  test.each([200, 503])(
+    'an HTTP check reads the body that follows status %i, and ends an endless one',
+    async (status) => {
+      const ends: string[] = [];
+      const server = createTcp({ noDelay: true }, (socket) => {
+        socket.on('error', () => undefined).resume();
+        socket.write(`HTTP/1.0 ${status} Status\r\n\r\n`);
+        let pieces = 0;
+        const timer = setInterval(() => socket.write('body', (error) => error ?? pieces++), 5);
+        socket.on('close', () => (clearInterval(timer), ends.push(pieces > 3 ? 'read' : 'cut off')));
+      });
+      await listen(server);
+      const result = await probe({ kind: 'http', url: `http://127.0.0.1:${portOf(server)}/` });
+      await vi.waitFor(() => expect(ends).toHaveLength(1), 10_000);
+      server.close();
+      expect([result, ends]).toEqual([status === 200 ? 'passes' : 'fails: HTTP status 503', ['read']]);
+    },
+    20_000,
+  );
+
   test('the host of an HTTP check is sent as the Host header', async () => {
     const hosts: unknown[] = [];
     web.once('request', ({ headers }: IncomingMessage) => hosts.push(headers.host));
