@@ -12,6 +12,7 @@ import { makeFolder } from '../host/folder.js';
 import { listDefaultGateways, listHostNics } from '../host/host.js';
 import { probeLayer2Connectivity } from '../host/network/segment-probe.js';
 import { draftNewConfig, type ConfigDraft } from './setup/draft.js';
+import { withoutSilentGateways } from './setup/silent-gateways.js';
 import { isEthernet, surveyHostNetworks, whyNicIsUnusable, type HostNetworkSurvey } from './setup/survey.js';
 import { BatonCommand, CommandFailure } from './command.js';
 import { replaceFileSync } from '../config/replace-file.js';
@@ -60,7 +61,8 @@ export abstract class GenerateConfigCommand extends BatonCommand {
 
   /** Generates a configuration for this host alone, with the key file in the same directory as the configuration file. */
   protected async generateInitialConfig(config: string, node: string, cluster = node): Promise<ConfigDraft> {
-    return draftNewConfig(cluster, join(dirname(resolve(config)), 'cluster.key'), node, await this.surveyHost());
+    const survey = await withoutSilentGateways(await this.surveyHost());
+    return draftNewConfig(cluster, join(dirname(resolve(config)), 'cluster.key'), node, survey);
   }
 
   /** Throws `CommandFailure` if the generated configuration is invalid. */

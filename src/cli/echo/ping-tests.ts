@@ -119,7 +119,7 @@ function noAddressMessage(nic: string, carrier: string, net: string): string {
  * Returns a pinger that uses the npm package raw-socket if it is installed and permitted, and otherwise the ping
  * program.
  */
-async function openEcho(): Promise<Pinger> {
+export async function openEcho(): Promise<Pinger> {
   return (await RawSocketPinger.open()) ?? pingCommandPinger;
 }
 

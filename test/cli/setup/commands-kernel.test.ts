@@ -33,6 +33,7 @@ describe.skipIf(!asRoot)('creating the first configuration file (needs root)', (
     });
     const wires = (spaces['wires'] = new Namespace('first', 'wires'));
     for (const name of ['lan', 'heart']) wires.ip(`link add name ${name} up type bridge`);
+    wires.ip('address add 10.77.0.254/24 dev lan');
     for (const [i, node] of ['alpha', 'beta'].entries()) {
       const host = (spaces[node] = new Namespace('first', node));
       for (const [nic, wire] of Object.entries({ eth0: 'lan', eth1: 'lan', hb0: 'heart' })) {
@@ -69,6 +70,17 @@ describe.skipIf(!asRoot)('creating the first configuration file (needs root)', (
     expect([follow(first.stdout, 'keygen').status, follow(first.stdout, 'check').status]).toEqual([0, 0]);
     expect(first.stdout).toContain('baton join 10.77.0.1 --config ');
     for (const name of ['cluster.yaml', 'cluster.key']) rmSync(fileOf('alpha', name));
+  }, 30_000);
+
+  test('`baton discover` makes the gateway a ping target only if it answers', () => {
+    expect(parseCluster(baton('alpha', 'discover').stdout).nets[0]!.targets).toMatchObject([
+      { address: '10.77.0.254' },
+    ]);
+    spaces['alpha']!.ip('route replace default via 10.77.0.253');
+    const { stdout, stderr } = baton('alpha', 'discover');
+    spaces['alpha']!.ip('route replace default via 10.77.0.254');
+    expect(parseCluster(stdout).nets[0]).toMatchObject({ name: 'public', targets: [] });
+    expect(stderr).toContain('the gateway 10.77.0.253 does not answer pings on eth0');
   }, 30_000);
 
   test('`baton discover --write` creates the configuration file and does not overwrite it later', () => {
