@@ -16,7 +16,16 @@ const BOOTSTRAP = '[ -d "$0" ] || { rm -rf --one-file-system "$0.new"; mmdebstra
 /** Returns a directory that holds this Debian release with these additional packages. It is cached for later runs. */
 export function debianRoot(suite: string, packages: readonly string[], options: readonly string[] = []): string {
   const include = `--include=${[...ON_A_SERVER, ...DEBIAN_DEPENDS, ...packages].join()}`;
-  const args = ['--variant=apt', '--format=directory', include, ...options, suite];
+  return bootstrap(suite, ['--variant=apt', '--format=directory', include, ...options]);
+}
+
+/** Returns a directory with the files of these packages and their dependencies, which are not configured. */
+export function debianFiles(suite: string, packages: readonly string[]): string {
+  return bootstrap(suite, ['--variant=extract', '--format=directory', `--include=${packages.join()}`]);
+}
+
+function bootstrap(suite: string, options: readonly string[]): string {
+  const args = [...options, suite];
   const root = join(CACHE, `${suite}-${createHash('sha256').update(args.join()).digest('hex').slice(0, 12)}`);
   mkdirSync(CACHE, { recursive: true });
   // The lock makes a concurrent test wait, and the mount namespace takes the mounts of an interrupted run with it.

@@ -29,7 +29,13 @@ import {
   setSysctls,
 } from '../../drivers/namespaces/shell.js';
 import { packageRoot } from '../../src/config/version.js';
-import { establishedSessions, startRoutingDaemon, waitUntil, type RoutingDaemon } from './routing-daemons.js';
+import {
+  establishedSessions,
+  routingClient,
+  startRoutingDaemon,
+  waitUntil,
+  type RoutingDaemon,
+} from './routing-daemons.js';
 
 export const NODES = ['alpha', 'beta'] as const;
 export type RoutedNode = (typeof NODES)[number];
@@ -50,8 +56,14 @@ export function readSample(name: string): string {
 export class RoutedLab {
   readonly #prefix = nextLabNamePrefix();
   readonly #probers = new Map<Host, NetworkProbeProcess>();
-  #routingDaemon: RoutingDaemon = 'bird';
+  #routingDaemons: Record<RoutedNode, RoutingDaemon> = { alpha: 'bird', beta: 'bird' };
+  readonly #root: string | undefined;
   readonly daemons = { alpha: this.#daemonOf('alpha'), beta: this.#daemonOf('beta') };
+
+  /** `root` holds the files of the Debian release whose routing daemons run instead of this host's. */
+  constructor(root?: string) {
+    this.#root = root;
+  }
 
   namespaceOf(host: Host | 'router'): string {
     return `${this.#prefix}-${host}`;
@@ -115,38 +127,47 @@ export class RoutedLab {
 
   /** Starts the routing daemons with the sample files, which `edit` may change, and waits for all BGP sessions. */
   async startRouting(
-    onNodes: RoutingDaemon,
+    onNodes: RoutingDaemon | Record<RoutedNode, RoutingDaemon>,
     onRouter: RoutingDaemon,
     edit = (text: string): string => text,
   ): Promise<void> {
-    this.#routingDaemon = onNodes;
+    this.#routingDaemons = typeof onNodes === 'string' ? { alpha: onNodes, beta: onNodes } : onNodes;
     const folder = this.pathOf('router-routing');
-    await startRoutingDaemon(onRouter, this.namespaceOf('router'), folder, edit(readSample(`router-${onRouter}.conf`)));
+    await startRoutingDaemon(
+      onRouter,
+      this.namespaceOf('router'),
+      folder,
+      edit(readSample(`router-${onRouter}.conf`)),
+      this.#root,
+    );
     await Promise.all(
       NODES.map((node) => {
-        const i = subnetOf(node);
-        const text = edit(readSample(`node-${onNodes}.conf`))
+        const [i, daemon] = [subnetOf(node), this.#routingDaemons[node]];
+        const text = edit(readSample(`node-${daemon}.conf`))
           .replaceAll('10.0.1.', `10.0.${i}.`)
           .replaceAll('fd00:1:', `fd00:${i}:`);
-        return startRoutingDaemon(onNodes, this.namespaceOf(node), this.pathOf(`${node}-routing`), text);
+        return startRoutingDaemon(daemon, this.namespaceOf(node), this.pathOf(`${node}-routing`), text, this.#root);
       }),
     );
     await waitUntil(
       'all BGP sessions are established',
-      async () => (await establishedSessions(onRouter, folder)) === 4,
+      async () => (await establishedSessions(onRouter, folder, this.#root)) === 4,
     );
   }
 
-  /** Returns the sample with the session check for the nodes' routing daemon, directed to each node's own socket. */
+  /** Returns the sample with the session checks for the nodes' routing daemons, directed to each node's own socket. */
   #sampleConfig(): string {
     const sample = readSample('cluster.yaml');
-    const [ofFrr = '', ofBird = ''] = sample.match(/test \$.* -ge 2/g) ?? [];
-    const folder = `${this.pathOf()}/$(ip netns identify | sed s/.*-//)-routing`;
-    const check =
-      this.#routingDaemon === 'bird'
-        ? ofBird.replace('birdc', `birdc -s ${folder}/bird.ctl`)
-        : ofFrr.replace('vtysh', `vtysh --vty_socket ${folder}`);
-    return sample.replace(ofBird, check);
+    const ofFrr = sample.match(/vtysh .*/g)!;
+    return sample.replace(/\/usr\/sbin\/birdc [^']*/g, (ofBird) => {
+      const tests = { bird: ofBird, frr: ofFrr.shift()! };
+      const cases = NODES.map((node) => {
+        const daemon = this.#routingDaemons[node];
+        const client = routingClient(daemon, this.pathOf(`${node}-routing`), this.#root);
+        return `*-${node}) ${tests[daemon].replace(/^\S+/, client.join(' '))};;`;
+      });
+      return `case $(ip netns identify) in ${cases.join(' ')} *) false;; esac`;
+    });
   }
 
   /** Starts etcd and both daemons with the sample configuration, which `edit` may change. */

@@ -1,5 +1,5 @@
 /** Runs Debian's BIRD and FRR in a network namespace, with all of their files in one folder. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BackgroundProcess, runOrThrow } from '../../drivers/namespaces/shell.js';
@@ -25,12 +25,25 @@ export async function waitUntil(
   }
 }
 
+/** Returns the words that run a program of this host, or that of the Debian release whose files are under `root`. */
+function programIn(root: string | undefined, path: string): string[] {
+  if (root === undefined) return [path];
+  const libraries = join(
+    root,
+    'usr/lib',
+    readdirSync(join(root, 'usr/lib')).find((it) => it.endsWith('-linux-gnu'))!,
+  );
+  const loader = readdirSync(libraries).find((it) => it.startsWith('ld-linux'))!;
+  return [join(libraries, loader), '--library-path', `${libraries}:${libraries}/frr`, join(root, path)];
+}
+
 /** Starts the daemon with this configuration text. It ends with its namespace. */
 export async function startRoutingDaemon(
   daemon: RoutingDaemon,
   namespace: string,
   folder: string,
   config: string,
+  root?: string,
 ): Promise<void> {
   mkdirSync(folder, { recursive: true });
   const at = (name: string): string => join(folder, name);
@@ -42,20 +55,49 @@ export async function startRoutingDaemon(
       return existsSync(at(socket));
     });
   };
-  if (daemon === 'bird') return start('bird.ctl', 'bird', '-f', '-c', at('config'), '-s', at('bird.ctl'));
+  if (daemon === 'bird')
+    return start('bird.ctl', ...programIn(root, '/usr/sbin/bird'), '-f', '-c', at('config'), '-s', at('bird.ctl'));
   await runOrThrow('chown', ['frr:frr', folder]);
-  // A killed FRR daemon would leave a folder in /var/tmp, so each gets its own.
-  const withOwnTmp = ['sh', '-c', 'mount -t tmpfs tmpfs /var/tmp && exec "$@"', 'sh'];
+  // A killed FRR daemon would leave files in these folders, so each gets its own.
+  const withOwnTmp = [
+    'sh',
+    '-c',
+    'for at in /var/tmp /var/lib /run; do mount -nt tmpfs tmpfs $at || exit; done; exec "$@"',
+    'sh',
+  ];
   const options = ['-f', '/dev/null', '-P', '0', '--vty_socket', folder, '-z', at('zserv.api')];
   for (const name of ['zebra', 'bgpd'])
-    await start(`${name}.vty`, ...withOwnTmp, `/usr/lib/frr/${name}`, ...options, '-i', at(`${name}.pid`));
-  await runOrThrow('ip', ['netns', 'exec', namespace, 'vtysh', '--vty_socket', folder, '-f', at('config')]);
+    await start(
+      `${name}.vty`,
+      ...withOwnTmp,
+      ...programIn(root, `/usr/lib/frr/${name}`),
+      ...options,
+      '-i',
+      at(`${name}.pid`),
+    );
+  await runOrThrow('ip', [
+    'netns',
+    'exec',
+    namespace,
+    ...programIn(root, '/usr/bin/vtysh'),
+    '--vty_socket',
+    folder,
+    '-f',
+    at('config'),
+  ]);
+}
+
+/** Returns the words that begin a query of the daemon whose files are in `folder`. */
+export function routingClient(daemon: RoutingDaemon, folder: string, root?: string): string[] {
+  return daemon === 'bird'
+    ? [...programIn(root, '/usr/sbin/birdc'), '-s', join(folder, 'bird.ctl')]
+    : [...programIn(root, '/usr/bin/vtysh'), '--vty_socket', folder];
 }
 
 /** Returns the number of established BGP sessions of a running daemon. */
-export async function establishedSessions(daemon: RoutingDaemon, folder: string): Promise<number> {
-  const text = await (daemon === 'bird'
-    ? runOrThrow('birdc', ['-s', join(folder, 'bird.ctl'), 'show', 'protocols'])
-    : runOrThrow('vtysh', ['--vty_socket', folder, '-c', 'show bgp neighbors']));
+export async function establishedSessions(daemon: RoutingDaemon, folder: string, root?: string): Promise<number> {
+  const [program, ...args] = routingClient(daemon, folder, root);
+  const query = daemon === 'bird' ? ['show', 'protocols'] : ['-c', 'show bgp neighbors'];
+  const text = await runOrThrow(program!, [...args, ...query]);
   return text.match(daemon === 'bird' ? /Established/g : /BGP state = Established/g)?.length ?? 0;
 }

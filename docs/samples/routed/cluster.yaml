@@ -16,10 +16,12 @@ nodes:
 packages:
   web:
     nodes: [alpha, beta]
-    # A node can serve clients only while both of its BGP sessions are established. With FRR, use this test instead:
-    # test $(vtysh -c "show bgp neighbors" | grep -c "state = Established") -ge 2
+    # A node can serve clients only while it has a BGP session for each address family. With FRR, use these tests instead:
+    # vtysh -c "show bgp ipv4 unicast summary json" | grep -qw Established
+    # vtysh -c "show bgp ipv6 unicast summary json" | grep -qw Established
     checks:
-      - command: [/bin/sh, -c, 'test $(/usr/sbin/birdc show protocols | grep -c Established) -ge 2']
+      - command: [/bin/sh, -c, '/usr/sbin/birdc show protocols uplink4 | grep -qw Established']
+      - command: [/bin/sh, -c, '/usr/sbin/birdc show protocols uplink6 | grep -qw Established']
     resources:
       - { address: 192.0.2.100, net: public }
       - { address: '2001:db8::100', net: public }

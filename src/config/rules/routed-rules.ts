@@ -2,6 +2,7 @@
 import { isRoutedNet, routedNetOf } from '../../core/routed.js';
 import type { Cluster, ClusterNode, Net } from '../cluster.js';
 import type { ConfigFinding, ConfigKeyPath } from '../problem.js';
+import { isHostPrefix } from '../values/address.js';
 
 const atKey = (path: ConfigKeyPath, text: string): ConfigFinding => ({ path, atKey: true, text });
 
@@ -38,8 +39,15 @@ export function checkRoutedNets(cluster: Cluster): ConfigFinding[] {
   }
   for (const one of cluster.packages) {
     const at = ['packages', one.name];
+    const isAdvertised = one.providerAddresses === undefined && one.probePort === undefined;
     for (const [i, resource] of one.resources.entries()) {
-      if (resource.kind === 'address' && resource.mac !== undefined && isRoutedNet(cluster, resource.net))
+      if (resource.kind !== 'address' || !isRoutedNet(cluster, resource.net)) continue;
+      if (isAdvertised && !isHostPrefix(resource.address))
+        found.push({
+          path: [...at, 'resources', i, 'address'],
+          text: `network ${resource.net} is routed, and the nodes advertise only single addresses; remove the prefix length /${resource.address.prefixLength}`,
+        });
+      if (resource.mac !== undefined)
         found.push(
           atKey(
             [...at, 'resources', i, 'mac'],

@@ -34,6 +34,11 @@ test("a node pings its own targets and the network's, which may be behind a rout
   expect(targetsOf('beta')).toEqual(['10.0.2.1', 'fe80::1', '10.9.9.9', '10.0.1.1']);
 });
 
+test('an address that a load balancer delivers may have a prefix length', () => {
+  const changes = routedWith(['192.0.2.100', '192.0.2.100/24'], ['web: { ', 'web: { probePort: 62000, ']);
+  expect(parseCluster(twoNodeConfigWith(changes)).packages).toHaveLength(1);
+});
+
 test('routed: false does not change the digest', () => {
   const changed = twoNodeConfigWith([['heartbeat: public', 'heartbeat: public, routed: false']]);
   expect(parseCluster(changed)).toEqual(parseCluster(TWO_NODE_CONFIG));
@@ -43,6 +48,7 @@ test.each<[string, TextReplacement]>([
   ['mac: follow needs standby interfaces', netKeys('mac: follow')],
   ['use a bond as the primary interface', ['primary: eth0', 'primary: eth0, standby: eth1']],
   ['a MAC address cannot move between its nodes', ['net: public', 'net: public, mac: "02:00:00:00:00:09"']],
+  ['remove the prefix length /24', ['192.0.2.100', '192.0.2.100/24']],
   ['drain forwards Ethernet frames', ['web: { ', 'web: { drain: 30s, ']],
   ['own ping targets only on a routed network', ['routed: true, ', '']],
   ['10.0.2.2 is the address of node beta', ['targets: 10.0.1.1', 'targets: 10.0.2.2']],

@@ -13,6 +13,7 @@ import { labelOnInterface } from '../../address-label.js';
 import type { ErrorCode } from '../../cause.js';
 import type { KernelNetworkChange } from '../../action.js';
 import { memoizeByObject } from '../../computed-once.js';
+import { isRoutedNet } from '../../routed.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
@@ -38,7 +39,7 @@ import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import { metricField, withHostRoutes } from './host-route.js';
 import { hasAddressExpired, addressLifetimeS, mustRenewAddress } from './lifetime.js';
-import { withPrefixLengthForReplies } from './reply-route.js';
+import { isSingle, withPrefixLengthForReplies } from './reply-route.js';
 import { precedesOwnAddress } from './source-order.js';
 import type { RequestedAddressChange } from './state.js';
 import { isRepairDelayed, recordTampering, wasLostWithLink } from './tampering.js';
@@ -231,7 +232,10 @@ function labelField({ world }: TakeoverContext, { label }: FloatingAddress, nic:
   return label === undefined ? {} : { label: labelOnInterface(world.cluster, label, nic) };
 }
 
-function stationaryOn({ state }: TakeoverContext, { net }: FloatingAddress): readonly Address[] {
+/** Returns the addresses whose prefix routes make one for the floating address unnecessary. */
+function stationaryOn({ world, state }: TakeoverContext, { net, prefix }: FloatingAddress): readonly Address[] {
+  // FRR 10 derives no connected route from an address with `noprefixroute`. A single address shadows no subnet's route.
+  if (isRoutedNet(world.cluster, net) && isSingle(prefix)) return [];
   return state.nets[net]?.portfolio.addresses ?? [];
 }
 

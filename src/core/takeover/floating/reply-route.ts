@@ -17,7 +17,7 @@ const SUBNET_LENGTH_6 = 64;
 /** The delay before the alarm, because routes are briefly missing while the host boots or restarts its network. */
 const ALARM_AFTER: Ms = 5000;
 
-function isSingle({ family, prefixLength }: Pick<IpPrefix, 'family' | 'prefixLength'>): boolean {
+export function isSingle({ family, prefixLength }: Pick<IpPrefix, 'family' | 'prefixLength'>): boolean {
   return prefixLength === (family === 4 ? 32 : 128);
 }
 

@@ -15,6 +15,7 @@ import type { Cause } from '../../cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/nic-state.js';
 import type { Ms } from '../../input.js';
+import { isRoutedNet } from '../../routed.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
 import type { TakeoverContext } from '../context.js';
@@ -115,6 +116,8 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (active?.admin === false) removeRestoredAddresses(context, own, net, active);
   if (!hasLink || verdict.health === 'down') {
     net.missingSince = {};
+    // The ping targets of a routed network may be silent only because the route to them was lost with the link.
+    if (hasLink && isRoutedNet(world.cluster, net.net)) restoreAfterLinkLoss(context, own, net, active);
     return;
   }
   if (hasMisplacedMac(context, own, net)) return completeUnfinishedMove(context, own, net, net.active);

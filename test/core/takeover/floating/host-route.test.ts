@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { IFA_F_NOPREFIXROUTE } from '../../../../src/core/takeover/identity.js';
 import { isHostRouteOfVirtualIp, metricOfEpoch } from '../../../../src/core/routed.js';
 import { FLOATING_V4, FLOATING_V6, FloatingBench } from './floating-bench.js';
 
@@ -75,4 +76,12 @@ test('host routes that another program removes are restored, with an alarm while
   bench.pass(12_000);
   expect(metrics(bench)).toEqual(metricsOf(5));
   expect(bench.state.alarms).toEqual({});
+});
+
+test("a virtual IP from the node's own subnet lacks noprefixroute, which would hide it from FRR 10", () => {
+  const flagsOf = ({ kernel }: FloatingBench): number[] =>
+    kernel.nics['eth0']!.addresses.filter(({ local }) => [FLOATING_V4, FLOATING_V6].includes(local)).map(
+      ({ flags }) => flags & IFA_F_NOPREFIXROUTE,
+    );
+  expect(flagsOf(serving(5))).toEqual([0, 0]);
 });

@@ -139,3 +139,22 @@ it('a promoted virtual IP stays while the link has not been lost, because the ro
   expect(nic.addresses.filter(({ family }) => family === 4)).toMatchObject([{ local: FLOATING_V4 }]);
   expect(configuredRoutes(bench)).toContain('0.0.0.0/0 10.77.0.254');
 });
+
+it.each([false, true])(
+  'a routed network gets back the routes without which its ping targets are silent (restart while down: %s)',
+  (restarts) => {
+    const bench = new TakeoverBench(undefined, { standby: [] });
+    bench.world.cluster.nets[0]!.routed = true;
+    bench.start().pass(3000);
+    setDown(bench);
+    bench.health('eth0', 'down', 'admin');
+    if (restarts) bench.start();
+    bench.observe();
+    bench.pass(500);
+    setUp(bench);
+    bench.health('eth0', 'down', 'unreachable');
+    bench.observe();
+    bench.pass(20_000);
+    expect(configuredRoutes(bench)).toEqual(ALL);
+  },
+);
