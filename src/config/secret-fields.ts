@@ -59,6 +59,7 @@ export const TRANSPORT_FIELDS: {
     secret: 'secret',
     headers: 'values',
     url: 'url',
+    proxy: 'login',
     routingKey: 'secret',
     template: 'secret',
     ...publicFields('format', 'contentType'),

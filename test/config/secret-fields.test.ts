@@ -69,7 +69,7 @@ fenceAgents: [{ agent: fence_ipmilan, parameters: { password: Hunter2 } }, { com
 notify:
   - webhook: https://hook/Hunter2
   - webhook: { url: https://hook/Hunter2, secret: Hunter2, headers: { Authorization: Hunter2 } }
-  - webhook: { url: https://hook/, format: pagerduty, routingKey: Hunter2 }
+  - webhook: { url: https://hook/, proxy: 'http://me:Hunter2@proxy:3128', format: pagerduty, routingKey: Hunter2 }
   - webhook: { url: https://hook/, template: '{"token": "Hunter2"}' }
   - mail: { to: a@b, from: a@b, server: "smtp://me:Hunter2@mail" }
   - mail: { to: a@b, from: a@b, server: mail, user: me, password: Hunter2 }

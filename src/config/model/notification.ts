@@ -8,6 +8,8 @@ import type { NotifyEvent, Severity, NotifyTopic } from './notify-events.js';
 export interface WebhookDestination {
   kind: 'webhook';
   url: string;
+  /** The URL of the HTTP proxy through which requests are sent. */
+  proxy?: string;
   /** The secret with which each request is signed. */
   secret?: string;
   headers?: Record<string, string>;

@@ -28,6 +28,9 @@ const matching = (expected: string, pattern: RegExp) =>
 
 const hook = mapping({
   url: field.url,
+  proxy: parsedString('an HTTP proxy such as http://proxy.example.com:3128', (text) =>
+    /^http:\/\/[^/?#]+\/?$/.test(text) && URL.canParse(text) ? text : null,
+  ).optional(),
   secret: field.nonEmptyString.optional(),
   headers: z
     .record(
@@ -167,6 +170,7 @@ function composeDestination(written: Written): NotifyDestination {
     case 'webhook': {
       const {
         url,
+        proxy,
         secret,
         headers,
         format = 'baton',
@@ -177,6 +181,7 @@ function composeDestination(written: Written): NotifyDestination {
       return {
         kind,
         url,
+        ...(proxy && { proxy }),
         ...(secret && { secret }),
         ...(headers && { headers }),
         ...(format !== 'baton' && { format }),

@@ -8,6 +8,7 @@ import SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { MailDestination } from '../../../config/model/notification.js';
 import { urlHostWithoutBrackets, parseServerUrl } from '../../../config/values/server-url.js';
 import { REDACTED_PLACEHOLDER } from '../../../core/secret.js';
+import { trustedAuthorities } from './authorities.js';
 import { lookup } from './host-lookup.js';
 import { AccessDeniedError, MessageRejectedError, PartialDeliveryError, UnconfirmedDeliveryError } from './rejected.js';
 
@@ -99,7 +100,7 @@ function smtpOptions(mail: MailDestination) {
   return {
     ...{ host, secure, requireTLS, opportunisticTLS: user === '' },
     port: Number(url.port || (secure ? 465 : 25)),
-    tls: { rejectUnauthorized: secure || requireTLS },
+    tls: secure || requireTLS ? { rejectUnauthorized: true, ca: trustedAuthorities() } : { rejectUnauthorized: false },
     login: { user, pass },
   };
 }

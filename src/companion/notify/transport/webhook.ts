@@ -1,12 +1,11 @@
 /** Delivers a message in an HTTP POST request. */
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { request as http, STATUS_CODES, type IncomingMessage } from 'node:http';
-import { request as https } from 'node:https';
+import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import type { WebhookDestination } from '../../../config/model/notification.js';
 import { webhookRequest } from '../format/request.js';
 import type { NotificationMessage } from '../message.js';
-import { lookup } from './host-lookup.js';
+import { openPostRequest } from './http-request.js';
 import { AccessDeniedError, MessageRejectedError } from './rejected.js';
 
 /**
@@ -17,21 +16,16 @@ const REJECTIONS = [400, 413, 422];
 
 /** Sends the message. Redirects are not followed, because they would pass headers with tokens to another host. */
 export async function send(to: WebhookDestination, message: NotificationMessage, signal: AbortSignal): Promise<void> {
-  const { url, secret, headers } = to;
+  const { url, proxy, secret, headers } = to;
   const { body, headers: formatHeaders } = webhookRequest(to, message);
-  const request = (url.startsWith('https:') ? https : http)(url, {
-    method: 'POST',
-    agent: false,
-    lookup,
-    signal,
-    headers: {
-      ...formatHeaders,
-      'User-Agent': 'baton',
-      ...headers,
-      'Baton-Id': message.id,
-      ...(secret !== undefined && { 'Baton-Signature': signBody(secret, body) }),
-    },
-  });
+  const allHeaders = {
+    ...formatHeaders,
+    'User-Agent': 'baton',
+    ...headers,
+    'Baton-Id': message.id,
+    ...(secret !== undefined && { 'Baton-Signature': signBody(secret, body) }),
+  };
+  const request = await openPostRequest(new URL(url), proxy ? new URL(proxy) : undefined, allHeaders, signal);
   // Errors are ignored after the response, because closing the connection may still raise one.
   request.on('error', () => undefined).end(body);
   const [{ statusCode = 0 }] = (await once(request, 'response')) as [IncomingMessage];
