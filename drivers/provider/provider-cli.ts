@@ -16,6 +16,8 @@ export interface ProviderCli {
   /** Matches the program's error output if the provider has limited the request rate. */
   rateLimit: RegExp;
   retryAfterS: number;
+  /** Matches the program's error output if the provider does not know an ID or an address. */
+  notFound: RegExp;
 }
 
 /** The address or route to claim or query. `id` identifies this node at the provider. */
@@ -30,9 +32,14 @@ export interface ProviderCommands {
   claim(request: ProviderRequest): void;
   /** Returns the ID of the holder in the same form as `request.id`, or '' if there is none. */
   holder(request: ProviderRequest): string;
+  /** Throws `NotFoundError` if something that a claim needs, apart from the node itself, does not exist. */
+  checkAddress(request: ProviderRequest): void;
+  /** Throws `NotFoundError` if the provider has nothing with this ID. */
+  checkId(id: string): void;
 }
 
 export class RateLimitedError extends Error {}
+export class NotFoundError extends Error {}
 
 /** Returns the program's path. Throws if it is not in `searchPath`, or if root must not run it. */
 export function findCli({ name, debianPackage }: ProviderCli, searchPath: string): string {
@@ -45,8 +52,7 @@ export function findCli({ name, debianPackage }: ProviderCli, searchPath: string
 }
 
 /** Returns the program's standard output. Throws an error with a one-line message if the program fails. */
-export function runCli(cli: ProviderCli, args: readonly string[], defaults: Record<string, string> = {}): string {
-  const env = { ...defaults, ...process.env };
+export function runCli(cli: ProviderCli, args: readonly string[], env: NodeJS.ProcessEnv = process.env): string {
   const { failure, stdout, stderr } = runToolSync(findCli(cli, env['PATH'] ?? ''), args, {
     env,
     timeoutMs: TIMEOUT_MS,
@@ -56,5 +62,6 @@ export function runCli(cli: ProviderCli, args: readonly string[], defaults: Reco
     isSecret(name) && value.length >= SECRET_LENGTH_MIN ? value : [],
   );
   const text = redactSecrets(stderr, secrets).replace(/\s+/g, ' ').trim();
+  if (cli.notFound.test(text)) throw new NotFoundError(text);
   throw cli.rateLimit.test(text) ? new RateLimitedError(text) : new Error(text || `${cli.name} ${failure}`);
 }

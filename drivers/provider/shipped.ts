@@ -2,13 +2,14 @@
 import { fileURLToPath } from 'node:url';
 import type { ShippedProvider } from '../../src/config/model/provider-address.js';
 import { packageRoot } from '../../src/config/version.js';
-import { awsElasticIp, awsRoute } from './aws.js';
+import { awsElasticIp, awsPrivateIp, awsRoute } from './aws.js';
 import { hetznerFloatingIp } from './hetzner.js';
 import type { ProviderCommands } from './provider-cli.js';
 
 export const SHIPPED_COMMANDS: Readonly<Record<ShippedProvider, ProviderCommands>> = {
   'hetzner-floating-ip': hetznerFloatingIp,
   'aws-elastic-ip': awsElasticIp,
+  'aws-private-ip': awsPrivateIp,
   'aws-route': awsRoute,
 };
 

@@ -516,7 +516,8 @@ packages:
       # address: The address as the provider knows it, or the destination prefix of a route. baton does not add it to an
       #   interface unless it is also listed under `resources`.
       - address: 10.200.0.0/24
-        # provider: Selects commands that baton ships: `hetzner-floating-ip`, `aws-elastic-ip` or `aws-route`.
+        # provider: Selects commands that baton ships: `hetzner-floating-ip`, `aws-elastic-ip`, `aws-private-ip` or
+        #   `aws-route`.
         provider: aws-route
         # ids: The ID of each of the package's nodes at the provider. For Hetzner it is the numeric server ID, and for
         #   AWS the ID of the instance or of its network interface.
@@ -587,6 +588,8 @@ console: { listen: '127.0.0.1:7780', control: false }
 notify:
   # webhook: Sends each notification as an HTTP request. The short form is `webhook: URL`.
   # webhook.url: The URL to send notifications to.
+  # webhook.proxy: The HTTP proxy to send requests through, as `http://USER:PASSWORD@HOST:PORT` with an optional login.
+  #   baton 0.3.0 does not accept this key. Default: no proxy.
   # webhook.secret: A secret with which baton signs each request. Default: requests are not signed.
   # webhook.headers: Additional HTTP headers for each request.
   # webhook.format: The service for which requests are written. baton 0.2.0 does not accept this key. Default: `baton`.

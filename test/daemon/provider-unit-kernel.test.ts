@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, w
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { batonExecutablePath } from '../../src/config/version.js';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
-import { FakeHetznerApi } from '../drivers/provider/hetzner-api.js';
+import { FakeHetznerApi, UNKNOWN_SERVER } from '../drivers/provider/hetzner-api.js';
 import { hasSystemd, IsolatedSystemd } from './systemd.js';
 
 test.skipIf(!asRoot || !hasSystemd || !existsSync('/usr/bin/hcloud'))(
@@ -52,6 +52,11 @@ ip address add 10.77.0.1/24 dev eth0`,
     expect(await run('why web')).toContain('203.0.113.10 is confirmed; it led to alpha');
 
     expect(await run('check --host --node alpha')).not.toContain('provider of');
+    const file = `${folder}/cluster.yaml`;
+    const text = readFileSync(file, 'utf8');
+    writeFileSync(file, text.replace('4711', `${UNKNOWN_SERVER}`));
+    expect(await run('check --host --node alpha')).toMatch(/baton: the provider of 203.0.113.10 .*the ID 999/);
+    writeFileSync(file, text);
     api.failure = 'server_error';
     expect(await run('check --host --node alpha')).toMatch(/warning the provider of 203.0.113.10 .*server_error/);
     renameSync(`${folder}/hetzner.env`, `${folder}/elsewhere`);

@@ -2,7 +2,7 @@
 import type { Ms } from '../../core/time.js';
 
 /** The providers for which baton ships commands, which are in `drivers/provider`. */
-export const SHIPPED_PROVIDERS = ['hetzner-floating-ip', 'aws-elastic-ip', 'aws-route'] as const;
+export const SHIPPED_PROVIDERS = ['hetzner-floating-ip', 'aws-elastic-ip', 'aws-private-ip', 'aws-route'] as const;
 export type ShippedProvider = (typeof SHIPPED_PROVIDERS)[number];
 
 export interface ProviderAddress {

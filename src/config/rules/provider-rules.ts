@@ -8,6 +8,7 @@ const AWS_TARGET = 'the ID of an instance or a network interface, such as i-0a1b
 const ID_FORMATS: Readonly<Record<ShippedProvider, { pattern: RegExp; expected: string }>> = {
   'hetzner-floating-ip': { pattern: /^[1-9]\d*$/, expected: 'the numeric ID that hcloud server list shows' },
   'aws-elastic-ip': { pattern: /^(?:i-[\da-f]+|eni-[\da-f]+(?:\/\d+(?:\.\d+){3})?)$/, expected: AWS_TARGET },
+  'aws-private-ip': { pattern: /^eni-[\da-f]+$/, expected: 'the ID of a network interface, such as eni-0a1b2c3d' },
   'aws-route': { pattern: /^(?:i|eni)-[\da-f]+$/, expected: AWS_TARGET },
 };
 
@@ -26,6 +27,11 @@ export function checkProviderAddresses({ packages }: Cluster): ConfigFinding[] {
         problems.push({
           path: ['address'],
           text: 'a floating IP is one IPv4 address or a whole IPv6 /64, such as "2001:db8:1:2::/64"',
+        });
+      if (entry.provider === 'aws-private-ip' && !/^[\d.]+$/.test(entry.address))
+        problems.push({
+          path: ['address'],
+          text: 'a secondary private address is a single IPv4 address, such as 10.0.1.100; for IPv6, use aws-route',
         });
       if (entry.provider === 'aws-elastic-ip') problems.push(...elasticIpProblems(entry, elasticIps));
       return problems.map(({ path, text }) => ({

@@ -38,22 +38,46 @@ function whyCommandsCannotRun({ provider, commands, environmentFile }: ProviderA
 }
 
 /**
- * Asks the providers who has each address, which tests the credentials and changes nothing. A failure is only a warning,
- * because the API may be down, and the remaining addresses of that command are then skipped.
+ * Asks the providers about each address, which tests the credentials and changes nothing. An address, route or ID that
+ * does not exist is an error. A failure is only a warning, because the API may be down, and the remaining addresses of
+ * that command are then skipped.
  */
 export async function askProviders(cluster: Cluster, node: string): Promise<ProgramFinding[]> {
   if (process.getuid?.() !== 0) return [];
-  const found = new Map<string, ProgramFinding>();
+  const found: ProgramFinding[] = [];
+  const failing = new Set<string>();
+  const checkedIds = new Set<string>();
   for (const one of cluster.packages.filter(({ nodes }) => nodes.includes(node)))
     for (const entry of one.providerAddresses ?? []) {
       const program = entry.commands.holder[0]!;
-      if (found.has(program) || whyCommandsCannotRun(entry) !== null) continue;
+      if (failing.has(program) || whyCommandsCannotRun(entry) !== null) continue;
       const options = providerCommandOptions(entry, 'holder', { cluster: cluster.name, package: one.name, node });
+      if (entry.provider !== undefined) {
+        const keyOf = (id: string): string => `${entry.environmentFile} ${id}`;
+        const ids = Object.values(entry.ids).filter((id) => !checkedIds.has(keyOf(id)));
+        for (const id of ids) checkedIds.add(keyOf(id));
+        Object.assign(options.environment, { BATON_ACTION: 'check', BATON_PROVIDER_IDS: ids.join(' ') });
+      }
       const { outcome, output } = await runConfiguredCommand(resolveShippedCommand(options.command), options);
+      const subject = `the provider of ${entry.label} (package ${one.name})`;
+      if (entry.provider !== undefined) found.push(...findingsOfCheck(subject, output));
       const answer = parseProviderAnswer('holder', outcome, output);
       if (!('text' in answer)) continue;
-      const text = `the provider of ${entry.label} (package ${one.name}) cannot be asked: ${answer.text}`;
-      found.set(program, { severity: 'warning', text, fix: `check the credentials and the path to the API; ${FIX}` });
+      failing.add(program);
+      const text = `${subject} cannot be asked: ${answer.text}`;
+      found.push({ severity: 'warning', text, fix: `check the credentials and the path to the API; ${FIX}` });
     }
-  return [...found.values()];
+  return found;
+}
+
+function findingsOfCheck(subject: string, output: string): ProgramFinding[] {
+  return [...output.matchAll(/^(missing|unchecked)=(.*)/gm)].map(([, kind, text]) =>
+    kind === 'missing'
+      ? {
+          severity: 'error',
+          text: `${subject} rejects the configuration: ${text}`,
+          fix: `correct providerAddresses; ${FIX}`,
+        }
+      : { severity: 'warning', text: `${subject} cannot look up ${text}`, fix: `check the permissions; ${FIX}` },
+  );
 }

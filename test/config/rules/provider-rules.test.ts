@@ -7,6 +7,7 @@ const HETZNER = 'address: 203.0.113.10, provider: hetzner-floating-ip, ids: { al
 const AWS_IDS = 'ids: { alpha: eni-0a, beta: i-0b }';
 const ELASTIC = `address: 203.0.113.10, provider: aws-elastic-ip, ${AWS_IDS}`;
 const ROUTE = `address: 0.0.0.0/0, provider: aws-route, ${AWS_IDS}`;
+const PRIVATE = 'address: 10.0.1.100, provider: aws-private-ip, ids: { alpha: eni-0a, beta: eni-0b }';
 const OWN = 'address: 203.0.113.10, claim: /c, holder: /h, ids: { alpha: a, beta: b }';
 
 const entries = (...texts: string[]): TextReplacement[] => [
@@ -37,6 +38,8 @@ test.each([
   ['already a provider address of package web', [HETZNER, OWN]],
   ['a whole IPv6 /64', [HETZNER.replace('203.0.113.10', '"2001:db8::1"')]],
   ['a single IPv4 address', [ELASTIC.replace('.10', '.0/24')]],
+  ['a secondary private address is a single IPv4', [PRIVATE.replace('10.0.1.100', '"2001:db8::1"')]],
+  ['must be the ID of a network interface', [PRIVATE.replace('eni-0b', 'i-0b')]],
   ['can have only one Elastic IP', [ELASTIC, ELASTIC.replace('.10', '.11')]],
 ])('a provider address is refused: %s (%#)', (text, written) => {
   expect(configErrorsWith(entries(...written))).toContainEqual(expect.stringContaining(text));

@@ -2,13 +2,31 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { CLEAN_ENVIRONMENT } from '../../../drivers/agent/runner.js';
-import { BackgroundProcess, runUnchecked } from '../../../drivers/namespaces/shell.js';
+import { BackgroundProcess, loadNftRules, runUnchecked } from '../../../drivers/namespaces/shell.js';
 import { resolveShippedCommand } from '../../../drivers/provider/shipped.js';
 import { parseProviderAnswer, type ProviderAnswer, type ProviderCommand } from '../../../src/core/provider-command.js';
 import { asRoot, Namespace } from '../linux/inside.js';
-import { FakeHetznerApi, HETZNER_TOKEN } from './hetzner-api.js';
+import { FakeHetznerApi, HETZNER_TOKEN, UNKNOWN_SERVER } from './hetzner-api.js';
 import { findMoto } from './moto.js';
 
+const AWS_SETTINGS = `AWS_ACCESS_KEY_ID=dummy\nAWS_SECRET_ACCESS_KEY="dummy"\nAWS_DEFAULT_REGION=eu-central-1\nAWS_EC2_METADATA_DISABLED=true\n`;
+/** An EC2 API with the interfaces eni-1 and eni-2, one secondary address, and an empty route table. */
+const SMALL_EC2_API = `let holder = 'eni-1';
+const error = (code) => [400, '<Errors><Error><Code>' + code + '</Code><Message>refused</Message></Error></Errors>'];
+const nic = (id) => [200, '<networkInterfaceSet><item><networkInterfaceId>' + id + '</networkInterfaceId></item></networkInterfaceSet>'];
+function answer(form) {
+  if (form.Action === 'DescribeRouteTables') return [200, '<routeTableSet><item><routeSet/></item></routeTableSet>'];
+  if (form.Action === 'AssignPrivateIpAddresses' && form.AllowReassignment === 'true' && form['PrivateIpAddress.1'] === '10.0.1.100')
+    return (holder = form.NetworkInterfaceId), [200, ''];
+  if (form.Action !== 'DescribeNetworkInterfaces') return error('UnauthorizedOperation');
+  if (form['Filter.1.Name'] === 'addresses.private-ip-address' && form['Filter.1.Value.1'] === '10.0.1.100') return nic(holder);
+  const id = form['NetworkInterfaceId.1'];
+  return ['eni-1', 'eni-2'].includes(id) ? nic(id) : error('InvalidNetworkInterfaceID.NotFound');
+}
+require('http').createServer(async (request, response) => {
+  const [status, body] = answer(Object.fromEntries(new URLSearchParams(await require('stream/consumers').text(request))));
+  response.writeHead(status).end('<Response>' + body + '</Response>');
+}).listen(8993, () => console.error('ready'));`;
 const ACCEPTED = { is: 'accepted' };
 const holder = (id: string) => ({ is: 'holder', id });
 const failed = (text: string) => ({ is: 'failed', text: expect.stringContaining(text) as string });
@@ -31,6 +49,15 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       });
       return parseProviderAnswer(does, { how: 'exited', code }, stdout + stderr);
     };
+
+  /** Returns the problems that the action `check` prints. */
+  const problemsOf = async (provider: string, address: string, file: string, ids: string, more = {}) => {
+    const { stdout, stderr } = await inside(resolveShippedCommand([provider]), {
+      ...{ BATON_ACTION: 'check', BATON_ADDRESS: address, BATON_PROVIDER_IDS: ids },
+      ...{ BATON_ENVIRONMENT_FILE: `${folder}/${file}`, ...more },
+    });
+    return (stdout + stderr).split('\n').filter((line) => !['', 'holder='].includes(line));
+  };
 
   beforeAll(() => {
     namespace = new Namespace('provider', 'api');
@@ -55,6 +82,22 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       api.requests.length = 0;
       expect(await run('holder', '4711')).toEqual(holder('4712'));
       expect(api.requests).toHaveLength(1);
+    });
+
+    it('report a server and a floating IP that do not exist', async () => {
+      const check = (address: string, ids: string) => problemsOf('hetzner-floating-ip', address, 'hetzner.env', ids);
+      expect(await check('203.0.113.10', '4711 4712')).toEqual([]);
+      expect(await check('203.0.113.99', `4711 ${UNKNOWN_SERVER}`)).toEqual([
+        "missing=the token's project has no floating IP 203.0.113.99",
+        expect.stringMatching(/^missing=the ID 999: /),
+      ]);
+    });
+
+    it('find a floating IP on any page of the list', async () => {
+      for (let i = 3; i <= 150; i++) api.servers[`198.51.100.${i}`] = null;
+      expect(await hetzner('198.51.100.120')('claim', '4712')).toEqual(ACCEPTED);
+      expect(await hetzner('198.51.100.120')('holder', '4711')).toEqual(holder('4712'));
+      expect(await hetzner('198.51.100.200')('holder', '4711')).toEqual(failed('has no floating IP'));
     });
 
     it('unassign first if the API refuses to reassign', async () => {
@@ -89,6 +132,46 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
     });
   });
 
+  describe.skipIf(!existsSync('/usr/bin/aws'))('for AWS, against a small API (needs awscli)', () => {
+    let api: BackgroundProcess;
+    beforeAll(async () => {
+      api = new BackgroundProcess('ip', ['netns', 'exec', namespace.name, process.execPath, '-e', SMALL_EC2_API]);
+      writeFileSync(`${folder}/small.env`, `${AWS_SETTINGS}AWS_ENDPOINT_URL=http://127.0.0.1:8993`, { mode: 0o600 });
+      await vi.waitUntil(() => api.stderrTail === 'ready', 30_000);
+    });
+    afterAll(() => api.stop());
+
+    it('take a secondary private address from another interface', async () => {
+      const run = commandsOf('aws-private-ip', '10.0.1.100', 'small.env');
+      expect(await run('holder', 'eni-2')).toEqual(holder('eni-1'));
+      expect(await run('claim', 'eni-2')).toEqual(ACCEPTED);
+      expect(await run('holder', 'eni-2')).toEqual(holder('eni-2'));
+    });
+
+    it('report a route and an interface that do not exist, and an ID that may not be looked up', async () => {
+      const table = { BATON_ROUTE_TABLE: 'rtb-1' };
+      expect(await problemsOf('aws-route', '192.168.100.10', 'small.env', 'eni-1 eni-9 i-1', table)).toEqual([
+        expect.stringMatching(/^missing=rtb-1 has no route to 192.168.100.10\/32/),
+        expect.stringMatching(/^missing=the ID eni-9: /),
+        expect.stringMatching(/^unchecked=the ID i-1: .*UnauthorizedOperation/),
+      ]);
+    });
+
+    it("try the endpoint's next address within the default timeout if one is silent", async () => {
+      writeFileSync(`${folder}/hosts`, '127.0.0.2 ec2.test\n127.0.0.3 ec2.test\n');
+      const drop =
+        'table ip silent { chain in { type filter hook input priority 0; ip daddr 127.0.0.2 counter drop; }; }';
+      await loadNftRules(namespace.name, drop);
+      const withHosts = ['sh', '-c', `mount -n --bind ${folder}/hosts /etc/hosts && exec timeout 30 "$@"`, 'sh'];
+      writeFileSync(`${folder}/zones.env`, `${AWS_SETTINGS}AWS_ENDPOINT_URL=http://ec2.test:8993`, { mode: 0o600 });
+      const { stdout } = await inside([...withHosts, ...resolveShippedCommand(['aws-private-ip'])], {
+        ...{ BATON_ACTION: 'holder', BATON_ADDRESS: '10.0.1.100', BATON_ENVIRONMENT_FILE: `${folder}/zones.env` },
+      });
+      expect(stdout).toMatch(/^holder=eni-/);
+      expect((await inside(['nft', 'list', 'table', 'ip', 'silent'], {})).stdout).toMatch(/packets [1-9]/);
+    });
+  });
+
   const moto = asRoot && existsSync('/usr/bin/aws') ? findMoto() : { reason: 'needs awscli' };
 
   describe.skipIf('reason' in moto)(`for AWS ${'reason' in moto ? `(${moto.reason})` : ''}`, () => {
@@ -119,9 +202,10 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
         servers.push(new BackgroundProcess('ip', ['netns', 'exec', namespace.name, ...command]));
       start('path' in moto ? moto.path : '', '--host', '127.0.0.1', '--port', '8991');
       start(process.execPath, '-e', THROTTLING_SERVER);
-      const common = `AWS_ACCESS_KEY_ID=dummy\nAWS_SECRET_ACCESS_KEY="dummy"\nAWS_DEFAULT_REGION=eu-central-1\nAWS_EC2_METADATA_DISABLED=true\n`;
-      writeFileSync(`${folder}/aws.env`, `${common}AWS_ENDPOINT_URL=${ENDPOINT}`, { mode: 0o600 });
-      writeFileSync(`${folder}/throttled.env`, `${common}AWS_ENDPOINT_URL=${THROTTLING_ENDPOINT}`, { mode: 0o600 });
+      writeFileSync(`${folder}/aws.env`, `${AWS_SETTINGS}AWS_ENDPOINT_URL=${ENDPOINT}`, { mode: 0o600 });
+      writeFileSync(`${folder}/throttled.env`, `${AWS_SETTINGS}AWS_ENDPOINT_URL=${THROTTLING_ENDPOINT}`, {
+        mode: 0o600,
+      });
       vpc = await vi.waitFor(() => ec2('CreateVpc&CidrBlock=10.0.0.0/16', 'vpcId'), {
         timeout: 150_000,
         interval: 300,

@@ -10,6 +10,8 @@ import { vi } from 'vitest';
 import { BackgroundProcess } from '../../../drivers/namespaces/shell.js';
 
 export const HETZNER_TOKEN = 'dummy'.padEnd(64, '0');
+export const UNKNOWN_SERVER = 999;
+const PAGE_SIZE = 50;
 const PORT = 8990;
 const STATUS = {
   unauthorized: 401,
@@ -102,9 +104,14 @@ export class FakeHetznerApi {
     });
     const done = { action: { id: 1, status: 'success', progress: 100 } };
     if (collection === 'actions') return [200, id === undefined ? { actions: [done.action] } : done];
+    if (collection === 'servers' && id === String(UNKNOWN_SERVER)) return refuse('not_found');
     if (collection === 'servers') return [200, { server: { id: Number(id), name: `server-${id}` } }];
     if (collection !== 'floating_ips') return refuse('not_found');
-    if (id === undefined) return [200, { floating_ips: floating, meta: { pagination: { page: 1, last_page: 1 } } }];
+    if (id === undefined) {
+      const page = Number(new URL(request.url!, 'http://api').searchParams.get('page') ?? 1);
+      const pagination = { page, next_page: page * PAGE_SIZE < floating.length ? page + 1 : null };
+      return [200, { floating_ips: floating.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE), meta: { pagination } }];
+    }
     const one = floating[Number(id) - 1];
     if (one === undefined) return refuse('not_found');
     if (action === undefined) return [200, { floating_ip: one }];

@@ -13,15 +13,15 @@ import { twoNodeConfigWith } from '../../../config/two-nodes.js';
 
 type Run = Action & { kind: 'run-agent' };
 
-function clusterWith(count: number) {
-  const entry = (i: number) => `{ address: 203.0.113.${i}, claim: /c, holder: /h, ids: { alpha: a, beta: b } }`;
+function clusterWith(count: number, keys = 'claim: /c, holder: /h, ids: { alpha: a, beta: b }') {
+  const entry = (i: number) => `{ address: 203.0.113.${i}, ${keys} }`;
   const entries = Array.from({ length: count }, (_, i) => entry(i + 1)).join(', ');
   return parseCluster(twoNodeConfigWith([['web: { ', `web: { providerAddresses: [${entries}], `]]));
 }
 
-function activeNode(count = 1, confirmed: Record<string, string> = {}) {
+function activeNode(count = 1, confirmed: Record<string, string> = {}, keys?: string) {
   const job: LocalPackageState = { state: 'running', epoch: { term: 1, revision: 1 }, since: 0, held: true };
-  const cluster = clusterWith(count);
+  const cluster = clusterWith(count, keys);
   const world = { cluster, self: cluster.nodes[0]!, jobs: { web: job } };
   const state = initialTakeoverState(world as unknown as NodeContext, 0);
   const provider = initialProviderState(confirmed);
@@ -202,4 +202,13 @@ test('a standby asks once per minute for any number of addresses, and a claim do
   node.job.state = 'running';
   node.step();
   expect(node.running.map(({ environment }) => environment['BATON_ACTION'])).toEqual(Array(4).fill('claim'));
+});
+
+test('Hetzner claims run one at a time, but their confirmations do not hold up the next one', () => {
+  const node = activeNode(3, {}, 'provider: hetzner-floating-ip, ids: { alpha: 1, beta: 2 }');
+  const running = (): unknown[] => node.running.map(({ environment }) => environment['BATON_ACTION']).sort();
+  expect(running()).toEqual(['claim']);
+  node.answer('');
+  expect(running()).toEqual(['claim', 'holder']);
+  expect(activeNode(3).running).toHaveLength(3);
 });
