@@ -5,6 +5,7 @@ import type { ArbiterDiskFinding } from './quorum/disk-readiness.js';
 import type { SerialLineFinding } from './network/serial-readiness.js';
 import type { FenceAgentCheckResult } from './quorum/fence-readiness.js';
 import type { UnixGroupProblem } from './group.js';
+import type { GateFinding } from './network/gate-readiness.js';
 import type { MacChangeSupportFinding } from './network/mac-readiness.js';
 import type { DnsNameFinding } from './network/name-readiness.js';
 import type { UdpPortConflictFinding } from './network/port-holder.js';
@@ -32,6 +33,8 @@ export interface HostCheckResult {
   port: UdpPortConflictFinding[];
   /** Problems with this node's NICs. */
   host: NicFinding[];
+  /** The gate's rules that the kernel refuses. Only `check --host` tests them, because batond may not create a namespace. */
+  gate: GateFinding[];
   /** Floating addresses that appear in this host's own network configuration. */
   networkFiles: NetworkFileFinding[];
   /** NICs that do not accept a second MAC, which floating addresses with their own MAC need. */
@@ -57,6 +60,7 @@ export function allHostFindings(
     ...disks,
     ...daemonFindings,
     ...host,
+    ...checked.gate,
     ...networkFiles,
     ...macs,
     ...names,

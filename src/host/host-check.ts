@@ -8,6 +8,7 @@ import { checkSerialLine } from './network/serial-readiness.js';
 import { checkFenceAgents } from './quorum/fence-readiness.js';
 import { checkSocketGroup } from './group.js';
 import { checkHostInterfaces } from './host-findings.js';
+import { checkGateSupport } from './network/gate-readiness.js';
 import { checkMacChangeSupport } from './network/mac-readiness.js';
 import { checkDnsNames } from './network/name-readiness.js';
 import { checkHeartbeatPort } from './network/port-holder.js';
@@ -21,7 +22,7 @@ import { checkPackagePrograms } from './programs/program-readiness.js';
 import { askProviders } from './programs/provider-readiness.js';
 import { checkFilePermissions } from './trust/unsafe-files.js';
 
-/** Also checks who can change the configuration file at `path` and the scripts that it names, and calls the providers. */
+/** Also checks who can change the configuration file at `path` and the scripts that it names, calls the providers, and tries the gate. */
 export async function checkHostAndFiles(
   path: string,
   cluster: Cluster,
@@ -30,7 +31,8 @@ export async function checkHostAndFiles(
   const { findings, testable } = await checkFilePermissions(path, cluster, findOwnNode(cluster, node).name);
   const result = await checkHost(testable, node);
   const providers = await askProviders(testable, findOwnNode(cluster, node).name);
-  return { ...result, programs: [...result.programs, ...providers], commands: [...findings, ...result.commands] };
+  const gate = await checkGateSupport(cluster, findOwnNode(cluster, node));
+  return { ...result, gate, programs: [...result.programs, ...providers], commands: [...findings, ...result.commands] };
 }
 
 export async function checkHost(cluster: Cluster, node: string | undefined): Promise<HostCheckResult> {
@@ -47,6 +49,7 @@ export async function checkHost(cluster: Cluster, node: string | undefined): Pro
     privileges: checkPrivilegesIfRoot(self),
     port: checkHeartbeatPort(cluster, self),
     host: checkHostInterfaces(cluster, self, nics),
+    gate: [],
     networkFiles: checkNetworkConfigFiles(cluster, nics),
     macs: await checkMacChangeSupport(cluster, self, nics),
     names: await checkDnsNames(cluster),

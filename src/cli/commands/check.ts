@@ -70,6 +70,7 @@ export default class Check extends BatonCommand {
       privileges: [],
       port: [],
       host: [],
+      gate: [],
       networkFiles: [],
       macs: [],
       names: [],

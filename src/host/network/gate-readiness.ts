@@ -1,0 +1,45 @@
+/** Loads the gate's real rules in a scratch network namespace, to find out whether this kernel accepts them. */
+import { fileURLToPath } from 'node:url';
+import { runTool } from '../../../drivers/host-tool.js';
+import type { GateConfig } from '../../../drivers/linux/gate-port.js';
+import type { GateTrialResult } from '../../../drivers/linux/gate/trial.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
+import { usesGate } from '../../core/takeover/floating/gate-request.js';
+
+const TRIAL = fileURLToPath(new URL('../../../drivers/linux/gate/trial.js', import.meta.url));
+
+export interface GateFinding {
+  what: 'gate-refused' | 'relay-refused' | 'gate-untried';
+  severity: 'error' | 'warning' | 'note';
+  text: string;
+  fix: string;
+}
+
+/** Returns nothing for an ordinary user, who may not create a namespace. */
+export async function checkGateSupport(cluster: Cluster, self: ClusterNode): Promise<GateFinding[]> {
+  if (!usesGate(cluster) || process.getuid?.() !== 0) return [];
+  const config: GateConfig = {
+    addresses: floatingAddressStrings(cluster),
+    nics: floatingInterfaceNames({ cluster, self }),
+    renewLateMaxMs: cluster.timing.renewLateMaxMs,
+  };
+  const input = JSON.stringify(config);
+  const { failure, stdout } = await runTool('unshare', ['--net', process.execPath, TRIAL], { input });
+  if (failure === null) return findingsOfGateTrial(JSON.parse(stdout) as GateTrialResult);
+  const text = `baton could not test whether the kernel accepts its nftables rules, because unshare ${failure}`;
+  return [{ what: 'gate-untried', severity: 'note', text, fix: 'batond tests the rules when it starts' }];
+}
+
+export function findingsOfGateTrial({ gate, relays }: GateTrialResult): GateFinding[] {
+  if (gate !== null) {
+    const text = `the kernel refuses the nftables rules that guard the virtual IPs (the gate): ${gate}`;
+    const fix = 'use a supported kernel that has the modules nf_tables and nft_fib_inet, or set "fence: lifetime"';
+    return [{ what: 'gate-refused', severity: 'error', text, fix }];
+  }
+  if (relays === null) return [];
+  const text = `the kernel refuses the nftables rules for relayed moves, so planned moves lose packets and cannot drain: ${relays}`;
+  const fix = 'install the kernel modules nft_fwd_netdev and nft_dup_netdev';
+  return [{ what: 'relay-refused', severity: 'warning', text, fix }];
+}

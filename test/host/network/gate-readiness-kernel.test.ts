@@ -1,0 +1,40 @@
+/** Tests how `baton check --host` tries the gate's rules on the running kernel. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { findingsOfGateTrial } from '../../../src/host/network/gate-readiness.js';
+import { asRoot, Namespace } from '../../drivers/linux/inside.js';
+
+describe.skipIf(!asRoot)("the trial of the gate's rules (needs root)", () => {
+  test.each([
+    ['accepts them', [], []],
+    ['refuses them', ['--bounding-set=-net_admin'], [{ what: 'gate-refused', severity: 'error' }]],
+    ['allows no namespace', ['--bounding-set=-sys_admin'], [{ what: 'gate-untried', severity: 'note' }]],
+  ])("reports a kernel that %s, and leaves the host's rules alone", (_, limits, findings) => {
+    const folder = mkdtempSync(join(tmpdir(), 'baton-gate-trial-'));
+    const host = new Namespace('trial', 'host');
+    onTestFinished(() => {
+      host.remove();
+      rmSync(folder, { recursive: true });
+    });
+    const [file, key] = [join(folder, 'cluster.yaml'), join(folder, 'key')];
+    const node = (n: number): object => ({ public: { primary: 'eth0', address: `10.77.0.${n}/24` } });
+    const cluster = {
+      ...{ cluster: 'shop', key, quorum: 'none', nets: { public: { heartbeat: 'public', targets: ['10.77.0.254'] } } },
+      nodes: { alpha: node(1), beta: node(2) },
+      packages: { web: { nodes: ['alpha', 'beta'], resources: [{ address: '10.77.0.100', net: 'public' }] } },
+    };
+    writeFileSync(key, 'ba'.repeat(32), { mode: 0o600 });
+    writeFileSync(file, JSON.stringify(cluster));
+    const check = [process.execPath, 'bin/baton.js', 'check', file, '--host', '--node', 'alpha', '--json'];
+    const { stdout } = spawnSync('ip', ['netns', 'exec', host.name, 'setpriv', ...limits, ...check]);
+    expect(JSON.parse(String(stdout))).toMatchObject({ gate: findings });
+    expect(host.run('nft', 'list', 'tables')).toBe('');
+  });
+
+  test('only warns about a kernel that cannot relay', () => {
+    expect(findingsOfGateTrial({ gate: null, relays: 'ENOENT' })).toMatchObject([{ severity: 'warning' }]);
+  });
+});
