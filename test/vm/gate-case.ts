@@ -25,6 +25,7 @@ export const GATE_SELECTIONS = {
     file: 'test/drivers/linux/gate-transit-kernel.test',
     titles: ['', 'in a VRF', 'address of a VRF', 'behind IPVS'],
   },
+  reload: { file: 'test/drivers/linux/gate-relay-kernel.test', titles: ['survives firewall reloads'] },
 } satisfies Record<string, Selection>;
 
 async function runTests(fixture: VmFixture, { file, titles }: Selection): Promise<void> {
@@ -47,5 +48,10 @@ export const GATE_CASES: readonly VmCase[] = [
     name: 'gate-passing',
     title: 'forwarded traffic passes a closed gate, and the gate works in a VRF and with IPVS',
     run: (fixture) => runTests(fixture, GATE_SELECTIONS.transit),
+  },
+  {
+    name: 'gate-reload',
+    title: 'a drain survives a firewall reload',
+    run: (fixture) => runTests(fixture, GATE_SELECTIONS.reload),
   },
 ];

@@ -140,7 +140,8 @@ function addTests(image: Image, root: string): void {
   image.text('baton/node_modules/vitest/package.json', '{ "name": "vitest", "type": "module", "main": "index.js" }');
   image.file('baton/tests.js', join(guest, 'tests.js'));
   image.text('baton/dist/test/drivers/linux/typescript.js', '');
-  image.file('baton/dist/test/drivers/linux/inside/datagrams.js', join(root, 'test/drivers/linux/inside/datagrams.js'));
+  for (const name of ['datagrams.js', 'relay-traffic.js'])
+    image.file(`baton/dist/test/drivers/linux/inside/${name}`, join(root, 'test/drivers/linux/inside', name));
   for (const folder of ['test/drivers/linux', 'test/drivers/linux/inside'])
     for (const name of readdirSync(join(root, 'dist', folder)).filter((it) => it.endsWith('.js')))
       image.link(`baton/dist/${folder}/${name.replace(/\.js$/, '.ts')}`, name);

@@ -94,6 +94,14 @@ export function fetchDebianPackages(packages: readonly string[]): string {
 
 export const fetchGuestTools = (): string => fetchDebianPackages(TOOL_PACKAGES);
 
+/** Returns the arguments with which env(1) runs Debian 11's nft 0.9.8, which lists sets as Ubuntu 22.04's 1.0.2 does. */
+export function fetchOldNft(): string[] {
+  const root = cached('nft-0.9.8', (target, scratch) =>
+    unpack(openSuite('bullseye', scratch), ['nftables', 'libnftables1', 'libnftnl11'], target, scratch),
+  );
+  return [`LD_LIBRARY_PATH=${join(root, 'usr/lib/x86_64-linux-gnu')}`, join(root, 'usr/sbin/nft')];
+}
+
 const releaseIn = (root: string): string => readdirSync(join(root, 'lib/modules'))[0]!;
 
 /** Downloads and unpacks a kernel unless it is cached. On failure, it throws an error with apt's output. */

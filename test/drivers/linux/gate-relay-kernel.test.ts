@@ -285,7 +285,36 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     a.nft('delete table inet mute');
     for (let count = 0; count < 2; count++) await a.drain('keep');
     expect(await ask(old, 30_000)).toBe('ECONNRESET');
-    await b.write(VIPS);
-    await expect.poll(() => b.nft('list tables')).not.toContain('drain');
+    // The guard changes after a write has been reported, and before the next one.
+    for (let count = 0; count < 2; count++) await b.write(VIPS);
+    expect(b.nft('list tables')).not.toContain('drain');
   });
+
+  it(
+    'a ruleset that an old nft has saved during a drain loads again, and opens nothing',
+    { tags: 'release' },
+    async () => {
+      const { fetchOldNft } = await import('../../vm/kernel.js');
+      const oldNft = fetchOldNft();
+      await network.start({ owned: false, probePorts: [62_000] });
+      expect(await ask(targets(20_000))).toBe('a');
+      await a.write(VIPS, [a.relay('tracking', true)]);
+      await a.drain('keep');
+      await flipWithDrain();
+      await b.write(VIPS, [b.relay('returning', true)]);
+      expect([await ask(targets(20_000)), await ask(targets(20_010))]).toEqual(['a', 'b']);
+      for (const node of [a, b]) {
+        node.signalGate('SIGSTOP');
+        const saved = node.ns.run('env', ...oldNft, 'list', 'ruleset');
+        // Unlike 1.0.2, this version does not know the owner flag and the egress hook.
+        node.nft(`flush ruleset\n${saved.replace(/^\tflags.*/gm, '').replaceAll('hook unknown', 'hook egress')}`);
+        expect(node.nft('list set netdev baton lease')).toContain('expires');
+      }
+      for (const node of [a, b]) {
+        client.sendTo(node);
+        expect(await streams()).toEqual(both(''));
+      }
+      expect(await resolved()).toEqual([undefined, undefined]);
+    },
+  );
 });
