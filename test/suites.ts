@@ -77,6 +77,7 @@ export const RELEASE_ONLY = [
   'test/simulation/what-if/what-if-kernel.test.ts',
   'test/simulation/what-if/what-if-slow.test.ts',
   'test/uptime/watch-explored-slow.test.ts',
+  'test/vm/drain-matrix-kernel.test.ts',
   'test/vm/other-kernels-kernel.test.ts',
 ];
 
