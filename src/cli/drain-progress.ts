@@ -5,6 +5,7 @@ import { PLANNED_MOVE_KINDS, type OperatorRequest } from '../core/request.js';
 import { drainNotes } from '../render/text/relay-text.js';
 import type { OperatorResult } from './operator-request.js';
 import type { ProgressLine } from './progress-line.js';
+import { printLines } from './terminal.js';
 
 const TERMINAL_INTERVAL_MS = 500;
 const LOG_INTERVAL_MS = 5000;
@@ -21,7 +22,7 @@ export async function showDrains(control: Control, line: ProgressLine, signal: A
       const [text] = drainNotes(draining.sort((a, b) => b.drain!.remainingMs - a.drain!.remainingMs));
       if (text === undefined) line.end();
       else if (isTTY) line.show(text);
-      else process.stderr.write(`${text}\n`);
+      else printLines('stderr', [text]);
     }
   } catch {
     // Either the request has been answered, or its response reports what went wrong.
