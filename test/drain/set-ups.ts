@@ -107,7 +107,8 @@ async function addBridgedGuest(node: LabNode): Promise<void> {
 
 /** Like ufw and firewalld, the firewall drops invalid packets. It also accepts a connection only from its SYN. */
 async function loadFirewall({ name, namespaceOf }: LabNode): Promise<void> {
-  const known = 'ct state established,related accept; meta l4proto { icmp, ipv6-icmp } accept; ct state invalid drop';
+  // ICMP and ICMPv6 are given by number, because a guest has no /etc/protocols.
+  const known = 'ct state established,related accept; meta l4proto { 1, 58 } accept; ct state invalid drop';
   const service = 'tcp dport 7000 tcp flags & (syn | ack) == syn accept; udp dport { 7000, 7789 } accept';
   await loadNftRules(
     namespaceOf(name),
