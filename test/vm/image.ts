@@ -20,7 +20,7 @@ const MODULES = [
   ...['bonding', 'team', 'team_mode_activebackup', 'team_mode_roundrobin', '8021q', 'veth', 'bridge', 'macvlan'],
   ...['dummy', 'ifb', 'tun', 'vrf', 'sch_netem', 'sch_tbf', 'sch_ingress', 'cls_u32', 'act_mirred', 'act_gact'],
   ...['nf_tables', 'nfnetlink', 'nft_fib', 'nft_fib_ipv4', 'nft_fib_ipv6', 'nft_fib_inet', 'nft_ct', 'nft_nat'],
-  ...['nft_masq', 'br_netfilter', 'ip_vs', 'ip_vs_rr'],
+  ...['nft_masq', 'nf_conntrack_netlink', 'br_netfilter', 'ip_vs', 'ip_vs_rr'],
   ...['nft_chain_nat', 'nft_limit', 'nft_reject_inet', 'nft_dup_netdev', 'nft_fwd_netdev', 'inet_diag', 'tcp_diag'],
 ];
 /** These modules create a device on their own unless a parameter prevents it. */
