@@ -8,7 +8,7 @@ import type { Ms } from '../../../src/core/input.js';
 import type { DrainAction } from '../../../src/core/relay.js';
 import { addressKeyOf } from '../connection-key.js';
 import { hasIpvsService } from '../ipvs.js';
-import { countTrackedFlows } from '../netlink/conntrack.js';
+import { countTrackedFlows, isTrackingUnreadable } from '../netlink/conntrack.js';
 import { addElements, deleteElements, ELEMENTS_MAX, type NftMessage, type NftTable } from '../netlink/nftables.js';
 import { destroyTcpConnections, listTcpConnections } from '../netlink/sock-diag.js';
 import { monotonicMs } from '../wake-timer.js';
@@ -206,10 +206,11 @@ export class ConnectionDrainer {
 
   async #answer({ action, progress, failedPorts }: Listing, pauseMs: Ms): Promise<DrainResult> {
     const harm = progress.findHarm(failedPorts, this.#relays.hasEgressHook);
+    const uncovered = describeUncovered(action.addresses);
     const result = {
       ...progress.result(monotonicMs()),
       ...(harm !== undefined && progress.switchedAt !== null && { harm }),
-      ...(hasIpvsService(action.addresses) && { uncovered: 'IPVS connections' }),
+      ...(uncovered !== '' && { uncovered }),
     };
     if (pauseMs > 0) await sleep(pauseMs);
     return result;
@@ -235,6 +236,13 @@ export class ConnectionDrainer {
   #commit(id: string, kept: KeptConnections, messages: readonly NftMessage[]): Promise<void> {
     return this.#inTurn(() => this.#relays.changeKept(id, kept, messages));
   }
+}
+
+function describeUncovered(addresses: readonly string[]): string {
+  return [
+    ...(hasIpvsService(addresses) ? ['IPVS connections'] : []),
+    ...(isTrackingUnreadable() ? ['NAT connections (the kernel module nf_conntrack_netlink is missing)'] : []),
+  ].join(' and ');
 }
 
 /** A translated connection has no socket here. The destination node resets it when the drain has ended. */

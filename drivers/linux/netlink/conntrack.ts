@@ -120,6 +120,11 @@ export function countTrackedFlows(): number {
   }
 }
 
+let isUnreadable = false;
+
+/** Returns whether the last listing found that the kernel lacks the module nf_conntrack_netlink, and so was empty. */
+export const isTrackingUnreadable = (): boolean => isUnreadable;
+
 /**
  * Lists the entries whose original destination, reply destination or original source is one of `addresses`, which are
  * canonical text without a prefix length. The first of these that matches is the local end. An entry that is added or
@@ -154,7 +159,8 @@ export async function scanTrackedFlows(
       for (let at = 0; at + HEADER_BYTES <= reply.length; at += (readU32(reply, at) + 3) & ~3) {
         if (readU16(reply, at + 4) !== MESSAGE.entry) {
           const error = decodeNetlinkError(decodeMessages(reply.subarray(at))[0]!);
-          if (error) throw error;
+          isUnreadable = error?.code === 'EINVAL';
+          if (error && !isUnreadable) throw error;
           return;
         }
         const [start, end] = [at + HEADER_BYTES, at + readU32(reply, at)];
