@@ -70,7 +70,9 @@ function refutes(other: Observation, outage: Observation): boolean {
   // A node that had no part in the outage, and is alone in seeing it, has only lost contact with the active node.
   const { before, after, observer } = outage;
   const isFirstHand = isServedBy(before, observer) || (before?.kind === 'served' && isServedBy(after, observer));
-  return !isFirstHand && other.to >= outage.to;
+  // A move that is called off begins a new interval, although the node has served without a gap.
+  const servedUntil = [other, other.after].every((it) => isServedBy(it, other.observer)) ? other.after!.to : other.to;
+  return !isFirstHand && servedUntil >= outage.to;
 }
 
 function isServedBy(interval: PackageAvailabilityInterval | undefined, node: string): boolean {
