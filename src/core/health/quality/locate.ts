@@ -64,7 +64,11 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
     new Set(controls.map((path) => farEnd(path, way))).size >= 2 &&
     isClearlyWorse(bad, sumTallies(controls), SIGNIFICANT.probes) &&
     (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
-  if (!isOutvoted && !farEnds.some((other) => reachesTargetsWorse(matrix, nic, other))) return null;
+  // A request to a target makes a round trip, so it says nothing about a direction whose loss the other one dwarfs.
+  const isWitnessed =
+    worstLoss(matrix, nic, way === 'sends' ? 'receives' : 'sends') <= CLEAR_FACTOR * rate &&
+    farEnds.some((other) => reachesTargetsWorse(matrix, nic, other));
+  if (!isOutvoted && !isWitnessed) return null;
   return own.filter(isLossy).map((path) => farEnd(path, way));
 }
 
@@ -80,16 +84,18 @@ function hasCleanWitness({ witnesses }: LossMatrix, nic: string): boolean {
   return sent > 0 && lost < 2;
 }
 
+function worstLoss({ paths }: LossMatrix, nic: string, way: Direction): number {
+  return Math.max(0, ...paths.filter((path) => isLossy(path) && nearEnd(path, way) === nic).map((it) => it.lossRatio));
+}
+
 /**
  * Returns whether the NIC loses clearly more requests to the ping targets than `other`. A rate that its lossy paths
  * cannot explain comes from a rate limit at the target.
  */
-export function reachesTargetsWorse({ paths, witnesses }: LossMatrix, nic: string, other: string): boolean {
-  const [own, theirs] = [witnesses[nic], witnesses[other]];
+export function reachesTargetsWorse(matrix: LossMatrix, nic: string, other: string): boolean {
+  const [own, theirs] = [matrix.witnesses[nic], matrix.witnesses[other]];
   if (own === undefined || theirs === undefined) return false;
-  const worst = (way: Direction): number =>
-    Math.max(0, ...paths.filter((path) => isLossy(path) && nearEnd(path, way) === nic).map((path) => path.lossRatio));
-  const explained = CLEAR_FACTOR * (worst('sends') + worst('receives'));
+  const explained = CLEAR_FACTOR * (worstLoss(matrix, nic, 'sends') + worstLoss(matrix, nic, 'receives'));
   return WITNESS_KINDS.some(
     (kind) => lossRatio(own[kind]) <= explained && isClearlyWorse(own[kind], theirs[kind], SIGNIFICANT.witness),
   );

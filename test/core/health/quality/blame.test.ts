@@ -7,7 +7,10 @@ const NICS = ['alpha/eth0', 'beta/eth0', 'alpha/eth1', 'beta/eth1'];
 const SENT = 1000;
 
 /** `lossOf` returns the percentage that a path loses, or null if congestion has spoiled all its samples. */
-function blamedSenders(lossOf: (from: string, to: string) => number | null): string[] {
+function blamedSenders(
+  lossOf: (from: string, to: string) => number | null,
+  witnesses: LossMatrix['witnesses'] = {},
+): string[] {
   const measure = (from: string, to: string): MeasuredPath => {
     const percent = lossOf(from, to);
     const tally = { sent: percent === null ? 0 : SENT, lost: ((percent ?? 0) * SENT) / 100 };
@@ -17,7 +20,7 @@ function blamedSenders(lossOf: (from: string, to: string) => number | null): str
     return { from, to, state, ...tally, large, total: tally, lossRatio, roundTripMs: null, jitterMs: null };
   };
   const paths = NICS.flatMap((from) => NICS.filter((to) => to !== from).map((to) => measure(from, to)));
-  const matrix: LossMatrix = { paths, witnesses: {} };
+  const matrix: LossMatrix = { paths, witnesses };
   return NICS.filter((nic) => findBlame(matrix, nic, 'sends') !== null);
 }
 
@@ -38,4 +41,11 @@ test('two lossy NICs are both blamed, although one is much worse', () => {
   const lossOf = (from: string, to: string): number =>
     (from === 'beta/eth0' ? 5 : 0) + ([from, to].includes('alpha/eth0') ? 30 : 0);
   expect(blamedSenders(lossOf)).toEqual(['alpha/eth0', 'beta/eth0']);
+});
+
+test('requests to the target that a trunk loses on their way back do not make background loss a fault of the sender', () => {
+  const lossOf = (from: string, to: string): number => (crossesTrunk(to, from) ? 22 : 3);
+  const witness = (lost: number) => ({ echo: { sent: 0, lost: 0 }, probe: { sent: 200, lost } });
+  const witnesses = Object.fromEntries(NICS.map((nic) => [nic, witness(nic.endsWith('eth0') ? 50 : 2)]));
+  expect(blamedSenders(lossOf, witnesses)).toEqual([]);
 });
