@@ -385,10 +385,11 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
       /^cannot create the nftables rules .*: EPERM: .* are owned by another process/,
     );
     await second.next(is('ready'));
-    expect((await write(second, BOTH, 1000)).outcome).toMatchObject({ ok: false, why: 'failed' });
-    // After a failed write, the second daemon tries to create a closed gate, which can succeed only once the first
-    // daemon has exited.
+    second.send({ ask: 'write', id: 1, held: BOTH, forMs: 1000 });
+    // Before it reports the failed write, the second daemon tries to create a closed gate, which can succeed only once
+    // the first daemon has exited.
     await second.next(is('gate-lost'));
+    expect((await second.next(is('gate-written'))).outcome).toMatchObject({ ok: false, why: 'failed' });
     await writer.end();
     // The second daemon adopts the rules that the first one left behind.
     expect((await second.next(is('noted'))).text).toMatch(
