@@ -1,6 +1,12 @@
 /** Lists the TCP flows that a drain keeps: this node's sockets, and the connections that it translates with NAT. */
 import { ipBytes } from '../../../src/core/wire/ip.js';
-import { IP_PROTOCOL, scanTrackedFlows, type FlowEnds, type TrackedTcpState } from '../netlink/conntrack.js';
+import {
+  IP_PROTOCOL,
+  scanTrackedFlows,
+  type FlowEnds,
+  type TrackedFlow,
+  type TrackedTcpState,
+} from '../netlink/conntrack.js';
 import { readU32 } from '../netlink/host-order.js';
 import { FIELD, isIpv4Mapped, scanTcpSockets, STATES, type TcpState } from '../netlink/sock-diag.js';
 import { AF } from '../socket.js';
@@ -57,10 +63,11 @@ export async function scanTcpFlows(
     visit(key, (isUsed || BEFORE_ACCEPT.includes(state)) && !isLocalClient(key));
   });
   const listed = new Set(addresses);
-  await scanTrackedFlows(addresses, (flow) => {
-    // Without NAT, an entry either belongs to a socket or is stale.
-    if (flow.protocol !== IP_PROTOCOL.tcp || !(flow.isSourceNat || flow.isDestinationNat)) return;
+  const visitTracked = (flow: TrackedFlow): void => {
+    if (flow.protocol !== IP_PROTOCOL.tcp) return;
     const hasSocket = listed.has(flow.isInbound ? flow.reply.source : flow.original.source);
     visit(keyOfFlow(flow), flow.isReplied && !hasSocket && !TRACKED_AS_ENDED.includes(flow.tcpState));
-  });
+  };
+  // Without NAT, an entry either belongs to a socket or is stale.
+  await scanTrackedFlows(addresses, visitTracked, { onlyNat: true });
 }
