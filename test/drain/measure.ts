@@ -2,9 +2,9 @@
  * Moves a package with `drain` and one without it from alpha to beta, while all kinds of client use both, and returns
  * what the clients saw and what the daemons reported.
  */
+import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
-import { runUnchecked } from '../../drivers/namespaces/shell.js';
 import { cableAtNic, planCabling } from '../../drivers/namespaces/wiring.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { Control } from '../../src/client/control.js';
@@ -46,6 +46,7 @@ const AFTER_MOVE_MS = 4000;
 const UDP_SILENCE_MS = 1200;
 /** The test ends the drain itself, so that a busy host cannot let the deadline overtake the clients. */
 const DRAIN = '5m';
+const CLIENT_NICENESS = -10;
 const CHANGE_WITHIN_MS = 60_000;
 
 export type Place = keyof typeof PLACES;
@@ -188,7 +189,8 @@ export async function measureMove(name: SetUpName, bond?: BondMode): Promise<Mea
     await Promise.all(servers.map((server) => server.call('serve', served)));
     await startCluster(lab);
     // On a busy host, a client that waits for the processor would otherwise look stuck.
-    for (const { pid } of processes.values()) await runUnchecked('chrt', ['--fifo', '--pid', '1', String(pid)]);
+    // Real-time priority would let its garbage collector spin while it waits for a helper thread, and stall the daemons.
+    for (const { pid } of processes.values()) setPriority(pid, CLIENT_NICENESS);
     return await observeMove(lab, servers, clients);
   } catch (cause) {
     const events = lab.journal().map((entry) => JSON.stringify(entry));
