@@ -90,7 +90,7 @@ export interface ConnectionsCounted {
   count: number;
   /** The number of connections that this drain has ever kept, including those in `count` and `cut`. */
   seen?: number;
-  /** The number of open connections from the destination node. They are not waited for, and count as reset. */
+  /** The number of connections from the destination node. They are not waited for, and count as reset. */
   cut?: number;
   /** Set while answers to earlier UDP requests may follow, so that a `count` of 0 does not end the drain yet. */
   waits?: true;

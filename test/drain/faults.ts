@@ -23,9 +23,8 @@ function outlivesDrain({ place, kind }: Cell, { hasContainer }: HostSetUp): bool
 }
 
 function faultInCell(cell: Cell, setUp: HostSetUp): string | null {
-  const { place, kind, family, plain, drained } = cell;
-  // Both moves are plain here. Whether such a socket still uses its cached route to the old node is a matter of timing.
-  if (setUp.blocksRelay && place === 'on the new node' && family === 'IPv6' && isConnection(cell)) return null;
+  const { place, kind, plain, drained } = cell;
+  if (place === 'on the new node' && plain === 'stuck') return 'a plain move left the client waiting';
   // Where neither move keeps a UDP flow, either may happen to lose none of its queries.
   if (kind === 'udp' && drained === 'interrupted' && !canBeDrained(cell, setUp)) return null;
   if (place === 'outside' && isConnection(cell) && plain === 'served') return 'the client does not notice a plain move';

@@ -14,9 +14,9 @@ export class DrainProgress {
   switchedAt: Ms | null = null;
   readonly #peers: Set<string>;
   readonly #seen = { tcp: new Set<FlowKey>(), udp: new Set<FlowKey>() };
+  readonly #cut = new Set<FlowKey>();
   readonly #servedPorts = new Set<string>();
   #open = new Set<string>();
-  #cut = new Set<FlowKey>();
 
   constructor({ peerAddresses = [] }: DrainAction) {
     this.#peers = new Set(peerAddresses.map(addressKeyOf));
@@ -24,12 +24,10 @@ export class DrainProgress {
 
   beginListing(): void {
     this.#open = new Set();
-    this.#cut = new Set();
   }
 
   noteOpen(protocol: 'tcp' | 'udp', key: FlowKey): void {
-    // The address is local on the destination node, whose own flows therefore end there at the switch. An IPv6 socket
-    // may keep its cached route, so a connection that closes here has finished after all.
+    // The address is local on the destination node, whose own flows therefore end there at the switch.
     const isFromPeer = this.#peers.has(remoteAddressIn(key));
     if (isFromPeer && protocol === 'udp') return;
     this.#seen[protocol].add(key);

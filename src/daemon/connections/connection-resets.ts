@@ -26,6 +26,7 @@ import { BypassingFlows } from './bypassing-flows.js';
 import type { ListPage } from './list-datagram.js';
 import { ListPublisher } from './list-publisher.js';
 import { ListTransport } from './list-transport.js';
+import { resetOwnIpv6Clients } from './own-clients.js';
 import type { PeerChannelOptions } from './peer-channel.js';
 import { ReceivedLists } from './received-lists.js';
 import { StaleSockets } from './stale-sockets.js';
@@ -184,6 +185,7 @@ export class ConnectionResets {
 
   async #tickle(keys: readonly ConnectionKey[], phase: TicklePhase): Promise<TickleResult> {
     const due = phase === 'relayed' ? await this.#ofClientsOnNode(keys) : keys;
+    await resetOwnIpv6Clients(this.#node, due).catch((error: unknown) => this.#noteFailure('destroy', error));
     const result = await tickle(due, (error) => this.#noteFailure('track', error));
     if (result.unsent.length > 0) this.#drop('connections-tickle-unsent', result.unsent.length);
     return result;
