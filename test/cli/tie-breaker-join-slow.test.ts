@@ -67,7 +67,7 @@ it('one join gives a pair its tie-breaker, which never receives the cluster key 
   );
   const credentials = textOf('credentials');
   expect(credentials).not.toContain(textOf('cluster.key').trim());
-  expect(Object.keys(JSON.parse(credentials) as object)).toEqual(['cluster', 'host', 'port', 'keys']);
+  expect(Object.keys(JSON.parse(credentials) as object)).toEqual(['format', 'cluster', 'host', 'port', 'keys']);
   expect(statSync(at('credentials')).mode & 0o777).toBe(0o600);
 
   const serve = [

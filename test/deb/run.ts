@@ -15,6 +15,8 @@ import { DebianTestSite } from './site.js';
 const CACHE_HAPROXY = [
   // The part `rpm` installs its package with Debian's build of rpm.
   '--include=rpm',
+  // The package recommends psmisc.
+  '--include=psmisc',
   '--skip=cleanup/apt/lists,cleanup/apt/cache',
   '--customize-hook=APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get install -y --download-only haproxy',
 ];
