@@ -139,6 +139,6 @@ const requests = {
 
 process.on('disconnect', () => process.exit(0));
 process.on('message', ([name, ...args]: [keyof TrafficRequests, ...unknown[]]) => {
-  const request = requests[name] as (...given: unknown[]) => unknown;
-  void Promise.resolve(request(...args)).then((result) => process.send!({ result }));
+  const result = (requests[name] as (...given: unknown[]) => unknown)(...args);
+  void Promise.resolve(result).then((answer) => process.send!({ result: answer }));
 });

@@ -115,7 +115,7 @@ export const DRBD_CASE: VmCase = {
   run: async (fixture) => {
     const machine = await fixture.boot('guest');
     try {
-      await runRecipe(machine, fixture.report);
+      await runRecipe(machine, (what) => fixture.report(what));
     } catch (error) {
       const { text } = await machine.run('drbd-lab diagnose');
       throw new Error(`${(error as Error).message}\n${text}`);

@@ -51,7 +51,7 @@ export function noteDependenceOnOtherNodes(view: PackageView, { cluster, host, n
           `${what} names ${mention}, so the check on ${own.name} may fail when ${other.name} does, and prevent the failover; make it test the local service, for example at 127.0.0.1`,
         );
     }
-    for (const text of view.routing.flatMap((it) => Object.values(it) as string[])) {
+    for (const text of view.routing.flatMap((it) => Object.values<string>(it))) {
       const source = mentionOf(other, /\bsrc (\S+)/.exec(text)?.[1] ?? '');
       if (source !== undefined)
         notes.mustFix(

@@ -1,4 +1,5 @@
 /** Tests a listing on a host that tracks connections, but whose kernel answers the request with an error. */
+import type * as Fs from 'node:fs';
 import { endianness } from 'node:os';
 import { expect, it, vi } from 'vitest';
 import { isTrackingUnreadable, listTrackedFlows } from '../../../../drivers/linux/netlink/conntrack.js';
@@ -9,7 +10,7 @@ const ERRNO = { EPERM: 1, EINVAL: 22 };
 let errno = 0;
 
 vi.mock('node:fs', async (original) => {
-  const fs = await original<typeof import('node:fs')>();
+  const fs = await original<typeof Fs>();
   const readFileSync = (...args: Parameters<typeof fs.readFileSync>) =>
     String(args[0]).endsWith('nf_conntrack_count') ? '3\n' : fs.readFileSync(...args);
   return { ...fs, readFileSync };
