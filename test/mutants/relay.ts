@@ -110,7 +110,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S11'],
     aim: 'relayed-moves',
-    seed: 40,
+    seed: 46,
   },
   {
     name: 'move-back-stops-returning',
