@@ -43,15 +43,15 @@ export function recordPathTestResult(state: FailedRelayPaths, { path, length, fa
   if (Object.keys(failed).length === 0) delete state.failedRelayPaths;
 }
 
-/** Returns the newest failure of a path of the package that became known at or after `since`, if there is one. */
+/** Returns the newest failure of a path of the package. With `move`, it must lead to that node and be that recent. */
 export function lastRelayPathFailure(
   state: FailedRelayPaths,
   one: Package,
-  since: Ms = -Infinity,
+  move?: { to: string | null | undefined; since: Ms },
 ): RelayPathFailure | undefined {
   const failures = Object.values(state.failedRelayPaths ?? {}).filter(
     ({ path, at }) =>
-      at >= since &&
+      (move === undefined || (at >= move.since && path.to === move.to)) &&
       [path.from, path.to].every((node) => one.nodes.includes(node)) &&
       relayPathsOf(one, path.from, path.to).some((it) => relayPathKey(it) === relayPathKey(path)),
   );

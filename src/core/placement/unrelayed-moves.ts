@@ -10,7 +10,9 @@ export function describeUnrelayedMoves(
 ): string[] {
   const failures = [...Object.keys(targets), ...awaits].flatMap((name) => {
     const one = findPackage(world.cluster, name);
-    return (one && lastRelayPathFailure(membership, one, since)?.failure) ?? [];
+    // The result of the previous move, in the other direction, may still be repeated.
+    const to = membership.record.document?.placements[name]?.node;
+    return (one && lastRelayPathFailure(membership, one, { to, since })?.failure) ?? [];
   });
   return [...new Set(failures)].map((failure) => `The move was not relayed or drained, because ${failure}`);
 }
