@@ -34,6 +34,7 @@ import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { installDebianPackages } from './apt.mjs';
 import { bundle, precompile } from './bundle.mjs';
+import { isNpmClone, recordCommit } from './commit.mjs';
 import { writeDeclarations } from './declarations.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -232,7 +233,7 @@ function checkOwner() {
  * it (npm/cli issues 6984 and 8440).
  */
 function checkGlobalFromGit() {
-  if (process.env.npm_config_global !== 'true' || !/\/_cacache\/tmp\/git-clone/.test(root)) return;
+  if (process.env.npm_config_global !== 'true' || !isNpmClone(root)) return;
   exitWithError(
     'npm cannot install from git with -g. Run "npm pack <the same URL>", then "npm install -g ./baton-*.tgz".',
   );
@@ -503,6 +504,8 @@ if (!buildOnly) checkSystem();
 const installed = !buildOnly && !addonsOnly && installPackages();
 const linked = buildAddons();
 const compiled = !addonsOnly && (await compile());
+// An installed npm package has no sources, and keeps the commit that it was packed with.
+if (!addonsOnly && existsSync(from('tsconfig.json'))) recordCommit(root, linked || compiled);
 const withTypes = (forPackage || process.argv.includes('--types')) && existsSync(from('node_modules/typescript'));
 if (withTypes) await writeDeclarations(root, from('dist'));
 if (installed || linked || compiled) say(`Finished in ${((Date.now() - startedAt) / 1000).toFixed(1)} s.`);

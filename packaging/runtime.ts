@@ -17,7 +17,7 @@ import { listFilesRecursively, EXECUTABLE_MODE, PLAIN_MODE, type PackageTree } f
  * of the compiled programs' names.
  */
 const NOT_NEEDED_AT_RUNTIME =
-  /^(?:bin\/(?:setup|declarations)\.mjs|binding\.gyp|drivers\/(?:linux|keeper)\/.*\.[ch]$|build\/.*\/\.|docs\/|src\/|LICENSE)|\.md$/;
+  /^(?:bin\/(?:setup|commit|declarations)\.mjs|binding\.gyp|drivers\/(?:linux|keeper)\/.*\.[ch]$|build\/.*\/\.|docs\/|src\/|LICENSE)|\.md$/;
 
 export interface StagedBinaries {
   /** The paths of all programs, addons and shared libraries in the staging directory. */

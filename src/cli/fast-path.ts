@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { Control } from '../client/control.js';
 import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/reading/characters.js';
 import { resolvePathOption } from '../host/default-paths.js';
-import { packageVersion } from '../config/version.js';
+import { versionLine } from '../config/version.js';
 import { exitWhenStdoutCloses } from './interruption.js';
 import { colorizerFor } from '../render/text/colors.js';
 import { buildStatusDocument } from './output/status-document.js';
@@ -21,6 +21,10 @@ const HELP = new URL('../../help.json', import.meta.url);
 export async function tryFastPath(args: readonly string[]): Promise<boolean> {
   const [command, ...rest] = args;
   if (command === undefined || (command === '--help' && rest.length === 0)) return printHelp();
+  if (command === '--version') {
+    print([versionLine()]);
+    return true;
+  }
   return command === 'status' && printStatus(rest);
 }
 
@@ -64,10 +68,9 @@ function printHelp(): boolean {
     .sort((a, b) => b - a)[0];
   if (widest === undefined) return false;
   const { bold } = colorizerFor(process.stdout);
-  const machine = `baton/${packageVersion()} ${process.platform}-${process.arch} node-${process.version}`;
   const heading = /^[A-Z]+$/gm;
   print(
-    helpByWidth[widest]!.replace(/^ {2}baton\/\S+ \S+ node-\S+$/m, `  ${machine}`)
+    helpByWidth[widest]!.replace(/^ {2}baton\/\S+ \S+ node-\S+$/m, `  ${versionLine()}`)
       .replace(heading, bold)
       .split('\n'),
   );

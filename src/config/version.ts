@@ -18,3 +18,23 @@ export function batonExecutablePath(): string {
 export function packageVersion(): string {
   return (JSON.parse(readFileSync(new URL('package.json', packageRoot()), 'utf8')) as { version: string }).version;
 }
+
+/**
+ * Returns the abbreviated commit that baton was built from, followed by `-modified` if the tree had other changes. Returns
+ * null if the commit is unknown. bin/commit.mjs writes the file.
+ */
+export function buildCommit(root: URL = packageRoot()): string | null {
+  try {
+    const text = readFileSync(new URL('dist/commit.json', root), 'utf8');
+    const { commit, modified } = JSON.parse(text) as { commit: string; modified: boolean };
+    return `${commit.slice(0, 12)}${modified ? '-modified' : ''}`;
+  } catch {
+    return null;
+  }
+}
+
+/** Returns the output of `baton --version`. Scripts depend on the first three words, and on there being only one line. */
+export function versionLine(commit: string | null = buildCommit()): string {
+  const line = `baton/${packageVersion()} ${process.platform}-${process.arch} node-${process.version}`;
+  return commit === null ? line : `${line} commit-${commit}`;
+}

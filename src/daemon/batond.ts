@@ -29,7 +29,7 @@ import { keyId } from '../config/key.js';
 import { isDeepEqual } from '../core/equality.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
 import { stopTimeoutMs } from '../core/takeover/stop-limits.js';
-import { packageVersion } from '../config/version.js';
+import { buildCommit, packageVersion } from '../config/version.js';
 import { DaemonAlarms } from './alarms.js';
 import { MainThreadServices } from './main-thread-services.js';
 import { ControlServer } from './control/control-server.js';
@@ -193,7 +193,8 @@ class Daemon {
     const onRestart = (): void => void this.#stop('restart', 'exit');
     process.on('SIGTERM', onStop).on('SIGINT', onStop).on('SIGHUP', onRestart);
     const { name, digest } = this.#cluster;
-    this.#log.info({ version: packageVersion(), cluster: name, digest: digest.slice(0, 12), shadow }, 'batond starts');
+    const build = { version: packageVersion(), commit: buildCommit() };
+    this.#log.info({ ...build, cluster: name, digest: digest.slice(0, 12), shadow }, 'batond starts');
 
     const code = await engine.exited;
     this.#stopTimers.forEach(clearTimeout);

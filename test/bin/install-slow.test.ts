@@ -42,6 +42,8 @@ async function npm(context: TestContext, cwd: string, ...args: string[]): Promis
 
 async function worksAtOnce(baton: string, home: string): Promise<void> {
   const env = { ...process.env, NODE_ENV: '' };
+  const commit = (await run('git', ['rev-parse', 'HEAD'], { cwd: clone })).stdout.slice(0, 12);
+  expect((await run(baton, ['--version'], { env })).stdout).toContain(` commit-${commit}\n`);
   expect((await run(baton, ['check', join(home, 'docs/samples/cured.yaml')], { env })).stdout).toMatch(/^valid /);
   expect((await run(baton, ['demo', '--simulator'], { env })).stdout).toMatch(/\npassed demo on simulator/);
   if (asRoot) await servesInside(baton, env);
@@ -79,7 +81,14 @@ async function serves(baton: string, namespace: Namespace, env: NodeJS.ProcessEn
 }
 
 async function isLean(home: string, packages: string): Promise<void> {
-  expect(readdirSync(join(home, 'dist')).sort()).toEqual(['bundles', 'drivers', 'help.json', 'shared', 'src']);
+  expect(readdirSync(join(home, 'dist')).sort()).toEqual([
+    'bundles',
+    'commit.json',
+    'drivers',
+    'help.json',
+    'shared',
+    'src',
+  ]);
   expect(readdirSync(join(home, 'dist/src/client'))).toEqual(expect.arrayContaining(['index.js', 'index.d.ts']));
   expect(readdirSync(join(home, 'docs'))).toEqual(expect.arrayContaining(['batond.service', 'baton-gate.service']));
   for (const place of [packages, join(home, 'node_modules')]) expect(existsSync(join(place, 'typescript'))).toBe(false);

@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { buildCommit } from '../../src/config/version.js';
 import { describeNodeEndOfLife } from '../../src/host/node-support.js';
 import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
 import { expectHardened } from './hardening.js';
@@ -58,6 +59,13 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
     if (usesSystemNode) expect(query('--requires')).toContain(`nodejs >= 1:${Number.parseInt(version, 10)}`);
     else expect(query('--provides')).toContain(`bundled(nodejs) = ${version}`);
     expect(messages.includes('end of life')).toBe(describeNodeEndOfLife(version, new Date()) !== null);
+  });
+
+  test('the unpacked baton names the commit of the build', () => {
+    const home = join(folder, 'usr/libexec/baton/unpacked');
+    expect(output(join(home, 'bin/node'), join(home, 'bin/baton.js'), '--version')).toContain(
+      ` commit-${buildCommit()}\n`,
+    );
   });
 
   test('the unpacked baton runs a scenario, and its installation script writes a code cache', () => {

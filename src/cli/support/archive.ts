@@ -7,7 +7,7 @@ import { statSync } from 'node:fs';
 import { hostname, cpus, loadavg, machine, release, totalmem, uptime } from 'node:os';
 import { join, resolve } from 'node:path';
 import { toTerminalSafeJson } from '../../config/reading/characters.js';
-import { batonExecutablePath, packageVersion } from '../../config/version.js';
+import { batonExecutablePath, buildCommit, packageVersion } from '../../config/version.js';
 import { readFileOrNull } from '../../host/host-files.js';
 import { createRedactor } from './redact.js';
 import { queryDaemonForSupport, daemonArchiveEntries } from './daemon-parts.js';
@@ -37,6 +37,8 @@ export interface SupportArchiveOptions extends BatonPaths {
 export interface SupportArchiveManifest {
   format: 1;
   baton: string;
+  /** The commit of the build that wrote the archive, or null if it is unknown. */
+  commit: string | null;
   node: string;
   made: string;
   /**
@@ -73,6 +75,7 @@ export async function writeSupportArchive(
   const contents: SupportArchiveManifest = {
     format: 1,
     baton: packageVersion(),
+    commit: buildCommit(),
     node: node ?? hostname(),
     made: new Date().toISOString(),
     secretsKnown: !(own.file instanceof Error) && own.file.shown !== null,
@@ -154,6 +157,7 @@ async function versions(signal: AbortSignal): Promise<string> {
     captureCommandOutput(args, signal).catch((error: Error) => error.message);
   const facts = {
     baton: packageVersion(),
+    commit: buildCommit() ?? 'unknown',
     node: process.version,
     kernel: `${release()} ${machine()}`,
     system: /^PRETTY_NAME="?([^"\n]*)/m.exec(readFileOrNull('/etc/os-release') ?? '')?.[1] ?? 'unknown',
