@@ -1,4 +1,7 @@
-/** `npm run package:deb` and `npm run package:rpm`: builds a package, and prints its path. */
+/**
+ * `npm run package:deb` and `npm run package:rpm` build one package. `npm run package` builds both with a supported
+ * Node, and writes their checksums. Each prints the paths of its files.
+ */
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -6,12 +9,13 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { packageRoot, packageVersion } from '../src/config/version.js';
 import { describeNodeEndOfLife } from '../src/host/node-support.js';
+import { writeChecksums } from './checksums.js';
 import { debianVersion, type Release } from './control.js';
 import { buildDebianPackage } from './deb.js';
 import type { BuildOptions } from './package.js';
 import { PackagingError } from './packaging-error.js';
 import { buildRpmPackage } from './rpm.js';
-import { describeNode, selectNode } from './target-node.js';
+import { describeNode, provideSupportedNode, selectNode } from './target-node.js';
 import { requireTools } from './tools.js';
 
 const FORMATS = {
@@ -31,16 +35,20 @@ const FORMATS = {
   },
 } as const;
 
-/** A first argument `rpm` selects that format. */
-const name = process.argv[2] === 'rpm' ? 'rpm' : 'deb';
-const format = FORMATS[name];
-const USAGE = `npm run package:${name} -- [--node PATH|system] [--out FOLDER] [--${name}-version VERSION] [--compression xz|gzip|none]`;
+type FormatName = keyof typeof FORMATS;
+
+/** A first argument `rpm` or `all` selects the formats. */
+const selection = (['rpm', 'all'] as const).find((word) => word === process.argv[2]);
+const names: FormatName[] = selection === 'all' ? ['deb', 'rpm'] : [selection ?? 'deb'];
+const script = selection === 'all' ? 'package' : `package:${names[0]}`;
+const VERSION_USAGE = names.map((name) => `[--${name}-version VERSION]`).join(' ');
+const USAGE = `npm run ${script} -- [--node PATH|system] [--out FOLDER] ${VERSION_USAGE} [--compression xz|gzip|none]`;
 
 /** npm runs scripts in the project directory, and passes the caller's directory in INIT_CWD. */
 const fromCaller = (path: string): string => resolve(process.env['INIT_CWD'] ?? '.', path);
 
 function parseFlags(args: string[]): Record<string, string | undefined> {
-  const flags = ['node', 'out', 'compression', `${name}-version`];
+  const flags = ['node', 'out', 'compression', ...names.map((name) => `${name}-version`)];
   const options = Object.fromEntries(flags.map((flag) => [flag, { type: 'string' as const }]));
   try {
     return parseArgs({ args, options }).values;
@@ -49,23 +57,32 @@ function parseFlags(args: string[]): Record<string, string | undefined> {
   }
 }
 
-function buildOptionsFromArgs(args: string[]): BuildOptions {
-  const { node: choice, out = '.', compression = 'xz', [`${name}-version`]: version } = parseFlags(args);
-  requireTools({ ...format.tools, strip: 'binutils', cc: 'gcc' });
+/** Returns the options for each format. It checks all arguments before anything is downloaded or built. */
+function buildOptionsFromArgs(args: string[]): [FormatName, BuildOptions][] {
+  const flags = parseFlags(args);
+  const { node: named, out: outFlag = '.', compression = 'xz' } = flags;
+  const tools = names.flatMap((name) => Object.entries(FORMATS[name].tools));
+  requireTools({ ...Object.fromEntries(tools), strip: 'binutils', cc: 'gcc' });
   if (!['xz', 'gzip', 'none'].includes(compression))
     throw new PackagingError(`unknown compression "${compression}"\nusage: ${USAGE}`);
-  if (version !== undefined && !format.validVersion.test(version))
-    throw new PackagingError(
-      `${version} is not a valid ${format.title} package version; expected a version such as 1.2.0-1`,
-    );
+  for (const name of names) checkVersion(name, flags[`${name}-version`]);
   const root = fileURLToPath(packageRoot());
-  const release = { ...releaseFromGit(root), ...(version !== undefined && { version }) };
-  const [tool, query] = format.ownerQuery;
-  const node = selectNode(
-    choice === undefined || choice === 'system' ? choice : fromCaller(choice),
-    (path) => spawnSync(tool, [query, path]).status === 0,
-  );
-  return { root, release, node, out: writableFolder(out), compression };
+  const ofCommit = releaseFromGit(root);
+  const out = writableFolder(outFlag);
+  const given = named === undefined || named === 'system' ? named : fromCaller(named);
+  const choice = given ?? (selection === 'all' ? provideSupportedNode() : undefined);
+  return names.map((name) => {
+    const [tool, query] = FORMATS[name].ownerQuery;
+    const node = selectNode(choice, (path) => spawnSync(tool, [query, path]).status === 0);
+    const release = { ...ofCommit, version: flags[`${name}-version`] ?? ofCommit.version };
+    return [name, { root, release, node, out, compression }];
+  });
+}
+
+function checkVersion(name: FormatName, version: string | undefined): void {
+  const { validVersion, title } = FORMATS[name];
+  if (version !== undefined && !validVersion.test(version))
+    throw new PackagingError(`${version} is not a valid ${title} package version; expected a version such as 1.2.0-1`);
 }
 
 /** Resolves the output directory and checks that it is writable. */
@@ -94,17 +111,25 @@ function releaseFromGit(root: string): Release {
   return { version: debianVersion(packageVersion(), date), maintainer: `${name} <${email}>`, date };
 }
 
-try {
-  const options = buildOptionsFromArgs(process.argv.slice(name === 'rpm' ? 3 : 2));
+async function build(name: FormatName, options: BuildOptions): Promise<string> {
   console.error(describeNode(options.node));
   const endOfLife = describeNodeEndOfLife(options.node.version, new Date());
   if (endOfLife !== null)
     console.error(
-      `package:${name}: warning: ${endOfLife}. For production, name a supported version: npm run package:${name} -- --node PATH`,
+      `${script}: warning: ${endOfLife}. For production, run "npm run package" without --node, or name a supported version with --node PATH.`,
     );
-  console.log(await format.build(options));
+  const file = await FORMATS[name].build(options);
+  console.log(file);
+  return file;
+}
+
+try {
+  const files: string[] = [];
+  for (const [name, options] of buildOptionsFromArgs(process.argv.slice(selection === undefined ? 2 : 3)))
+    files.push(await build(name, options));
+  if (selection === 'all') console.log(writeChecksums(files));
 } catch (error) {
   if (!(error instanceof PackagingError)) throw error;
-  console.error(`package:${name}: ${error.message}`);
+  console.error(`${script}: ${error.message}`);
   process.exitCode = 1;
 }

@@ -1,9 +1,11 @@
 /** Chooses the Node.js that a package runs on: the distribution's, or one that the package embeds. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describeNodeEndOfLife } from '../src/host/node-support.js';
 import { PackagingError } from './packaging-error.js';
+import { hasTool, runTool } from './tools.js';
 
 export interface TargetNode {
   executable: string;
@@ -19,6 +21,8 @@ export interface TargetNode {
 
 export const SYSTEM_NODE = '/usr/bin/node';
 const MAJOR_MIN = 20;
+/** The version with long-term support that the release tier tests. */
+const RELEASE_MAJOR = 24;
 const FACTS = 'JSON.stringify([process.versions.node, process.config.variables.node_shared, process.execPath])';
 
 export const majorOf = ({ version }: Pick<TargetNode, 'version'>): number => Number.parseInt(version, 10);
@@ -77,6 +81,31 @@ export function selectNode(choice: string | undefined, isInstalledPackage: (path
       `${node.executable} needs other files of this distribution and cannot be embedded. Use --node system to depend on it, or --node PATH to embed a Node.js from nodejs.org or conda-forge.`,
     );
   return node;
+}
+
+/** Returns whether a release may embed this Node. */
+export function isFitForRelease(node: TargetNode, now: Date): boolean {
+  return !node.isFromDistribution && describeNodeEndOfLife(node.version, now) === null;
+}
+
+/**
+ * Returns the path of a supported Node to embed: the running one if possible, and otherwise one that it installs from
+ * conda-forge. Throws `PackagingError`.
+ */
+export function provideSupportedNode(): string {
+  const running = namedNode(process.execPath);
+  if (isFitForRelease(running, new Date())) return running.executable;
+  if (!hasTool('micromamba'))
+    throw new PackagingError(
+      `Node.js ${running.version}, which runs this build, is past its end of life or cannot be embedded. Unpack Node.js ${RELEASE_MAJOR} from nodejs.org and name it with --node PATH, or install micromamba so that the build can download it.`,
+    );
+  const prefix = join(homedir(), '.cache/baton/package-node');
+  console.error(`Installing Node.js ${RELEASE_MAJOR} from conda-forge into ${prefix} ...`);
+  // An environment from an earlier build may lack security fixes.
+  rmSync(prefix, { recursive: true, force: true });
+  const source = ['--override-channels', '--channel', 'conda-forge', `nodejs=${RELEASE_MAJOR}`];
+  runTool('micromamba', ['create', '--yes', '--quiet', '--prefix', prefix, ...source]);
+  return prefix;
 }
 
 /** Returns the sentence about Node.js for the package's description. */

@@ -4,12 +4,15 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { PackagingError } from './packaging-error.js';
 
+export function hasTool(tool: string, path = process.env['PATH'] ?? ''): boolean {
+  return [...path.split(delimiter), '/usr/sbin', '/sbin'].some((folder) => existsSync(join(folder, tool)));
+}
+
 /** Throws a `PackagingError` that lists all missing tools. `tools` maps each program to the Debian package that provides it. */
 export function requireTools(tools: Readonly<Record<string, string>>, path = process.env['PATH'] ?? ''): void {
-  const folders = [...path.split(delimiter), '/usr/sbin', '/sbin'];
-  const missing = Object.entries(tools).filter(([tool]) => !folders.some((folder) => existsSync(join(folder, tool))));
+  const missing = Object.entries(tools).filter(([tool]) => !hasTool(tool, path));
   if (missing.length === 0) return;
-  const hasDnf = folders.some((folder) => existsSync(join(folder, 'dnf')));
+  const hasDnf = hasTool('dnf', path);
   const names = missing.map(([tool, name]) => (hasDnf && tool === 'rpmbuild' ? 'rpm-build' : name));
   const packages = [...new Set(names)].join(' ');
   throw new PackagingError(

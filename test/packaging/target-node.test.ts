@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { debianControlText } from '../../packaging/control.js';
 import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
 import { withoutPrefix } from '../../packaging/embedded-node.js';
-import { defaultNode, selectNode, type TargetNode } from '../../packaging/target-node.js';
+import { defaultNode, isFitForRelease, selectNode, type TargetNode } from '../../packaging/target-node.js';
 
 const now = new Date('2026-12-01');
 const embedded = (version: string, isFromDistribution = false): TargetNode => ({
@@ -23,6 +23,12 @@ describe("the choice of the package's Node", () => {
   ])('whether Node is embedded by default if %s', (_, running, ofSystem, isEmbedded) =>
     expect(defaultNode(running, ofSystem, now).isEmbedded).toBe(isEmbedded),
   );
+
+  test.each([
+    ['a supported Node', embedded('24.1.0'), true],
+    ['a Node past its end of life', embedded('20.1.0'), false],
+    ["a distribution's Node", embedded('24.1.0', true), false],
+  ])('whether a release may embed %s', (_, node, isFit) => expect(isFitForRelease(node, now)).toBe(isFit));
 
   test.each(['/nonexistent', '/bin/true', '/etc'])('--node %s is refused', (path) =>
     expect(() => selectNode(path, () => false)).toThrow('is not a Node.js that runs on this machine'),
