@@ -5,7 +5,7 @@
 import type { Action } from '../action.js';
 import type { Package } from '../../config/cluster.js';
 import type { HeartbeatPart } from '../wire/part.js';
-import type { CheckTrouble } from '../health/check-trouble.js';
+import type { UnplannedFailure } from '../health/check-failure.js';
 import type { NicHealthVerdict } from '../health/nic-state.js';
 import type { Ms } from '../input.js';
 import type { ClusterState, StateVersion } from '../membership/cluster-state.js';
@@ -42,7 +42,7 @@ export interface PermissionToServePackages {
   /** Returns whether this node is known to pass all required checks of the package. */
   passesRequiredChecks: (name: string) => boolean;
   /** Returns the check of the package that fails on this node, unless it fails on purpose (rule M9). */
-  checkTrouble?: (name: string, countsWeighted: boolean) => CheckTrouble | null;
+  unplannedFailure?: (name: string, countsWeighted: boolean) => UnplannedFailure | null;
   /**
    * Whether a daemon that was asked to stop may exit now, because no other node will take over any more of its
    * packages.

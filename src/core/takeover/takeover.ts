@@ -18,7 +18,7 @@ import {
   sendToPeer,
   nicVerdict,
 } from '../health/monitor.js';
-import { ownCheckTrouble } from '../health/check-trouble.js';
+import { ownUnplannedFailure } from '../health/check-failure.js';
 import { NEVER, type HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput, type KeeperInput } from '../input.js';
 import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/maintenance.js';
@@ -242,7 +242,7 @@ class CurrentPermission implements PermissionToServePackages {
   readonly restart: PermissionToServePackages['restart'];
   readonly isCommitted: PermissionToServePackages['isCommitted'];
   readonly passesRequiredChecks: PermissionToServePackages['passesRequiredChecks'];
-  readonly checkTrouble: NonNullable<PermissionToServePackages['checkTrouble']>;
+  readonly unplannedFailure: NonNullable<PermissionToServePackages['unplannedFailure']>;
   readonly #computeMay: () => PermissionToServePackages['may'];
   #may: PermissionToServePackages['may'] | null = null;
 
@@ -261,8 +261,8 @@ class CurrentPermission implements PermissionToServePackages {
         passesRequiredChecks(checked, checkResultOnNode(world, health, world.self.name, name))
       );
     };
-    this.checkTrouble = (name, countsWeighted) =>
-      ownCheckTrouble(health, findPackage(world.cluster, name)!, countsWeighted);
+    this.unplannedFailure = (name, countsWeighted) =>
+      ownUnplannedFailure(health, findPackage(world.cluster, name)!, countsWeighted);
     this.#computeMay = () =>
       this.isKept
         ? packagesServedInMaintenance(world, membership)

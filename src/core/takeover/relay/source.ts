@@ -141,9 +141,9 @@ function whyDrainHarmsClients(
 ): string | null {
   if (relay.harm !== undefined) return relay.harm;
   const isMovedByCheck = placementReasons(servingPermission.document!, name).at(-1)?.cause === 'check-failed';
-  const trouble = servingPermission.checkTrouble?.(name, isMovedByCheck);
-  if (trouble?.isHung) return `the health check ${trouble.check} gets no answer`;
-  return trouble && isBeforeSwitch(relay) ? `the health check ${trouble.check} fails` : null;
+  const failure = servingPermission.unplannedFailure?.(name, isMovedByCheck);
+  if (failure?.isHung) return `the health check ${failure.check} gets no answer`;
+  return failure && isBeforeSwitch(relay) ? `the health check ${failure.check} fails` : null;
 }
 
 /**

@@ -8,7 +8,7 @@ import { describeCheck } from './check-text.js';
 import type { HealthCheckState, HealthState } from './state.js';
 
 /** A failing check that is no sign of maintenance. With `isHung`, the service did not answer at all. */
-export interface CheckTrouble {
+export interface UnplannedFailure {
   check: string;
   isHung: boolean;
 }
@@ -28,9 +28,13 @@ function isHung({ target, timeoutMs }: HealthCheck, { failedInMs = 0, passedInMs
   return target.kind === 'command' && failedInMs >= (passedInMs ?? 0) + COMMAND_DELAY_MAX_MS;
 }
 
-/** Returns the worst trouble among this node's checks of the package, or null if they pass or fail on purpose. */
-export function ownCheckTrouble(state: HealthState, one: Package, countsWeighted: boolean): CheckTrouble | null {
-  let found: CheckTrouble | null = null;
+/** Returns the worst failure among this node's checks of the package, or null if they pass or fail on purpose. */
+export function ownUnplannedFailure(
+  state: HealthState,
+  one: Package,
+  countsWeighted: boolean,
+): UnplannedFailure | null {
+  let found: UnplannedFailure | null = null;
   for (const [index, own] of (state.checks.own[one.name] ?? []).entries()) {
     const check = one.checks![index]!;
     if (own.passes !== false || (check.weight !== undefined && !countsWeighted)) continue;
