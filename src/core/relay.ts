@@ -37,7 +37,7 @@ export interface GateRelay {
   /**
    * The source node uses `tracking` and `forwarding`, and the destination node uses `armed` and `returning`.
    *
-   * - `tracking`: The addresses are still held. The kernel records every TCP connection that uses them.
+   * - `tracking`: The addresses are still held. The kernel records every TCP and UDP flow that uses them.
    * - `forwarding`: The addresses are not held. IP packets for them that arrive in frames for `mac` are sent on to
    *   `peerMac`. Of those that came from there, only UDP is. An address that the previous write held may send for
    *   `RELAY_LINGER_MS`.
@@ -48,9 +48,10 @@ export interface GateRelay {
    */
   step: 'tracking' | 'forwarding' | 'armed' | 'returning';
   /**
-   * Whether the source node keeps its established TCP connections (rules M5, M6). The source node accepts the segments
-   * of recorded connections, and forwards all other packets, even those from `peerMac`. The destination node accepts
-   * SYNs, whatever comes from `peerMac`, and the connections of either. It sends other TCP segments to `peerMac`.
+   * Whether the source node keeps its established TCP and UDP flows, including those that it translates with NAT (rules
+   * M5, M6). The source node accepts the packets of recorded flows, and forwards the others, even those from `peerMac`.
+   * The destination node accepts SYNs, whatever comes from `peerMac`, and the flows of either. It sends other TCP and
+   * UDP packets to `peerMac`.
    */
   drains: boolean;
   /**
@@ -66,7 +67,7 @@ export interface GateRelay {
   peerMac: string;
 }
 
-/** Asks about the TCP connections of a package that this node is about to drain, or is draining. */
+/** Asks about the TCP and UDP flows of a package that this node is about to drain, or is draining. */
 export interface DrainAction {
   kind: 'drain-connections';
   /** The ID of the move, as in `GateRelay`. */
@@ -75,8 +76,9 @@ export interface DrainAction {
   /** The destination node's own addresses on the package's networks. Their connections cannot outlast the switch. */
   peerAddresses?: string[];
   /**
-   * `keep` makes the move's recorded connections match the sockets that are open on these addresses now. `reset`
-   * aborts those sockets, so that their clients get a TCP reset. Either is answered with `connections-counted`.
+   * `keep` makes the move's recorded flows match this node's sockets and NAT entries for these addresses. `reset` aborts
+   * the TCP sockets, so that their clients get a reset, and hands the UDP flows to the destination node. Either is
+   * answered with `connections-counted`.
    */
   does: 'keep' | 'reset';
 }

@@ -4,7 +4,7 @@ import type { Ms } from '../../../src/core/input.js';
 import { formatIp } from '../../../src/core/wire/ip.js';
 import { IP_PROTOCOL, scanTrackedFlows } from '../netlink/conntrack.js';
 import { writeU32 } from '../netlink/host-order.js';
-import { keyOfFlow, type FlowKey } from './drain-flows.js';
+import { toFlowKey, type FlowKey } from './drain-flows.js';
 import { UDP_IDLE_MS } from './relay-decisions.js';
 
 const DHCP_CLIENT_PORTS = [68, 546];
@@ -49,7 +49,7 @@ export async function findUdpUse(addresses: readonly string[]): Promise<UdpUse> 
     use.served.add(flow.localAddress);
     // Each packet of a lasting flow restarts this timeout, so the remainder shows how long the flow has been idle.
     const leftMs = UDP_IDLE_MS - 1000 * (streamTimeoutSeconds - flow.timeoutSeconds);
-    if (flow.isAssured && leftMs > 0) use.active.set(keyOfFlow(flow), Math.min(leftMs, UDP_IDLE_MS));
+    if (flow.isAssured && leftMs > 0) use.active.set(toFlowKey(flow.key), Math.min(leftMs, UDP_IDLE_MS));
   });
   return use;
 }

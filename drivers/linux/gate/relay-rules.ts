@@ -19,6 +19,7 @@ import {
   setOfFlows,
   unequal,
   type IpFamily,
+  type Rule,
 } from './rule-parts.js';
 
 export const RELAY_TABLE: NftTable = { family: 'netdev', name: 'baton' };
@@ -119,25 +120,16 @@ export function relayTableContents(
       const context = { ...relay, mac, peerMac, ip, nameOf };
       for (const kind of flowSetsOf(relay))
         sets.set(nameOf(kind), { set: flowSet(kind, context, cachedFlowsMax), keys: [] });
-      const [addresses, incoming, outgoing] = ['addresses', 'relay', 'sent'].map(
-        (prefix) => `${prefix}${ip.version}_${numberOf(key)}`,
-      ) as [string, string, string];
+      const suffix = `${ip.version}_${numberOf(key)}`;
+      const addresses = `addresses${suffix}`;
       sets.set(addresses, { set: setOfAddresses(addresses, ip), keys });
-      chains.set(incoming, { name: incoming, rules: incomingRules(context) });
-      hookOf('in', relay.nic).rules.push([
-        ...ip.inNetdev,
-        ip.destination,
-        isIn(addresses),
-        { do: 'goto', chain: incoming },
-      ]);
-      if (!hasEgressHook || !flowSetsOf(relay).includes('kept')) continue;
-      chains.set(outgoing, { name: outgoing, rules: outgoingRules(context) });
-      hookOf('out', relay.nic).rules.push([
-        ...ip.inNetdev,
-        ip.source,
-        isIn(addresses),
-        { do: 'goto', chain: outgoing },
-      ]);
+      const addChain = (way: keyof typeof HOOKS, name: string, rules: Rule[]): void => {
+        const address = way === 'in' ? ip.destination : ip.source;
+        chains.set(name, { name, rules });
+        hookOf(way, relay.nic).rules.push([...ip.inNetdev, address, isIn(addresses), { do: 'goto', chain: name }]);
+      };
+      addChain('in', `relay${suffix}`, incomingRules(context));
+      if (hasEgressHook && flowSetsOf(relay).includes('kept')) addChain('out', `sent${suffix}`, outgoingRules(context));
     }
   return { sets, chains };
 }

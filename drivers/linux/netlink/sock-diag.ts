@@ -232,7 +232,7 @@ export function readConnectionKey(reply: Buffer, at: number): ConnectionKey {
   return keyBuffer.toString('latin1', 0, 2 * length + 4);
 }
 
-export function isIpv4Mapped(reply: Buffer, at: number): boolean {
+function isIpv4Mapped(reply: Buffer, at: number): boolean {
   const local = at + FIELD.localAddress;
   return (
     reply[at + FIELD.family] === AF.inet6 &&
