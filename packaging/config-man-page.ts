@@ -1,7 +1,7 @@
 /** Renders the man page baton-config(5) from the same source as docs/reference/configuration.md. */
 import {
   EXAMPLE_CONFIG,
-  typeAndDefaultLine,
+  keyFactsLine,
   CONFIG_INTRODUCTION,
   timingProfileRows,
   configSections,
@@ -41,13 +41,7 @@ export function configManPage(reference: string, { version, date }: { version: s
     'Paths that start with docs/ refer to the manual in /usr/share/doc/baton.',
     ...configSections(reference).flatMap(({ title, keys }) => [
       `.SH ${title.toUpperCase()}`,
-      ...keys.flatMap((key) => [
-        '.TP',
-        roff(`\`${key.path}\``),
-        roff(key.description),
-        '.br',
-        roff(typeAndDefaultLine(key)),
-      ]),
+      ...keys.flatMap((key) => ['.TP', roff(`\`${key.path}\``), roff(key.description), '.br', roff(keyFactsLine(key))]),
     ]),
     '.SS Timing profiles',
     ...verbatim(profiles.join('\n')).slice(1),

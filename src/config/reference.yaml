@@ -302,11 +302,10 @@ packages:
       - { command: [/usr/local/bin/check-web, --quick], required: true, leader: false, user: www-data }
       # weight: Makes the check change the node's priority in `nodePriorities` instead of its eligibility. A positive
       #   weight is added while the check passes, and a negative weight while it fails. It cannot be 0.
-      # preference: Marks a weighted check whose failure is not a fault, and causes no warning. baton 0.3.0 does not
-      #   accept this key. Default: `false`.
+      # preference: Marks a weighted check whose failure is not a fault, and causes no warning. Default: `false`.
       - { process: varnishd, weight: -20, preference: true }
     # hooks: Commands that run on a node when the package changes its state there. They run one at a time, and never
-    #   delay or fail a move. See docs/configuring/hooks.md. baton 0.2.0 does not accept this key.
+    #   delay or fail a move. See docs/configuring/hooks.md.
     hooks:
       # on: The state that runs the hook, or a list of states: `active`, `standby`, `fault` or `stop`.
       - 'on': [active, standby, fault, stop]
@@ -468,18 +467,17 @@ packages:
     nodes: [alpha, beta]
     # drain: How long established connections may stay on the old node after a planned move, from `1s` to `1h`. New
     #   connections go to the new node at once. Connections that remain after this time are reset. An exclusive package
-    #   cannot be drained. baton 0.2.0 does not accept this key. Default: connections are not drained.
+    #   cannot be drained. Default: connections are not drained.
     drain: 30s
     # onDrain: A command that runs as root on the old node when a drain begins, for example to make a server close its
     #   idle connections. It gets the environment variables `BATON_PACKAGE`, `BATON_NODE`, `BATON_TO` (the new node) and
     #   `BATON_DRAIN_MS`, and may run for as long as `drain`. If it fails, baton logs that and the drain continues.
     onDrain: [/usr/local/sbin/close-idle-connections]
     # resetConnections: Whether baton resets the TCP connections that a failover or move has broken, so that their
-    #   clients reconnect at once instead of waiting for a timeout. baton 0.2.0 does not accept this key.
-    #   Default: `true`.
+    #   clients reconnect at once instead of waiting for a timeout. Default: `true`.
     resetConnections: true
     # reachability: The probes that test the package from the clients' side, or `false` to turn them off. See
-    #   docs/configuring/reachability.md. baton 0.3.0 does not accept this key. Default: on.
+    #   docs/configuring/reachability.md. Default: on.
     reachability:
       # ping: Whether the active node pings the network's targets from each virtual IP. Default: `true`.
       ping: true
@@ -507,11 +505,11 @@ packages:
           user: nobody
     # probePort: A TCP port, from 1024 to 65535, that answers the health probes of a cloud load balancer. The port is
     #   open only on the active node, and only while that node has a lease. See
-    #   docs/configuring/load-balancer-probes.md. baton 0.2.0 does not accept this key. Default: no probe port.
+    #   docs/configuring/load-balancer-probes.md. Default: no probe port.
     probePort: 62000
     # providerAddresses: The addresses and routes that a cloud or hosting provider directs to a server through its API.
     #   The active node claims each one, waits for the provider to confirm it, and keeps verifying it. A package with
-    #   this key may omit `resources`. baton 0.2.0 does not accept this key. Default: none.
+    #   this key may omit `resources`. Default: none.
     providerAddresses:
       # address: The address as the provider knows it, or the destination prefix of a route. baton does not add it to an
       #   interface unless it is also listed under `resources`.
@@ -549,8 +547,8 @@ port: 7789
 
 # log: Settings for batond's log.
 # log.level: The lowest level of messages to log. Default: `info`.
-# log.format: With `json`, each message is a JSON object. With `text`, each message is one readable line. baton 0.2.0
-#   does not accept this key, so add it only after all nodes have been upgraded. Default: `json`.
+# log.format: With `json`, each message is a JSON object. With `text`, each message is one readable line.
+#   Default: `json`.
 # log.file: The log file, which is rotated daily and when it reaches 10 MB. Default: standard output, which systemd
 #   sends to its journal.
 # log.keep: The number of rotated log files to keep. Default: `7`.
@@ -589,13 +587,13 @@ notify:
   # webhook: Sends each notification as an HTTP request. The short form is `webhook: URL`.
   # webhook.url: The URL to send notifications to.
   # webhook.proxy: The HTTP proxy to send requests through, as `http://USER:PASSWORD@HOST:PORT` with an optional login.
-  #   baton 0.3.0 does not accept this key. Default: no proxy.
+  #   Default: no proxy.
   # webhook.secret: A secret with which baton signs each request. Default: requests are not signed.
   # webhook.headers: Additional HTTP headers for each request.
-  # webhook.format: The service for which requests are written. baton 0.2.0 does not accept this key. Default: `baton`.
+  # webhook.format: The service for which requests are written. Default: `baton`.
   # webhook.routingKey: The integration key, which the format `pagerduty` requires.
   # webhook.template: A request body of your own, in which placeholders such as `{{text}}` stand for the fields of the
-  #   message. It cannot be combined with `format`. baton 0.2.0 does not accept this key.
+  #   message. It cannot be combined with `format`.
   # webhook.contentType: The media type of `template`, which determines how values are escaped. Default:
   #   `application/json`.
   - webhook: { url: 'http://127.0.0.1:9000/alert', secret: change-me, headers: { X-Team: ops } }
@@ -614,8 +612,8 @@ notify:
     #   notification is sent separately.
     digest: 1h
     # group: With `true`, the receiver gets one notification and one recovery for each incident. With `false`, it gets
-    #   every event separately. baton 0.2.0 does not accept this key. Default: `true` for email and chat webhooks whose
-    #   `events` name no individual event, and otherwise `false`.
+    #   every event separately. Default: `true` for email and chat webhooks whose `events` name no individual event, and
+    #   otherwise `false`.
     group: false
   # mail: Sends notifications by email.
   # mail.to: The recipients.
