@@ -1,5 +1,5 @@
 # This file is the equivalent of a Pacemaker setup with a resource group, constraints and a clone.
-# See docs/getting-started/migrating.md.
+# See docs/reference/equivalents.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

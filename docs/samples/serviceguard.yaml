@@ -1,5 +1,5 @@
 # This file is the equivalent of a Serviceguard package with a control script and a service.
-# See docs/getting-started/migrating.md.
+# See docs/reference/equivalents.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

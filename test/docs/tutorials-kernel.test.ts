@@ -1,9 +1,10 @@
 /**
- * Follows both tutorials word for word, on servers that boot this host's Debian from an overlay, with the shipped systemd units and the
- * default timing. The output of each command must match the sample on the page. BATON_TUTORIAL_VERBOSE=1 prints all output.
+ * Follows both tutorials and the migration guide word for word, on servers that boot this host's Debian from an overlay, with the shipped
+ * systemd units and the default timing. The output of each command must match the sample on the page.
+ * BATON_TUTORIAL_VERBOSE=1 prints all output.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -59,6 +60,14 @@ async function bootSite(
   return { site, servers: new Map(servers.map((server) => [server.name, server])) };
 }
 
+async function bootPairAndThirdHost(): ReturnType<typeof bootSite> {
+  const { site, servers } = await bootSite(['alpha', 'beta', 'gamma'], ['eth0']);
+  site.alpha.run('ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key; systemctl start ssh');
+  site.allowSsh();
+  site.allowSsh(servers.get('gamma'));
+  return { site, servers };
+}
+
 /**
  * Runs a command on the client. The time limit ends a connection attempt that would otherwise wait for a TCP
  * retransmission.
@@ -96,9 +105,8 @@ async function perform(step: TutorialStep, site: DebianTestSite, servers: Map<st
   }
 }
 
-function stepsOf(page: string): TutorialStep[] {
-  return parseTutorial(readRepositoryFile(`docs/getting-started/${page}.md`));
-}
+const readGuide = (page: string): string => readRepositoryFile(`docs/getting-started/${page}.md`);
+const stepsOf = (page: string): TutorialStep[] => parseTutorial(readGuide(page));
 
 const hardwareActions = (steps: TutorialStep[]): TutorialStep[] =>
   steps.filter(({ kind }) => kind === 'cable' || kind === 'power');
@@ -115,11 +123,54 @@ test.runIf(asRoot && hasSystemd)(
   async () => {
     const steps = stepsOf('tutorial-cluster');
     expect(hardwareActions(steps)).toMatchObject([{ on: false }, { on: true }]);
-    const { site, servers } = await bootSite(['alpha', 'beta', 'gamma'], ['eth0']);
-    site.alpha.run('ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key; systemctl start ssh');
-    site.allowSsh();
-    site.allowSsh(servers.get('gamma'));
+    const { site, servers } = await bootPairAndThirdHost();
     for (const step of steps) await perform(step, site, servers);
   },
   300_000,
+);
+
+const keepalivedConfig = (priority: number): string => `vrrp_instance web {
+  interface eth0
+  virtual_router_id 51
+  priority ${priority}
+  virtual_ipaddress {
+    10.77.0.100/24
+  }
+}`;
+
+test.runIf(asRoot && hasSystemd && existsSync('/usr/sbin/keepalived'))(
+  'the migration guide leads from keepalived to a pair with a tie-breaker, and back, without losing a ping',
+  async () => {
+    const sections = readGuide('migrating').split(/^## /m);
+    const { site, servers } = await bootPairAndThirdHost();
+    const follow = async (...headings: string[]): Promise<void> => {
+      for (const heading of headings) {
+        const steps = parseTutorial(sections.find((section) => section.startsWith(heading)) ?? '');
+        expect(steps, heading).not.toEqual([]);
+        for (const step of steps) await perform(step, site, servers);
+      }
+    };
+    for (const [node, priority] of [
+      [site.alpha, 150],
+      [site.beta, 100],
+    ] as const) {
+      node.run(`echo '${keepalivedConfig(priority)}' > /etc/keepalived/keepalived.conf`);
+      node.run('echo "APT::Get::Assume-Yes true;" > /etc/apt/apt.conf.d/yes; systemctl enable --now keepalived');
+      await vi.waitFor(() => expect(site.alpha.run('ip -4 address')).toContain('10.77.0.100'), {
+        timeout: 30_000,
+        interval: 300,
+      });
+    }
+    const pings = await site.pingDuring('10.77.0.100', () => follow('1.', '2.', '3.', '4.', '5.', 'Going back', '4.'));
+    expect(pings.sent).toBeGreaterThan(0);
+    // The last ping may be on its way when the client stops.
+    expect(pings.lost).toBeLessThanOrEqual(1);
+    await follow('6.');
+    await perform(
+      { kind: 'command', hosts: ['beta'], line: 'baton status --check', sample: 'voters: alpha, beta, the arbiter' },
+      site,
+      servers,
+    );
+  },
+  600_000,
 );

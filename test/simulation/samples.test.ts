@@ -1,5 +1,5 @@
 /**
- * Checks that the configuration files in docs/getting-started/migrating.md and docs/configuring/storage.md behave as
+ * Checks that the configuration files in docs/reference/equivalents.md and docs/configuring/storage.md behave as
  * those pages describe.
  */
 import { expect, test } from 'vitest';

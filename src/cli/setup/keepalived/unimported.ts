@@ -2,7 +2,7 @@
 import type { NodeFile } from './node-file.js';
 import { statementText, type KeepalivedStatement } from './statement.js';
 
-/** Matches the settings of VRRP's packets and of keepalived's own processes. docs/getting-started/migrating.md lists them. */
+/** Matches the settings of VRRP's packets and of keepalived's own processes. */
 const IRRELEVANT = new RegExp(
   `^(?:${[
     'router_id|lvs_id|(?:vrrp_)?version|native_ipv6|auth_(?:type|pass|hmac)|vrrp_mcast_group[46]|mcast_dst_ip',
