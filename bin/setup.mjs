@@ -31,7 +31,6 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { stripVTControlCharacters } from 'node:util';
 import { installDebianPackages } from './apt.mjs';
 import { bundle, precompile } from './bundle.mjs';
 import { isNpmClone, recordCommit } from './commit.mjs';
@@ -373,8 +372,6 @@ function buildAddons() {
 // ── TypeScript ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
 const SOURCES = ['src', 'drivers', 'packaging', 'test'];
-/** The terminal widths for which help is prerendered. Each terminal gets the widest version that fits. */
-const HELP_WIDTHS = [80, 100, 120, 160];
 const STAMP = 'dist/.made-of';
 const MANIFEST = 'oclif.manifest.json';
 
@@ -421,25 +418,6 @@ async function listCommands() {
   const plugin = new Plugin({ root, errorOnManifestCreate: true, respectNoCacheDefault: true });
   await plugin.load();
   writeFileSync(from(MANIFEST), JSON.stringify(plugin.manifest));
-  await renderHelp();
-}
-
-/** Prerenders the output of `baton --help` for `src/cli/fast-path.ts`. */
-async function renderHelp() {
-  const { Config, Help } = await import(from('node_modules/@oclif/core/lib/index.js'));
-  const config = await Config.load({ root, userPlugins: false });
-  const rendered = {};
-  for (const maxWidth of HELP_WIDTHS) {
-    const lines = [];
-    const help = new (class extends Help {
-      log(line = '') {
-        lines.push(stripVTControlCharacters(line));
-      }
-    })(config, { maxWidth });
-    await help.showHelp([]);
-    rendered[maxWidth] = lines.join('\n');
-  }
-  writeFileSync(from('dist/help.json'), JSON.stringify(rendered));
 }
 
 /**

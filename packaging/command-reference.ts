@@ -1,5 +1,6 @@
 /** Generates the list of commands in docs/reference/commands.md from oclif's manifest, so that it says what `--help` says. */
 import type { Command } from '@oclif/core';
+import { groupCommands } from '../src/cli/command-groups.js';
 import {
   synopsisArguments,
   exampleLines,
@@ -18,16 +19,17 @@ export const GENERATED_MARK =
 export function withCommandReference(page: string, commands: readonly CommandManifestEntry[]): string {
   const written = page.indexOf(GENERATED_MARK);
   if (written < 0) throw new Error(`the page lacks the line ${GENERATED_MARK}`);
-  const shown = commands.filter(({ hidden }) => !hidden).sort((a, b) => (commandName(a) < commandName(b) ? -1 : 1));
-  const index = shown.map((command) => [
-    `[\`baton ${commandName(command)}\`](#baton-${command.id.replaceAll(':', '-')})`,
-    aliasesOf(command).join(', '),
-    markdown(commandSummary(command).replace(/\.$/, '')),
+  const groups = groupCommands(commands.filter(({ hidden }) => !hidden));
+  const index = groups.map((group) => [
+    group.title,
+    group.commands.map((it) => `[\`${commandName(it)}\`](#baton-${it.id.replaceAll(':', '-')})`).join(', '),
   ]);
+  const withoutJson = groups.flatMap((group) => group.commands).filter(({ flags }) => !('json' in flags));
   const blocks = [
     '## All commands',
-    table(['Command', 'Aliases', 'Purpose'], index),
-    ...shown.flatMap(commandBlocks),
+    table(['Task', 'Commands'], index),
+    `Every command accepts \`--json\`, except ${new Intl.ListFormat('en-GB').format(withoutJson.map((it) => `\`baton ${commandName(it)}\``))}. Use it in scripts, because the text output is meant for people and may change between releases.`,
+    ...groups.flatMap((group) => [`## ${group.title}`, ...group.commands.flatMap(commandBlocks)]),
   ].filter((block) => block !== '');
   return `${page.slice(0, written)}${GENERATED_MARK}\n\n${blocks.join('\n\n')}\n`;
 }
@@ -39,9 +41,8 @@ function aliasesOf({ aliases = [] }: CommandManifestEntry): string[] {
 function commandBlocks(command: CommandManifestEntry): string[] {
   const text = (template: string): string => markdown(expandHelpTemplate(template, command));
   const args = Object.values(command.args).filter(({ hidden }) => !hidden);
-  // The path flags, which every command has, are described once in the written part of the page.
-  const flags = Object.values(command.flags).filter(({ hidden, helpGroup }) => !hidden && helpGroup !== 'PATH');
-  const ordered = [...flags.filter((flag) => !flag.helpGroup), ...flags.filter((flag) => flag.helpGroup)];
+  // Only `--json` and the path flags have a help group. They are described once for all commands.
+  const flags = Object.values(command.flags).filter(({ hidden, helpGroup }) => !hidden && !helpGroup);
   const required = flags.filter((flag) => flag.required).map(flagHead);
   const usage = ['baton', commandName(command), ...synopsisArguments(command), ...required, '[FLAGS]'].join(' ');
   const aliases = aliasesOf(command);
@@ -61,7 +62,7 @@ function commandBlocks(command: CommandManifestEntry): string[] {
       ['Argument or flag', 'Description'],
       [
         ...args.map((arg) => [`\`${arg.name.toUpperCase()}\``, text(describeParameter(arg))]),
-        ...ordered.map((flag) => [`\`${flagHead(flag)}\``, text(describeParameter(flag))]),
+        ...flags.map((flag) => [`\`${flagHead(flag)}\``, text(describeParameter(flag))]),
       ],
     ),
     examples.length === 0 ? '' : fenced('sh', examples),

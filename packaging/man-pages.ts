@@ -1,5 +1,6 @@
 /** Pure functions that generate the commands' man pages from oclif's manifest, so that they match `--help`. */
 import type { Command } from '@oclif/core';
+import { FIRST_COMMANDS, groupCommands } from '../src/cli/command-groups.js';
 import { EXIT } from '../src/cli/exit.js';
 import { DEFAULT_PATHS } from '../src/host/default-paths.js';
 
@@ -25,7 +26,7 @@ const EXIT_DESCRIPTIONS: Record<keyof typeof EXIT, string> = {
 
 /** Returns the roff source by file name: `baton.1`, and one page per command, such as `baton-package-move.1`. */
 export function manPages(commands: readonly CommandManifestEntry[], product: ManPageProductInfo): Map<string, string> {
-  const shown = commands.filter(({ hidden }) => !hidden).sort((a, b) => (a.id < b.id ? -1 : 1));
+  const shown = commands.filter(({ hidden }) => !hidden);
   const page = (name: string, lines: string[]): [string, string] => renderPage(name, 1, lines, product);
   return new Map([page('baton', overview(shown, product)), ...shown.map((it) => page(pageName(it), commandPage(it)))]);
 }
@@ -52,8 +53,15 @@ function overview(commands: readonly CommandManifestEntry[], { description }: Ma
     ...section('NAME', [`baton \\- ${roff(description)}`]),
     ...section('SYNOPSIS', [`${bold('baton')} COMMAND [FLAGS]`]),
     ...section(
+      FIRST_COMMANDS.title.toUpperCase(),
+      Object.entries(FIRST_COMMANDS.entries).flatMap(([name, text]) => item(bold(name), text)),
+    ),
+    ...section(
       'COMMANDS',
-      commands.flatMap((it) => item(`${bold(pageName(it))}(1)`, commandSummary(it))),
+      groupCommands(commands).flatMap((group) => [
+        `.SS ${roff(group.title)}`,
+        ...group.commands.flatMap((it) => item(`${bold(pageName(it))}(1)`, commandSummary(it))),
+      ]),
     ),
     ...section(
       'EXIT STATUS',

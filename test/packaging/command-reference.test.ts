@@ -21,12 +21,19 @@ test('the command reference names every command, alias, argument and flag', () =
     for (const alias of aliases) expect(section).toContain(`\`baton ${alias.replaceAll(':', ' ')}\``);
     for (const name of Object.keys(args)) expect(section).toContain(`| \`${name.toUpperCase()}\``);
     for (const { name, helpGroup } of Object.values(flags))
-      expect(helpGroup === 'PATH' ? written : section).toContain(`--${name}`);
+      expect(helpGroup ? written : section).toContain(`--${name}`);
   }
 });
 
 test('help text is escaped so that it cannot break a Markdown table or be read as HTML', () => {
   const args = { name: { name: 'name', description: 'Either a|b or <c>' } };
-  const page = withCommandReference(GENERATED_MARK, [{ id: 'try', summary: 'Try', args, flags: {} }]);
+  const page = withCommandReference(GENERATED_MARK, [{ id: 'test', summary: 'Try', args, flags: {} }]);
   expect(page).toContain('| `NAME` | Either a\\|b or \\<c> |');
+});
+
+test('the flags that the commands share are described once', () => {
+  const page = withCommandReference(readFileSync(PAGE, 'utf8'), commands);
+  const rows = page.match(/^\| `--(?:json|config|run-dir|state-dir)[ `]/gm);
+  // `scenario explore` has a row for `--json`, because it prints another format.
+  expect(rows).toEqual(['| `--config`', '| `--run-dir`', '| `--state-dir`', '| `--json`']);
 });

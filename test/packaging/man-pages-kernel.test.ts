@@ -43,6 +43,7 @@ describe('man pages', () => {
   test('every baton command has a man page, which baton(1) lists', () => {
     expect(pages.size).toBe(Object.values(commands).filter(({ hidden }) => !hidden).length + 1);
     expect(pages.get('baton.1')).toContain('\\fBbaton\\-package\\-move\\fR(1)');
+    expect(pages.get('baton.1')).toMatch(/^\.SS Inspect\n\.TP\n\\fBbaton\\-status/m);
     expect([...pages.values()].join('')).not.toMatch(/<%|undefined/);
   });
 

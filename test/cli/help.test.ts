@@ -1,0 +1,36 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { COMMAND_GROUPS, groupCommands } from '../../src/cli/command-groups.js';
+
+const manifest = JSON.parse(readFileSync('oclif.manifest.json', 'utf8')) as {
+  commands: Record<string, { id: string }>;
+};
+const commands = Object.values(manifest.commands);
+
+function baton(...args: string[]): string {
+  const env = { ...process.env, FORCE_COLOR: '0' };
+  return execFileSync(process.execPath, ['bin/baton.js', ...args], { encoding: 'utf8', env });
+}
+
+test('every way to ask for help prints the commands by task, within 80 columns', () => {
+  const help = baton('--help');
+  expect(help).toMatch(/^TRY THESE FIRST\n {2}baton demo [^]*^INSPECT\n {2}status /m);
+  expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
+  expect([baton(), baton('help')]).toEqual([help, help]);
+});
+
+test('"baton help" with a command prints the help of that command', () => {
+  expect(baton('help', 'status')).toContain('--watch');
+});
+
+test('every command is in exactly one group', () => {
+  expect(groupCommands(commands).flatMap((group) => group.commands)).toHaveLength(commands.length);
+  expect(() => groupCommands([{ id: 'frob' }])).toThrow('frob has no entry');
+});
+
+test('the help lists only commands that exist', () => {
+  const names = commands.flatMap(({ id }) => [id.replace(':', ' '), id.replace(/:.*/, ' ...')]);
+  const listed = COMMAND_GROUPS.flatMap(({ entries }) => Object.keys(entries));
+  expect(listed.filter((name) => !names.includes(name))).toEqual([]);
+});
