@@ -124,5 +124,7 @@ test('agent metadata with deep nesting or a huge tag is invalid', () => {
 });
 
 test('endless output from ssh is refused', () => {
-  expect(() => createRemoteShell('alpha', { ssh: 'yes', sudo: false })('true')).toThrow('limit of 2 MiB');
+  expect(() => createRemoteShell('alpha', { ssh: 'yes', sudo: false, withoutSsh: '' })('true')).toThrow(
+    'limit of 2 MiB',
+  );
 });

@@ -3,7 +3,7 @@
  * errors.
  */
 import { Command, Errors, Flags, ux, type Interfaces } from '@oclif/core';
-import { Control, NoDaemon, Refused } from '../client/control.js';
+import { Control, isOnlyTieBreaker, NoDaemon, Refused, START_ADVICE } from '../client/control.js';
 import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/reading/characters.js';
 import { KeyError } from '../config/key.js';
 import { ClusterFileError } from '../config/problem.js';
@@ -12,6 +12,8 @@ import { StartupError } from '../host/startup-error.js';
 import { FaultError, SimulationError } from '../simulation/what-if/fault-error.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { EXIT } from './exit.js';
+import { repeatPathFlags } from './output/path-flags.js';
+import { CUTOVER_ADVICE, isKeepalivedRunning } from './setup/start-advice.js';
 import { printLines } from './terminal.js';
 
 export { EXIT };
@@ -65,12 +67,22 @@ function isUsageError(error: unknown): error is Errors.CLIError {
   return error instanceof Errors.CLIError && error.oclif.exit === EXIT.usage;
 }
 
+/** Replaces the general advice of an error if it is wrong on a tie-breaker, or beside keepalived. */
+function fitAdviceToHost(error: Error): string {
+  const { message } = error;
+  if (error instanceof NoDaemon && isKeepalivedRunning()) return message.replace(START_ADVICE, CUTOVER_ADVICE);
+  const isDefaultFile = error instanceof ClusterFileError && error.file === DEFAULT_PATHS.config.preset;
+  if (isDefaultFile && isOnlyTieBreaker())
+    return 'this host is a tie-breaker, which needs no configuration file. Run this command on a node.';
+  return message;
+}
+
 /**
  * Returns the message to print for an error. A usage error becomes two lines: oclif's message without its heading, and
  * a pointer to `--help`.
  */
 function formatErrorMessage(error: Error, id: string): string {
-  if (!isUsageError(error)) return error.message;
+  if (!isUsageError(error)) return fitAdviceToHost(error);
   // oclif wraps the description of a missing argument, and indents the lines that continue it.
   const found = error.message
     .replace(/ *\n {3,}/g, ' ')
@@ -90,6 +102,8 @@ function escapeQuotedArguments(message: string, args: readonly string[]): string
 
 export abstract class BatonCommand extends Command {
   static override baseFlags = pathFlags;
+
+  protected readonly withPathFlags = repeatPathFlags(this.argv);
 
   /** Runs `use` with a connection to the daemon, and always closes the connection afterward. */
   protected async withDaemon<T>(runDir: string, use: (control: Control) => Promise<T>): Promise<T> {
@@ -111,16 +125,21 @@ export abstract class BatonCommand extends Command {
 
   /** Prints exactly one line, so that quoted text cannot start a line of its own. */
   override log(line = ''): void {
-    if (!this.jsonEnabled()) printLines('stdout', [line]);
+    if (!this.jsonEnabled()) printLines('stdout', [this.withPathFlags(line)]);
   }
 
-  /** Prints a text whose line feeds are intended, such as a file. */
+  /** Prints a message whose line feeds are intended. */
   protected logLines(text: string): void {
+    if (!this.jsonEnabled()) printLines('stdout', text.split('\n').map(this.withPathFlags));
+  }
+
+  /** Prints the text of a file, in which commands must stay as they are. */
+  protected logFile(text: string): void {
     if (!this.jsonEnabled()) printLines('stdout', text.split('\n'));
   }
 
   override logToStderr(line = ''): void {
-    if (!this.jsonEnabled()) printLines('stderr', [line]);
+    if (!this.jsonEnabled()) printLines('stderr', [this.withPathFlags(line)]);
   }
 
   override logJson(json: unknown): void {

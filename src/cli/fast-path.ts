@@ -10,6 +10,7 @@ import { versionLine } from '../config/version.js';
 import { exitWhenStdoutCloses } from './interruption.js';
 import { colorizerFor } from '../render/text/colors.js';
 import { helpText } from './output/help-text.js';
+import { repeatPathFlags } from './output/path-flags.js';
 import { buildStatusDocument } from './output/status-document.js';
 import { statusText } from './output/status-text.js';
 import { printLines } from './terminal.js';
@@ -42,7 +43,7 @@ async function printStatus(args: readonly string[]): Promise<boolean> {
       lines =
         values.json === true
           ? toTerminalSafeJson(buildStatusDocument(daemon, Date.now()), 2).split('\n')
-          : statusText(daemon, colorizerFor(process.stdout), process.stdout.columns);
+          : statusText(daemon, colorizerFor(process.stdout), process.stdout.columns).map(repeatPathFlags(args));
     } finally {
       control.close();
     }

@@ -8,6 +8,7 @@ import type { WhatIfClusterInput } from '../simulation/what-if/situation.js';
 import { NoDaemon } from '../client/control.js';
 import { BatonCommand, EXIT, CommandFailure } from './command.js';
 import { runInterruptible } from './interruption.js';
+import { shellWord } from '../config/shell-quote.js';
 
 export abstract class FaultAnalysisCommand extends BatonCommand {
   /**
@@ -35,7 +36,7 @@ export abstract class FaultAnalysisCommand extends BatonCommand {
       });
     } catch (error) {
       if (error instanceof NoDaemon)
-        error.message += `\nTo simulate a configuration file without a running cluster, add: --config ${flags.config}`;
+        error.message += `\nTo simulate a configuration file without a running cluster, add: --config ${shellWord(flags.config)}`;
       throw error;
     }
   }

@@ -84,7 +84,7 @@ export abstract class GenerateConfigCommand extends BatonCommand {
    */
   protected writeOrPrint(draft: ConfigDraft, path: string | null): GeneratedConfigResult {
     this.assertValid(draft);
-    if (path === null) this.logLines(draft.text.trimEnd());
+    if (path === null) this.logFile(draft.text.trimEnd());
     else
       this.log(
         `wrote ${path}${replaceFileWithBackup(path, draft.text) ? `; the previous version was saved as ${path}.before` : ''}`,

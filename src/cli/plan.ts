@@ -20,6 +20,8 @@ import type { NodeStatus } from '../core/status.js';
 import { CommandFailure, EXIT } from './command.js';
 import { RevisionHistory } from './history.js';
 import { checkPackageCount } from '../config/rules/size-limits.js';
+import { shellWord } from '../config/shell-quote.js';
+import { resolvePathOption } from '../host/default-paths.js';
 
 export interface ConfigChangePlan {
   file: string;
@@ -188,15 +190,21 @@ function movesBeforeChange(
   });
 }
 
+/** Returns the command that applies the `file` of a plan, which is a path or the name of a revision. */
+export function applyCommand(file: string): string {
+  if (/^revision \d+$/.test(file)) return `baton apply --${file}`;
+  return file === resolvePathOption('config', undefined) ? 'baton apply' : `baton apply ${shellWord(file)}`;
+}
+
 /** Returns the reasons why the plan cannot be applied now. */
 export function whyConfigPlanIsBlocked(
-  { nodes, toHalt, differing = [], isIncomplete }: ConfigChangePlan,
+  { file, nodes, toHalt, differing = [], isIncomplete }: ConfigChangePlan,
   isForced = false,
 ): string[] {
   const incompletePlanLines = [
     `cannot show what this file would change on ${differing.join(', ')}: a different configuration is active there, and this node has no copy to compare with`,
-    `To see the changes, copy the file to ${differing[0]} and run there: baton plan FILE`,
-    'To replace the configuration on all nodes without seeing the changes, run: baton apply --force',
+    `To see the changes, copy the file to ~/cluster.yaml on ${differing[0]}, and run there: baton plan ~/cluster.yaml`,
+    `To replace the configuration on all nodes without seeing the changes, run: ${applyCommand(file)} --force`,
   ];
   return [
     ...(isIncomplete && !isForced ? incompletePlanLines : []),

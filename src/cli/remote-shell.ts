@@ -2,7 +2,7 @@
  * Runs shell scripts on another host over SSH, either as root or through sudo. ssh prompts for its own passwords on the
  * terminal.
  */
-import { shellQuote } from '../host/shell-quote.js';
+import { shellQuote } from '../config/shell-quote.js';
 import { CommandFailure } from './command.js';
 import { runToolSync } from '../../drivers/host-tool.js';
 
@@ -17,10 +17,18 @@ const READ_PASSWORD_SCRIPT = `trap 'stty echo; echo >&2' EXIT INT; trap 'exit 1'
 /** Runs a script on the remote host and returns its standard output. Throws `CommandFailure` if the script or ssh fails. */
 export type RemoteShell = (script: string, input?: string) => Buffer;
 
-/** Returns a function that runs scripts on `host`. `ssh` is the SSH command, including its options. */
-export function createRemoteShell(host: string, { ssh, sudo }: { ssh: string; sudo: boolean }): RemoteShell {
-  const run: RemoteShell = (script, input = '') => runOverSsh(ssh, host, script, input);
-  if (!sudo) return run;
+interface RemoteShellOptions {
+  /** The SSH command, including its options. */
+  ssh: string;
+  sudo: boolean;
+  /** What to do instead if ssh cannot log in. */
+  withoutSsh: string;
+}
+
+/** Returns a function that runs scripts on `host`. */
+export function createRemoteShell(host: string, options: RemoteShellOptions): RemoteShell {
+  const run: RemoteShell = (script, input = '') => runOverSsh(options, host, script, input);
+  if (!options.sudo) return run;
   let passwordLine: string | null = null;
   const withPassword: RemoteShell = (script, input = '') =>
     // With `-k`, sudo always reads the password, so the password line never reaches the script's input.
@@ -43,7 +51,7 @@ export function createRemoteShell(host: string, { ssh, sudo }: { ssh: string; su
   };
 }
 
-function runOverSsh(ssh: string, host: string, script: string, input: string): Buffer {
+function runOverSsh({ ssh, withoutSsh }: RemoteShellOptions, host: string, script: string, input: string): Buffer {
   const [program = '', ...options] = ssh.trim().split(/\s+/);
   const limits = process.stdin.isTTY ? INTERACTIVE_LIMITS : UNATTENDED_LIMITS;
   const { code, failure, bytes, stderr } = runToolSync(program, [...options, host, script], {
@@ -61,11 +69,9 @@ function runOverSsh(ssh: string, host: string, script: string, input: string): B
   if (typeof code === 'number' && code !== SSH_FAILED) throw new CommandFailure(`${host}: ${why}`);
   const asUser =
     why.includes('Permission denied') && !host.includes('@')
-      ? `If root cannot log in there, run: baton join USER@${host} --sudo\n`
+      ? `If root cannot log in there, repeat the command with USER@${host} as the host, and add --sudo.\n`
       : '';
-  throw new CommandFailure(
-    `${host}: ${why}\n${asUser}Without SSH, copy the configuration file and the key manually, and add this host to the file as "baton discover" prints it.`,
-  );
+  throw new CommandFailure(`${host}: ${why}\n${asUser}${withoutSsh}`);
 }
 
 function errorTextFromStderr(stderrText: string): string {

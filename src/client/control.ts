@@ -263,6 +263,8 @@ async function openSocket(path: string): Promise<Socket> {
   }
 }
 
+export const START_ADVICE = 'To start batond, run: systemctl start batond';
+
 /** Returns a two-line error message that says why the connection failed and how to fix it. */
 function connectFailureMessage(path: string, error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code;
@@ -270,11 +272,11 @@ function connectFailureMessage(path: string, error: unknown): string {
     return `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups. For read-only access, set "readGroup: NAME".`;
   const advice = isOnlyTieBreaker()
     ? 'This host is a tie-breaker, which does not run batond. Run this command on a node, or check the service with: systemctl status baton-tie-breaker'
-    : 'To start batond, run: systemctl start batond';
+    : START_ADVICE;
   return `cannot connect to batond: the control socket ${path} ${reasonOf(error)}\n${advice}`;
 }
 
-function isOnlyTieBreaker(): boolean {
+export function isOnlyTieBreaker(): boolean {
   return existsSync('/etc/baton/tie-breaker.key') && !existsSync('/etc/baton/cluster.yaml');
 }
 

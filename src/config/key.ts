@@ -9,6 +9,7 @@ import { findInvisibleCharacter } from './reading/characters.js';
 import { TEXT_FILE_MAX_BYTES, decodeTextFile } from './reading/text-file.js';
 import { readFailureReason, readOpenFile } from './reading/bounded-file.js';
 import { replaceFileSync } from './replace-file.js';
+import { shellWord } from './shell-quote.js';
 
 export const KEY_BYTES = 32;
 
@@ -19,7 +20,7 @@ export class KeyError extends Error {
 
 const UNREADABLE: Record<string, (path: string) => string> = {
   ENOENT: (path) =>
-    `the file does not exist; copy it from another node or, for a new cluster, run: baton keygen --out ${path}`,
+    `the file does not exist; copy it from another node or, for a new cluster, run: baton keygen --out ${shellWord(path)}`,
   EACCES: () => 'permission denied; run the command as root',
   ELOOP: () => 'the path is a symbolic link; set key in the configuration file to the path of the real file',
 };
@@ -53,12 +54,12 @@ export function readClusterKeys(path: string): Uint8Array[] {
     if ((mode & 0o077) !== 0) {
       const octal = (mode & 0o7777).toString(8).padStart(4, '0');
       throw new KeyError(
-        `cluster key ${path}: other users have access to the file (mode ${octal}); run: chmod 0600 ${path}`,
+        `cluster key ${path}: other users have access to the file (mode ${octal}); run: chmod 0600 ${shellWord(path)}`,
       );
     }
     if (uid !== 0 && uid !== process.geteuid?.()) {
       throw new KeyError(
-        `cluster key ${path}: the file is owned by user ${uid} instead of root; run: chown root: ${path}`,
+        `cluster key ${path}: the file is owned by user ${uid} instead of root; run: chown root: ${shellWord(path)}`,
       );
     }
     return keysIn(path, textIn(path, file).trim());
@@ -155,7 +156,9 @@ function create(path: string): number {
     if (code === 'EEXIST')
       throw new KeyError(`${path} already exists and was not changed; use that key, or choose another file with --out`);
     if (code === 'ENOENT')
-      throw new KeyError(`cannot create ${path}: its directory does not exist; run: mkdir -p ${dirname(path)}`);
+      throw new KeyError(
+        `cannot create ${path}: its directory does not exist; run: mkdir -p ${shellWord(dirname(path))}`,
+      );
     throw new KeyError(`cannot create ${path}: ${UNWRITABLE[code] ?? code}; choose another file with --out`);
   }
 }

@@ -122,7 +122,7 @@ function inOrder(problems: LocatedConfigProblem[]): LocatedConfigProblem[] {
 
 /** Parses the YAML. Throws `ClusterFileError` if it is invalid or is another program's configuration. */
 function parseYamlOrThrow(text: string, file: string): ParsedYaml {
-  const foreign = /^cluster\s*:/m.test(text) ? null : detectOtherConfigFormat(text);
+  const foreign = /^cluster\s*:/m.test(text) ? null : detectOtherConfigFormat(text, file);
   if (foreign !== null) {
     const before = text.slice(0, foreign.offset).split('\n');
     const place = { line: before.length, column: before.at(-1)!.length + 1 };

@@ -4,12 +4,17 @@
  */
 import { createHmac } from 'node:crypto';
 import { statSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { KeyError } from './key.js';
 import { MIB, readFailureReason, readRegularFileSync } from './reading/bounded-file.js';
 import { STORED_FORMAT, whyFormatIsUnknown } from './reading/stored-format.js';
 import { isTieBreakerPort, parseTieBreakerAddress } from './values/tie-breaker-address.js';
+import { shellWord } from './shell-quote.js';
 
 export const DEFAULT_CREDENTIALS_PATH = '/etc/baton/tie-breaker.key';
+
+/** The command with which another host fetches credentials from this node. */
+export const JOIN_COMMAND = `baton join ${hostname()} --tie-breaker`;
 
 /** The file holds this object as one line of JSON. */
 export interface TieBreakerCredentials {
@@ -59,7 +64,7 @@ export function readCredentials(path: string): TieBreakerCredentials {
   }
   // The group's bits are not checked, because systemd passes the file to the service with an ACL, which sets them.
   if ((statSync(path).mode & 0o007) !== 0)
-    throw failure(`other users have access to the file; run: chmod 0600 ${path}`);
+    throw failure(`other users have access to the file; run: chmod 0600 ${shellWord(path)}`);
   const credentials = parseCredentials(text, path);
   if (credentials === null) throw failure(`the file is not valid; ${fetch}`);
   return credentials;

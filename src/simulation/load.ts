@@ -19,6 +19,7 @@ import { findScenarioMistakes } from './mistakes.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import { FileLimitError } from '../config/reading/bounded-file.js';
+import { shellWord } from '../config/shell-quote.js';
 
 /** Returns the directory of the scenarios that ship with baton. */
 export function scenarioDirectory(): string {
@@ -102,7 +103,7 @@ const PROSE = ['title', 'say', 'why'];
 function readScenarioYaml(text: string, path: string): ParsedYaml {
   if (/^(?:cluster: *\S|key:)/m.test(text) && !/^topology:/m.test(text))
     throw new ScenarioError(
-      `${path} is a configuration file, not a scenario. To simulate a fault with it, run: baton what-if FAULT --config ${path}`,
+      `${path} is a configuration file, not a scenario. To simulate a fault with it, run: baton what-if FAULT --config ${shellWord(path)}`,
     );
   try {
     return parseYamlDocument(text, { prose: PROSE });

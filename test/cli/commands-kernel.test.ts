@@ -6,7 +6,7 @@
  */
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -85,7 +85,7 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
     await build();
     expect(run('keygen', '--dry-run').stdout).toBe(`A new key would be written to ${at('key')}.\n`);
     expect(run('keygen').stdout).toBe(
-      `Created ${at('key')}. Copy it to every other node with mode 0600, or run "baton join" there to fetch it.\n`,
+      `Created ${at('key')}. Copy it to every other node with mode 0600, or run "baton join ${hostname()}" there to fetch it.\n`,
     );
     expect(statSync(at('key')).mode & 0o777).toBe(0o600);
     const started = spawn('ip', ['netns', 'exec', alpha, process.execPath, baton, 'daemon', '--node', 'alpha'], {

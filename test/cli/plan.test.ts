@@ -4,12 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { previousRevision } from '../../src/cli/history.js';
+import { changePlanText } from '../../src/cli/output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from '../../src/cli/plan.js';
 import type { Control } from '../../src/client/control.js';
 import { parseClusterFile } from '../../src/config/parse.js';
 import { initialRevisionRecord, configTextId, type RevisionLogEntry } from '../../src/core/revision-record.js';
 import { RevisionStore } from '../../src/daemon/revisions/revision-store.js';
 import type { MembershipStatus, NodeStatus } from '../../src/core/status.js';
+import { noColors } from '../../src/render/text/colors.js';
 import { emptyNodeStatus } from './bare-status.js';
 
 const ORIGINAL = `cluster: shop
@@ -67,6 +69,24 @@ test('baton plan is refused if no configuration revision is stored, unless it is
 test('a node in the majority may apply its own configuration to bring a differing node back in line', async () => {
   const plan = await planWith(true);
   expect([plan.differing, whyConfigPlanIsBlocked(plan)]).toEqual([['beta'], []]);
+});
+
+test('baton plan shows every change in full', async () => {
+  const web = { resources: [{ exec: { start: ['/usr/local/sbin/'.padEnd(100, 'x')] } }], failback: 'automatic' };
+  const many = Array.from({ length: 40 }, (_, i) => ({ at: `packages.p${i}.enabled`, from: true, to: false }));
+  const changes = [...many, { at: 'packages.web', to: web }];
+  const text = changePlanText({ ...(await planWith(true)), changes }, noColors).join('\n');
+  expect(text).toContain('  ~ packages.p39.enabled: true → false\n  + packages.web:\n      resources:\n');
+  expect(text).toContain('\n      failback: automatic\n');
+});
+
+test.each([
+  ['new file.yaml', "baton apply 'new file.yaml' --cold"],
+  ['revision 3', 'baton apply --revision 3 --cold'],
+  ['/etc/baton/cluster.yaml', 'baton apply --cold'],
+])('the plan for %s suggests a command that applies the same configuration', async (file, command) => {
+  const plan = { ...(await planWith(true)), file, cold: ['port'] };
+  expect(changePlanText(plan, noColors).at(-1)!.split('requires: ')[1]).toBe(command);
 });
 
 test('rollback chooses the previous configuration, and skips one that failed its probation period', () => {

@@ -381,7 +381,7 @@ describe('errors in an invalid configuration file', () => {
       'two nodes, packages, no arbiter',
       `${TWO}${PACKAGE}`,
       [
-        'c.yaml:8:1: packages: a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; run "baton join NODE --tie-breaker" on a third host, add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
+        'c.yaml:8:1: packages: a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; run "baton join alpha --tie-breaker" on a third host, add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
       ],
     ],
     [

@@ -1,4 +1,5 @@
 /** Explains why a request to a tie-breaker failed, and what to do about it. */
+import { JOIN_COMMAND } from '../../../src/config/tie-breaker-credentials.js';
 import { formatTieBreakerAddress, type TieBreakerAddress } from '../../../src/config/values/tie-breaker-address.js';
 import type { Refusal } from './protocol.js';
 
@@ -8,8 +9,6 @@ export interface TieBreakerFailure {
   /** Whether the tie-breaker or its record belongs to another cluster or key. */
   isForeign?: true;
 }
-
-export const JOIN_COMMAND = 'baton join NODE --tie-breaker';
 
 export const formatTieBreakerFailure = ({ text, fix }: TieBreakerFailure): string => `${text}; ${fix}`;
 

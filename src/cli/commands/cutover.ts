@@ -8,6 +8,8 @@ import { planHandBack } from '../cutover/back.js';
 import { type CutoverPlan, readStatus } from '../cutover/context.js';
 import { planCutover } from '../cutover/forward.js';
 import { runInterruptible } from '../interruption.js';
+import { shellWord } from '../../config/shell-quote.js';
+import { inspectKeepalived } from '../cutover/keepalived.js';
 
 interface CutoverResult {
   summary: string;
@@ -44,7 +46,9 @@ export default class Cutover extends BatonCommand {
     if (process.getuid?.() !== 0) throw new CommandFailure('this command starts and stops services. Run it as root.');
     const { cluster } = readClusterFile(flags.config);
     if (floatingAddresses(cluster).length === 0)
-      throw new CommandFailure(`${flags.config} has no virtual IP. To create the packages, run: baton import`);
+      throw new CommandFailure(
+        `${flags.config} has no virtual IP. To create the packages, run: baton import ${shellWord((await inspectKeepalived()).config)} --write`,
+      );
     if (!flags.back) readClusterKeys(cluster.key);
     const runDir = flags['run-dir'];
     const self = findOwnNode(cluster, flags.node ?? (await readStatus({ runDir }))?.node);

@@ -3,11 +3,9 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { parseCluster } from '../../config/parse.js';
 import { DEFAULT_PATHS } from '../../host/default-paths.js';
-import { shellQuote } from '../../host/shell-quote.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { CommandFailure } from '../command.js';
 import { GenerateConfigCommand, nodeFlag, type GeneratedConfigResult } from '../generate-config-command.js';
-
-const shellArgument = (arg: string): string => (/^[\w@:./-]+$/.test(arg) ? arg : shellQuote(arg));
 
 export default class Discover extends GenerateConfigCommand {
   static override summary = "Generate a first configuration file from this host's network interfaces";
@@ -34,9 +32,9 @@ export default class Discover extends GenerateConfigCommand {
   async run(): Promise<GeneratedConfigResult> {
     const { flags } = await this.parse(Discover);
     // Every suggested command repeats the flags that it needs, so that it works when it is copied.
-    const config = flags.config === DEFAULT_PATHS.config.preset ? '' : ` --config ${shellArgument(flags.config)}`;
-    const node = flags.node === hostname().split('.')[0] ? '' : ` --node ${shellArgument(flags.node)}`;
-    const cluster = flags.cluster === undefined ? '' : ` --cluster ${shellArgument(flags.cluster)}`;
+    const config = flags.config === DEFAULT_PATHS.config.preset ? '' : ` --config ${shellWord(flags.config)}`;
+    const node = flags.node === hostname().split('.')[0] ? '' : ` --node ${shellWord(flags.node)}`;
+    const cluster = flags.cluster === undefined ? '' : ` --cluster ${shellWord(flags.cluster)}`;
     const write = `baton discover${cluster}${node}${config} --write`;
     const exists = existsSync(flags.config);
     const replace = `to replace the whole file, including any other nodes and packages in it, run: ${write} --force`;

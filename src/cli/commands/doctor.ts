@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { Control, NoDaemon, Unresponsive } from '../../client/control.js';
+import { Control, isOnlyTieBreaker, NoDaemon, Unresponsive } from '../../client/control.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
 import { serviceStates, servicesSummary } from '../../core/alarm/service-state.js';
@@ -13,10 +13,14 @@ import { diagnoseNodeVersion } from '../doctor/node-version.js';
 import { ProgressLine } from '../progress-line.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { checkFilePermissions } from '../../host/trust/unsafe-files.js';
+import { shellWord } from '../../config/shell-quote.js';
+import { DEFAULT_PATHS } from '../../host/default-paths.js';
+import { diagnoseTieBreakerHost } from '../doctor/tie-breaker-host.js';
+import { CUTOVER_ADVICE, isKeepalivedRunning } from '../setup/start-advice.js';
 
 export default class Doctor extends BatonCommand {
   static override summary = 'Diagnose problems on this host and suggest fixes';
-  static override description = `Checks the required tools, the kernel, the cluster key, the interfaces and their settings, and programs that conflict with baton, such as network managers. If batond is running, its status is checked too, and a package that is down is an error. Nothing is changed. Each finding is an error, a warning or an informational note, and the exit code is ${EXIT.refused} if there is an error.`;
+  static override description = `Checks the required tools, the kernel, the cluster key, the interfaces and their settings, and programs that conflict with baton, such as network managers. If batond is running, its status is checked too, and a package that is down is an error. On a tie-breaker, the command checks the credentials and the service instead. Nothing is changed. Each finding is an error, a warning or an informational note, and the exit code is ${EXIT.refused} if there is an error.`;
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --node alpha --json',
@@ -28,6 +32,8 @@ export default class Doctor extends BatonCommand {
 
   async run(): Promise<Diagnosis[]> {
     const { flags } = await this.parse(Doctor);
+    if (flags.config === DEFAULT_PATHS.config.preset && isOnlyTieBreaker())
+      return this.report(await diagnoseTieBreakerHost());
     const { cluster, problem } = await readFileOrStoredCluster(flags.config, flags['state-dir']);
     const daemon = await statusIfAny(flags['run-dir']);
     const self = findOwnNode(cluster, flags.node ?? daemon?.status.node);
@@ -41,29 +47,36 @@ export default class Doctor extends BatonCommand {
     found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
     found.push(...diagnoseNodeVersion());
-    const fix = `correct the file, or restore the active configuration: baton file show > ${flags.config}`;
+    const fix = `correct the file or, to restore the active configuration, run: baton file show > ${shellWord(flags.config)}`;
     if (problem !== null) found.unshift({ what: 'file-not-applied', severity: 'error', text: problem, fix });
     else if (daemon?.status.alarms.some(({ what }) => what === 'file-not-applied')) {
       const text = `batond started without ${flags.config}, and runs the active configuration instead`;
-      found.unshift({ what: 'file-not-applied', severity: 'warning', text, fix: `run baton apply, or ${fix}` });
+      found.unshift({ what: 'file-not-applied', severity: 'warning', text, fix: `run "baton apply", or ${fix}` });
     }
+    this.report(found);
+    const paint = colorizerFor(process.stdout);
+    const isSound = found.every(({ what }) => what === 'not-verified');
+    if (isSound) this.log(paint.good('No problems were found on this host.'));
+    const served = daemon === null ? [] : serviceStates(daemon.status).filter(({ state }) => state === 'up');
+    if (served.length > 0) this.log(servicesSummary(served));
+    if (isSound && daemon !== null) this.log('For failed interfaces and nodes, run: baton status');
+    if (daemon === null) {
+      const start = isKeepalivedRunning()
+        ? CUTOVER_ADVICE
+        : 'To start it now and at every boot, run: systemctl enable --now batond';
+      this.log(paint.dim(`batond is not running on this host. ${start}`));
+    }
+    return found;
+  }
+
+  /** Prints the diagnoses and sets the exit code. */
+  private report(found: Diagnosis[]): Diagnosis[] {
     const paint = colorizerFor(process.stdout);
     const colors = { error: paint.bad, warning: paint.warn, note: paint.dim };
     for (const { severity, text, fix } of found) {
       this.log(`${colors[severity](severity.padEnd(7))} ${text}`);
       this.log(`        ${paint.dim('fix:')} ${fix}`);
     }
-    const isSound = found.every(({ what }) => what === 'not-verified');
-    if (isSound) this.log(paint.good('No problems were found on this host.'));
-    const served = daemon === null ? [] : serviceStates(daemon.status).filter(({ state }) => state === 'up');
-    if (served.length > 0) this.log(servicesSummary(served));
-    if (isSound && daemon !== null) this.log('For failed interfaces and nodes, run: baton status');
-    if (daemon === null)
-      this.log(
-        paint.dim(
-          'batond is not running on this host. To start it now and at every boot, run: systemctl enable --now batond',
-        ),
-      );
     if (found.some(({ severity }) => severity === 'error')) process.exitCode = EXIT.refused;
     return found;
   }

@@ -8,7 +8,7 @@ import { addNodeToConfig, type ConfigDraft } from '../setup/draft.js';
 import { joinRunningCluster } from '../setup/node-join.js';
 import { joinAsTieBreaker, type TieBreakerJoinResult } from '../setup/tie-breaker-join.js';
 import { DEFAULT_CREDENTIALS_PATH } from '../../config/tie-breaker-credentials.js';
-import { shellQuote } from '../../host/shell-quote.js';
+import { shellQuote, shellWord } from '../../config/shell-quote.js';
 import { EXIT, CommandFailure } from '../command.js';
 import {
   GenerateConfigCommand,
@@ -18,6 +18,10 @@ import {
 } from '../generate-config-command.js';
 import { createRemoteShell } from '../remote-shell.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
+import { isKeepalivedRunning, startClusterAdvice } from '../setup/start-advice.js';
+
+const COPY_BY_HAND =
+  'Without SSH, copy the configuration file and the key manually, and add this host to the file as "baton discover" prints it.';
 
 export default class Join extends GenerateConfigCommand {
   static override summary = 'Add this host to an existing cluster, as a node or as its tie-breaker';
@@ -69,9 +73,11 @@ export default class Join extends GenerateConfigCommand {
     if (host.startsWith('-') && !(host === '-' && flags['tie-breaker']))
       throw new CommandFailure(`${host} is not a valid host name`, EXIT.usage);
     if (flags['tie-breaker'])
-      return joinAsTieBreaker({ ...flags, host, dryRun: flags['dry-run'] }, (line) => this.log(line));
+      return joinAsTieBreaker({ ...flags, host, stateDir: flags['state-dir'], dryRun: flags['dry-run'] }, (line) =>
+        this.log(line),
+      );
     const path = resolve(flags.config);
-    const remote = createRemoteShell(host, flags);
+    const remote = createRemoteShell(host, { ...flags, withoutSsh: COPY_BY_HAND });
     const remoteFile = remote(readFileScript(path, 'baton discover --write'));
     const text = decodeTextFile(remoteFile);
     const cluster = parseCluster(text, `${host}:${path}`);
@@ -91,12 +97,17 @@ export default class Join extends GenerateConfigCommand {
     if (isNew) this.log(`Also updated the file on ${host}.`);
     const self = { name: flags.node, runDir: flags['run-dir'], cluster: parseCluster(draft.text, path) };
     if (await joinRunningCluster({ host, shell: remote, config: path }, self, (line) => this.log(line))) return done;
-    if (isNew && cluster.nodes.length > 1) this.log('To copy it to the other nodes, run "baton join" on each of them.');
-    this.log(
-      isNew && cluster.packages.length === 0
-        ? `Next, add your packages to the file on ${host}, and run this command again to copy it here.`
-        : 'Next, run on each node: baton check --host; baton doctor; systemctl enable --now batond',
-    );
+    if (isNew && cluster.nodes.length > 1)
+      this.log(
+        `To copy it to the other nodes, run on each of them: baton join ${shellWord(host)}${flags.sudo ? ' --sudo' : ''}`,
+      );
+    const hasKeepalived = isKeepalivedRunning();
+    if (cluster.packages.length === 0 && (isNew || hasKeepalived)) {
+      const step = hasKeepalived
+        ? `import keepalived's configuration (see "baton import --help")`
+        : 'add your packages to the file';
+      this.log(`Next, ${step} on ${host}, and run this command again to copy it here.`);
+    } else for (const line of startClusterAdvice(hasKeepalived)) this.log(line);
     return done;
   }
 }

@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { addRotationKey, dropOldKey, keyId, readClusterKeys, writeNewKeyFile } from '../../config/key.js';
 import { readClusterFile } from '../../config/parse.js';
 import { checkArbiterDisks } from '../../host/quorum/disk-readiness.js';
@@ -7,6 +8,8 @@ import { prepareTieBreakerForNewKey } from '../../host/quorum/tie-breaker-readin
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { ClusterKeysStatus } from '../../core/status.js';
 import { BatonCommand, CommandFailure } from '../command.js';
+import { JOIN_COMMAND } from '../../config/tie-breaker-credentials.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 const DEFAULT_KEY_PATH = '/etc/baton/cluster.key';
 
@@ -59,10 +62,10 @@ export default class Keygen extends BatonCommand {
       requireNewKeyOnDisks(flags.config, file);
       await requireNewKeyOnTieBreaker(flags.config, file);
     }
-    const result = flags.finish ? this.finish(file, flags['dry-run']) : this.rotate(file, flags['dry-run']);
+    const result = flags.finish ? this.finish(file, flags['dry-run']) : this.rotate(file, flags['dry-run'], flags.out);
     if (result.made && hasTieBreaker(flags.config))
       this.log(
-        `The tie-breaker ${flags.finish ? 'still accepts the old key' : 'needs the new key too'}. Run on its host: baton join THIS-NODE --tie-breaker`,
+        `The tie-breaker ${flags.finish ? 'still accepts the old key' : 'needs the new key too'}. Run on its host: ${JOIN_COMMAND}`,
       );
     return result;
   }
@@ -77,11 +80,13 @@ export default class Keygen extends BatonCommand {
       return { file, made: false, keys: [] };
     }
     withErrorsAsFailure(() => writeNewKeyFile(file));
-    this.log(`Created ${file}. Copy it to every other node with mode 0600, or run "baton join" there to fetch it.`);
+    this.log(
+      `Created ${file}. Copy it to every other node with mode 0600, or run "baton join ${hostname()}" there to fetch it.`,
+    );
     return { file, made: true, keys: readClusterKeys(file).map(keyId) };
   }
 
-  private rotate(file: string, dryRun: boolean): KeygenResult {
+  private rotate(file: string, dryRun: boolean, out: string | undefined): KeygenResult {
     const present = withErrorsAsFailure(() => readClusterKeys(file)).map(keyId);
     if (dryRun && present.length === 1) {
       this.log(`A new key would be added to ${file}, after the current key ${present[0]!}.`);
@@ -92,7 +97,7 @@ export default class Keygen extends BatonCommand {
       [
         `Added the new key ${newer} to ${file}, after the current key ${older}.`,
         `Now copy ${file} to every other node with mode 0600. You do not need to restart batond.`,
-        '"baton status" shows which nodes still lack the new key. When all have it, run: baton keygen --rotate --finish',
+        `"baton status" shows which nodes still lack the new key. When all have it, run: baton keygen --rotate --finish${out === undefined ? '' : ` --out ${shellWord(out)}`}`,
       ].join('\n'),
     );
     return { file, made: true, keys: [older, newer] };

@@ -61,7 +61,7 @@ export default class Status extends BatonCommand {
         if (!(error instanceof NoDaemon)) throw error;
         lines = error.message.split('\n').map(paint.bad);
       }
-      redrawScreen(lines);
+      redrawScreen(lines.map(this.withPathFlags));
       await sleep(1000);
     }
   }

@@ -15,6 +15,7 @@ import { diagnoseKeepalived, diagnoseLeftoverGate } from './keepalived.js';
 import { diagnoseKeyRotation } from './key-rotation.js';
 import { diagnoseSharedSwitches } from './switches.js';
 import { hasRunningButSilentPeer, diagnoseVoters } from './voters.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 function tools({ missingTools, packetSockets, nftables, cluster }: HostFacts): Diagnosis[] {
   const found = missingTools.map((tool): Diagnosis => {
@@ -216,7 +217,7 @@ function foreignFrames({ daemon, cluster, self }: HostFacts): Diagnosis[] {
           text: hasKeyAlarm
             ? `a node of cluster ${cluster.name} uses a different cluster key, so its messages are ignored (${since})`
             : `messages signed with a different cluster key have been ignored (${since}). If the count no longer grows, the problem is over`,
-          fix: `Compare the output of "sha256sum ${cluster.key}" on all nodes. Copy the correct key to the node that differs, and restart batond there.`,
+          fix: `Compare the output of "sha256sum ${shellWord(cluster.key)}" on all nodes. Copy the correct key to the node that differs, and restart batond there.`,
         };
       case 'other-cluster':
         return {

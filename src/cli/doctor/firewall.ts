@@ -4,6 +4,7 @@
  */
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 /**
  * Returns an error for each such file. While batond runs, it owns the tables, so the kernel rejects the whole file. nft
@@ -15,6 +16,6 @@ export function diagnoseSavedGateTables({ savedGates }: HostFacts): Diagnosis[] 
     what: 'saved-gate',
     severity: 'error',
     text: `${path} contains a saved copy of baton's nftables tables. Loading the file will fail, and may leave this host without any firewall`,
-    fix: `Remove the tables from the file (docs/configuring/gate.md explains how to save a ruleset without them). Run: sed -i '/^table \\(arp\\|inet\\|netdev\\) baton {/,/^}/d' ${path} && nft -c -f ${path}`,
+    fix: `Remove the tables from the file (docs/configuring/gate.md explains how to save a ruleset without them). Run: sed -i '/^table \\(arp\\|inet\\|netdev\\) baton {/,/^}/d' ${shellWord(path)} && nft -c -f ${shellWord(path)}`,
   }));
 }

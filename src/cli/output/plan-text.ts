@@ -1,15 +1,17 @@
 /** Formats the plan for a configuration change: what changes, what each node reports, and what clients will notice. */
+import { hostname } from 'node:os';
 import { stringify } from 'yaml';
 import type { ConfigDifference } from '../../config/difference.js';
 import type { AddressImpact } from '../../simulation/what-if/config-change.js';
-import type { ConfigChangePlan } from '../plan.js';
+import { applyCommand, type ConfigChangePlan } from '../plan.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { pluralize, formatTimeSpan } from '../../render/text/words.js';
 
-/** The maximum number of lines in one list. Any further lines are only counted. */
+/** The maximum number of lines in the table of addresses. Any further lines are only counted. */
 const MAX_LINES_SHOWN = 30;
-const VALUE_MAX = 100;
+/** A longer value is printed as a block below its key. */
+const INLINE_VALUE_MAX = 100;
 
 export function changePlanText(plan: ConfigChangePlan, paint: Colorizer): string[] {
   const { file, revision, changes } = plan;
@@ -18,7 +20,7 @@ export function changePlanText(plan: ConfigChangePlan, paint: Colorizer): string
   );
   return [
     paint.bold(`Changes from revision ${revision} to ${file}:`),
-    ...(changes.length === 0 ? [unlisted] : capped(changes.map((change) => changeText(change, paint)))),
+    ...(changes.length === 0 ? [unlisted] : changes.flatMap((change) => changeLines(change, paint))),
     ...(plan.differing ?? []).map((node) =>
       paint.warn(`  ${node} runs a different configuration from this node. Applying this file replaces both.`),
     ),
@@ -34,15 +36,20 @@ function capped(lines: string[]): string[] {
     : [...lines.slice(0, MAX_LINES_SHOWN), `  and ${lines.length - MAX_LINES_SHOWN} more (use --json to see all)`];
 }
 
-function changeText({ at, from, to }: ConfigDifference, paint: Colorizer): string {
-  if (from === undefined) return paint.good(`  + ${at}: ${valueText(to)}`);
-  if (to === undefined) return paint.bad(`  - ${at}: ${valueText(from)}`);
-  return paint.warn(`  ~ ${at}: ${valueText(from)} → ${valueText(to)}`);
+function changeLines({ at, from, to }: ConfigDifference, paint: Colorizer): string[] {
+  const removed = from === undefined ? [] : valueLines(`  - ${at}:`, from);
+  const added = to === undefined ? [] : valueLines(`  + ${at}:`, to);
+  if (removed.length === 1 && added.length === 1) return [paint.warn(`  ~ ${at}: ${flowText(from)} → ${flowText(to)}`)];
+  return [...removed.map((line) => paint.bad(line)), ...added.map((line) => paint.good(line))];
 }
 
-function valueText(value: unknown): string {
-  const text = stringify(value, { collectionStyle: 'flow', lineWidth: 0 }).trim();
-  return text.length <= VALUE_MAX ? text : `${text.slice(0, VALUE_MAX)} ...`;
+const flowText = (value: unknown): string => stringify(value, { collectionStyle: 'flow', lineWidth: 0 }).trim();
+
+function valueLines(head: string, value: unknown): string[] {
+  const text = flowText(value);
+  if (text.length <= INLINE_VALUE_MAX) return [`${head} ${text}`];
+  const block = stringify(value, { lineWidth: 0 }).trimEnd().split('\n');
+  return [head, ...block.map((line) => `      ${line}`)];
 }
 
 function nodesText({ nodes, away, joining }: ConfigChangePlan, paint: Colorizer): string[] {
@@ -57,11 +64,14 @@ function nodesText({ nodes, away, joining }: ConfigChangePlan, paint: Colorizer)
     });
   for (const node of away) rows.push([node, paint.warn('offline: it will receive the configuration when it returns')]);
   for (const node of joining)
-    rows.push([node, `new: after applying, run "baton join" on ${node} and start batond there`]);
+    rows.push([node, `new: after applying, run "baton join ${hostname()}" on ${node} and start batond there`]);
   return formatTable([{ title: 'NODE' }, { title: 'RESULT' }], rows, paint.dim);
 }
 
-function effectsText({ cold, moves, restarted, addresses, unrehearsed }: ConfigChangePlan, paint: Colorizer): string[] {
+function effectsText(
+  { file, cold, moves, restarted, addresses, unrehearsed }: ConfigChangePlan,
+  paint: Colorizer,
+): string[] {
   const lines = [
     ...moves.map(
       (move) =>
@@ -72,7 +82,11 @@ function effectsText({ cold, moves, restarted, addresses, unrehearsed }: ConfigC
         `Programs of package ${name} will be stopped or started. The predicted downtime does not include the time they take.`,
     ),
     ...(cold.length > 0
-      ? [paint.warn(`Changing ${cold.join(', ')} restarts batond on all nodes, and requires: baton apply --cold`)]
+      ? [
+          paint.warn(
+            `Changing ${cold.join(', ')} restarts batond on all nodes, and requires: ${applyCommand(file)} --cold`,
+          ),
+        ]
       : []),
     ...(unrehearsed === undefined
       ? []

@@ -1,5 +1,5 @@
 /** Lets `baton join` activate its change to the configuration file, by running `baton plan` and `baton apply` on a node. */
-import { shellQuote } from '../../host/shell-quote.js';
+import { shellQuote } from '../../config/shell-quote.js';
 import { CommandFailure, EXIT } from '../command.js';
 import type { ConfigChangePlan } from '../plan.js';
 import type { RemoteShell } from '../remote-shell.js';

@@ -12,7 +12,7 @@ import {
 } from '../../config/tie-breaker-credentials.js';
 import { parseAddress } from '../../config/values/address.js';
 import { formatTieBreakerAddress } from '../../config/values/tie-breaker-address.js';
-import { shellQuote } from '../../host/shell-quote.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { hasSystemd } from '../cutover/system.js';
 import { replaceFileWithBackup } from '../generate-config-command.js';
@@ -21,8 +21,11 @@ import { whyConfigPlanIsBlocked } from '../plan.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { enableService } from './service.js';
 import { APPLY_ADVICE, requireTieBreakerAddress } from './tie-breaker-config.js';
+import { DEFAULT_PATHS } from '../../host/default-paths.js';
 
 const UNIT = 'baton-tie-breaker.service';
+const WITHOUT_SSH =
+  'Without SSH, run "baton arbiter credentials" on a node, and pass its output to "baton join - --tie-breaker" on this host.';
 
 export interface TieBreakerJoinOptions {
   /** The SSH destination of a node, or `-` to read the credentials from standard input. */
@@ -31,6 +34,7 @@ export interface TieBreakerJoinOptions {
   sudo: boolean;
   /** The path of the configuration file on the node. */
   config: string;
+  stateDir: string;
   address: string | undefined;
   credentials: string | undefined;
   force: boolean;
@@ -57,7 +61,14 @@ export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log)
     throw new CommandFailure(
       'only root can install the service. To run the tie-breaker as this user instead, add: --credentials FILE',
     );
-  const node = host === '-' ? null : { host, shell: createRemoteShell(host, options), config: resolve(options.config) };
+  const node =
+    host === '-'
+      ? null
+      : {
+          host,
+          shell: createRemoteShell(host, { ...options, withoutSsh: WITHOUT_SSH }),
+          config: resolve(options.config),
+        };
   const credentials = node === null ? await readFromInput(options) : fetchFromNode(options, node, log);
   const { cluster } = credentials;
   const address = formatTieBreakerAddress(credentials);
@@ -76,11 +87,16 @@ export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log)
     // A running service is restarted only if it has to load new credentials.
     enableService(UNIT, isChanged ? 'restart' : 'start');
     log(`${UNIT} is enabled and started.`);
-  } else
+  } else {
+    const ownStateDir = options.credentials === undefined ? '/var/lib/baton-tie-breaker' : `${path}.state`;
+    const stateDir = options.stateDir === DEFAULT_PATHS['state-dir'].preset ? ownStateDir : options.stateDir;
+    log('Unless it already runs with these credentials, start or restart the tie-breaker.');
+    // With another directory, the tie-breaker would lose its record.
     log(
-      `Unless it already runs with these credentials, start or restart the tie-breaker: baton arbiter serve --credentials ${shellQuote(path)} --state-dir DIRECTORY`,
+      `If it has run before, keep its state directory. Otherwise, run: baton arbiter serve --credentials ${shellWord(path)} --state-dir ${shellWord(stateDir)}`,
     );
-  if (node === null) log(`When it is running, run on a node: baton arbiter set ${shellQuote(address)}`);
+  }
+  if (node === null) log(`When it is running, run on a node: baton arbiter set ${shellWord(address)}`);
   else addToConfiguration(node, address, started, log);
   return { cluster, address, written: path, started, active: node !== null && activate(node, started, log) };
 }
@@ -94,7 +110,9 @@ function fetchFromNode(options: TieBreakerJoinOptions, node: RemoteNode, log: Lo
   if (address !== undefined)
     return requireCredentials(runArbiterCommand(node, 'credentials', '--address', address), host);
   // This runs without sudo, which would remove the variable.
-  const connection = createRemoteShell(host, { ssh, sudo: false })('echo "$SSH_CONNECTION"').toString();
+  const connection = createRemoteShell(host, { ssh, sudo: false, withoutSsh: WITHOUT_SSH })(
+    'echo "$SSH_CONNECTION"',
+  ).toString();
   const source = parseAddress(connection.trim().split('\n').at(-1)!.split(' ')[0]!)?.address;
   const output = runArbiterCommand(node, 'credentials', ...(source === undefined ? [] : ['--default-address', source]));
   const credentials = requireCredentials(output, host);
@@ -166,7 +184,7 @@ function addToConfiguration(node: RemoteNode, address: string, started: boolean,
       `${error.message}\nThe log of the service is in: journalctl -u baton-tie-breaker\nFix the problem and run this command again. If the nodes reach this host at another address, add --address.`,
     );
   }
-  for (const line of output.trim().split('\n')) if (line !== APPLY_ADVICE) log(`${host}: ${line}`);
+  for (const line of output.trim().split('\n')) if (!line.startsWith(APPLY_ADVICE)) log(`${host}: ${line}`);
 }
 
 /** Applies the node's file if the cluster is running. Returns whether the running cluster now uses this tie-breaker. */

@@ -1,7 +1,7 @@
 /** Builds the rsync and ssh command lines for a copy job, and parses rsync's output. */
 import { join } from 'node:path';
 import type { CopyJob } from '../../config/model/copy-job.js';
-import { shellQuote } from '../../host/shell-quote.js';
+import { shellQuote } from '../../config/shell-quote.js';
 import { spawnCopySubprocess } from './child.js';
 import { BACKUP_DIR_NAME, RSYNC_RECEIVER_LOCK_FILE } from './endpoint-script.js';
 import type { FileDifference, CopyTask } from './task.js';

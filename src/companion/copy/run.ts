@@ -18,6 +18,7 @@ import {
   localPackageOwnershipPeriod,
   OwnershipWatcher,
 } from './ownership.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 export interface CopyRunOptions extends CopyOptions {
   task: CopyTask;
@@ -120,7 +121,7 @@ function sourceBlocker(scan: DirectoryScan, { task, does, trustSource }: CopyRun
   const exists = scan.mount !== '';
   if (problem === null || (exists && (trustSource === true || does === 'compare'))) return null;
   const fix = exists
-    ? `; if this is intended, run: baton copy run ${task.package} --path ${task.job.path} --trust-source`
+    ? `; if this is intended, run: baton copy run ${task.package} --path ${shellWord(task.job.path)} --trust-source`
     : '';
   return { result: 'refused', text: `was not updated: ${problem}${fix}` };
 }

@@ -11,6 +11,7 @@ import { nicStateLabel } from '../../render/events/states.js';
 import type { NodeStatus } from '../../core/status.js';
 import { clientImpactText } from './impact.js';
 import type { NotificationContent } from './message.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 /** The state that must be remembered from earlier events. */
 export interface StateFromEarlierEvents {
@@ -149,7 +150,13 @@ function describeProgramFailure(line: JournalLine, status: NodeStatus): Notifica
     return null;
   const program = evidenceField(line, 'program');
   const which = program === undefined || text.startsWith(program) ? 'A program' : `The program ${program}`;
-  const action = `To see its output, run \`baton events --package ${name}\` on ${node}, or \`journalctl -u UNIT\` if it is a systemd unit.`;
+  const programs = status.packages.find((it) => it.name === name)?.programs ?? [];
+  const unit = programs.find((it) => it.name === program && it.kind === 'systemd');
+  // A program is named after its unit, unless the configuration gives it a name.
+  const log = unit
+    ? `journalctl -u ${/\.[a-z]+$/.test(unit.name) ? shellWord(unit.name) : 'UNIT'}`
+    : `baton events --package ${name}`;
+  const action = `To see its output, run \`${log}\` on ${node}.`;
   return { event: 'program-died', text: `${which} of ${name} failed on ${node}: ${text}`, action };
 }
 

@@ -2,6 +2,7 @@
  * Recognizes another program's configuration that was passed as baton's configuration file, and points to the
  * documentation of baton's format.
  */
+import { shellWord } from '../shell-quote.js';
 
 const QUICK_START_HINT = 'baton uses its own format, which is described under "Quick start" in README.md';
 
@@ -10,13 +11,15 @@ interface Foreign {
   what: string;
   /** A hint on how that program's settings map to baton's. */
   hint?: string;
+  /** The baton command that converts the file. */
+  converter?: string;
 }
 
 const KNOWN: readonly Foreign[] = [
   {
     sign: /^[ \t]*(?:vrrp_(?:instance|script|sync_group)|global_defs|virtual_server)\b/m,
     what: 'a keepalived configuration',
-    hint: 'to convert this file, run: baton import FILE',
+    converter: 'baton import',
   },
   {
     sign: /^[ \t]*(?:totem|nodelist)\s*\{/m,
@@ -40,16 +43,17 @@ const KNOWN: readonly Foreign[] = [
  * Returns an error message if the text is in a known foreign format, and null otherwise. `offset` is the position of
  * the text that identified the format.
  */
-export function detectOtherConfigFormat(text: string): { offset: number; text: string } | null {
-  for (const { sign, what, hint } of KNOWN) {
+export function detectOtherConfigFormat(text: string, file: string): { offset: number; text: string } | null {
+  for (const { sign, what, hint, converter } of KNOWN) {
     const match = sign.exec(text);
     if (match === null) continue;
     const offset = match.index + match[0].search(/\S/);
-    return { offset, text: `this is ${what}; ${QUICK_START_HINT}${hint === undefined ? '' : ` (${hint})`}` };
+    const advice = converter === undefined ? hint : `to convert this file, run: ${converter} ${shellWord(file)}`;
+    return { offset, text: `this is ${what}; ${QUICK_START_HINT}${advice === undefined ? '' : ` (${advice})`}` };
   }
   if (!/^topology:/m.test(text) || !/^steps:/m.test(text)) return null;
   return {
     offset: text.search(/^topology:/m),
-    text: 'this is a test scenario, not a configuration file; run: baton scenario run FILE',
+    text: `this is a test scenario, not a configuration file; run: baton scenario run ${shellWord(file)}`,
   };
 }

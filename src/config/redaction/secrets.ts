@@ -32,6 +32,7 @@ import {
   secretsInArgument,
   redactUrlQuery,
 } from '../../core/secret.js';
+import { shellWord } from '../shell-quote.js';
 
 /**
  * Returns the configuration with its secrets redacted. The state machine makes the same decisions with it, because no
@@ -252,5 +253,5 @@ export function checkWorldReadableSecrets(path: string, cluster: Cluster): Secre
   const [byOthers, byGroup] = [(mode & 0o004) !== 0, (mode & 0o040) !== 0 && uid === 0 && gid !== 0];
   if (!byOthers && !byGroup) return [];
   const text = `${path} is readable by ${byOthers ? 'all users' : `group ${gid}`} and contains the password for ${[...owners].join(', ')}`;
-  return [{ severity: 'warning', text, fix: `run: chmod ${byGroup ? 'go' : 'o'}= ${path}` }];
+  return [{ severity: 'warning', text, fix: `run: chmod ${byGroup ? 'go' : 'o'}= ${shellWord(path)}` }];
 }

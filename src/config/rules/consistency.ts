@@ -246,7 +246,7 @@ function quorum(cluster: Cluster): ConfigFinding[] {
     {
       path: cluster.quorum === undefined ? ['packages'] : ['quorum'],
       atKey: true,
-      text: 'a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; run "baton join NODE --tie-breaker" on a third host, add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
+      text: `a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; run "baton join ${cluster.nodes[0]!.name} --tie-breaker" on a third host, add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact`,
     },
   ];
 }

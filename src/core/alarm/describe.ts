@@ -122,7 +122,10 @@ function withRealNames(action: string, text: string, name: string | undefined, s
     NODE: words.find((word) => status.peers.some(({ node }) => node === word)),
     NIC: status.nics.find((nic) => nic.locked !== undefined && words.includes(nic.name))?.name,
   };
-  return action.replace(/\b(?:PACKAGE|NODE|NIC)\b/g, (placeholder) => names[placeholder] ?? placeholder);
+  // A tie-breaker can join through any node, including this one.
+  return action
+    .replace('baton join NODE', `baton join ${status.node}`)
+    .replace(/\b(?:PACKAGE|NODE|NIC)\b/g, (placeholder) => names[placeholder] ?? placeholder);
 }
 
 export function effectWithoutPackages(status: NodeStatus): string {

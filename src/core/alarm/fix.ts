@@ -34,8 +34,24 @@ export function hasFailingPrograms({ state, node, barred = [], obstacle }: Packa
   );
 }
 
+/**
+ * Adds a condition to a fix that returns a node to service. A node may have been halted because its replica is stale, as
+ * DRBD's fence handler does. baton cannot see that, and any program may be the one that promotes a replica.
+ */
+export function withReplicaCondition({ packages }: NodeStatus, fix: Fix): Fix {
+  const nodes = [...fix.command.matchAll(/baton node run (\S+)/g)].map(([, node]) => node);
+  if (nodes.length === 0 || packages.every(({ programs = [] }) => programs.length === 0)) return fix;
+  const isCurrent = `any replicated data (such as DRBD) on ${nodes.join(' and ')} is up to date`;
+  return { ...fix, condition: fix.condition === undefined ? `If ${isCurrent}` : `${fix.condition} and ${isCurrent}` };
+}
+
 /** Returns the commands that let the cluster place the package again, if there are any. */
 export function placementFix(status: NodeStatus, one: PackageStatus): Fix | undefined {
+  const fix = obstacleFix(status, one);
+  return fix && withReplicaCondition(status, fix);
+}
+
+function obstacleFix(status: NodeStatus, one: PackageStatus): Fix | undefined {
   const { obstacle } = one;
   if (obstacle === undefined || status.membership?.quorum === false || one.state === 'unclean') return undefined;
   const { commands, nodes } = obstacle;

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { configTextId, type RevisionRecord } from '../../core/revision-record.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
 import type { PreflightResult } from '../startup/startup-config.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 const CHECK_INTERVAL_MS = 500;
 
@@ -53,7 +54,7 @@ export async function watchUnappliedFile(watch: UnappliedFileWatch, signal: Abor
 }
 
 function alarmText(path: string, problem: NonNullable<PreflightResult['unapplied']>): string {
-  const restore = `To restore the file, run: baton file show > ${path}`;
+  const restore = `To restore the file, run: baton file show > ${shellWord(path)}`;
   return problem === 'unusable'
     ? `the configuration file ${path} is missing or invalid, so this node runs the active configuration from its state directory. To see the error, run: baton check --host. ${restore}`
     : `the configuration file ${path} has edits that were never applied, so this node runs the active configuration from its state directory. To activate the edits, run: baton apply. ${restore}`;

@@ -28,6 +28,7 @@ import { anotherBatondError, StartupError, unusableDirectoryError } from '../../
 import { RevisionStore } from '../revisions/revision-store.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from './reader.js';
 import { selectTrustedConfig } from './trusted-config.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 export interface DaemonOptions {
   config: string;
@@ -112,12 +113,15 @@ function prepareDirectory(what: 'run' | 'state', path: string, flag: string): vo
   const { mode, uid } = statSync(path);
   if (uid !== 0 && uid !== process.geteuid?.()) {
     throw new StartupError(
-      `the ${what} directory ${path} is owned by user ${uid} instead of root; run: chown root: ${path}`,
+      `the ${what} directory ${path} is owned by user ${uid} instead of root; run: chown root: ${shellWord(path)}`,
       1,
     );
   }
   if ((mode & 0o002) !== 0)
-    throw new StartupError(`the ${what} directory ${path} is writable by all users; run: chmod 0755 ${path}`, 1);
+    throw new StartupError(
+      `the ${what} directory ${path} is writable by all users; run: chmod 0755 ${shellWord(path)}`,
+      1,
+    );
 }
 
 /**

@@ -2,6 +2,7 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { findSerialDeviceUser } from '../../../drivers/linux/serial/device.js';
 import type { ClusterNode } from '../../config/cluster.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 export interface SerialLineFinding {
   severity: 'error';
@@ -33,7 +34,7 @@ function findDeviceProblem(device: string): Omit<SerialLineFinding, 'severity'> 
       };
     return {
       text: `the serial line ${device} cannot be used: ${message}`,
-      fix: `to check its permissions, run: ls -l ${device}`,
+      fix: `to check its permissions, run: ls -l ${shellWord(device)}`,
     };
   }
 }

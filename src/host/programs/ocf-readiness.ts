@@ -11,6 +11,7 @@ import { secretValues } from '../../core/secret.js';
 import { readFileOrNull } from '../host-files.js';
 import { checkOcfAgentCompatibility } from './ocf-compatibility.js';
 import type { ProgramFinding } from './program-finding.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 const FORMS: Readonly<Record<string, { pattern: RegExp; what: string }>> = {
   integer: { pattern: /^-?\d+$/, what: 'a whole number' },
@@ -58,7 +59,7 @@ async function collectFindings(one: Package, program: PackageProgram): Promise<P
   const finding = (
     severity: ProgramFinding['severity'],
     text: string,
-    fix = `for the agent's documentation, run: OCF_ROOT=/usr/lib/ocf ${path} meta-data`,
+    fix = `for the agent's documentation, run: OCF_ROOT=/usr/lib/ocf ${shellWord(path)} meta-data`,
   ): ProgramFinding => ({ severity, text, fix });
 
   // The metadata is requested without parameters, because some agents validate them first and fail if storage is not

@@ -14,6 +14,7 @@ import type { ProgramFinding } from './program-finding.js';
 import { checkProviderCommands } from './provider-readiness.js';
 import { checkBootMounts, checkWatchdogDevice } from './storage-readiness.js';
 import { checkSystemdUnits } from './unit-readiness.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 export type { ProgramFinding };
 export { whyProgramIsUnsafeToRun };
@@ -66,7 +67,9 @@ async function checkMissingPrerequisites(one: Package): Promise<ProgramFinding[]
   for (const need of packagePrerequisites(one)) {
     if (need.kind === 'command' || need.kind === 'unit' || (await prerequisiteDigest(need)) !== null) continue;
     const fix =
-      need.kind === 'user' ? 'create the user with the same UID and GID on all nodes' : `run: mkdir -p ${need.name}`;
+      need.kind === 'user'
+        ? 'create the user with the same UID and GID on all nodes'
+        : `run: mkdir -p ${shellWord(need.name)}`;
     found.push({
       severity: 'error',
       text: `${describePrerequisite(need)}, which package ${one.name} needs, does not exist on this host`,

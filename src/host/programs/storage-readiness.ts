@@ -10,6 +10,7 @@ import { programsInStartOrder } from '../../core/placement/programs.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';
 import { runToolSync } from '../../../drivers/host-tool.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 interface BootMount {
   device: string;
@@ -54,7 +55,7 @@ function mountUnits(etc: string): BootMount[] {
       .map((unit) => {
         const text = readFileOrNull(join(units, target, unit)) ?? '';
         const [device = '', folder = '/'] = [/^What=(.*)$/m.exec(text)?.[1], /^Where=(.*)$/m.exec(text)?.[1]];
-        return { device, folder, fix: `run: systemctl disable ${unit}` };
+        return { device, folder, fix: `run: systemctl disable ${shellWord(unit)}` };
       }),
   );
 }

@@ -5,7 +5,7 @@ import type { Package, PackageProgram } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/journal.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
-import { shellQuote } from '../shell-quote.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';
 import {
@@ -27,8 +27,6 @@ const DEFAULT_TIMEOUT_MS: Ms = 60_000;
 /** Distributions use a timeout of an hour or more to mean "never kill". It says nothing about how long the unit needs. */
 const UNLIMITED_MS: Ms = 3_600_000;
 const TIME_UNITS_MS: Record<string, Ms> = { us: 0.001, ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
-
-const shellWord = (word: string): string => (/^[\w@:./-]+$/.test(word) ? word : shellQuote(word));
 
 /** A unit that baton starts, which is either a resource's unit or one of its members. */
 interface ManagedUnit {

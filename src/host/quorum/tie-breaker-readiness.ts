@@ -2,13 +2,13 @@
 import { TieBreakerArbiter } from '../../../drivers/arbiter/tie-breaker/client.js';
 import {
   describeTieBreaker,
-  JOIN_COMMAND,
   unreadableRecordFailure,
   type TieBreakerFailure,
 } from '../../../drivers/arbiter/tie-breaker/failures.js';
 import type { Cluster } from '../../config/cluster.js';
 import { KeyError, keyId, readClusterKeys } from '../../config/key.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
+import { JOIN_COMMAND } from '../../config/tie-breaker-credentials.js';
 import type { TieBreakerAddress } from '../../config/values/tie-breaker-address.js';
 import type { Ms } from '../../core/input.js';
 import type { ArbiterFinding } from './arbiter-finding.js';

@@ -6,7 +6,7 @@
 import { constants, type Stats } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
-import { shellQuote } from '../shell-quote.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { toolOutput } from '../../../drivers/host-tool.js';
 
 const STICKY = 0o1000;
@@ -50,7 +50,7 @@ export async function findPermissionProblem(
       return isShared ? { text: `other users can create ${at}`, fix: MOVE_FIX, isMissing: true } : null;
     const problem = (text: string, command: string): PermissionProblem => ({
       text: `${at} ${text}`,
-      fix: `${found.isDirectory() ? MOVE_FIX + ', or' : 'review the file, then'} run: ${command} ${/^[\w./-]+$/.test(at) ? at : shellQuote(at)}`,
+      fix: `${found.isDirectory() ? MOVE_FIX + ', or' : 'review the file, then'} run: ${command} ${shellWord(at)}`,
     });
     if (found.uid !== 0 && found.uid !== owner.uid)
       return problem(`is owned by user ${found.uid}`, found.isSymbolicLink() ? 'chown -h root' : 'chown root');

@@ -11,6 +11,7 @@ import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
 import { isCutOff } from './alarm-findings.js';
 import { withoutAdvice, type Advice, type Topic } from './finding.js';
 import { adviseOnNics, describeDownNics, type KnownNic } from './interface-findings.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 export interface PackageContext {
   status: NodeStatus;
@@ -191,7 +192,7 @@ function adviseOnRepair(
   const { name, obstacle, programs = [] } = one;
   if (service.state === 'stopped') return undefined;
   if (hasFailingPrograms(one) || service.cause === 'program') {
-    const units = programs.filter(({ kind }) => kind === 'systemd').map((unit) => `-u ${unit.name}`);
+    const units = programs.filter(({ kind }) => kind === 'systemd').map((unit) => `-u ${shellWord(unit.name)}`);
     const log =
       units.length === programs.length && units.length > 0
         ? `journalctl ${units.join(' ')}`
@@ -207,7 +208,10 @@ function adviseOnRepair(
     if (found === undefined) return { action: `Start or repair the service that the check tests. ${details}` };
     const { node, unit, isGuess } = found;
     const condition = `If ${unit} is the name of the service's systemd unit`;
-    return { fix: { command: `systemctl restart ${unit}`, node, ...(isGuess && { condition }) }, action: details };
+    return {
+      fix: { command: `systemctl restart ${shellWord(unit)}`, node, ...(isGuess && { condition }) },
+      action: details,
+    };
   }
   const lost = status.peers
     .filter(({ node, health }) => offline.includes(node) && health !== 'left')

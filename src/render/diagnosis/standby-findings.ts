@@ -1,4 +1,5 @@
 /** Finds the packages that would not survive the failure of one more node. */
+import { withReplicaCondition } from '../../core/alarm/fix.js';
 import { isNodeOnline } from '../../core/alarm/heard.js';
 import { isPackagePossiblyDown, type ServiceState } from '../../core/alarm/service-state.js';
 import { splitWords } from '../../core/alarm/subject.js';
@@ -27,8 +28,10 @@ function advise(status: NodeStatus, { name, enabled, ready, barred }: PackageSta
   const halted = status.halted.find((node) => words.includes(node));
   const reset = `baton package reset-failed ${name}`;
   if (!enabled) return { fix: { command: `baton package enable ${name}` } };
-  if (halted !== undefined)
-    return { fix: { command: `baton node run ${halted}`, condition: `When ${halted} is ready for service` } };
+  if (halted !== undefined) {
+    const fix = { command: `baton node run ${halted}`, condition: `When ${halted} is ready for service` };
+    return { fix: withReplicaCondition(status, fix) };
+  }
   if (barred || words.includes('stopAfterMoves'))
     return { fix: { command: reset, condition: 'When you have fixed the cause of the failures' } };
   return { action: `For details, run \`baton why ${name}\`.` };

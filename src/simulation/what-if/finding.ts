@@ -83,12 +83,13 @@ function componentLabel({ kind, name }: { kind: FailableComponent['kind']; name:
 
 const STANDBY_AND_TARGET_FIX = 'Add another standby node and a second ping target.';
 
-const ARBITER_FIX =
-  'Add an arbiter: run "baton join NODE --tie-breaker" on another machine, or set etcd or a shared disk under quorum.arbiter.';
+const arbiterFix = ({ nodes }: Cluster): string =>
+  `Add an arbiter: run "baton join ${nodes[0]!.name} --tie-breaker" on another machine, or set etcd or a shared disk under quorum.arbiter.`;
 
 /** Returns the fix for a split brain, which happens because there is no tie-breaker or nothing fences the losing node. */
-function splitBrainFix({ quorum, fence }: Cluster): string {
-  if (quorum === 'none') return ARBITER_FIX;
+function splitBrainFix(cluster: Cluster): string {
+  const { quorum, fence } = cluster;
+  if (quorum === 'none') return arbiterFix(cluster);
   return fence === 'gate'
     ? 'Configure fenceAgents, so that baton can fence a node that stops responding.'
     : 'Set "fence: gate", or configure fenceAgents so that baton can fence a node that stops responding.';
@@ -198,7 +199,7 @@ function packagesFix(cluster: Cluster, lost: ReadonlySet<string>): string {
   if (lone) return `Add a standby node to the "nodes" list of ${lone}.`;
   const bound = names(({ failover }) => failover === 'never' || failover === 'manual');
   if (bound) return `Set "failover: configured-node" for ${bound}. The current setting prevents automatic failover.`;
-  if (needsArbiter(cluster)) return ARBITER_FIX;
+  if (needsArbiter(cluster)) return arbiterFix(cluster);
   const unguarded = names(
     ({ exclusive, onLeaseLoss, nodes }) =>
       exclusive === true &&
@@ -343,7 +344,7 @@ function noArbiterFindings(cluster: Cluster): AuditFinding[] {
       text: `The cluster has no arbiter (tie-breaker). If ${names} lose contact with each other, both answer for the virtual IPs (split brain).`,
       faults: [],
       subjects: cluster.packages.map(({ name }) => name),
-      cure: ARBITER_FIX,
+      cure: arbiterFix(cluster),
     },
   ];
 }

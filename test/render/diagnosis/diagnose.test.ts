@@ -7,7 +7,7 @@ import { diagnose, type Problem } from '../../../src/render/diagnosis/diagnose.j
 import { noColors } from '../../../src/render/text/colors.js';
 import { numberedPackageConfig } from '../../companion/console/network.js';
 import { startSimulatedCluster } from '../../companion/console/simulated-page.js';
-import { expectAdvice, firstCommand, NODES, OUTAGES, outageScenario, takeSteps } from './outages.js';
+import { expectAdvice, firstCommand, NODES, OUTAGES, outageScenario, takeSteps, WITH_PROGRAM } from './outages.js';
 
 async function labAfter(steps: string[], web?: object, others?: object): Promise<SimulatorLab> {
   const lab = await startSimulatedCluster(outageScenario(web, others));
@@ -72,6 +72,15 @@ test('a stopped package is started on a node that passes its health check', asyn
   expect(problem!.fix?.command).toBe('baton node run beta && baton package start web --to beta');
 });
 
+test.each([[[]], [['power-off alpha']]])(
+  'after %j, a halted node is returned to service only if its replica is up to date',
+  async (steps) => {
+    const lab = await labAfter(['beta: node halt beta', ...steps], WITH_PROGRAM);
+    const fix = (await problemsOn(lab, 'beta')).find((it) => it.fix?.command === 'baton node run beta')?.fix;
+    expect(fix?.condition).toMatch(/ and any replicated data \(such as DRBD\) on beta is up to date$/);
+  },
+);
+
 test('a service that fails its weighted check on both nodes is restarted instead of moved', async () => {
   const web = { nodePriorities: { alpha: 101, beta: 100 }, checks: [{ process: 'haproxy', weight: 2 }] };
   const lab = await labAfter(['service-off beta web', 'service-off alpha web', 'wait 4'], web);
@@ -88,7 +97,9 @@ test('many packages and their dependents fold under one cause, and the alarm giv
   const numbered = (i: number): object => numberedPackageConfig(['alpha', 'beta'], i);
   const many = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`p${i}`, numbered(i + 2)]));
   const lab = await labAfter(OUTAGES[0]!.steps, {}, { app: { ...numbered(1), dependsOn: ['web'] }, ...many });
-  expect(await problemsOn(lab, 'beta')).toMatchObject([{ fix: { command: 'baton node run beta' } }]);
+  expect(await problemsOn(lab, 'beta')).toMatchObject([
+    { fix: { command: 'baton node run beta', condition: 'If the maintenance work allows it' } },
+  ]);
   const alarm = describeAlarms((await lab.status('beta'))!).find(({ subject }) => subject === 'web');
   expect(alarm?.action).toContain('`baton node run beta`');
 });

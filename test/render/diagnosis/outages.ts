@@ -9,7 +9,7 @@ export const NODES = ['alpha', 'beta', 'gamma'];
 export const VIRTUAL_IP = '10.77.0.100';
 export const ADDRESS = { address: VIRTUAL_IP, net: 'public' };
 const PROGRAM = { exec: { start: ['/lab/program', 'start'], stop: ['/lab/program', 'halt'] } };
-const WITH_PROGRAM = { exclusive: false, resources: [PROGRAM, ADDRESS] };
+export const WITH_PROGRAM = { exclusive: false, resources: [PROGRAM, ADDRESS] };
 const HTTP_CHECKS = [{ http: 'http://127.0.0.1:8080/' }];
 const EXCLUSIVE = { ...WITH_PROGRAM, exclusive: true };
 

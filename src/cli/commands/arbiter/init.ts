@@ -8,6 +8,7 @@ import {
   type DiskInitResult,
 } from '../../../host/quorum/disk-readiness.js';
 import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
+import { JOIN_COMMAND } from '../../../config/tie-breaker-credentials.js';
 
 export default class ArbiterInit extends BatonCommand {
   static override summary = 'Initialize shared disks as the arbiter (tie-breaker)';
@@ -28,7 +29,7 @@ export default class ArbiterInit extends BatonCommand {
     const paths = configuredArbiterDisks(cluster);
     if (configuredArbiter(cluster)?.kind === 'baton')
       throw new CommandFailure(
-        `${flags.config} configures a tie-breaker, which needs no initialization. To set it up, run on its host: baton join NODE --tie-breaker`,
+        `${flags.config} configures a tie-breaker, which needs no initialization. To set it up, run on its host: ${JOIN_COMMAND}`,
         EXIT.usage,
       );
     if (paths.length === 0)

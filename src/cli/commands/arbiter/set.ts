@@ -1,6 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { chownSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hostname } from 'node:os';
 import type { Cluster } from '../../../config/cluster.js';
 import { readClusterKeys } from '../../../config/key.js';
 import { formatTieBreakerAddress } from '../../../config/values/tie-breaker-address.js';
@@ -11,6 +12,7 @@ import { BatonCommand, CommandFailure } from '../../command.js';
 import { readStatus } from '../../cutover/context.js';
 import { replaceFileWithBackup } from '../../generate-config-command.js';
 import { APPLY_ADVICE, configWithTieBreaker } from '../../setup/tie-breaker-config.js';
+import { isKeepalivedRunning, startClusterAdvice } from '../../setup/start-advice.js';
 
 /** The time that a tie-breaker may need to open its port after it was started. */
 const START_WAIT_MS: Ms = 8000;
@@ -78,7 +80,7 @@ export default class ArbiterSet extends BatonCommand {
 }
 
 function nextSteps(isRunning: boolean): string {
-  if (!isRunning)
-    return 'Next, run "baton join THIS-NODE" on each other node to copy the file, and on every node: systemctl enable --now batond';
-  return APPLY_ADVICE;
+  if (isRunning) return APPLY_ADVICE;
+  const copy = `To copy the file, run on each other node: baton join ${hostname()}`;
+  return [copy, ...startClusterAdvice(isKeepalivedRunning())].join('\n');
 }

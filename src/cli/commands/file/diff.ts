@@ -40,7 +40,7 @@ export default class FileDiff extends BatonCommand {
     const patch = was === is ? '' : createTwoFilesPatch(from.name, to.name, was, is).replace(/^=+\n/, '');
     const paint = colorizerFor(process.stdout);
     const paints: Record<string, (text: string) => string> = { '+': paint.good, '-': paint.bad, '@': paint.dim };
-    for (const line of patch.split('\n').slice(0, -1)) this.log(paints[line.charAt(0)]?.(line) ?? line);
+    for (const line of patch.split('\n').slice(0, -1)) this.logFile(paints[line.charAt(0)]?.(line) ?? line);
     const but = before === to.text ? '' : ', except for secrets, comments or spacing in the notify section';
     if (patch === '') this.log(`${from.name} and ${to.name} are the same${but}`);
     return { from: from.name, to: to.name, patch };

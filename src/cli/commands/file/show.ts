@@ -20,7 +20,7 @@ export default class FileShow extends BatonCommand {
     const first = isFirst ? await readAcceptedConfig(flags['state-dir']) : null;
     const revision = first === null ? history.revision(args.revision).number : 1;
     const text = first?.text ?? (await history.text(history.revision(revision)));
-    this.logLines(text.replace(/\n$/, ''));
+    this.logFile(text.replace(/\n$/, ''));
     return { revision, text };
   }
 }

@@ -7,6 +7,7 @@ import { ensureWritableDirectory } from '../../report-files.js';
 import { runInterruptible } from '../../interruption.js';
 import { FaultExplorationTotals } from '../../output/exploration-text.js';
 import { printLines } from '../../terminal.js';
+import { shellWord } from '../../../config/shell-quote.js';
 
 const SEEDS = /^(\d+)(?:\.\.(\d+))?$/;
 const PROGRESS_INTERVAL_MS = 5000;
@@ -125,7 +126,7 @@ export default class ScenarioExplore extends BatonCommand {
     this.log(
       `  To repeat this run: baton scenario explore --seeds ${seed}${aim === undefined ? '' : ` --aim ${aim}`} --trace`,
     );
-    if (isSaved) this.log(`  To run the minimal scenario: baton scenario run ${file} --on simulator`);
+    if (isSaved) this.log(`  To run the minimal scenario: baton scenario run ${shellWord(file)} --on simulator`);
   }
 
   /**

@@ -24,7 +24,8 @@ export function importKeepalived(
   host: ImportHost = thisHost,
 ): Required<ConfigDraft> {
   const context = { cluster, host: withCachedAnswers(host), notes: new ImportNotes() };
-  const translated = readSources(request, context).map((source) => translateNodeFile(new NodeFile(source, context)));
+  const sources = readSources(request, context);
+  const translated = sources.map((source) => translateNodeFile(new NodeFile(source, context)));
   const editor = new ConfigEditor(stripCommentedConfigSamples(text));
   const needsQuorum = cluster.quorum === undefined && cluster.nodes.length <= 2;
   if (needsQuorum)
@@ -45,7 +46,7 @@ export function importKeepalived(
         `a package named ${name} already exists; rename or remove it, or rename the keepalived instance, and import again`,
       );
     names.add(name);
-    const views = translated.length === 1 ? withAssumedViews(known[0]!, context) : known;
+    const views = translated.length === 1 ? withAssumedViews(known[0]!, sources[0]!.path, context) : known;
     if (translated.length > 1) noteMissingNodes(views, context);
     for (const view of views) noteDependenceOnOtherNodes(view, context);
     editor.set(['packages', name], mergeViews(views, context, nodeTimeoutMs));

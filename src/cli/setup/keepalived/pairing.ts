@@ -1,4 +1,5 @@
 /** Finds the instances in the nodes' files that belong together, and fills in the nodes whose file is missing. */
+import { shellWord } from '../../../config/shell-quote.js';
 import { withAddressesOf } from './node-addresses.js';
 import type { ImportContext } from './node-file.js';
 import type { PackageView } from './node-packages.js';
@@ -36,7 +37,7 @@ export function pairViews(views: readonly PackageView[], { notes }: ImportContex
 }
 
 /** Returns the only known view of a package, followed by the views that the other nodes are assumed to have. */
-export function withAssumedViews(view: PackageView, { cluster, notes }: ImportContext): PackageView[] {
+export function withAssumedViews(view: PackageView, path: string, { cluster, notes }: ImportContext): PackageView[] {
   const own = cluster.nodes.find(({ name }) => name === view.node)!;
   const candidates = cluster.nodes.filter((node) => node !== own);
   const peers = candidates.filter(({ name }) => view.peers?.includes(name));
@@ -70,7 +71,7 @@ export function withAssumedViews(view: PackageView, { cluster, notes }: ImportCo
     view.at,
     others.length === 0
       ? `the package runs only on ${own.name}, because the cluster has no other node; add the other servers with baton join, and then to the package's nodes`
-      : `only the file of ${own.name} was given, so the import assumed the same settings and a ${isFirst ? 'lower' : 'higher'} priority${weights} on ${names.join(', ')}; to use the real ones, run: baton import ${[own.name, ...names].map((name) => `${name}=FILE`).join(' ')}`,
+      : `only the file of ${own.name} was given, so the import assumed the same settings and a ${isFirst ? 'lower' : 'higher'} priority${weights} on ${names.join(', ')}; to use the real ones, copy their files here and run: baton import ${own.name}=${shellWord(path)} ${names.map((name) => `${name}=${name}.conf`).join(' ')}`,
   );
   return [view, ...assumed];
 }

@@ -1,0 +1,18 @@
+/** Says how to start batond. While keepalived moves addresses, `baton cutover` must start it. */
+import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';
+
+export const CUTOVER_ADVICE =
+  'keepalived is running, so do not start batond yourself. To replace keepalived, import its configuration, and run "baton cutover" on its backup and then on its master.';
+
+export const isKeepalivedRunning = (): boolean => listKeepalivedProcesses().some(runsVrrp);
+
+/** Returns the steps that remain when every node has the configuration file. */
+export function startClusterAdvice(hasKeepalived: boolean): string[] {
+  if (!hasKeepalived)
+    return ['Next, run on each node: baton check --host; baton doctor; systemctl enable --now batond'];
+  return [
+    'keepalived is running, so do not start batond yourself.',
+    'Next, run on each node: baton doctor; baton cutover --dry-run',
+    'Then run "baton cutover" on keepalived\'s backup, and after that on its master.',
+  ];
+}
