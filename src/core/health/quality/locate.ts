@@ -10,8 +10,8 @@ import type { Direction } from './state.js';
 
 /** Two loss rates differ clearly if one is this many times the other, and chance does not explain it. */
 const CLEAR_FACTOR = 3;
-/** The values of the G-test that chance reaches with a probability of 4e-8 and 8e-6. */
-const SIGNIFICANT = { probes: 30, witness: 20 };
+/** The values of the G-test that chance reaches with a probability of 4e-8, 8e-6 and 0.05. */
+const SIGNIFICANT = { probes: 30, witness: 20, onePath: 4 };
 /** A path says nothing before it has carried this many probes. */
 const PROBES_MIN = 40;
 const WITNESS_KINDS = ['echo', 'probe'] as const;
@@ -47,29 +47,40 @@ export function losesOnlyLarge(paths: readonly PathMeasurement[]): boolean {
 
 /** Returns the partners of the NIC's lossy paths if it is to blame for them, and null otherwise. */
 export function findBlame(matrix: LossMatrix, nic: string, way: Direction): string[] | null {
-  const measured = measuredPaths(matrix);
   const all = matrix.paths.filter((path) => nearEnd(path, way) === nic);
   // A congested path yields no evidence, and it may be the only one that does not cross a lossy trunk.
   if (!all.some(isLossy) || all.some(({ sent }) => sent < PROBES_MIN)) return null;
   const own = withoutOutliers(all);
   if (!own.some(isLossy)) return null;
-  const bad = sumTallies(own);
-  const rate = lossRatio(bad);
+  const rate = lossRatio(sumTallies(own));
   if (own.some((path) => path.lost < 2 || isGood(path, rate))) return null;
-  const farEnds = own.map((path) => farEnd(path, way));
-  const controls = measured.filter(
-    (path) => !touches(path, nic) && farEnds.includes(farEnd(path, way)) && isGood(path, rate),
-  );
-  const isOutvoted =
-    new Set(controls.map((path) => farEnd(path, way))).size >= 2 &&
-    isClearlyWorse(bad, sumTallies(controls), SIGNIFICANT.probes) &&
-    (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
+  const isConfirmedByPeers = isOutvoted(matrix, own, way) && (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
   // A request to a target makes a round trip, so it says nothing about a direction whose loss the other one dwarfs.
   const isWitnessed =
     worstLoss(matrix, nic, way === 'sends' ? 'receives' : 'sends') <= CLEAR_FACTOR * rate &&
-    farEnds.some((other) => reachesTargetsWorse(matrix, nic, other));
-  if (!isOutvoted && !isWitnessed) return null;
+    own.some((path) => reachesTargetsWorse(matrix, nic, farEnd(path, way)));
+  if (!isConfirmedByPeers && !isWitnessed) return null;
   return own.filter(isLossy).map((path) => farEnd(path, way));
+}
+
+/** Returns whether the far ends of one NIC's paths lose clearly less on their paths with other NICs. */
+function isOutvoted(matrix: LossMatrix, own: readonly MeasuredPath[], way: Direction): boolean {
+  const nic = nearEnd(own[0]!, way);
+  const rate = lossRatio(sumTallies(own));
+  const haveSameFarEnd = (a: MeasuredPath, b: MeasuredPath): boolean => farEnd(a, way) === farEnd(b, way);
+  const controls = measuredPaths(matrix).filter(
+    (path) => !touches(path, nic) && isGood(path, rate) && own.some((it) => haveSameFarEnd(it, path)),
+  );
+  const background = sumTallies(controls);
+  // A far end that loses frames with every NIC explains its own path, which then says nothing about this NIC.
+  const compared = own.filter((path) => controls.some((it) => haveSameFarEnd(it, path)));
+  return (
+    compared.length >= 2 &&
+    compared.some(isLossy) &&
+    isClearlyWorse(sumTallies(compared), background, SIGNIFICANT.probes) &&
+    // One path that loses no more than the background may be the only one that does not cross a lossy trunk.
+    own.every((path) => isClearlyWorse(path, background, SIGNIFICANT.onePath))
+  );
 }
 
 /** Leaves out the paths that lose much more than the NIC's best one, because their loss has another cause. */

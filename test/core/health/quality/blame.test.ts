@@ -10,13 +10,15 @@ const SENT = 1000;
 function blamedSenders(
   lossOf: (from: string, to: string) => number | null,
   witnesses: LossMatrix['witnesses'] = {},
+  sentTo: (to: string) => number = () => SENT,
 ): string[] {
   const measure = (from: string, to: string): MeasuredPath => {
     const percent = lossOf(from, to);
-    const tally = { sent: percent === null ? 0 : SENT, lost: ((percent ?? 0) * SENT) / 100 };
+    const sent = percent === null ? 0 : sentTo(to);
+    const tally = { sent, lost: ((percent ?? 0) * sent) / 100 };
     const state = percent === null ? 'congested' : percent > 2 ? 'lossy' : 'clean';
     const large = { sent: tally.sent / 2, lost: tally.lost / 2 };
-    const lossRatio = tally.lost / SENT;
+    const lossRatio = (percent ?? 0) / 100;
     return { from, to, state, ...tally, large, total: tally, lossRatio, roundTripMs: null, jitterMs: null };
   };
   const paths = NICS.flatMap((from) => NICS.filter((to) => to !== from).map((to) => measure(from, to)));
@@ -48,4 +50,14 @@ test('requests to the target that a trunk loses on their way back do not make ba
   const witness = (lost: number) => ({ echo: { sent: 0, lost: 0 }, probe: { sent: 200, lost } });
   const witnesses = Object.fromEntries(NICS.map((nic) => [nic, witness(nic.endsWith('eth0') ? 50 : 2)]));
   expect(blamedSenders(lossOf, witnesses)).toEqual([]);
+});
+
+test('a lossy trunk blames no NIC, although the path on its own side has too few probes to look better', () => {
+  const lossOf = (from: string, to: string): number => (crossesTrunk(from, to) ? 8 : from.endsWith('eth0') ? 4 : 2);
+  expect(blamedSenders(lossOf, {}, (to) => (to.endsWith('eth0') ? 50 : SENT))).toEqual([]);
+});
+
+test('a NIC is not blamed for a path whose receiver loses as much from every sender', () => {
+  const lossOf = (from: string, to: string): number => (to === 'alpha/eth0' ? 4 : from === 'beta/eth0' ? 2 : 0.5);
+  expect(blamedSenders(lossOf)).toEqual([]);
 });
