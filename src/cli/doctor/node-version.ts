@@ -14,7 +14,7 @@ export function diagnoseNodeVersion(
   if (text === null) return [];
   const isEmbedded = executable === join(fileURLToPath(packageRoot()), 'bin/node');
   const fix = isEmbedded
-    ? 'This Node.js is part of the baton package. Build the package with a supported version, as in "npm run package:deb -- --node PATH", and install it.'
+    ? 'This Node.js is part of the baton package. Build the package with a supported version, as "npm run package" does, and install it.'
     : `Replace ${executable} with a supported version of Node.js, then reinstall baton and restart batond.`;
   return [{ what: 'node-end-of-life', severity: 'warning', text, fix }];
 }

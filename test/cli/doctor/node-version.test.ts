@@ -21,6 +21,6 @@ test('doctor warns from the day after the end of life', () => {
 
 test('the fix depends on whether Node is part of the baton package', () => {
   const fixFor = (node: string): string => diagnoseNodeVersion('20.20.2', node, new Date('2027-01-01'))[0]!.fix;
-  expect(fixFor(resolve('bin/node'))).toContain('--node PATH');
+  expect(fixFor(resolve('bin/node'))).toContain('npm run package');
   expect(fixFor('/usr/bin/node')).toContain('Replace /usr/bin/node');
 });
