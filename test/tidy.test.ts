@@ -380,7 +380,18 @@ describe('required listings', () => {
         'packaging',
         'test',
       ],
-      ...['README.md', 'LICENSE', 'CHANGELOG.md', 'CONTRIBUTING.md', 'docs', 'binding.gyp', 'bin', '.ci', '.gitignore'],
+      ...[
+        'README.md',
+        'LICENSE',
+        'CHANGELOG.md',
+        'CONTRIBUTING.md',
+        'docs',
+        'binding.gyp',
+        'bin',
+        '.ci',
+        '.gitattributes',
+        '.gitignore',
+      ],
       ...['eslint.config.js', 'vitest.config.ts', '.prettierrc.json', '.prettierignore', '.npmrc', 'debian', 'systemd'],
     ];
     expect(top.filter((name) => !allowed.includes(name))).toEqual([]);
