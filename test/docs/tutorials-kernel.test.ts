@@ -161,7 +161,13 @@ test.runIf(asRoot && hasSystemd && existsSync('/usr/sbin/keepalived'))(
         interval: 300,
       });
     }
-    const pings = await site.pingDuring('10.77.0.100', () => follow('1.', '2.', '3.', '4.', '5.', 'Going back', '4.'));
+    const pings = await site.pingDuring('10.77.0.100', async () => {
+      await site.alpha.runAsync('baton import /etc/keepalived/keepalived.conf');
+      await follow('1.', '2.', '3.');
+      // The guide offers this way back before the cluster has formed.
+      await site.beta.runAsync('baton cutover && baton cutover --back && systemctl is-active keepalived');
+      await follow('4.', '5.', 'Going back', '4.');
+    });
     expect(pings.sent).toBeGreaterThan(0);
     // The last ping may be on its way when the client stops.
     expect(pings.lost).toBeLessThanOrEqual(1);
