@@ -26,6 +26,15 @@ interface Row {
   batond: Cost;
   /** The cost of the companion process and its HTTP process. It is null if none is running. */
   companion: Cost | null;
+  /** The resident memory of all these processes, in which the files that they share count once. */
+  togetherMb: number;
+}
+
+/** PSS would understate the memory of a server, because the other nodes of the lab share the same Node.js binary. */
+function residentTogetherMb(pids: readonly number[]): number {
+  const megabytes = (field: string): number[] =>
+    pids.map((pid) => parseInt(readFileSync(`/proc/${pid}/status`, 'utf8').split(`${field}:`)[1]!) / 1024);
+  return megabytes('RssAnon').reduce((sum, each) => sum + each, Math.max(...megabytes('RssFile')));
 }
 
 /** Returns the PID of the process on alpha whose command line matches, or null. */
@@ -45,10 +54,11 @@ async function measure(lab: NamespacesLab, what: string, seconds: number): Promi
     await sleep(seconds * 1000);
     return { cpuPercent: ((cpuSeconds(pid) - cpu) / (performance.now() - at)) * 100_000, rssMb: rssMb(pid) };
   };
+  const daemon = pidOf(lab, /baton\.js daemon/)!;
   const beside = pidOf(lab, /^baton-companion/);
   const http = pidOf(lab, /^baton-http/);
   const [batond, companion, server] = await Promise.all([
-    costOf(pidOf(lab, /baton\.js daemon/)!),
+    costOf(daemon),
     beside === null ? null : costOf(beside),
     http === null ? null : costOf(http),
   ]);
@@ -56,7 +66,8 @@ async function measure(lab: NamespacesLab, what: string, seconds: number): Promi
     companion.cpuPercent += server.cpuPercent;
     companion.rssMb += server.rssMb;
   }
-  return { what, batond, companion };
+  const togetherMb = residentTogetherMb([daemon, beside, http].filter((pid) => pid !== null));
+  return { what, batond, companion, togetherMb };
 }
 
 async function onCluster(more: object, use: (lab: NamespacesLab) => Promise<void>): Promise<void> {
@@ -126,9 +137,11 @@ export const webConsoleBench: Bench = {
       text: [
         `Three nodes of three NICs, two packages; share of a core over ${seconds} s, and resident memory`,
         '',
-        '| | batond | companion |',
-        '| --- | --- | --- |',
-        ...rows.map(({ what, batond, companion }) => `| ${what} | ${shown(batond)} | ${shown(companion)} |`),
+        '| | batond | companion and HTTP process | together |',
+        '| --- | --- | --- | --- |',
+        ...rows.map(
+          (it) => `| ${it.what} | ${shown(it.batond)} | ${shown(it.companion)} | ${it.togetherMb.toFixed(0)} MB |`,
+        ),
       ],
       missed: rows[0]!.companion === null ? [] : ['a companion runs though nothing asks for it'],
     };
