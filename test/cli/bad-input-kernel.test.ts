@@ -18,6 +18,9 @@ const namespace = `bt-bad-${process.pid}`;
 const folder = mkdtempSync(join(tmpdir(), 'baton-bad-'));
 const at = (name: string): string => join(folder, name);
 
+/** The longest command is the simulated demo, which computes for about 15 s. */
+const HUNG_AFTER_MS = 120_000;
+
 interface Case {
   what: string;
   args: string[];
@@ -45,7 +48,7 @@ function run({ args, file, mount, under = [] }: Omit<Case, 'what' | 'code' | 'st
   const whole = mount === undefined ? inside : ['unshare', '-m', 'sh', '-c', `${mount} && exec "$@"`, 'sh', ...inside];
   const { status, stdout, stderr } = spawnSync(whole[0]!, whole.slice(1), {
     encoding: 'utf8',
-    timeout: 25_000,
+    timeout: HUNG_AFTER_MS,
     env: { ...process.env, NODE_ENV: '', FORCE_COLOR: '0' },
   });
   return { code: status, stdout, stderr };
@@ -405,7 +408,7 @@ describe.skipIf(!asRoot)('bad input (needs root: network namespaces)', () => {
     }
   });
 
-  test('without nft, baton demo runs on the simulator and says what to install', () => {
+  test('without nft, baton demo runs on the simulator and says what to install', { timeout: HUNG_AFTER_MS }, () => {
     const hidden = '/usr/sbin/nft /usr/bin/nft';
     const { code, stdout } = run({
       args: ['demo'],
