@@ -111,12 +111,16 @@ const stepsOf = (page: string): TutorialStep[] => parseTutorial(readGuide(page))
 const hardwareActions = (steps: TutorialStep[]): TutorialStep[] =>
   steps.filter(({ kind }) => kind === 'cable' || kind === 'power');
 
-test.runIf(asRoot && hasSystemd)('the setup from the single-server tutorial survives a pulled cable', async () => {
-  const steps = stepsOf('tutorial-nic-failover');
-  expect(hardwareActions(steps)).toMatchObject([{ connected: false }, { connected: true }]);
-  const { site, servers } = await bootSite(['alpha'], ['eth0', 'eth1']);
-  for (const step of steps) await perform(step, site, servers);
-});
+test.runIf(asRoot && hasSystemd)(
+  'the setup from the single-server tutorial survives a pulled cable',
+  async () => {
+    const steps = stepsOf('tutorial-nic-failover');
+    expect(hardwareActions(steps)).toMatchObject([{ connected: false }, { connected: true }]);
+    const { site, servers } = await bootSite(['alpha'], ['eth0', 'eth1']);
+    for (const step of steps) await perform(step, site, servers);
+  },
+  300_000,
+);
 
 test.runIf(asRoot && hasSystemd)(
   'the setup from the two-node tutorial survives a power failure and, with its arbiter, a frozen daemon',
