@@ -16,6 +16,6 @@ export function diagnoseSavedGateTables({ savedGates }: HostFacts): Diagnosis[] 
     what: 'saved-gate',
     severity: 'error',
     text: `${path} contains a saved copy of baton's nftables tables. Loading the file will fail, and may leave this host without any firewall`,
-    fix: `Remove the tables from the file (docs/configuring/gate.md explains how to save a ruleset without them). Run: sed -i '/^table \\(arp\\|inet\\|netdev\\) baton {/,/^}/d' ${shellWord(path)} && nft -c -f ${shellWord(path)}`,
+    fix: `Remove the tables from the file (docs/configuring/gate.md explains how to save a ruleset without them). Run: sed -i '/^table \\(arp\\|inet\\|netdev\\) baton\\(_drain \\)\\? {/,/^}/d' ${shellWord(path)} && nft -c -f ${shellWord(path)}`,
   }));
 }

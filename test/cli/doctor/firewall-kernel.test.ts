@@ -58,7 +58,9 @@ describe.skipIf(!asRoot)('a saved firewall (needs root)', () => {
   });
 
   it('baton doctor detects a saved ruleset that contains the gate, and after its fix the file loads without the gate', () => {
-    writeFileSync(file, `flush ruleset\n${ns.run('nft', 'list', 'ruleset')}`);
+    // Before Linux 6.9, a drain adds this table, whose name ends in a space.
+    const drainTable = 'table inet baton_drain  {\n\tflags owner\n}\n';
+    writeFileSync(file, `flush ruleset\n${ns.run('nft', 'list', 'ruleset')}${drainTable}`);
     expect(definesGateTables(readFileSync(file, 'utf8'))).toBe(true);
     const [found] = diagnoseSavedGateTables({ savedGates: [file] } as unknown as HostFacts);
     ns.run('sh', '-c', found!.fix.split('Run: ')[1]!);
