@@ -336,7 +336,9 @@ export function handleCheckReport(
     const before = state.checks.told[key];
     state.checks.told[key] = verdict;
     recordPeerFailure(state.checks, name, verdict.failure, before === undefined);
-    if (verdict.passes === false && before?.passes !== false) runChecksNow(state.checks, name, now);
+    // One crash fails several checks in turn, and a failover needs a pass that is newer than the reported failure.
+    if (verdict.passes === false && (before?.passes !== false || verdict.failure > before.failure))
+      runChecksNow(state.checks, name, now);
     // The peer may have recovered from a fault that this node shares.
     if (verdict.passes === true && before?.passes === false)
       runChecksNow(state.checks, name, now, ({ passes }, k) => passes === false && !checks[k]!.required);

@@ -236,3 +236,15 @@ it('a hung service fails its health check even if the daemon stalls during every
   }
   expect(host.verdict().passes).toBe(false);
 });
+
+test('a node repeats its checks at once for each newer failure of a peer, because one crash fails several checks', () => {
+  const host = new Host(2);
+  host.receivePeerReport(true);
+  const attemptsAfter = (failure: number): number => {
+    host.receivePeerReport(false, failure);
+    const ids = host.wake();
+    for (const id of ids) host.answer(id, 'passes');
+    return ids.length;
+  };
+  expect([1, 1, 2, 2].map(attemptsAfter)).toEqual([2, 0, 2, 0]);
+});
