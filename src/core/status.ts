@@ -162,6 +162,8 @@ export interface PeerStatus {
 export interface ProgramStatus {
   name: string;
   kind: ProgramRun['kind'];
+  /** The systemd unit. It is absent if the program is named after it. */
+  unit?: string;
   state: 'halted' | 'starting' | 'running' | 'degraded' | 'halting' | 'failed' | 'unclean';
   /** The number of restarts within the program's `restartWindow`. */
   restarts: number;

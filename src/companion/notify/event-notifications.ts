@@ -151,11 +151,8 @@ function describeProgramFailure(line: JournalLine, status: NodeStatus): Notifica
   const program = evidenceField(line, 'program');
   const which = program === undefined || text.startsWith(program) ? 'A program' : `The program ${program}`;
   const programs = status.packages.find((it) => it.name === name)?.programs ?? [];
-  const unit = programs.find((it) => it.name === program && it.kind === 'systemd');
-  // A program is named after its unit, unless the configuration gives it a name.
-  const log = unit
-    ? `journalctl -u ${/\.[a-z]+$/.test(unit.name) ? shellWord(unit.name) : 'UNIT'}`
-    : `baton events --package ${name}`;
+  const systemd = programs.find((it) => it.name === program && it.kind === 'systemd');
+  const log = systemd ? `journalctl -u ${shellWord(systemd.unit ?? systemd.name)}` : `baton events --package ${name}`;
   const action = `To see its output, run \`${log}\` on ${node}.`;
   return { event: 'program-died', text: `${which} of ${name} failed on ${node}: ${text}`, action };
 }

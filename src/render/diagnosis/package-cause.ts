@@ -192,7 +192,7 @@ function adviseOnRepair(
   const { name, obstacle, programs = [] } = one;
   if (service.state === 'stopped') return undefined;
   if (hasFailingPrograms(one) || service.cause === 'program') {
-    const units = programs.filter(({ kind }) => kind === 'systemd').map((unit) => `-u ${shellWord(unit.name)}`);
+    const units = programs.filter(({ kind }) => kind === 'systemd').map((it) => `-u ${shellWord(it.unit ?? it.name)}`);
     const log =
       units.length === programs.length && units.length > 0
         ? `journalctl ${units.join(' ')}`

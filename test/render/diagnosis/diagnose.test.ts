@@ -7,7 +7,16 @@ import { diagnose, type Problem } from '../../../src/render/diagnosis/diagnose.j
 import { noColors } from '../../../src/render/text/colors.js';
 import { numberedPackageConfig } from '../../companion/console/network.js';
 import { startSimulatedCluster } from '../../companion/console/simulated-page.js';
-import { expectAdvice, firstCommand, NODES, OUTAGES, outageScenario, takeSteps, WITH_PROGRAM } from './outages.js';
+import {
+  ADDRESS,
+  expectAdvice,
+  firstCommand,
+  NODES,
+  OUTAGES,
+  outageScenario,
+  takeSteps,
+  WITH_PROGRAM,
+} from './outages.js';
 
 async function labAfter(steps: string[], web?: object, others?: object): Promise<SimulatorLab> {
   const lab = await startSimulatedCluster(outageScenario(web, others));
@@ -64,6 +73,13 @@ test('no move is suggested while the health check fails on every node', async ()
   const [problem] = await problemsOn(lab, 'beta');
   expect(problem!.text).toMatch(/DOWN: .*tcp 80 fails on alpha.*beta/);
   expect(problem!.fix).toBeUndefined();
+});
+
+test('the advice for a failing systemd unit names the unit, even if the program has its own name', async () => {
+  const resources = [{ systemd: 'nginx.service', name: 'front' }, { systemd: 'php-fpm.service' }, ADDRESS];
+  const steps = ['program-fail beta web start 2', 'program-fail alpha web start 2', 'beta: package move web'];
+  const [problem] = await problemsOn(await labAfter(steps, { exclusive: false, resources }), 'beta');
+  expect(problem!.action).toContain('`journalctl -u nginx.service -u php-fpm.service`');
 });
 
 test('a stopped package is started on a node that passes its health check', async () => {

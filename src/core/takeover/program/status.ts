@@ -30,10 +30,12 @@ export function programStatuses(
   now: Ms,
 ): ProgramStatus[] {
   const leftover = findLeftoverProgram(cluster, one.name, programState);
-  return programsInStartOrder(one).map(({ id, name, kind, restartWindowMs }) => {
+  return programsInStartOrder(one).map(({ id, name, kind, commands, restartWindowMs }) => {
     const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
     const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
-    return { name, kind, state: leftover?.program === id ? 'unclean' : stateOf(programState, start), restarts };
+    const state = leftover?.program === id ? 'unclean' : stateOf(programState, start);
+    const unit = kind === 'systemd' ? commands.start.at(-1)! : name;
+    return { name, kind, ...(unit !== name && { unit }), state, restarts };
   });
 }
 
