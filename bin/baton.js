@@ -24,7 +24,7 @@ async function main(args) {
   // `startDaemon` returns immediately if the arguments are meant for the CLI command, such as `--help`.
   if (args[0] === 'daemon') await load('daemon').startDaemon(args.slice(1));
   if (args[0] === 'arbiter' && args[1] === 'serve') await load('tie-breaker').tryServing(args.slice(2));
-  const isFrequentCommand = [undefined, '--help', 'help', '--version', 'status'].includes(args[0]);
+  const isFrequentCommand = [undefined, 'help', 'status'].includes(args[0]) || args[0].startsWith('-');
   const isAnswered = isFrequentCommand && (await load('at-once').tryFastPath(args));
   if (isAnswered) return;
   provideUserVariables();

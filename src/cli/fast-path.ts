@@ -18,7 +18,7 @@ import { printLines } from './terminal.js';
 /** Tries to run the command without oclif. Returns false if nothing was printed and the regular command must be run. */
 export async function tryFastPath(args: readonly string[]): Promise<boolean> {
   const [command, ...rest] = args;
-  if (command === undefined || (['help', '--help'].includes(command) && rest.length === 0)) {
+  if (asksForGeneralHelp(args)) {
     print(helpText(colorizerFor(process.stdout)));
     return true;
   }
@@ -27,6 +27,13 @@ export async function tryFastPath(args: readonly string[]): Promise<boolean> {
     return true;
   }
   return command === 'status' && printStatus(rest);
+}
+
+/** Returns whether the arguments ask for help without naming a command. oclif would list the commands alphabetically. */
+function asksForGeneralHelp([first = 'help', ...rest]: readonly string[]): boolean {
+  if (first === 'help') return rest.every((arg) => arg === '--help');
+  if (first === '--help') return rest[0]?.startsWith('-') ?? true;
+  return first.startsWith('-') && rest.includes('--help');
 }
 
 async function printStatus(args: readonly string[]): Promise<boolean> {

@@ -17,11 +17,12 @@ test('every way to ask for help prints the commands by task, within 80 columns',
   const help = baton('--help');
   expect(help).toMatch(/^TRY THESE FIRST\n {2}baton demo [^]*^INSPECT\n {2}status /m);
   expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
-  expect([baton(), baton('help')]).toEqual([help, help]);
+  for (const args of [[], ['help'], ['help', '--help'], ['--help', '--run-dir', '/run'], ['--json', '--help']])
+    expect(baton(...args), args.join(' ')).toBe(help);
 });
 
 test('"baton help" with a command prints the help of that command', () => {
-  expect(baton('help', 'status')).toContain('--watch');
+  for (const help of ['help', '--help']) expect(baton(help, 'status')).toContain('--watch');
 });
 
 test('every command is in exactly one group', () => {
