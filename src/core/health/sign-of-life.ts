@@ -81,11 +81,13 @@ export function updateBlockedHeartbeatAlarm(context: HealthContext, peer: PeerSt
   const { node, health } = peer;
   const key = `heartbeats-blocked ${node}`;
   const isThere = health === 'alive' || health === 'left' || peer.paths.length === 0;
-  const nets = isThere
-    ? []
-    : peer.paths.flatMap((path) =>
-        state.paths[path]!.kind === 'serial' ? [] : [bridgedNetName(world, state.paths[path]!.net)],
-      );
+  // The other nodes send no heartbeats to a node that was removed from the cluster.
+  const nets =
+    isThere || world.file.leftWith !== undefined
+      ? []
+      : peer.paths.flatMap((path) =>
+          state.paths[path]!.kind === 'serial' ? [] : [bridgedNetName(world, state.paths[path]!.net)],
+        );
   const { nodeTimeoutMs } = world.cluster.timing;
   if (nets.length === 0 || !framesOutlastHeartbeats(context, lastFrameAt(state, node, nets), peer, nodeTimeoutMs)) {
     peer.onlyFramesFrom = null;

@@ -62,3 +62,18 @@ test('the missing-heartbeats alarm is raised only after poll frames alone have a
   beta.heardAt = from + 6100;
   expect(alarmsAt(6200)).toEqual(['alarm-cleared']);
 });
+
+test('a node that was removed from the cluster does not blame a firewall for the missing heartbeats', () => {
+  const wire = new HeartbeatNetwork();
+  const { world: member, state } = heardBy(wire, 0);
+  const world = {
+    ...member,
+    file: { ...member.file, leftWith: { number: 2, since: { term: 1, revision: 1 }, id: member.file.id } },
+  };
+  const out: Action[] = [];
+  for (const now of [wire.now + 5000, wire.now + 6000]) {
+    state.nics['eth0']!.hears['beta/eth0']!.at = now;
+    updateBlockedHeartbeatAlarm({ world, state, now, out }, state.peers['beta']!);
+  }
+  expect(out).toEqual([]);
+});
