@@ -294,7 +294,7 @@ const PACKAGES = {
       ? `Skipped the ${to} hooks of package ${name} on ${node}${detail(fact('text'))}`
       : `The ${to} hook ${fact('program')} of package ${name} on ${node} ${fact('text') || 'succeeded'}`,
   output: ({ name, cause, fact }) =>
-    `The ${cause} command of program ${fact('program')} (package ${name}) printed: ${fact('text')}`,
+    `The ${cause === 'halt' ? 'stop' : cause} command of program ${fact('program')} (package ${name}) printed: ${fact('text')}`,
 } satisfies Sentences;
 
 const REPORTS = {

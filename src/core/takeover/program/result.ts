@@ -59,7 +59,8 @@ export function interpretProgramProbe(run: ProgramRun): ProgramProbeResult {
 /** Describes how a run ended, such as `the start command of nginx exited with code 2: no such file`. */
 export function describeRunEnd({ name, kind, does, outcome, endedBy, lastLine: output = '' }: ProgramRun): string {
   if (endedBy === 'loss') return `${name} was terminated because the keeper process died`;
-  const what = kind === 'service' ? name : `the ${does === 'look' ? 'monitor' : does} command of ${name}`;
+  const command = does === 'look' ? 'monitor' : does === 'halt' ? 'stop' : does;
+  const what = kind === 'service' ? name : `the ${command} command of ${name}`;
   const meaning = kind === 'ocf' && outcome?.how === 'exited' ? OCF_EXIT_CODE_TEXTS[outcome.code] : undefined;
   return `${what} ${outcome === null ? 'runs' : describeAgentOutcome(outcome)}${meaning ? ` (${meaning})` : ''}${lastOutputLineAsErrorSuffix(output)}`;
 }

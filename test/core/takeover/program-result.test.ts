@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest';
+import type { ProgramRun } from '../../../src/core/input.js';
+import { describeRunEnd } from '../../../src/core/takeover/program/result.js';
+
+test.each([
+  ['start', 'start'],
+  ['halt', 'stop'],
+  ['look', 'monitor'],
+])('a failed %s run is described by its key in the configuration, %s', (does, key) => {
+  const run = { name: 'web', kind: 'exec', does, outcome: { how: 'exited', code: 1 } } as ProgramRun;
+  expect(describeRunEnd(run)).toBe(`the ${key} command of web exited with code 1`);
+});
