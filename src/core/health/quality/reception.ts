@@ -20,6 +20,8 @@ const TOLERATED_FRACTION = 0.5;
 /** This many losses in a row are a burst. Two bursts are distinct if they are `BURST_SAMPLES` samples apart. */
 const BURST_PROBES = 4;
 const BURST_SAMPLES = 5;
+/** A burst of one second touches three samples. It has ended if the later samples lose `factor` times less. */
+const EPISODE = { samples: 3, lostMin: 10, factor: 3 };
 /** A lossy path is clean again when it has carried as many probes as would have lost this many. */
 const EXPECTED_LOSSES_UNTIL_CLEAN = 10;
 const CLEAN_RUN = { min: 50, max: 1000, samples: 6 };
@@ -179,9 +181,21 @@ function selectEvidence(path: Reception, samples: readonly Sample[]): readonly S
     return samples.filter(({ at }) => at >= lossy.lostAt);
   if (bursts.length > 1) return samples;
   // A single burst must not make a NIC look worse than the others while something else makes its paths lossy.
-  const steady = samples.filter(({ hasBurst }) => !hasBurst);
+  const steady = withoutWorstEpisode(samples).filter(({ hasBurst }) => !hasBurst);
   const kept = sumTallies(steady).lost > 1 ? steady : samples;
   return lossy === null ? afterEndedLoss(kept) : kept;
+}
+
+/** Leaves out the worst few samples if the loss has fallen sharply since. A partial burst may have no run of losses. */
+function withoutWorstEpisode(samples: readonly Sample[]): readonly Sample[] {
+  let worst = { from: 0, sent: 0, lost: 0 };
+  for (let from = 0; from + EPISODE.samples < samples.length; from++) {
+    const tally = sumTallies(samples.slice(from, from + EPISODE.samples));
+    if (tally.lost > worst.lost) worst = { from, ...tally };
+  }
+  const later = samples.slice(worst.from + EPISODE.samples);
+  const hasEnded = worst.lost >= EPISODE.lostMin && lossRatio(worst) > EPISODE.factor * lossRatio(sumTallies(later));
+  return hasEnded ? [...samples.slice(0, worst.from), ...later] : samples;
 }
 
 /** Returns the samples since the last loss if steady loss would hardly have spared them, and all samples otherwise. */

@@ -9,6 +9,8 @@ test.each<[string, number[], { sent: number; lost: number }]>([
   ['heavy loss that has ended is left out', [18, 0, 0, 0, 0, 0], { sent: 250, lost: 0 }],
   ['a clean run that chance explains changes nothing', [2, 1, 0, 0, 0, 0], { sent: 300, lost: 3 }],
   ['loss that has just begun counts', [0, 0, 0, 0, 0, 18], { sent: 300, lost: 18 }],
+  ['one burst amid background loss is left out', [1, 6, 14, 7, 1, 2, 1], { sent: 200, lost: 5 }],
+  ['heavy steady loss counts in full', [9, 14, 12, 8, 6, 10, 7], { sent: 350, lost: 66 }],
   ['a path without loss keeps all of its probes', [0, 0], { sent: 100, lost: 0 }],
 ])('%s', (_, losses, evidence) => {
   const path = newReception({} as LinkProbe, 0);
