@@ -73,7 +73,7 @@ test('a node in the majority may apply its own configuration to bring a differin
 
 test('baton plan shows every change in full', async () => {
   const web = { resources: [{ exec: { start: ['/usr/local/sbin/'.padEnd(100, 'x')] } }], failback: 'automatic' };
-  const many = Array.from({ length: 40 }, (_, i) => ({ at: `packages.p${i}.enabled`, from: true, to: false }));
+  const many = Array.from({ length: 40 }, (_, i) => ({ at: `packages.p${i}.enabled`, from: 'true', to: 'false' }));
   const changes = [...many, { at: 'packages.web', to: web }];
   const text = changePlanText({ ...(await planWith(true)), changes }, noColors).join('\n');
   expect(text).toContain('  ~ packages.p39.enabled: true → false\n  + packages.web:\n      resources:\n');

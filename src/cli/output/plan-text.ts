@@ -2,6 +2,7 @@
 import { hostname } from 'node:os';
 import { stringify } from 'yaml';
 import type { ConfigDifference } from '../../config/difference.js';
+import { AS_WRITTEN } from '../../config/reading/yaml-reader.js';
 import type { AddressImpact } from '../../simulation/what-if/config-change.js';
 import { applyCommand, type ConfigChangePlan } from '../plan.js';
 import type { Colorizer } from '../../render/text/colors.js';
@@ -43,12 +44,15 @@ function changeLines({ at, from, to }: ConfigDifference, paint: Colorizer): stri
   return [...removed.map((line) => paint.bad(line)), ...added.map((line) => paint.good(line))];
 }
 
-const flowText = (value: unknown): string => stringify(value, { collectionStyle: 'flow', lineWidth: 0 }).trim();
+const flowText = (value: unknown): string =>
+  stringify(value, { ...AS_WRITTEN, collectionStyle: 'flow', lineWidth: 0 }).trim();
 
 function valueLines(head: string, value: unknown): string[] {
   const text = flowText(value);
   if (text.length <= INLINE_VALUE_MAX) return [`${head} ${text}`];
-  const block = stringify(value, { lineWidth: 0 }).trimEnd().split('\n');
+  const block = stringify(value, { ...AS_WRITTEN, lineWidth: 0 })
+    .trimEnd()
+    .split('\n');
   return [head, ...block.map((line) => `      ${line}`)];
 }
 

@@ -48,13 +48,14 @@ export class YamlDocumentError extends Error {
 }
 
 const NUMBERS = ['int', 'float', 'bool'].map((name) => `tag:yaml.org,2002:${name}`);
-const TEXTS: SchemaOptions = {
+/** The schema in which numbers and Booleans are strings, exactly as they are written. */
+export const AS_WRITTEN: SchemaOptions = {
   customTags: (tags) => tags.filter((tag) => typeof tag === 'string' || !NUMBERS.includes(tag.tag)),
 };
 
 /** Serializes a value that was parsed with `asWritten` back to YAML. */
 export function stringifyYaml(value: unknown): string {
-  return stringifyPortableYaml(value, TEXTS);
+  return stringifyPortableYaml(value, AS_WRITTEN);
 }
 
 /** Parses a YAML document, and throws `YamlDocumentError` if it is invalid. An empty text has the value null. */
@@ -73,7 +74,7 @@ export function parseYamlDocument(written: string, options: YamlReadOptions = {}
 
 /** Returns the first two documents. It skips empty ones, which result from a `---` line at the beginning or end of the text. */
 function firstDocuments(text: string, asWritten: boolean, lines: LineCounter): Document.Parsed[] {
-  const composer = new Composer({ merge: true, uniqueKeys: false, ...(asWritten && TEXTS) });
+  const composer = new Composer({ merge: true, uniqueKeys: false, ...(asWritten && AS_WRITTEN) });
   const found: Document.Parsed[] = [];
   const { stackTraceLimit } = Error;
   // Every token can be an error, and collecting their stack traces would take seconds.
