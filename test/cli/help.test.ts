@@ -17,7 +17,7 @@ test('every way to ask for help prints the commands by task, within 80 columns',
   const help = baton('--help');
   expect(help).toMatch(/^TRY THESE FIRST\n {2}baton demo [^]*^INSPECT\n {2}status /m);
   expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
-  for (const args of [[], ['help'], ['help', '--help'], ['--help', '--run-dir', '/run'], ['--json', '--help']])
+  for (const args of [[], ['-h'], ['help'], ['help', '--help'], ['--help', '--run-dir', '/run'], ['--json', '--help']])
     expect(baton(...args), args.join(' ')).toBe(help);
 });
 
