@@ -25,6 +25,10 @@ test('"baton help" with a command prints the help of that command', () => {
   for (const help of ['help', '--help']) expect(baton(help, 'status')).toContain('--watch');
 });
 
+test('the usage line of a command with overlapping exclusive flags has no empty alternative', () => {
+  expect(baton('apply', '--help')).not.toMatch(/\|\s+[|\]]/);
+});
+
 test('every command is in exactly one group', () => {
   expect(groupCommands(commands).flatMap((group) => group.commands)).toHaveLength(commands.length);
   expect(() => groupCommands([{ id: 'frob' }])).toThrow('frob has no entry');

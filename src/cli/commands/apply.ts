@@ -23,6 +23,8 @@ export default class Apply extends ApplyConfigCommand {
     'Every online node checks the file first, and nothing changes if any of them rejects it. Virtual IPs that stay in their package are not interrupted. The new configuration gets a revision number and starts a probation period: if the cluster is not healthy within 10 seconds, it rolls back automatically.',
     'Each node then overwrites its own configuration file, unless that file has local edits. A node that is offline receives the revision when it returns. To preview the change, use "baton plan".',
   ].join('\n\n');
+  // The usage line that oclif generates has empty alternatives, because the exclusive flags overlap.
+  static override usage = '<%= command.id %> [FILE] [FLAGS]';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> ./cluster.yaml --confirm 5m',
