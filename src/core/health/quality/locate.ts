@@ -57,6 +57,7 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
   const isConfirmedByPeers = isOutvoted(matrix, own, way) && (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
   // A request to a target makes a round trip, so it says nothing about a direction whose loss the other one dwarfs.
   const isWitnessed =
+    !isCommonLoss(matrix, nic, rate) &&
     worstLoss(matrix, nic, way === 'sends' ? 'receives' : 'sends') <= CLEAR_FACTOR * rate &&
     own.some((path) => reachesTargetsWorse(matrix, nic, farEnd(path, way)));
   if (!isConfirmedByPeers && !isWitnessed) return null;
@@ -81,6 +82,12 @@ function isOutvoted(matrix: LossMatrix, own: readonly MeasuredPath[], way: Direc
     // One path that loses no more than the background may be the only one that does not cross a lossy trunk.
     own.every((path) => isClearlyWorse(path, background, SIGNIFICANT.onePath))
   );
+}
+
+/** Returns whether other NICs lose about as much among themselves. Their probes outweigh the few requests to the targets. */
+function isCommonLoss(matrix: LossMatrix, nic: string, rate: number): boolean {
+  const others = measuredPaths(matrix).filter((path) => !touches(path, nic));
+  return others.length > 0 && others.every((path) => lossRatio(path) >= rate / CLEAR_FACTOR);
 }
 
 /** Leaves out the paths that lose much more than the NIC's best one, because their loss has another cause. */

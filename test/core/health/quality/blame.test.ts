@@ -61,3 +61,10 @@ test('a NIC is not blamed for a path whose receiver loses as much from every sen
   const lossOf = (from: string, to: string): number => (to === 'alpha/eth0' ? 4 : from === 'beta/eth0' ? 2 : 0.5);
   expect(blamedSenders(lossOf)).toEqual([]);
 });
+
+test('the ping targets blame no NIC if every path between the other NICs loses about as much', () => {
+  const lossOf = (from: string, to: string): number => (from.at(-1) === to.at(-1) ? 4 : 8);
+  const witness = (lost: number) => ({ echo: { sent: 0, lost: 0 }, probe: { sent: 150, lost } });
+  const lostBy: Record<string, number> = { 'alpha/eth0': 12, 'beta/eth0': 8, 'alpha/eth1': 23, 'beta/eth1': 35 };
+  expect(blamedSenders(lossOf, Object.fromEntries(NICS.map((nic) => [nic, witness(lostBy[nic]!)])))).toEqual([]);
+});
