@@ -1,6 +1,6 @@
 /**
  * Every version records the scenarios that it shipped. This version must show all recorded events and invent no violation.
- * The seed selects a sample of each version's scenarios, and `BATON_REPEAT=10` selects them all.
+ * With a fraction in `BATON_REPEAT`, the seed selects a sample of each version's scenarios.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -18,9 +18,7 @@ import { buildRelease, RELEASES, shippedScenarios, whyReleasesUnavailable, type 
 import { repetitions } from '../../repetitions.js';
 import { SEED } from '../../seed.js';
 
-/** With a single scenario, `--record` would create no subdirectory for it. */
-const SAMPLE_SIZE = Math.max(2, repetitions(50));
-const RECORDING_TIMEOUT_MS = 600_000 + 10_000 * SAMPLE_SIZE;
+const RECORDING_TIMEOUT_MS = 3_600_000;
 
 function countEvents(path: string): number {
   const lines = readFileSync(path, 'utf8').trimEnd().split('\n');
@@ -32,12 +30,14 @@ function sampleOf(scenarios: Record<string, () => string>): (Scenario & { file: 
     createHash('sha256')
       .update(`${SEED} ${basename(path)}`)
       .digest('hex');
+  // With a single scenario, `--record` would create no subdirectory for it.
+  const size = Math.max(2, repetitions(Object.keys(scenarios).length));
   const sample = [];
   for (const path of Object.keys(scenarios).sort((a, b) => rank(a).localeCompare(rank(b)))) {
     const text = scenarios[path]!();
     const scenario = parseScenario(text, path);
     if (scenario.labs.includes('simulator')) sample.push({ ...scenario, file: basename(path), text });
-    if (sample.length === SAMPLE_SIZE) break;
+    if (sample.length === size) break;
   }
   return sample;
 }
