@@ -184,6 +184,7 @@ function decideUnplaced(one: PackagePlacementInputs): PlacementVerdict {
     return {
       to: 'as-is',
       cause: 'never-placed',
+      awaitsPreferred: true,
       why: [`baton is waiting briefly for a preferred node (${better.join(', ')}) to come online`],
     };
   return { to: 'node', node, cause: 'first-placement', why };

@@ -177,6 +177,8 @@ function dueAlarms(
     const { state } = observedPackageState(snapshot, name);
     const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
     if (state !== 'running' && isServedByOther(context, snapshot, name)) return due;
+    // No node has probed the addresses yet, and during a cutover keepalived is still serving them.
+    if (verdict.awaitsPreferred) return due;
     // Rule O5: the addresses that a sole voter's previous daemon left keep answering until this one is elected.
     if (context.world.jobs[name]?.wasUnleased) return due;
     const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(one)));

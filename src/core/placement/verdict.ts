@@ -19,6 +19,8 @@ export type PlacementVerdict = {
   alarm?: PlacementAlarm;
   delay?: string;
   failback?: PendingFailback;
+  /** Set while the first placement waits for a preferred node. */
+  awaitsPreferred?: true;
 } & (
   | { to: 'node'; node: string }
   | { to: 'rest' }

@@ -3,6 +3,8 @@ import type { Package } from '../../../src/config/cluster.js';
 import { effectivePriority } from '../../../src/core/health/priority.js';
 import { whyPrioritiesUndoMove } from '../../../src/core/placement/failback.js';
 import { packagePrioritiesStatus } from '../../../src/core/placement/priorities.js';
+import { updatePackageAlarms } from '../../../src/core/placement/report.js';
+import type { PlacementStageContext } from '../../../src/core/placement/state.js';
 import { decodeCheckReport, encodeCheckReport } from '../../../src/core/wire/check-report.js';
 import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 import { failbackText, prioritiesText } from '../../../src/render/text/priority-text.js';
@@ -72,6 +74,17 @@ describe('placement by priority', () => {
   ])('%s', (_, given, expected) => {
     const verdict = decidePlacementFor(given).verdicts['web']!;
     expect(`${verdict.to === 'node' ? verdict.node : verdict.to} ${verdict.cause}`).toBe(expected);
+  });
+
+  test('the wait before the first placement raises no alarm, because keepalived may be serving the addresses', () => {
+    const waiting = { ...setup([1, null, 0]), young: /unknown/ };
+    const world = { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {} };
+    const context = { world, state: { alarms: {} }, now: 0, out: [] } as unknown as PlacementStageContext;
+    updatePackageAlarms(context, makeSnapshot(waiting), decidePlacementFor(waiting));
+    expect(context.state.alarms).toEqual({});
+    const overdue = setup([1, null, 0]);
+    updatePackageAlarms(context, makeSnapshot(overdue), decidePlacementFor(overdue));
+    expect(Object.keys(context.state.alarms)).toEqual(['package-down web']);
   });
 
   test('a suspended failback is explained', () => {
