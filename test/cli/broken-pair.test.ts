@@ -54,7 +54,7 @@ function shown(status: NodeStatus): string {
 
 test('`baton why arbiter` shows the state of the arbiter and its alarm', () => {
   expect(arbiterText(withoutArbiter, noColors).join('\n')).toMatch(
-    /^arbiter unreachable.*\n.*\[arbiter-unreachable\]\n +What to do: Check .* the etcd/,
+    /^arbiter unreachable.*\n.*\[arbiter-unreachable\]\n +What to do: Check the etcd/,
   );
 });
 
@@ -62,6 +62,25 @@ test('without the arbiter, status says that losing the standby node also stops t
   expect(shown(withoutArbiter)).toContain('web would also stop if beta failed now');
   const arbiter = { ...membership.arbiter!, reachable: true };
   expect(shown({ ...withoutArbiter, membership: { ...membership, arbiter } })).not.toContain('also');
+});
+
+test('the advice for an unreachable tie-breaker names no other kind of arbiter', () => {
+  const arbiter = { ...membership.arbiter!, kind: 'baton' } as const;
+  const [alarm] = describeAlarms({ ...withoutArbiter, membership: { ...membership, arbiter } });
+  expect(alarm!.action).toContain('systemctl status baton-tie-breaker');
+  expect(alarm!.action).not.toMatch(/etcd|disk/);
+});
+
+test('after a forced quorum, status says that the package depends on a standby that is the only voter', () => {
+  const packages = [{ ...web, ready: { ok: true, why: [] } }];
+  const status = { ...withoutArbiter, packages, membership: { ...membership, voters: ['beta'] } };
+  expect(shown(status)).toContain('web would stop if beta failed now');
+});
+
+test('after a power loss, status does not suggest that the node has lost its cluster state', () => {
+  const restarted = { ...withoutQuorum.membership!, committed: null };
+  expect(shown({ ...withoutQuorum, membership: restarted })).toContain('stored state version 1.2');
+  expect(shown({ ...withoutQuorum, membership: { ...restarted, voters: [] } })).toContain('no cluster state yet');
 });
 
 test('without a quorum, the status shows nothing from before the outage as current', () => {

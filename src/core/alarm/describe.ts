@@ -59,6 +59,7 @@ export function describeAlarm(
     action:
       actionForCause(alarm.what, subject, status) ??
       actionForPlacement(alarm.what, name, status) ??
+      actionForArbiter(alarm.what, status) ??
       withRealNames(entry.action, alarm.text, name, status),
     subject,
     services,
@@ -112,6 +113,18 @@ function actionForPlacement(code: string, name: string | undefined, status: Node
   const one = status.packages.find((it) => it.name === name);
   const fix = one && placementFix(status, one);
   return fix && `${fixSentence({ ...fix, command: `\`${fix.command}\`` })}.`;
+}
+
+const UNREACHABLE_ARBITER_ACTIONS = {
+  baton: "Check that the tie-breaker's host is up, and run `systemctl status baton-tie-breaker` there.",
+  etcd: 'Check the etcd server and its certificates, and the connection to it from this node.',
+  disk: 'Check the arbiter disk, and the connection to it from this node.',
+} as const;
+
+/** Returns the advice for the kind of arbiter that this cluster has, because the catalog covers every kind. */
+function actionForArbiter(code: string, { membership }: NodeStatus): string | undefined {
+  const kind = membership?.arbiter?.kind;
+  return code === 'arbiter-unreachable' && kind !== undefined ? UNREACHABLE_ARBITER_ACTIONS[kind] : undefined;
 }
 
 /** Replaces the placeholders of the catalog with the names that the alarm's text mentions. */

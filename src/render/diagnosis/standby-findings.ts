@@ -11,14 +11,19 @@ export function standbyFindings(status: NodeStatus, services: readonly ServiceSt
   const needed = nodesNeededForQuorum(status);
   return status.packages.flatMap((one, i) => {
     if (isPackagePossiblyDown(services[i]!)) return [];
-    const others = one.ready?.ok === false ? needed.filter((node) => node !== one.node) : [];
-    const stop = `${one.name} would also stop if ${others.join(' or ')} failed now, because the cluster would lose its quorum`;
+    // After a forced quorum, the standby can be the only voter until the arbiter is back. With `quorum: none`, there is
+    // also only one voter, but the other nodes do not need it.
+    const hasArbiter = status.membership?.arbiter !== undefined;
+    const others =
+      one.ready?.ok === false || (one.ready && hasArbiter) ? needed.filter((node) => node !== one.node) : [];
+    const also = one.ready?.ok === false ? 'also ' : '';
+    const stop = `${one.name} would ${also}stop if ${others.join(' or ')} failed now, because the cluster would lose its quorum`;
     return [...noHealthyStandbyWarnings(one), ...(others.length > 0 ? [stop] : [])].map((text): Finding => ({
       severity: 'warning',
       title: `Package ${one.name} has no healthy standby`,
       text,
       ...advise(status, one),
-      causedBy: (one.ready?.why ?? []).flatMap((why) => causesOf(status, why)),
+      causedBy: (text === stop ? [stop] : (one.ready?.why ?? [])).flatMap((why) => causesOf(status, why)),
     }));
   });
 }

@@ -51,20 +51,26 @@ export function clusterText(daemon: DaemonStatus, paint: Colorizer): string[] {
 }
 
 function membershipText({ gate }: NodeStatus, membership: MembershipStatus, paint: Colorizer): string[] {
-  const { coordinator, term, quorum, waiting, committed, leaseLeftMs, arbiter } = membership;
+  const { coordinator, term, quorum, waiting, leaseLeftMs, arbiter } = membership;
   const why = waiting === undefined ? '' : `: ${waiting}`;
   const who = coordinator === null ? paint.bad('no coordinator') : `coordinator ${paint.bold(coordinator)}`;
   const lease = leaseLeftMs === null ? paint.warn('no lease') : `lease ${formatTimeSpan(leaseLeftMs)} left`;
   const parts = [
     who,
     `term ${term}`,
-    committed === null ? 'no cluster state yet' : `state version ${committed}`,
+    stateVersionText(membership),
     quorum ? paint.good('quorum') : paint.bad(`no quorum${why}`),
     lease,
     gate === 'open' ? paint.good('gate open') : `gate ${gate}`,
   ];
   if (arbiter !== undefined) parts.push(arbiterState(arbiter, paint));
   return [parts.join(', '), ...votersText(membership, paint), ...fencesText(membership, paint)];
+}
+
+/** A restarted node has its stored cluster state, but learns only from a coordinator which version is committed. */
+function stateVersionText({ committed, version, voters }: MembershipStatus): string {
+  if (committed !== null) return `state version ${committed}`;
+  return voters.length > 0 ? `stored state version ${version}` : 'no cluster state yet';
 }
 
 function arbiterState(arbiter: NonNullable<MembershipStatus['arbiter']>, paint: Colorizer): string {
