@@ -26,7 +26,8 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
       expect(wrongOrder.text).toContain(`Run "baton cutover" there first`);
       expect(await master.runAsync(UNITS)).toBe('active enabled inactive disabled');
 
-      for (const node of [backup, master]) await cutOver(pair, node, '', master);
+      expect(await cutOver(pair, backup, '', master)).toContain(`Next, run "baton cutover" on ${master.name}`);
+      await cutOver(pair, master, '', master);
       for (const node of pair.nodes) expect(await node.runAsync(UNITS)).toBe('inactive disabled active enabled');
       expect(await master.runAsync('nft list set inet baton floating4')).toContain('10.77.0.100');
       expect(await cutOver(pair, master, '', master)).toContain('has already been cut over');

@@ -264,6 +264,6 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
       ipvsAdvice +
       (live.length > 0
         ? `baton is serving ${shown}. To check the cluster, run "baton status". To return to keepalived, run "baton cutover --back".`
-        : `If keepalived is still running on ${others || 'another node'}, run "baton cutover" there, on its master last.`),
+        : `Next, run "baton cutover" on ${others || 'each other node'} if keepalived is still running there. Nothing fails over until its master is cut over, which must be last.`),
   };
 }

@@ -2,7 +2,7 @@
 import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';
 
 export const CUTOVER_ADVICE =
-  'keepalived is running, so do not start batond yourself. To replace keepalived, import its configuration, and run "baton cutover" on its backup and then on its master.';
+  'keepalived is running, so do not start batond yourself. Once its configuration is imported, run "baton cutover" on its backup and then on its master.';
 
 export const isKeepalivedRunning = (): boolean => listKeepalivedProcesses().some(runsVrrp);
 
