@@ -114,25 +114,19 @@ describe('atomic configuration changes', () => {
 
 describe('nodes and voters', () => {
   test('removing the coordinator from the configuration causes no packet loss', async () => {
-    const files = Object.fromEntries(
-      [...THREE_NODES, 'delta'].slice(1).map((gone) => {
-        const nodes = [...THREE_NODES, 'delta'].filter((node) => node !== gone);
-        return [`no${gone}`, { nodes: nodesConfig(nodes), packages: { web: packageConfig(nodes, 100) } }];
-      }),
+    const rest = ['beta', 'gamma', 'delta'];
+    const fixture = await createChangeFixture(
+      { fewer: { nodes: nodesConfig(rest), packages: { web: packageConfig(rest, 100) } } },
+      { nodes: [...THREE_NODES, 'delta'] },
     );
-    const fixture = await createChangeFixture(files, {
-      nodes: ['delta', ...THREE_NODES],
-      cluster: { packages: { web: packageConfig(THREE_NODES, 100) } },
-    });
-    if ((await fixture.coordinator()) === 'alpha') {
-      await fixture.inflict('restart alpha');
-      await fixture.pass(3000);
-    }
-    const coordinator = await fixture.coordinator();
-    expect(await fixture.do('alpha', `apply no${coordinator}`)).toMatchObject({ code: 0 });
+    // The coordinator's role follows the active node, so a coordinator is without packages only just after a move.
+    expect(await fixture.do('beta', 'package move web --to beta')).toMatchObject({ code: 0 });
+    await fixture.pass(700);
+    expect(await fixture.coordinator()).toBe('alpha');
+    expect(await fixture.do('beta', 'apply fewer')).toMatchObject({ code: 0 });
     await fixture.pass(6000);
-    expect((await fixture.status('alpha')).file).toMatchObject({ number: 2, state: 'settled' });
-    expect(await fixture.alarms(coordinator)).toContain('node-removed');
+    expect((await fixture.status('beta')).file).toMatchObject({ number: 2, state: 'settled' });
+    expect(await fixture.alarms('alpha')).toContain('node-removed');
     expect(fixture.gaps()).toEqual([]);
   });
 
