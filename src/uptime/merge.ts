@@ -31,7 +31,7 @@ export function mergeViews(views: readonly NodeView[]): MergedInterval[] {
       .reverse(),
   );
   const merged: MergedInterval[] = [];
-  const refuted = new Set<Observation>();
+  const refuted = new Map<Observation, Observation>();
   const end = views[0]!.intervals.at(-1)!.to;
   for (let from: Ms = views[0]!.intervals[0]!.from; from < end;) {
     for (const stack of pending) while ((stack.at(-1)?.to ?? Infinity) <= from) stack.pop();
@@ -53,14 +53,24 @@ export function mergeViews(views: readonly NodeView[]): MergedInterval[] {
 
 /**
  * Returns the observations that count, out of several simultaneous ones. The nodes' records end at different times, so a
- * refuted outage stays refuted for as long as any node sees the package served.
+ * refuted outage stays refuted for as long as any node sees the package served. `refuted` maps it to its refutation.
  */
-function decide(current: readonly Observation[], refuted: Set<Observation>): Observation[] {
-  for (const it of current) if (it.kind === 'out' && current.some((other) => refutes(other, it))) refuted.add(it);
+function decide(observed: readonly Observation[], refuted: Map<Observation, Observation>): Observation[] {
+  for (const it of observed) {
+    const refuter = it.kind === 'out' && observed.find((other) => refutes(other, it));
+    if (refuter) refuted.set(it, refuter);
+  }
+  const current = [...observed, ...observed.flatMap((it) => continuedService(it, refuted.get(it)))];
   const isServed = current.some(({ kind }) => kind === 'served');
   const outages = current.filter((it) => it.kind === 'out' && !(isServed && refuted.has(it)));
   if (outages.length > 0) return outages;
   return [current.find(({ kind }) => kind === 'served' || kind === 'halted') ?? current[0]!];
+}
+
+/** The record of a node that has resumed the service can end before its next heartbeat tells the observer of the outage. */
+function continuedService(outage: Observation, refuter: Observation | undefined): Observation[] {
+  const hasRecordEnded = refuter?.after?.kind === 'unknown' && refuter.after.to > outage.to;
+  return hasRecordEnded && isServedBy(outage.after, refuter.observer) ? [refuter] : [];
 }
 
 function refutes(other: Observation, outage: Observation): boolean {
