@@ -27,6 +27,8 @@ export async function reproducePackageBansInLab(
       await lab.injectFault(fault);
       await run('halt');
       await run('start', '--to', node);
+      // A `service` program counts as running once it is spawned, so the command returns before it fails.
+      await lab.runUntil(lab.now() + cluster.timing.nodeTimeoutMs);
       await lab.clearFault(fault);
     }
     await run('halt');
