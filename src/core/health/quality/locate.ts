@@ -54,24 +54,22 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
   if (!own.some(isLossy)) return null;
   const rate = lossRatio(sumTallies(own));
   if (own.some((path) => path.lost < 2 || isGood(path, rate))) return null;
-  const isConfirmedByPeers = isOutvoted(matrix, own, way) && (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
+  const others = measuredPaths(matrix).filter((path) => !touches(path, nic));
+  const good = others.filter((path) => isGood(path, rate));
+  const isConfirmedByPeers = isOutvoted(own, good, way) && (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
   // A request to a target makes a round trip, so it says nothing about a direction whose loss the other one dwarfs.
   const isWitnessed =
-    !isCommonLoss(matrix, nic, rate) &&
+    !isCommonLoss(others, rate) &&
     worstLoss(matrix, nic, way === 'sends' ? 'receives' : 'sends') <= CLEAR_FACTOR * rate &&
     own.some((path) => reachesTargetsWorse(matrix, nic, farEnd(path, way)));
   if (!isConfirmedByPeers && !isWitnessed) return null;
   return own.filter(isLossy).map((path) => farEnd(path, way));
 }
 
-/** Returns whether the far ends of one NIC's paths lose clearly less on their paths with other NICs. */
-function isOutvoted(matrix: LossMatrix, own: readonly MeasuredPath[], way: Direction): boolean {
-  const nic = nearEnd(own[0]!, way);
-  const rate = lossRatio(sumTallies(own));
+/** Returns whether the far ends of one NIC's paths lose clearly less on their `good` paths with other NICs. */
+function isOutvoted(own: readonly MeasuredPath[], good: readonly MeasuredPath[], way: Direction): boolean {
   const haveSameFarEnd = (a: MeasuredPath, b: MeasuredPath): boolean => farEnd(a, way) === farEnd(b, way);
-  const controls = measuredPaths(matrix).filter(
-    (path) => !touches(path, nic) && isGood(path, rate) && own.some((it) => haveSameFarEnd(it, path)),
-  );
+  const controls = good.filter((path) => own.some((it) => haveSameFarEnd(it, path)));
   const background = sumTallies(controls);
   // A far end that loses frames with every NIC explains its own path, which then says nothing about this NIC.
   const compared = own.filter((path) => controls.some((it) => haveSameFarEnd(it, path)));
@@ -85,8 +83,7 @@ function isOutvoted(matrix: LossMatrix, own: readonly MeasuredPath[], way: Direc
 }
 
 /** Returns whether other NICs lose about as much among themselves. Their probes outweigh the few requests to the targets. */
-function isCommonLoss(matrix: LossMatrix, nic: string, rate: number): boolean {
-  const others = measuredPaths(matrix).filter((path) => !touches(path, nic));
+function isCommonLoss(others: readonly MeasuredPath[], rate: number): boolean {
   return others.length > 0 && others.every((path) => lossRatio(path) >= rate / CLEAR_FACTOR);
 }
 
