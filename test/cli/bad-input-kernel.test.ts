@@ -18,8 +18,8 @@ const namespace = `bt-bad-${process.pid}`;
 const folder = mkdtempSync(join(tmpdir(), 'baton-bad-'));
 const at = (name: string): string => join(folder, name);
 
-/** The longest command is the simulated demo, which computes for about 15 s. */
-const HUNG_AFTER_MS = 120_000;
+/** The simulated demo computes for about 15 s. */
+const DEMO_TIMEOUT_MS = 120_000;
 
 interface Case {
   what: string;
@@ -40,7 +40,7 @@ interface Ran {
   stderr: string;
 }
 
-function run({ args, file, mount, under = [] }: Omit<Case, 'what' | 'code' | 'stderr'>): Ran {
+function run({ args, file, mount, under = [] }: Omit<Case, 'what' | 'code' | 'stderr'>, timeout = 25_000): Ran {
   writeFileSync(at('cluster.yaml'), file ?? cluster());
   const command = [...under, process.execPath, baton, ...args, '--config', at('cluster.yaml')];
   command.push('--run-dir', at('run'), '--state-dir', at('state'));
@@ -48,7 +48,7 @@ function run({ args, file, mount, under = [] }: Omit<Case, 'what' | 'code' | 'st
   const whole = mount === undefined ? inside : ['unshare', '-m', 'sh', '-c', `${mount} && exec "$@"`, 'sh', ...inside];
   const { status, stdout, stderr } = spawnSync(whole[0]!, whole.slice(1), {
     encoding: 'utf8',
-    timeout: HUNG_AFTER_MS,
+    timeout,
     env: { ...process.env, NODE_ENV: '', FORCE_COLOR: '0' },
   });
   return { code: status, stdout, stderr };
@@ -408,12 +408,10 @@ describe.skipIf(!asRoot)('bad input (needs root: network namespaces)', () => {
     }
   });
 
-  test('without nft, baton demo runs on the simulator and says what to install', { timeout: HUNG_AFTER_MS }, () => {
+  test('without nft, baton demo runs on the simulator and says what to install', { timeout: DEMO_TIMEOUT_MS }, () => {
     const hidden = '/usr/sbin/nft /usr/bin/nft';
-    const { code, stdout } = run({
-      args: ['demo'],
-      mount: `for it in ${hidden}; do test ! -e $it || mount --bind /dev/null $it; done`,
-    });
+    const mount = `for it in ${hidden}; do test ! -e $it || mount --bind /dev/null $it; done`;
+    const { code, stdout } = run({ args: ['demo'], mount }, DEMO_TIMEOUT_MS);
     expect(stdout).toMatch(/^On the simulator.*\n.* needs nft\. Run: apt-get install nftables\)/);
     expect(code).toBe(0);
   });
