@@ -21,7 +21,7 @@ interface RemoteShellOptions {
   /** The SSH command, including its options. */
   ssh: string;
   sudo: boolean;
-  /** What to do instead if ssh cannot log in. */
+  /** The advice to print if ssh cannot log in. */
   withoutSsh: string;
 }
 
