@@ -60,8 +60,7 @@ export async function injectDaemonFault(
       await daemon.end('SIGTERM');
       return () => daemon.start();
     case 'restart':
-      await daemon.end('SIGHUP');
-      await daemon.start();
+      await daemon.restart();
       return null;
     case 'slow-restart':
       await daemon.end('SIGHUP');

@@ -50,6 +50,7 @@ export class DaemonProcess {
   #running: Running | null = null;
   #frozen = false;
   #diskLost = false;
+  #hasNewFile = false;
 
   constructor(location: DaemonLocation) {
     this.#location = location;
@@ -70,6 +71,26 @@ export class DaemonProcess {
   /** Makes the daemon's state directory empty at its next start. */
   loseDisk(): void {
     this.#diskLost = true;
+  }
+
+  /** Makes `restart` switch the running daemon to the configuration file on disk. */
+  expectNewFile(): void {
+    this.#hasNewFile = true;
+  }
+
+  /**
+   * Restarts the daemon. A new file needs the request of `baton apply --local`, because after SIGHUP the other nodes
+   * would wait for the daemon to return with the same configuration.
+   */
+  async restart(): Promise<void> {
+    const control = this.#running?.control;
+    if (!this.#hasNewFile || !control) {
+      await this.end('SIGHUP');
+      return this.start();
+    }
+    this.#hasNewFile = false;
+    const { ok, text } = await control.file(join(this.#location.folder, 'run'), { does: 'restart' });
+    if (!ok) throw new Error(`${this.#location.node}: ${text}`);
   }
 
   /** Empties the run directory, as a reboot does. */
@@ -95,6 +116,7 @@ export class DaemonProcess {
     for (const name of ['run', 'state']) await mkdir(join(folder, name), { recursive: true, mode: 0o700 });
     if (this.#diskLost) await emptyDirectory(this.stateDirectory);
     this.#diskLost = false;
+    this.#hasNewFile = false;
     const log = openSync(join(folder, 'log'), 'a');
     const daemon = [
       'daemon',

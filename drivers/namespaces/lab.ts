@@ -388,7 +388,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
         return null;
       case 'new-file':
       case 'draft-file':
-        return installLaterFile(fault, this.#laterFiles.get(fault.node), this.pathOf(fault.node, 'state'));
+        return installLaterFile(fault, this.#laterFiles.get(fault.node), this.#daemon(fault.node));
       case 'duplicate':
       case 'reorder':
         return injectDuplicationOrReordering(this.#wire, fault);
