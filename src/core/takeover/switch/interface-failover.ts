@@ -125,7 +125,8 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (repairNicConfigIfNeeded(context, own, net, active)) return;
   if (removeFormerOwnAddresses(context, own, net, active)) return;
   if ((failureAlarmExpiresAt(context, net) ?? Infinity) <= now) clearTakeoverAlarm(context, `switch-failed ${net.net}`);
-  if (verdict.health === 'up') {
+  // While a repair is delayed, the interface may show the other program's changes, which must not be recorded.
+  if (verdict.health === 'up' && now >= net.repairs.holdUntil) {
     if (net.dirty || (nextNicConfigRemovalSettlesAt(net) ?? now) <= now) learnNicConfig(context, own, net, active);
     net.dirty = false;
   } else {

@@ -59,6 +59,15 @@ export function isHostConfiguringPrimary(context: TakeoverContext, own: NodeNet,
   return now < net.configuredFrom + HOST_CONFIGURATION_MS;
 }
 
+/**
+ * Returns whether the primary interface has just regained its carrier while the network is on a standby. A network
+ * daemon then configures the primary again, in several steps, which is no sign that it competes with baton.
+ */
+export function hasPrimaryJustReturned({ verdict, now }: TakeoverContext, own: NodeNet, net: NetState): boolean {
+  const { reason, since } = verdict(own.primary);
+  return net.active !== own.primary && reason === 'waiting' && now < since + HOST_CONFIGURATION_MS;
+}
+
 function isAddedByBaton({ protocol }: { protocol?: number }): boolean {
   return protocol === BATON_ADDRESS_PROTOCOL;
 }

@@ -27,6 +27,7 @@ import { isDadRetryDue, duplicateAddressesOfNet, reportDuplicateAddresses } from
 import { nicConfigApplicableToTarget } from './applicable-config.js';
 import { isWaitingForHostScripts, planReaddWithoutDad } from './host-scripts.js';
 import {
+  hasPrimaryJustReturned,
   isHostConfiguringPrimary,
   withHostAdditionsFromPrimaryNic,
   unrecordedRoutesOnPrimaryNic,
@@ -119,7 +120,8 @@ export function repairNicConfigIfNeeded(
     if (found.refused.length > 0) pruneRefusedRoutes(context, own, net, active.nic, now);
     return false;
   }
-  if (net.served && byOthers.length > 0) countInterference(context, net, byOthers);
+  if (net.served && byOthers.length > 0 && !hasPrimaryJustReturned(context, own, net))
+    countInterference(context, net, byOthers);
   return true;
 }
 
@@ -195,11 +197,13 @@ function countInterference(context: TakeoverContext, net: NetState, what: string
   const { holdUntil, isAlarming } = repairBackOff(repairs.times, context.now);
   repairs.holdUntil = holdUntil;
   if (isAlarming) {
+    // The key of an IPv4 address without a peer ends with a slash.
+    const names = new Set(what.map((key) => key.replace(/\/$/, '')));
     raiseTakeoverAlarm(
       context,
       `rival ${net.net}`,
       'rival-manager',
-      `another program keeps changing ${what.join(', ')} on ${net.active}`,
+      `another program keeps changing ${[...names].join(', ')} on ${net.active}`,
     );
   }
 }

@@ -85,6 +85,59 @@ describe('repairing the interface configuration', () => {
     expect(bench.events('mended')).toEqual(['mended put-back-by-other']);
   });
 
+  describe('a network manager that configures the primary while the network is on a standby', () => {
+    const failedOver = () => {
+      const bench = new TakeoverBench().start();
+      const taken = address(bench, '10.77.0.1');
+      bench.carrier('eth0', false);
+      const replug = () => {
+        bench.kernel.nics['eth0']!.carrier = true;
+        bench.health('eth0', 'suspect', 'waiting');
+      };
+      const configure = () => changeExternally(bench, { ...taken, do: 'add-address' });
+      return { bench, replug, configure };
+    };
+
+    it('raises no alarm if it acts only when the carrier returns, even in several steps', () => {
+      const { bench, replug, configure } = failedOver();
+      for (let flap = 0; flap < 3; flap++) {
+        replug();
+        for (let step = 0; step < 4; step++) {
+          configure();
+          expect(bench.addresses('eth0')).toEqual([]);
+          bench.pass(50);
+        }
+        bench.carrier('eth0', false);
+      }
+      expect(bench.state.alarms).toEqual({});
+    });
+
+    it('raises the alarm if it continues', () => {
+      const { bench, replug, configure } = failedOver();
+      replug();
+      for (let step = 0; step < 6; step++) {
+        configure();
+        bench.pass(400);
+      }
+      configure();
+      configure();
+      expect(Object.values(bench.state.alarms).map(({ text }) => text)).toEqual([
+        'another program keeps changing 10.77.0.1/24 on eth1',
+      ]);
+    });
+
+    it('does not make baton forget a route that it removes while the repair is delayed', () => {
+      const { bench } = failedOver();
+      const moved = routes(bench);
+      for (let removal = 0; removal < 6; removal++) {
+        const route = bench.kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!;
+        changeExternally(bench, { do: 'delete-route', route });
+        for (let second = 0; second < 10; second++) if (routes(bench).length < moved.length) bench.pass(1000);
+        expect(routes(bench)).toEqual(moved);
+      }
+    });
+  });
+
   it('interface failover uses the last good configuration if a network manager strips the NIC before its failure is detected', () => {
     const bench = new TakeoverBench().start();
     const before = routes(bench).map((x) => x.replace('eth0', 'eth1'));
