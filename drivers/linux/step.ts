@@ -34,7 +34,7 @@ const ALREADY_GONE = ['ENOENT', 'ESRCH', 'EADDRNOTAVAIL', 'ENODEV', 'ENXIO'];
 
 export interface KernelStepContext {
   session: Pick<RtnetlinkSession, 'request' | 'requestAll' | 'dump' | 'filters'>;
-  names: InterfaceNameLookup & { formerIndexOf?(nic: string): number | undefined };
+  names: InterfaceNameLookup & { indexByPreviousName(nic: string): number | undefined };
   memberships: Pick<MulticastMemberships, 'join' | 'leave'>;
   linkOf(nic: string): Link | undefined;
   /**
@@ -217,7 +217,7 @@ function indexOf(nic: string, tools: KernelStepContext): number {
 }
 
 function indexOfPossiblyRenamed(nic: string, tools: KernelStepContext): number {
-  return tools.names.indexOf(nic) ?? tools.names.formerIndexOf?.(nic) ?? indexOf(nic, tools);
+  return tools.names.indexOf(nic) ?? tools.names.indexByPreviousName(nic) ?? indexOf(nic, tools);
 }
 
 /** Adapts an address for this NIC, so that its label follows the NIC's name. */

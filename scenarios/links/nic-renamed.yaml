@@ -1,5 +1,5 @@
-# alpha sees its primary NIC as missing, and moves its configuration to the standby. baton must not touch what the NIC
-# keeps under its new name, and the client is served throughout. With its old name, the NIC is the primary again, and
+# alpha sees its primary NIC as missing, and moves its configuration to the standby. baton removes the addresses from
+# the NIC under its new name, and the client is served throughout. With its old name, the NIC is the primary again, and
 # nothing is left on the standby.
 #
 #            client 10.77.0.254

@@ -8,7 +8,7 @@ const SCENARIOS = {
   'node failover': ['mac-node-off'],
   'daemon failure': ['holder-killed'],
   quorum: ['arbiter-restarted'],
-  'changes on a running host': ['file-moves-address'],
+  'changes on a running host': ['file-moves-address', 'nic-renamed'],
 };
 
 for (const [area, names] of Object.entries(SCENARIOS))
