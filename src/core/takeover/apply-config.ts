@@ -25,7 +25,8 @@ import { macTestAlarmKey } from './mac/mac-test.js';
 import { primaryAndStandbyNics } from './own-nets.js';
 import { floatingInterfaceNames } from './floating-interfaces.js';
 import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
-import { programsOfPackage } from './program/stack.js';
+import { adoptMonitoringSettings } from './program/monitoring.js';
+import { findProgramOfRun, programsOfPackage } from './program/stack.js';
 import { ensureProgramState } from './program/state.js';
 import { forgetRelays } from './relay/relay.js';
 import { buildSavedFloatingAddresses, listSuppliedAddresses, ownedResourcesIncludingPending } from './run-record.js';
@@ -157,6 +158,10 @@ function migrateJobs(context: ApplyContext, before: Cluster): void {
   const isChanged = (name: string): boolean => !names.includes(name) || changed.some((one) => one.name === name);
   for (const [name, course] of Object.entries(state.programs)) if (isChanged(name)) course.unseen = [];
   markProgramsToProbeAtStartup(context, isChanged);
+  for (const run of changed.flatMap(({ name }) => state.programs[name]?.runs ?? [])) {
+    const [was, is] = [findProgramOfRun(before, run), findProgramOfRun(world.cluster, run)];
+    if (was && is) adoptMonitoringSettings(run, was, is);
+  }
 }
 
 function migrateFloating(context: ApplyContext, before: Cluster): void {

@@ -91,6 +91,14 @@ export function clearProgramHealthReportState(start: TrackedProgramRun): void {
   delete start.reportedFailure;
 }
 
+/** Drops the deadlines and findings that a change of the program's configuration has outdated. */
+export function adoptMonitoringSettings(start: TrackedProgramRun, before: PackageProgram, after: PackageProgram): void {
+  if (after.reportsWithinMs !== before.reportsWithinMs) delete start.reportBy;
+  if (after.reportsWithinMs === undefined) setDegradedReason(start, 'report', null);
+  if (after.commands.monitor === undefined || after.everyMs !== before.everyMs) delete start.monitorAt;
+  if (after.commands.monitor === undefined) setDegradedReason(start, 'monitor', null);
+}
+
 export function setDegradedReason(start: TrackedProgramRun, by: 'monitor' | 'report', text: string | null): void {
   if (text !== null) (start.degraded ??= {})[by] = text;
   else delete start.degraded?.[by];
