@@ -24,6 +24,14 @@ export function unmetRequiredCheck(snapshot: Nodes, candidate: Package, node: st
   return describeCheckFailure(snapshot, candidate, node) ?? `${node} has not passed its required health checks yet`;
 }
 
+/** Returns whether the node is online, but has no result of a required check yet. */
+export function awaitsRequiredCheck(snapshot: Nodes, candidate: Package, node: string): boolean {
+  const verdict = verdictOf(snapshot, candidate, node);
+  return (
+    snapshot.nodes[node]?.health === 'alive' && verdict?.failing == null && !passesRequiredChecks(candidate, verdict)
+  );
+}
+
 /** Returns whether the node passes all of the package's required health checks, but fails an optional one. */
 export function failsOnlyOptionalChecks(snapshot: Nodes, candidate: Package, node: string): boolean {
   const verdict = verdictOf(snapshot, candidate, node);

@@ -21,7 +21,7 @@ import {
   whyStorageBlocksPackageStart,
   type Placements,
 } from './eligibility.js';
-import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
+import { awaitsRequiredCheck, describeCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { chooseAnyUsableNode, snapshotForRequestedMove } from './choice.js';
 import { canBePrepared, mayFailOverEarly } from './early-failover.js';
 import {
@@ -176,10 +176,12 @@ function decideUnplaced(one: PackagePlacementInputs): PlacementVerdict {
   if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : [whyNowhere(one)] };
   // At power-up the nodes appear one after another, so wait briefly for a more preferred node.
   const { nodePriorities, checks = [] } = candidate;
+  const isChecking = (it: string): boolean => awaitsRequiredCheck(picture, candidate, it);
   const better = nodePriorities
     ? nodes.filter((it) => mayTurnOutBetter(picture, candidate, it, node))
-    : nodes.slice(0, nodes.indexOf(node)).filter((it) => isUnknown(picture, candidate, it));
-  const firstResultsMs = nodePriorities ? Math.max(0, ...checks.map(({ timeoutMs }) => timeoutMs)) : 0;
+    : nodes.slice(0, nodes.indexOf(node)).filter((it) => isUnknown(picture, candidate, it) || isChecking(it));
+  const firstResultsMs =
+    nodePriorities || better.some(isChecking) ? Math.max(0, ...checks.map(({ timeoutMs }) => timeoutMs)) : 0;
   if (better.length > 0 && !picture.lasts(`unknown ${candidate.name}`, 2 * picture.nodeTimeoutMs + firstResultsMs))
     return {
       to: 'as-is',

@@ -27,6 +27,17 @@ const halted = { placements: ['web@alpha halt'], released: ['web'] };
 describe('a required check', () => {
   test.each<[string, SnapshotSetup, string[]]>([
     ['prevents the first placement', { placements: [], nodes: { alpha: failsRequired, beta: unknown } }, []],
+    [
+      'without a result on the preferred node delays the first placement',
+      { placements: [], nodes: { alpha: unknown, beta: passes }, young: /unknown/ },
+      [],
+    ],
+    ['delays it only briefly', { placements: [], nodes: { alpha: unknown, beta: passes } }, ['web@beta']],
+    [
+      'that fails on the preferred node does not delay the first placement',
+      { placements: [], nodes: { alpha: failsRequired, beta: passes }, young: /unknown/ },
+      ['web@beta'],
+    ],
     ['prevents a failover', { released: ['web'], nodes: { alpha: dead, beta: failsRequired } }, []],
     ['must have passed before a failover', { released: ['web'], nodes: { alpha: dead, beta: unknown } }, []],
     [
