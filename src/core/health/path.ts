@@ -202,9 +202,10 @@ function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPat
   const { net, peer: node } = path;
   if (path.state === 'up' || peer.health !== 'alive') return clearAlarm(context, key, { net, peer: node });
   const sinceMs = now - Math.max(path.since, peer.since);
-  // Allow time for the peer's acknowledgment. If the peer saw the path come up first, it reports that only with its
-  // next periodic test heartbeat.
-  const awaitsCheck = path.echoedAt === NEVER && path.heardAt !== NEVER && !isActiveHeartbeatPath(peer, path);
+  // On an idle path, the peer's acknowledgment comes only with its next periodic test heartbeat. That delays the path
+  // at startup and after an interface failover.
+  const isHeard = path.usable && now - path.heardAt <= pathTimeoutMs(world, peer, path);
+  const awaitsCheck = isHeard && !isActiveHeartbeatPath(peer, path);
   if (
     sinceMs <=
     (HEARTBEATS_UNTIL_PATH_DOWN_ALARM + (awaitsCheck ? HEARTBEATS_PER_IDLE_PATH_CHECK : 0)) *

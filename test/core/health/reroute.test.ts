@@ -100,6 +100,22 @@ describe('rerouting heartbeats to the public network', () => {
     expect([alpha.alarms(), pair(wire).beta.alarms()]).toEqual([[], []]);
   });
 
+  test.each([0, 200, 400, 600, 800])(
+    'an idle public path that loses its interface for a moment, %i ms into the check interval, raises no alarm',
+    (offsetMs) => {
+      const wire = settled();
+      const { alpha } = pair(wire);
+      wire.run(offsetMs);
+      for (const carrier of [false, true]) {
+        alpha.host['eth2'] = { ...alpha.host['eth2']!, carrier };
+        alpha.observe();
+        wire.run(carrier ? 5000 : 300);
+      }
+      expect(alpha.path('beta', 'public')).toBe('up');
+      expect(alpha.journal.filter(({ cause }) => cause === 'path-down')).toEqual([]);
+    },
+  );
+
   test('a reroute is also reported and ended when both nodes send on-demand heartbeats every interval', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
