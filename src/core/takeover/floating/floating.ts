@@ -516,6 +516,7 @@ export function floatingAddressesOnNic(
     nic,
     ...requiredMacvlans(world.cluster, world.self).flatMap((one) => (one.nic === nic ? one.name : [])),
   ];
-  const there = new Set(places.flatMap((place) => world.host[place]?.addresses.map(({ local }) => local) ?? []));
-  return mine.flatMap(({ prefix }) => (there.has(prefix.address) ? `${prefix.address}/${prefix.prefixLength}` : []));
+  const there = places.flatMap((place) => world.host[place]?.addresses ?? []);
+  const texts = new Map(there.map(({ local, prefixLength }) => [local, `${local}/${prefixLength}`]));
+  return mine.flatMap(({ prefix }) => texts.get(prefix.address) ?? []);
 }

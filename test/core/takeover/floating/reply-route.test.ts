@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { floatingAddressesOnNic } from '../../../../src/core/takeover/floating/floating.js';
 import { makeTypicalKernel } from '../bench.js';
 import { FloatingBench, packageWithAddresses } from './floating-bench.js';
 
@@ -24,6 +25,7 @@ const alarms = ({ state }: FloatingBench): string[] =>
 it('a floating IPv6 address that no route covers is added as a /64', () => {
   const bench = holding('fd77::100');
   expect(bench.kernel.nics['eth0']!.addresses.find(({ local }) => local === 'fd77::100')?.prefixLength).toBe(64);
+  expect(floatingAddressesOnNic(bench, 'eth0', ['public'])).toEqual(['fd77::100/64']);
   expect(alarms(bench)).toEqual([]);
 });
 
