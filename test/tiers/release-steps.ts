@@ -1,4 +1,5 @@
 /** Lists the steps of the release tier. A step is the unit of resumption, so each is as small as its test allows. */
+import { lagUnavailableReason } from '../../drivers/namespaces/lag.js';
 import { listScenarios, loadScenario } from '../../src/simulation/load.js';
 import { DEB_PARTS } from '../deb/parts.js';
 import { suiteOf, testFiles } from '../suites.js';
@@ -34,10 +35,11 @@ function explorerSteps(seed: number): Step[] {
   });
 }
 
+/** If the host lacks bonds or teams, their scenarios are left out, and only `vm/bond` and `vm/team` test them. */
 function scenarioSteps(): Step[] {
   return listScenarios()
     .map(loadScenario)
-    .filter(({ labs }) => labs.includes('kernel'))
+    .filter(({ labs, topology }) => labs.includes('kernel') && lagUnavailableReason(topology) === null)
     .map(({ name }) => ({ name: `scenario/${name}`, command: [...SCENARIO, 'run', name, '--on', 'kernel'] }));
 }
 
