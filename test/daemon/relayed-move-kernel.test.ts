@@ -1,7 +1,7 @@
 /** Moves packages between two real daemons while a client uses their virtual IPs over IPv4 and IPv6. */
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import { Control } from '../../src/client/control.js';
@@ -11,6 +11,7 @@ import { Traffic } from '../drivers/linux/relay-network.js';
 const NODES = ['alpha', 'beta'];
 const DNS = ['10.77.0.100', 'fd77::100'];
 const WEB = ['10.77.0.101', 'fd77::101'];
+const API = ['10.77.0.102', 'fd77::102'];
 const PATIENTLY = { timeout: 20_000 };
 
 const resources = (addresses: string[]): string =>
@@ -34,7 +35,8 @@ cluster:
     beta: { public: { primary: eth0, standby: [eth1], address: [10.77.0.2/24, 'fd77::2/64'] } }
   packages:
     dns: { nodes: [alpha, beta], resources: ${resources(DNS)} }
-    web: { nodes: [alpha, beta], drain: 4s, resources: ${resources(WEB)} }
+    api: { nodes: [alpha, beta], drain: 2s, resources: ${resources(API)} }
+    web: { nodes: [alpha, beta], drain: 5m, resources: ${resources(WEB)} }
 steps: []
 until: 1s
 `,
@@ -55,8 +57,10 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
   const connections = (hosts: string[], localPort: number): object[] =>
     hosts.map((host) => ({ host, port: 7001, localPort }));
   const ask = (on: object[]): Promise<string[]> => client.call('ask', on, 5000);
-  const move = async (name: string): Promise<void> =>
-    expect(await control.ask({ ask: 'package-move', package: name, to: 'beta' })).toMatchObject({ ok: true });
+  const move = async (name: string, options = {}): Promise<void> =>
+    expect(await control.ask({ ask: 'package-move', package: name, to: 'beta', ...options })).toMatchObject({
+      ok: true,
+    });
   const drain = async (): Promise<unknown> =>
     (await lab.status('beta'))?.packages.find(({ name }) => name === 'web')?.drain;
   const holds = (node: string, addresses: string[]): boolean =>
@@ -70,12 +74,22 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
     for (const node of NODES)
       inside(node, 'sysctl', '-qw', 'net/ipv4/ip_nonlocal_bind=1', 'net/ipv6/ip_nonlocal_bind=1');
     await Promise.all(
-      NODES.flatMap((node) => [lab.startDaemon(node), start(node).call('serve', node, [...DNS, ...WEB])]),
+      NODES.flatMap((node) => [lab.startDaemon(node), start(node).call('serve', node, [...DNS, ...API, ...WEB])]),
     );
     lab.begin();
     control = await Control.connect(lab.pathOf('alpha', 'run'));
-    await vi.waitUntil(() => holds('alpha', DNS) && holds('alpha', WEB), PATIENTLY);
+    await vi.waitUntil(() => [DNS, API, WEB].every((addresses) => holds('alpha', addresses)), PATIENTLY);
   }, 60_000);
+  beforeEach(({ onTestFailed }) => {
+    onTestFailed(() =>
+      console.log(
+        lab
+          .journal()
+          .map((entry) => JSON.stringify(entry))
+          .join('\n'),
+      ),
+    );
+  });
   afterAll(async () => {
     control?.close();
     await Promise.all(processes.map((each) => each.end()));
@@ -91,7 +105,20 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
     expect(await client.call('endStreams')).toEqual(DNS.map(() => ['alpha', 'beta']));
   });
 
-  it('a drain keeps the old connections on the source node until its deadline, even across an interface failover, and then resets them', async () => {
+  it('a drain resets the old connections at its deadline', async () => {
+    const old = connections(API, 20_005);
+    expect(await ask(old)).toEqual(['alpha', 'alpha']);
+    await move('api');
+    expect(await client.call('listen', old, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
+    await expect.poll(relayTables, PATIENTLY).toEqual([]);
+    expect(lab.journal().find(({ cause }) => cause === 'drain-timeout')).toMatchObject({
+      package: 'api',
+      evidence: { reset: 2 },
+    });
+  });
+
+  // The remaining tests end their drains themselves, so that a busy host cannot let the deadline overtake them.
+  it('a drain keeps the old connections on the source node, even across an interface failover', async () => {
     const [old, fresh] = [connections(WEB, 20_001), connections(WEB, 20_002)];
     expect(await ask(old)).toEqual(['alpha', 'alpha']);
     const moved = move('web');
@@ -100,8 +127,9 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
     await lab.injectFault(parseFault('cut beta.eth0'));
     await vi.waitUntil(() => inside('beta', 'ip', 'address', 'show', 'eth1').includes(WEB[1]!), PATIENTLY);
     expect(await ask([...old, ...fresh])).toEqual(['alpha', 'alpha', 'beta', 'beta']);
-    expect(await client.call('listen', old, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
     await moved;
+    await move('web', { endDrain: true });
+    expect(await client.call('listen', old, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
     await expect.poll(relayTables, PATIENTLY).toEqual([]);
     expect(await ask(fresh)).toEqual(['beta', 'beta']);
   });
