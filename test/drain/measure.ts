@@ -118,15 +118,15 @@ async function waitUntil(lab: NamespacesLab, what: string, isTrue: () => Promise
     if (lab.now() > deadline) throw new Error(`Timed out waiting until ${what}.`);
 }
 
-/** Asks alpha to move both packages to beta, and returns whether it has succeeded. */
-async function moveBoth(lab: NamespacesLab, options: { dryRun?: true; endDrain?: true } = {}): Promise<boolean> {
+/** Asks alpha to move both packages to beta, and throws its answer if that fails. */
+async function moveBoth(lab: NamespacesLab, options: { dryRun?: true; endDrain?: true } = {}): Promise<void> {
   const answers = await Promise.all(
     Object.keys(VIRTUAL_IPS).map(async (name) => {
       const control = await Control.connect(lab.pathOf('alpha', 'run'));
       return control.ask({ ask: 'package-move', package: name, to: 'beta', ...options }).finally(() => control.close());
     }),
   );
-  return answers.every(({ ok }) => ok);
+  for (const { ok, text } of answers) if (!ok) throw new Error(`The move has failed: ${text}`);
 }
 
 async function runsBoth(lab: NamespacesLab, name: string): Promise<boolean> {
@@ -137,7 +137,12 @@ async function runsBoth(lab: NamespacesLab, name: string): Promise<boolean> {
 async function startCluster(lab: NamespacesLab): Promise<void> {
   await Promise.all(NODES.map((node) => lab.startDaemon(node)));
   await waitUntil(lab, 'alpha runs the packages', () => runsBoth(lab, 'alpha'));
-  await waitUntil(lab, 'beta is ready', () => moveBoth(lab, { dryRun: true }));
+  await waitUntil(lab, 'beta is ready', () =>
+    moveBoth(lab, { dryRun: true }).then(
+      () => true,
+      () => false,
+    ),
+  );
 }
 
 async function observeMove(lab: NamespacesLab, servers: Traffic[], clients: Traffic[]): Promise<Measurement> {
@@ -146,8 +151,8 @@ async function observeMove(lab: NamespacesLab, servers: Traffic[], clients: Traf
   await sleep(BEFORE_MOVE_MS);
   lab.begin();
   // The answer comes only after the move has been verified, and new clients must not wait that long.
-  const moved = moveBoth(lab).catch(() => false);
-  await waitUntil(lab, 'beta runs the packages', () => runsBoth(lab, 'beta'));
+  const moved = moveBoth(lab);
+  await Promise.race([moved, waitUntil(lab, 'beta runs the packages', () => runsBoth(lab, 'beta'))]);
   await Promise.all(clients.map((client) => client.call('start', ['new'], ADDRESSES)));
   await sleep(AFTER_MOVE_MS);
   await Promise.all(clients.map((client) => client.call('finish')));
@@ -155,7 +160,8 @@ async function observeMove(lab: NamespacesLab, servers: Traffic[], clients: Traf
   const finite = KINDS.filter((kind) => kind !== 'endless');
   const early = await Promise.all(clients.map((client) => client.call('collect', finite)));
   await sleep(UDP_SILENCE_MS);
-  if (!(await moved) || !(await moveBoth(lab, { endDrain: true }))) throw new Error('The move has failed.');
+  await moved;
+  await moveBoth(lab, { endDrain: true });
   await waitUntil(lab, 'the drain has ended', async () => {
     return (await lab.status('beta'))?.packages.every(({ drain }) => drain === undefined) ?? false;
   });
