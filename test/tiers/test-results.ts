@@ -13,6 +13,10 @@ export interface TestResults {
   files: { path: string; seconds: number }[];
 }
 
+/** Keeps both ends of a long error, because an event log in it ends with the events that explain the failure. */
+const abridged = (text: string): string =>
+  text.length <= 4000 ? text : `${text.slice(0, 1000)}\n...\n${text.slice(-3000)}`;
+
 export function readTestResults(reportPath: string, tier: 'ci' | 'release'): TestResults {
   const results: TestResults = { passed: 0, failures: [], skips: [], files: [] };
   const report = JSON.parse(readFileSync(reportPath, 'utf8')) as JsonTestResults;
@@ -27,7 +31,7 @@ export function readTestResults(reportPath: string, tier: 'ci' | 'release'): Tes
       const title = `${path}: ${fullName}`;
       const allowed = ALLOWED_SKIPS.find(({ matches }) => matches.test(title));
       if (status === 'passed') results.passed++;
-      else if (status === 'failed') results.failures.push(`${title}\n${failureMessages?.[0]?.slice(0, 1000)}`);
+      else if (status === 'failed') results.failures.push(`${title}\n${abridged(failureMessages?.[0] ?? '')}`);
       else if (tier === 'ci' && tags.includes(RELEASE_TAG)) continue;
       else if (allowed) results.skips.push(`${title}\n${allowed.reason}`);
       else results.failures.push(`${title}\nThe test was skipped, and test/tiers/exceptions.ts does not allow that.`);
