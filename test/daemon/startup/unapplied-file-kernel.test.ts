@@ -3,6 +3,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import { Control } from '../../../src/client/control.js';
+import { readAcceptedConfig } from '../../../src/daemon/revisions/accepted-config.js';
 import { plainNetwork } from '../../bench/network.js';
 import { waitUpToAMinute } from '../systemd.js';
 
@@ -23,7 +24,14 @@ async function startCluster() {
       if (status?.peers[0]?.health !== 'alive' || lab.currentOwner('10.77.0.100') === null) return false;
       return status.alarms.some(({ what }) => what === 'file-not-applied') === hasAlarm;
     });
-  for (const node of NODES) await isMember(node, false);
+  for (const node of NODES) {
+    await isMember(node, false);
+    // A daemon that is killed before it has stored this would start with the edited file.
+    await waitUpToAMinute(`${node} has stored that its peer runs the same configuration`, async () => {
+      const accepted = await readAcceptedConfig(lab.pathOf(node, 'state'));
+      return accepted !== null && !accepted.isUntested;
+    });
+  }
   return {
     lab,
     isMember,
