@@ -16,7 +16,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1'],
     aim: 'quorum-begins',
-    seed: 12,
+    seed: 20,
   },
   {
     name: 'no-bar',

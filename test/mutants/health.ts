@@ -122,7 +122,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S5'],
     aim: 'replayed',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'other-file-counts',

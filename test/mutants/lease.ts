@@ -103,7 +103,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L1'],
     aim: null,
-    seed: 12,
+    seed: 16,
   },
   {
     name: 'gate-written-too-long',
