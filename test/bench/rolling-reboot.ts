@@ -28,7 +28,7 @@ export interface RequestCounts {
 }
 
 export interface ClientCounts extends RequestCounts {
-  /** The TCP resets that arrived from the virtual IP. */
+  /** The TCP resets that arrived from the virtual IP for open connections. */
   resets: number;
   downloads: DownloadCounts;
 }
@@ -44,14 +44,22 @@ type StartClient = (...words: string[]) => { child: ChildProcess; output: Promis
 /** Ends the clients, and returns what they saw. */
 type StopLoad = () => Promise<Record<Family, ClientCounts>>;
 
-const COUNT_RESETS = `table inet resets {
-  counter ipv4 {}
-  counter ipv6 {}
-  chain input {
+/**
+ * Resets of connections that the server has already closed are not counted. After a drain, the new node tickles the
+ * connections of its last list, and its kernel resets the answer of a client socket in TIME-WAIT.
+ */
+const resetRules = (name: string, isFromServer: string): string => `
+  counter ${name} {}
+  set closed_${name} { type inet_service; size 65536; flags dynamic; }
+  chain input_${name} {
     type filter hook input priority 0;
-    ip saddr ${VIRTUAL_IPS.ipv4} tcp flags & rst == rst counter name ipv4
-    ip6 saddr ${VIRTUAL_IPS.ipv6} tcp flags & rst == rst counter name ipv6
-  }
+    ${isFromServer} tcp flags & syn == syn delete @closed_${name} { tcp dport }
+    ${isFromServer} tcp flags & fin == fin add @closed_${name} { tcp dport }
+    ${isFromServer} tcp flags & rst == rst tcp dport != @closed_${name} counter name ${name}
+  }`;
+const COUNT_RESETS = `table inet resets {
+${resetRules('ipv4', `ip saddr ${VIRTUAL_IPS.ipv4}`)}
+${resetRules('ipv6', `ip6 saddr ${VIRTUAL_IPS.ipv6}`)}
 }`;
 
 /** Extracts the number of requests and the sum of all kinds of errors from the report of wrk. */
