@@ -10,7 +10,6 @@
 import type { Ms } from '../../../src/core/input.js';
 import type { DrainAction } from '../../../src/core/relay.js';
 import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from '../gate-port.js';
-import { NetlinkError } from '../netlink/message.js';
 import { monotonicMs } from '../wake-timer.js';
 import { ConnectionDrainer } from './drain.js';
 import { GateTableWriter, type GatekeeperOptions } from './gatekeeper.js';
@@ -256,9 +255,6 @@ export class Gate implements FirewallGateChannel {
     if (!this.#keeper.tablesExist) return this.#establish();
     const begin = monotonicMs();
     const wrong = await this.#keeper.check().catch((error: unknown) => {
-      // A firewall flushed the ruleset between two requests. Without the tables nothing is blocked, so they must be
-      // restored immediately.
-      if (error instanceof NetlinkError && error.code === 'ENOENT') return "one of baton's nftables tables is missing";
       this.#logErrorOnce(`cannot read baton's nftables tables (the gate): ${errorText(error)}`);
       this.#checkAfter(RETRY_MAX_MS);
       return null;

@@ -19,6 +19,7 @@ import { NftablesSession } from '../netlink/nftables-session.js';
 import { monotonicMs } from '../wake-timer.js';
 import type { GateConfigLists } from './hook-rules.js';
 import {
+  describeMissingTables,
   gateListMatchesKernelSets,
   inspectGateTables,
   readGateLists,
@@ -303,6 +304,18 @@ export class GateTableWriter {
    * `NetlinkError`.
    */
   async check(): Promise<string | null> {
+    const wrong = await this.#differences().catch((error: unknown) => {
+      if (error instanceof NetlinkError && error.code === 'ENOENT') return ["one of baton's nftables sets is missing"];
+      throw error;
+    });
+    this.#tablesExist = wrong.length === 0;
+    if (wrong.length === 0) return null;
+    // The tables are read with many requests, and a flush between two of them looks like a change of the remainder.
+    const missing = await describeMissingTables(this.#session).catch(() => []);
+    return (missing.length > 0 ? missing : wrong).join('; ');
+  }
+
+  async #differences(): Promise<string[]> {
     const { wrong } = await inspectGateTables(this.#session, this.#lists);
     if (wrong.length === 0)
       wrong.push(
@@ -324,8 +337,7 @@ export class GateTableWriter {
       wrong.push('the nftables set of active virtual IPs was changed');
     if (wrong.length === 0 && !(await this.relays.matchesKernel()))
       wrong.push('the nftables rules of a relayed move were changed');
-    this.#tablesExist = wrong.length === 0;
-    return wrong.length === 0 ? null : wrong.join('; ');
+    return wrong;
   }
 
   /**

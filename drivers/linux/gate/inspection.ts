@@ -57,7 +57,7 @@ export async function inspectGateTables(session: Dumping, lists: GateConfigLists
       decodeTable(payload, table),
     );
     if (found === undefined) {
-      wrong.push(`table ${table.family} ${table.name} is missing`);
+      wrong.push(missingTableText(table));
       continue;
     }
     const { lacks, words } = await differences(session, table, chainsOf(table, lists));
@@ -65,6 +65,15 @@ export async function inspectGateTables(session: Dumping, lists: GateConfigLists
     wrong.push(...words);
   }
   return { tables, wrong };
+}
+
+const missingTableText = ({ family, name }: NftTable): string => `table ${family} ${name} is missing`;
+
+/** Returns a description of each of baton's two tables that does not exist. Throws `NetlinkError`. */
+export async function describeMissingTables(session: Dumping): Promise<string[]> {
+  const missing: string[] = [];
+  for (const table of GATE_TABLES) if (!(await tableExists(session, table))) missing.push(missingTableText(table));
+  return missing;
 }
 
 export async function tableExists(session: Dumping, table: NftTable): Promise<boolean> {

@@ -16,6 +16,7 @@ import { repetitions } from '../../repetitions.js';
 import { nextRandom } from '../../../src/core/random.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);
+const CHECK = new URL('./inside/gate-check.ts', import.meta.url);
 const DATAGRAMS = new URL('./inside/datagrams.js', import.meta.url);
 const V4 = '10.77.9.200';
 const V6 = 'fd77:9::200';
@@ -435,6 +436,13 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     await write(writer, [], null);
     nft(a, 'flush ruleset');
     expect((await writer.next(is('gate-lost'))).text).toMatch(/is missing/);
+  });
+
+  it('without table ownership, a flush at any point of a check is reported as missing tables', async () => {
+    const config = { addresses: BOTH, nics: ['eth0'], renewLateMaxMs: 20 };
+    const results = await a.call<(string | null)[]>(CHECK, 'checkDuringFlush', config);
+    expect(results.length).toBeGreaterThan(8);
+    expect(results).toEqual(results.map(() => 'table arp baton is missing; table inet baton is missing'));
   });
 
   it('N7: the gate stays open when the daemon is killed and restarted, but a gate with an unknown set is replaced by a closed one', async () => {
