@@ -361,6 +361,11 @@ function move(
     const targets = { [name]: { to: here, from: before ?? here } };
     if (placements[name]!.state === 'run' && isNodePresent(snapshot, here))
       return { plan: { orders, targets, text: describeMoves(targets) } };
+    if (to === here && orders.packages[name]?.halted !== true) {
+      const started = start(snapshot, name, to);
+      if ('refused' in started) return started;
+      return { refused: `${name} is not running. To start it, run: baton package start ${name} --to ${to}` };
+    }
   }
   const along = here === null ? [] : packagesOn(snapshot, here).filter((one) => dependsOn(snapshot, one, candidate));
   return planMoves(snapshot, [candidate, ...along], to === undefined ? null : [to], `no other node can take over`);

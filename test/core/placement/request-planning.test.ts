@@ -134,7 +134,19 @@ describe('planning an operator request', () => {
       what: 'a move to the offline node that last ran the package is refused',
       request: move('alpha'),
       told: { placements, nodes: { alpha: lost } },
-      says: 'refused: no other node can take over web: no other node is allowed to run the package',
+      says: 'refused: no node can start web: alpha is offline',
+    },
+    {
+      what: 'a move to the node on which the package has stopped gives the reason why it cannot run there',
+      request: move('alpha'),
+      told: { placements: ['web@alpha halt'], nodes: { alpha: netDown } },
+      says: 'refused: no node can start web: network public is down on alpha',
+    },
+    {
+      what: 'a move to the node on which the package has stopped names the command that starts it there',
+      request: move('alpha'),
+      told: { placements: ['web@alpha halt'] },
+      says: 'refused: web is not running. To start it, run: baton package start web --to alpha',
     },
     {
       what: 'a move to an online node that is being fenced is refused (seed 204080)',
