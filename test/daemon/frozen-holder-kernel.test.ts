@@ -4,10 +4,11 @@
  * `BATON_REPEAT=50 npx vitest run test/daemon/frozen-holder-kernel` stops it 200 times.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it, onTestFailed, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { parseScenario } from '../../src/simulation/load.js';
 import { nextRandom } from '../../src/core/random.js';
+import { printJournalOnFailure } from '../journal-on-failure.js';
 import { repetitions } from '../repetitions.js';
 import { SEED } from '../seed.js';
 
@@ -59,15 +60,7 @@ describe.skipIf(reason !== null)(`freezing the active node ${reason ?? ''}`, () 
   it(
     `freezing the active daemon ${FREEZES} times for ${SHORTEST_MS} to ${LONGEST_MS} ms never causes split brain`,
     async () => {
-      onTestFailed(() =>
-        console.log(
-          lab
-            .journal()
-            .slice(-60)
-            .map((line) => JSON.stringify(line))
-            .join('\n'),
-        ),
-      );
+      printJournalOnFailure(lab);
       let moves = 0;
       for (let round = 0; round < FREEZES; round++) {
         await vi.waitFor(() => expect(lab.currentOwner(ADDRESS)).not.toBeNull(), patience);

@@ -7,6 +7,7 @@ import { parseFault } from '../../drivers/scenario/scenario.js';
 import { Control } from '../../src/client/control.js';
 import { parseScenario } from '../../src/simulation/load.js';
 import { Traffic } from '../drivers/linux/relay-network.js';
+import { printJournalOnFailure } from '../journal-on-failure.js';
 
 const NODES = ['alpha', 'beta'];
 const DNS = ['10.77.0.100', 'fd77::100'];
@@ -80,16 +81,7 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
     control = await Control.connect(lab.pathOf('alpha', 'run'));
     await vi.waitUntil(() => [DNS, API, WEB].every((addresses) => holds('alpha', addresses)), PATIENTLY);
   }, 60_000);
-  beforeEach(({ onTestFailed }) => {
-    onTestFailed(() =>
-      console.log(
-        lab
-          .journal()
-          .map((entry) => JSON.stringify(entry))
-          .join('\n'),
-      ),
-    );
-  });
+  beforeEach(() => printJournalOnFailure(lab, 200));
   afterAll(async () => {
     control?.close();
     await Promise.all(processes.map((each) => each.end()));

@@ -12,7 +12,7 @@ async function nodeAfterChange(before: object, after: object): Promise<string | 
     packages: { web: { nodes: THREE_NODES, exclusive: false, resources: [addressResource(100), program] } },
   });
   const fixture = await createChangeFixture({ more: packagesWith(after) }, { cluster: packagesWith(before) });
-  // The simulator lets a monitor without a command succeed, but a real keeper reports a failure.
+  // Without a command, the keeper would fall back on the monitor that was configured when the program started.
   const { keeper } = fixture.lab.network.hosts.get('alpha')!;
   const { onRun } = keeper;
   keeper.onRun = (action) => {

@@ -4,11 +4,12 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it, onTestFailed, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import { runOrThrow } from '../../../drivers/namespaces/shell.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { parseScenario } from '../../../src/simulation/load.js';
+import { printJournalOnFailure } from '../../journal-on-failure.js';
 import { repetitions } from '../../repetitions.js';
 import { DistantHost, NOBODY, TIE_BREAKER_ADDRESS } from './distant-host.js';
 
@@ -87,17 +88,6 @@ describe.skipIf(reason !== null)(`two nodes and a distant tie-breaker ${reason ?
     return Math.max(0, ...intervals.slice(1).map((one, i) => one.fromMs - intervals[i]!.toMs));
   }
 
-  const printJournalOnFailure = (): void =>
-    onTestFailed(() =>
-      console.log(
-        lab
-          .journal()
-          .slice(-40)
-          .map((line) => JSON.stringify(line))
-          .join('\n'),
-      ),
-    );
-
   beforeAll(async () => {
     host = new DistantHost();
     await lab.build(scenario);
@@ -143,7 +133,7 @@ describe.skipIf(reason !== null)(`two nodes and a distant tie-breaker ${reason ?
   it.each(Object.keys(LOSSES))(
     'losing %s leaves exactly one active node',
     async (loss) => {
-      printJournalOnFailure();
+      printJournalOnFailure(lab);
       const gaps: number[] = [];
       for (let round = 0; round < ROUNDS; round++) {
         const active = await healthy();
@@ -167,7 +157,7 @@ describe.skipIf(reason !== null)(`two nodes and a distant tie-breaker ${reason ?
     'the last node keeps its lease although 5 percent of the packets to and from the tie-breaker are lost',
     { timeout: 60_000 * ROUNDS },
     async () => {
-      printJournalOnFailure();
+      printJournalOnFailure(lab);
       const active = await healthy();
       await inject(`power-off ${otherThan(active)}`);
       await sleep(LEASES_OVER_MS);
