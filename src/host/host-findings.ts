@@ -159,8 +159,8 @@ function checkPermanentFloatingAddresses(
           return [{ ...at, what: 'service-address', severity: 'warning', text, fix }];
         }
         const isAlone = !node.nets.some((other) => hasOwn(address.family, other));
-        const where = isAlone ? 'this host' : `this host on network ${net.net}`;
-        const text = `${shown} on ${nic} is ${whose} and also the only address of ${where}, so a failover would make the host unreachable there`;
+        const where = isAlone ? 'any configured network' : `network ${net.net}`;
+        const text = `${shown} on ${nic} is ${whose} and also the only address of this host on ${where}, so a failover would make the host unreachable there`;
         const fix = `give ${nic} an address of its own, then remove ${shown} from this host's network configuration`;
         return [{ ...at, what: isAlone ? 'only-address' : 'service-address', severity: 'error', text, fix }];
       }),
