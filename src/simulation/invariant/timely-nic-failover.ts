@@ -23,7 +23,8 @@ const LONG_POLLS = 6 * 25;
  * The exemptions are NICs that an operator has locked, a standby to which a failover recently failed, networks that are
  * not served, and networks whose MAC moves too, which is tested first.
  * A NIC that passes only small frames must also be abandoned, though later, if another node's large frames can reveal
- * the fault. Only the simulator knows about cables and switches.
+ * the fault, unless an operator chose it or the network has `reportOnly`. Only the simulator knows about cables and
+ * switches.
  */
 export class TimelyNicFailoverInvariant implements Invariant {
   readonly name = 'L2';
@@ -89,6 +90,8 @@ export class TimelyNicFailoverInvariant implements Invariant {
       !this.#lab.activeFaults.every(({ fault }) => fault === 'small-frames')
     )
       return false;
+    const isChosen = this.#lab.network.daemons.get(node)?.node?.state.takeover.nets[net]?.manual;
+    if (isChosen || this.#facts.cluster.nets.find(({ name }) => name === net)?.quality?.reportOnly) return false;
     const better = nics.filter((nic) => isLinkWorking(nic) && passesLargeFrames(nic));
     const hasWitnessNode = this.#facts.cluster.nodes.some(({ name, nets }) => {
       const primary = nets.find((other) => other.net === net)?.primary ?? '';

@@ -35,6 +35,7 @@ import {
   FAILED_NIC_RETRY_DELAY_MS,
   startupGraceMs,
   healthWithReason,
+  isAvoidedForLoss,
 } from './nic-selection.js';
 import { hostScriptsWaitUntil, detectIfdownOnPrimaryNic } from './host-scripts.js';
 import { hostConfigurationEndsAt } from './late-config.js';
@@ -65,7 +66,7 @@ export function canSkipNetEvaluation(
 ): boolean {
   if (net.dirty || net.change !== null || net.following !== null || net.unseen.length > 0 || net.active !== own.primary)
     return false;
-  if ((net.lookAt !== null && net.lookAt <= now) || (loss?.cleaner.length ?? 0) > 0) return false;
+  if ((net.lookAt !== null && net.lookAt <= now) || net.manual || (loss?.cleaner.length ?? 0) > 0) return false;
   return health !== 'down' && health === net.health && (reason ?? '') === net.reason;
 }
 
@@ -92,6 +93,7 @@ export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeN
 function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { world, state, now } = context;
   const verdict = context.verdict(net.active);
+  if (net.active === own.primary && !isAvoidedForLoss(verdict)) net.manual = false;
   detectIfdownOnPrimaryNic(context, own, net);
   // The retry delay after a failed repair must not keep the network on an interface that has failed since then.
   const hasDied = verdict.health === 'down' && net.health !== 'down';

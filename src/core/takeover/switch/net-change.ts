@@ -26,6 +26,7 @@ import { isDadRetryDue, duplicateAddressesOfNet } from './duplicate.js';
 import { nicConfigApplicableToTarget } from './applicable-config.js';
 import { existingAddressesAndRoutesOnStandby } from './learning.js';
 import { startStandbyMacTestIfNeeded, prependMacSteps } from './mac-follow.js';
+import { isAvoidedForLoss } from './nic-selection.js';
 import type { KernelChangePlan } from './plan-draft.js';
 import { planAddressMove } from './plan.js';
 import { pruneRefusedRoutes, recordRefusedRoute, withoutRefusedRoutes } from './refused-routes.js';
@@ -189,7 +190,7 @@ function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: 
     delete net.strippedAt;
     delete net.restored;
     net.switches++;
-    net.manual = cause === 'operator' && to !== own.primary;
+    net.manual = cause === 'operator' && (to !== own.primary || isAvoidedForLoss(context.verdict(to)));
     net.refused = null;
     logEvent(context, { event: 'switch-done', net: net.net, from, to, cause, evidence });
   } else {

@@ -8,6 +8,7 @@ import type { Cause } from '../../cause.js';
 import { describeNicHealth } from '../../health/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/nic-state.js';
+import { FAR_FUTURE } from '../../health/state.js';
 import type { Ms } from '../../input.js';
 import type { NodeContext } from '../../world.js';
 import type { TakeoverContext } from '../context.js';
@@ -186,6 +187,9 @@ function considerFailback(
   const evidence = { [own.primary]: healthWithReason(primary), [net.active]: healthWithReason(current) };
   return { do: 'switch', to: own.primary, cause: 'switch-back', evidence };
 }
+
+/** Returns whether traffic should avoid the interface because of a loss that has not ended. */
+export const isAvoidedForLoss = ({ loss }: NicHealthVerdict): boolean => loss?.heldUntil === FAR_FUTURE;
 
 /** Returns the end of the hold that follows flapping or loss. */
 export function failbackHeldUntil({ holdUntil, loss }: NicHealthVerdict): Ms {

@@ -83,7 +83,10 @@ export interface NetState {
    * and is null otherwise.
    */
   macSet: string | null;
-  /** Whether an operator moved the network to its current interface, in which case it does not fail back automatically. */
+  /**
+   * Whether an operator moved the network to its current interface, which it then leaves only for a failure. On the
+   * primary, this lasts only as long as the loss that the operator has accepted.
+   */
   manual: boolean;
   switches: number;
   /**

@@ -123,6 +123,20 @@ describe('with a standby interface', () => {
     expect(await nextMove(15)).toBe('lossy alpha.eth1');
   });
 
+  test("an operator's choice of the lossy primary holds until that loss has ended", async () => {
+    const { lab, inject, heal, wait, nextMove, moves } = await start(network({ nics: STANDBY }));
+    await inject('loss 20% alpha.eth0 out');
+    expect(await nextMove(15)).toBe('lossy alpha.eth1');
+    await wait(2);
+    await lab.runCommand('alpha', ['link', 'switch', '--net', 'public', '--to', 'eth0']);
+    await wait(15);
+    expect(moves()).toEqual(['lossy alpha.eth1', 'operator alpha.eth0']);
+    await heal('loss 20% alpha.eth0 out');
+    await wait(90);
+    await inject('loss 20% alpha.eth0 out');
+    expect(await nextMove(15)).toBe('lossy alpha.eth1');
+  });
+
   test('a package leaves a node whose standby is no better', async () => {
     const { inject, wait, moves } = await start(network({ nics: STANDBY }));
     for (const nic of ['eth0', 'eth1']) await inject(`loss 20% alpha.${nic} out`);
