@@ -38,6 +38,7 @@ import { EngineHandle } from './engine/engine-handle.js';
 import type { EngineSettings, ClusterKeysById } from './engine/engine-port.js';
 import { ConfigFileCoordinator } from './revisions/config-file-coordinator.js';
 import { REJECT_CONFIG_REQUESTS, createConfigRequestHandler } from './control/config-requests.js';
+import type { HookTransition } from './hooks/hook-observer.js';
 import { HookRecords } from './hooks/hook-records.js';
 import { EARLIER_HOOKS_WAIT_MS, HookRunner, STOP_HOOKS_WAIT_MS } from './hooks/hook-runner.js';
 import { Journal } from './logging/journal.js';
@@ -106,6 +107,7 @@ class Daemon {
   readonly #journal: Journal;
   readonly #runners: MainThreadActionRunner;
   readonly #hooks: HookRunner;
+  readonly #removedPackageHooks: readonly HookTransition[];
   readonly #engine: EngineHandle;
   readonly #recorder: FlightRecorder;
   readonly #linkHistory: LinkHistoryLog;
@@ -149,8 +151,12 @@ class Daemon {
     const hookRecords = new HookRecords(runDir, [cluster.name, node, readBootId().boot].join(' '), ({ message }) =>
       this.#log.warn(`batond cannot record which hooks have run, so a restart may repeat them: ${message}`),
     );
-    const hooked = cluster.packages.filter((one) => hooksOnNode(one, node).length > 0).map(({ name }) => name);
-    const hookStates = shadow ? new Map<string, never>() : hookRecords.load(new Set(hooked));
+    const own = cluster.packages.filter(({ nodes }) => nodes.includes(node));
+    const earlier = shadow
+      ? null
+      : hookRecords.load(new Map(own.map((it) => [it.name, hooksOnNode(it, node).length > 0])));
+    const hookStates = earlier?.states ?? new Map<string, never>();
+    this.#removedPackageHooks = earlier?.removals ?? [];
     this.#hooks = new HookRunner(hookRecords, (entry) => this.#journal.add({ at: monotonicMs(), ...entry }));
     this.#engine = new EngineHandle(
       threads,
@@ -195,6 +201,7 @@ class Daemon {
     const { name, digest } = this.#cluster;
     const build = { version: packageVersion(), commit: buildCommit() };
     this.#log.info({ ...build, cluster: name, digest: digest.slice(0, 12), shadow }, 'batond starts');
+    for (const transition of this.#removedPackageHooks) this.#hooks.add(transition);
 
     const code = await engine.exited;
     this.#stopTimers.forEach(clearTimeout);

@@ -5,12 +5,15 @@ import { HOOK_STATES, type HookState } from '../../config/model/hook.js';
 import { STORED_FORMAT } from '../../config/reading/stored-format.js';
 import { replaceFileSync } from '../../config/replace-file.js';
 import { assertKnownFormat } from '../../host/startup-error.js';
+import type { HookTransition } from './hook-observer.js';
 
 export interface HookRecord {
   state: HookState;
   previous: HookState | null;
   /** The digests of the hooks that have finished for this state, whether or not they succeeded. */
   finished: string[];
+  /** The package's `stop` hooks, for a later daemon whose configuration no longer has the package. */
+  removal?: Pick<HookTransition, 'hooks' | 'priority' | 'environment'>;
 }
 
 export class HookRecords {
@@ -27,16 +30,25 @@ export class HookRecords {
   }
 
   /**
-   * Reads the records of these packages and returns their states. Other records are outdated, and are deleted. Throws
-   * `StartupError` if a record has an unknown format.
+   * Reads the records, and deletes the outdated ones. `packages` maps each package of this node to whether it has hooks
+   * here. Returns the states of those with hooks, and the `stop` transitions of the packages that have been removed.
+   * Throws `StartupError` if a record has an unknown format.
    */
-  load(packages: ReadonlySet<string>): Map<string, HookState> {
+  load(packages: ReadonlyMap<string, boolean>): { states: Map<string, HookState>; removals: HookTransition[] } {
+    const states = new Map<string, HookState>();
+    const removals: HookTransition[] = [];
     for (const name of orUndefined(() => readdirSync(this.#folder)) ?? []) {
-      const record = packages.has(name) ? this.#read(name) : undefined;
-      if (record === undefined) this.delete(name);
-      else this.#records.set(name, record);
+      const record = this.#read(name);
+      if (record && packages.get(name)) states.set(name, record.state);
+      else if (record?.removal && !packages.has(name))
+        removals.push({ ...record.removal, package: name, state: 'stop', cause: 'removed' });
+      else {
+        this.delete(name);
+        continue;
+      }
+      this.#records.set(name, record);
     }
-    return new Map([...this.#records].map(([name, { state }]) => [name, state]));
+    return { states, removals };
   }
 
   get(name: string): HookRecord | undefined {
@@ -67,9 +79,10 @@ export class HookRecords {
     const record = orUndefined(() => JSON.parse(readFileSync(path, 'utf8')) as (HookRecord & { owner: string }) | null);
     if (!record) return undefined;
     assertKnownFormat(path, record);
-    const { owner, state, previous, finished } = record;
+    const { owner, state, previous, finished, removal } = record;
     const hasStates = HOOK_STATES.includes(state) && (previous === null || HOOK_STATES.includes(previous));
-    return owner === this.#owner && hasStates && Array.isArray(finished) ? { state, previous, finished } : undefined;
+    if (owner !== this.#owner || !hasStates || !Array.isArray(finished)) return undefined;
+    return { state, previous, finished, ...(Array.isArray(removal?.hooks) && { removal }) };
   }
 }
 

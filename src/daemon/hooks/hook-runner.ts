@@ -84,13 +84,13 @@ export class HookRunner {
     for (let transition; !this.#isClosed && (transition = queue.waiting.shift());) {
       queue.current = { transition, abort: new AbortController() };
       await this.#deliver(transition, queue.current.abort.signal);
-      if (transition.cause === 'removed') this.#records.delete(name);
+      if (transition.cause === 'removed' && !queue.current.abort.signal.aborted) this.#records.delete(name);
     }
     this.#queues.delete(name);
   }
 
   async #deliver(transition: HookTransition, signal: AbortSignal): Promise<void> {
-    const { package: name, state } = transition;
+    const { package: name, state, priority, environment } = transition;
     const last = this.#records.get(name);
     const hooks = transition.hooks.filter(({ on }) => on.includes(state));
     const digests = hooks.map(hookDigest);
@@ -98,6 +98,7 @@ export class HookRunner {
       last?.state === state
         ? { ...last, finished: last.finished.filter((digest) => digests.includes(digest)) }
         : { state, previous: last?.state ?? null, finished: [] };
+    record.removal = { hooks: transition.hooks.filter(({ on }) => on.includes('stop')), priority, environment };
     const finishedEarlier = new Set(record.finished);
     this.#records.set(name, record);
     for (const [i, hook] of hooks.entries()) {

@@ -22,7 +22,7 @@ const RECORDS: { file: string; write: (folder: string) => unknown; read: (folder
   {
     file: 'hooks/web',
     write: (folder) => hooksIn(folder).set('web', { state: 'active', previous: null, finished: [] }),
-    read: (folder) => hooksIn(folder).load(new Set(['web'])),
+    read: (folder) => hooksIn(folder).load(new Map([['web', true]])),
   },
   {
     file: RECORD_FILE_NAME,

@@ -28,10 +28,10 @@ const hook = (script: string, more: Partial<Hook> = {}): Hook => ({
 });
 const TELL = 'echo $BATON_STATE >> told';
 
-function startRunner(owner = 'boot 1') {
+function startRunner(owner = 'boot 1', packages = new Map([['web', true]])) {
   const records = new HookRecords(folder, owner, (error) => expect.fail(error.message));
-  records.load(new Set(['web']));
   const runner = new HookRunner(records, (entry) => events.push(entry));
+  for (const removal of records.load(packages).removals) runner.add(removal);
   const enter = (state: HookState, hooks: Hook[]): void =>
     runner.add({ package: 'web', state, cause: 'serving', hooks, priority: 81, environment: {} });
   return { runner, enter };
@@ -93,4 +93,18 @@ test('the next daemon runs only the hook that was interrupted, and the next boot
     await runner.settle(PATIENCE_MS);
   }
   expect(told()).toEqual(['one', 'two', 'two', 'one', 'two']);
+});
+
+test.each<[string, HookState, [string, boolean][], string[]]>([
+  ['run once if the package is gone', 'active', [], ['active serving', 'stop removed']],
+  ['do not run again if they ran when the last daemon stopped', 'stop', [], ['stop serving']],
+  ['do not run if only the hooks are gone', 'active', [['web', false]], ['active serving']],
+  ['do not run if nothing has changed', 'active', [['web', true]], ['active serving']],
+])('after a restart, the former stop hooks %s', async (_, state, packages, expected) => {
+  const first = startRunner();
+  first.enter(state, [hook('echo $BATON_STATE $BATON_CAUSE >> told')]);
+  await first.runner.settle(PATIENCE_MS);
+  for (let restart = 0; restart < 2; restart++)
+    await startRunner('boot 1', new Map(packages)).runner.settle(PATIENCE_MS);
+  expect(told()).toEqual(expected);
 });

@@ -1,6 +1,7 @@
 /** Follows the hooks of real daemons through the life of a package. Each test continues from the last. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { plainNetwork } from '../../bench/network.js';
 
@@ -70,5 +71,15 @@ describe.skipIf(reason !== null)(`hooks ${reason ?? ''}`, () => {
     await lab.injectFault({ fault: 'stop', node: 'alpha' });
     expect(told('alpha')).toBe(`${seen.alpha}STOP `);
     await expectNext('beta', 'MASTER');
+  });
+
+  it('removing the last package runs the stop hooks, although it restarts batond', async () => {
+    await lab.clearFault({ fault: 'stop', node: 'alpha' });
+    await expectNext('alpha', 'STOP BACKUP');
+    const config = parse(readFileSync(lab.pathOf('beta', 'cluster.yaml'), 'utf8')) as object;
+    writeFileSync(`${folder}/next.yaml`, stringify({ ...config, packages: undefined }));
+    const apply = ['apply', `${folder}/next.yaml`, '--no-rehearsal', '--no-wait'];
+    await vi.waitFor(async () => expect(await lab.runCommand('beta', apply)).toMatchObject({ code: 0 }), 20_000);
+    for (const node of ['alpha', 'beta'] as const) await expectNext(node, 'STOP');
   });
 });
