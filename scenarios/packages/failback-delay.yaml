@@ -1,5 +1,5 @@
 # With quorum: none, beta becomes the coordinator when alpha fails. The delay starts again when alpha fails during the
-# wait, and it does not hold up the failover when beta fails.
+# wait, and it does not hold up the failover when beta fails. Finally, an operator cancels a failback.
 #
 #      client ── switch ── alpha, beta
 title: failbackDelay postpones a failback, but never a failover
@@ -33,4 +33,12 @@ steps:
   - { at: 37s, fault: stop alpha, expect: { within: 3s, holder: { web: beta } } }
   - { at: 40s, heal: stop alpha }
   - { at: 44s, fault: power-off beta, expect: { within: 4s, holder: { web: alpha } } }
-until: 48s
+  - { at: 48s, heal: power-off beta }
+  - { at: 53s, fault: stop alpha, expect: { within: 3s, holder: { web: beta } } }
+  - { at: 56s, heal: stop alpha }
+  - {
+      at: 60s,
+      do: 'beta: package move web --to beta',
+      expect: { within: 15s, throughout: true, holder: { web: beta } },
+    }
+until: 76s

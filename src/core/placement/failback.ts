@@ -46,6 +46,12 @@ export function moveToPreferredNode(
   return { to: 'node', node: due.node, cause: 'failback', why: [why], failback: due };
 }
 
+/** Returns whether the package would fail back from `node` once a preferred node is fit. */
+export function mayFailBack(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
+  const isChosen = snapshot.document.orders.packages[candidate.name]?.at === node;
+  return candidate.failback === 'automatic' && !isChosen && outrankingNodes(snapshot, candidate, node).length > 0;
+}
+
 /** Returns whether the package can move to the preferred node without harm to itself or to other packages. */
 function canTakeOver(one: PackagePlacementInputs, preferred: string, node: string): boolean {
   const { picture, orders, placements, candidate, allowed } = one;

@@ -3,7 +3,7 @@ import type { Package } from '../../config/cluster.js';
 import { compareVersions, type OperatorOverrides } from '../membership/cluster-state.js';
 import { packageNamesPlacedOn, withPackageOverride, type Placements } from './eligibility.js';
 import { chooseBestNode, snapshotWithRelaxedEligibility } from './choice.js';
-import { whyPrioritiesUndoMove } from './failback.js';
+import { mayFailBack, whyPrioritiesUndoMove } from './failback.js';
 import { isDisabledByFailure } from './failed-programs.js';
 import {
   mayMoveAutomatically,
@@ -356,8 +356,12 @@ function move(
   if (here !== null && (to === here || (to === undefined && before !== undefined && before !== here))) {
     if (endDrain && placements[name]!.giver?.drainMs !== undefined && isRunningOnNode(snapshot, name, here))
       return { plan: { orders, targets: {}, text: `${name} is running on ${here}, and its drain is ended` } };
-    if (isRunningOnNode(snapshot, name, here))
-      return { done: `${name} is ${to === here ? 'already' : 'now'} running on ${here}` };
+    if (isRunningOnNode(snapshot, name, here)) {
+      const done = `${name} is ${to === here ? 'already' : 'now'} running on ${here}`;
+      if (to !== here || !mayFailBack(snapshot, candidate, here)) return { done };
+      const chosen = withPackageOverride(orders, name, { at: here });
+      return { plan: { orders: chosen, targets: {}, text: `${done}, and will not fail back from there` } };
+    }
     const targets = { [name]: { to: here, from: before ?? here } };
     if (placements[name]!.state === 'run' && isNodePresent(snapshot, here))
       return { plan: { orders, targets, text: describeMoves(targets) } };

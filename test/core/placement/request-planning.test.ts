@@ -50,6 +50,18 @@ describe('planning an operator request', () => {
       says: 'done: web is already running on alpha',
     },
     {
+      what: 'a move to the current node cancels a failback',
+      request: move('beta'),
+      told: { placements: ['web@beta'], packages: [makePackage('web', { failback: 'automatic' })] },
+      says: 'web is already running on beta, and will not fail back from there',
+    },
+    {
+      what: 'a move to the current node changes nothing if that is the preferred node',
+      request: move('alpha'),
+      told: { placements, packages: [makePackage('web', { failback: 'automatic' })] },
+      says: 'done: web is already running on alpha',
+    },
+    {
       what: 'a move is refused if no node can take over',
       request: move(),
       told: { placements, nodes: { beta: lost, gamma: netDown } },
