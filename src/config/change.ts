@@ -66,6 +66,7 @@ export function whyChangeIsRefused(before: Cluster, after: Cluster): string[] {
     refusals.push(
       `one change can move at most ${BLOCKED_ADDRESSES_MAX} virtual IPs to other packages; first apply a configuration without them, then add them back`,
     );
+  for (const one of before.packages) refusals.push(...whyProgramsWouldBeConfused(one, packageIn(after, one.name)));
   if (before.quorum !== 'none' || before.packages.length === 0 || after.packages.length === 0) return refusals;
   if (after.quorum !== 'none') refusals.push(...whyQuorumCannotBegin(before, after));
   else if (before.nodes.some(({ name }, i) => after.nodes.some((node, k) => node.name === name && k !== i)))
@@ -73,6 +74,19 @@ export function whyChangeIsRefused(before: Cluster, after: Cluster): string[] {
       'with quorum: none, the order of the nodes cannot change while the cluster is running; keep each node at its current position under nodes',
     );
   return refusals;
+}
+
+/** Programs with the same start command have IDs that differ only in a number, which follows from their order. */
+function whyProgramsWouldBeConfused(before: Package, after: Package | undefined): string[] {
+  const [old, current] = [before, after].map((one) => one?.resources.filter((it) => it.kind !== 'address') ?? []);
+  const digestOf = (id: string): string => id.split('#')[0]!;
+  const renumbered = old!.find(({ name, id }) =>
+    current!.some((it) => it.name === name && it.id !== id && digestOf(it.id) === digestOf(id)),
+  );
+  if (renumbered === undefined) return [];
+  return [
+    `program ${renumbered.name} of package ${before.name} shares its start command with another program, so baton could stop the wrong one when their order changes; give it a start command of its own in the same change, for example by adding an argument`,
+  ];
 }
 
 /** The rules of `quorum: none` stay in force during the probation (rule F10), so the new file has to suit them. */

@@ -81,6 +81,22 @@ describe('rejected configuration changes', () => {
   });
 });
 
+test.each([
+  ['the first is removed', ['a', 'b'], ['b'], 1],
+  ['one is inserted before the other', ['b'], ['a', 'b'], 1],
+  ['they are swapped', ['a', 'b'], ['b', 'a'], 1],
+  ['the last is removed', ['a', 'b'], ['a'], 0],
+  ['one is appended', ['a'], ['a', 'b'], 0],
+  ['one is renamed', ['a', 'b'], ['c', 'b'], 0],
+])('of two programs with one start command, %s (%j to %j): %i refusals', (_, before, after, count) => {
+  const withPrograms = (names: string[]) => {
+    const programs = names.map((name) => ({ name, exec: { start: '/bin/true', stop: '/bin/true' } }));
+    return fileWith({ packages: { web: { ...on(at(100), ...programs), exclusive: false } } });
+  };
+  const refusals = whyChangeIsRefused(withPrograms(before), withPrograms(after));
+  expect(refusals).toEqual(Array(count).fill(expect.stringContaining('shares its start command')));
+});
+
 test('a configuration diff names each changed key, and for a list the changed members or order', () => {
   const before = { key: '/a', timing: 'fast', nodes: ['a', 'b'], packages: { web: { resources: [at(100)] }, db: 1 } };
   const after = { key: '/b', port: 1, nodes: ['b', 'a'], packages: { web: { resources: [at(100), at(101)] }, db: 2 } };
