@@ -3,6 +3,7 @@ import type { NodeNet } from '../../config/cluster.js';
 import type { NicObservation } from '../input.js';
 import type { NodeContext } from '../world.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
+import { isMovableAddress } from '../movable-address.js';
 import type { NetState, NicState } from './nic-state.js';
 import { isLinkLocal } from './target.js';
 import { verdictLabel, describeNicHealth } from './verdict.js';
@@ -107,7 +108,7 @@ function withoutIpv6(standby: NicObservation): string[] {
 function foreignAddresses(file: NodeNet, primary: NicObservation | undefined, standby: NicObservation): string[] {
   const own = new Set(file.addresses.map(({ address }) => address));
   const global = (nic: NicObservation | undefined): string[] =>
-    (nic?.addresses ?? []).map(({ local }) => local).filter((local) => !isLinkLocal(local));
+    (nic?.addresses ?? []).filter(isMovableAddress).map(({ local }) => local);
   const here = global(standby);
   const carriesNet = global(primary).length === 0 && (own.size === 0 || here.some((local) => own.has(local)));
   return carriesNet ? [] : here.filter((local) => !own.has(local));

@@ -6,7 +6,7 @@
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
 import { NEVER } from '../health/state.js';
-import { isLinkLocal } from '../health/target.js';
+import { isMovableAddress } from '../movable-address.js';
 import type { Ms } from '../input.js';
 import { ipFamily, samePrefix } from '../wire/ip.js';
 import type { NodeContext } from '../world.js';
@@ -96,13 +96,13 @@ export function ownAddressToward(
   const addressesOf = (nic = ''): (typeof host)[string]['addresses'] => host[nic]?.addresses ?? [];
   const nic =
     nics.find((it) => addressesOf(it).some(({ local }) => local === address)) ??
-    nics.find((it) => addressesOf(it).some(({ local }) => !isLinkLocal(local))) ??
+    nics.find((it) => addressesOf(it).some(isMovableAddress)) ??
     nics[0];
   const [virtual, family] = [pingsByVirtualIp(cluster), ipFamily(target)];
   const own = addressesOf(nic).filter((it) => it.family === family && !virtual.has(it.local));
   const best =
     own.find(({ local, prefixLength }) => samePrefix(local, target, prefixLength)) ??
-    own.find(({ local }) => !isLinkLocal(local)) ??
+    own.find(isMovableAddress) ??
     own[0];
   return { nic, source: best?.local };
 }

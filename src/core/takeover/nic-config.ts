@@ -6,6 +6,7 @@
  *   observation of a NIC ──read──▶ configuration in terms of the primary ──translate──▶ what another NIC should have
  */
 import { isDeepEqual } from '../equality.js';
+import { isMovableAddress } from '../movable-address.js';
 import { isHostRouteOfVirtualIp } from '../routed.js';
 import { samePrefix } from '../wire/ip.js';
 import type { Address, Ms, Neighbour, NicObservation, Route } from '../input.js';
@@ -36,7 +37,6 @@ export interface NicConfig {
  */
 const USER_FLAGS = IFA_F_NODAD | 0x10 | 0x100 | IFA_F_NOPREFIXROUTE | 0x400;
 
-const SCOPE_LINK = 253;
 const PROTOCOL_KERNEL = 2;
 /** The NUD_* neighbor states. A stale entry is usable immediately, and the kernel revalidates it on its own. */
 const NUD_STALE = 0x04;
@@ -67,15 +67,6 @@ type RouteHandling = 'moves' | 'follows' | { stays: string };
 
 export function emptyNicConfig(at: Ms): NicConfig {
   return { addresses: [], routes: [], neighbours: [], groups: [], at };
-}
-
-/**
- * Returns whether the address belongs to the network and moves with it. Link-local addresses (fe80::/10, and 169.254/16
- * with link scope) belong to the NIC.
- */
-export function isMovableAddress(address: Address): boolean {
-  if (address.family === 6) return !/^fe[89ab]/i.test(address.local);
-  return !(address.local.startsWith('169.254.') && address.scope === SCOPE_LINK);
 }
 
 /**

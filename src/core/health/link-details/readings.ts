@@ -2,12 +2,12 @@
 import { isDeepEqual } from '../../equality.js';
 import type { DeviceReading, LinksReadInput } from '../../link-reading.js';
 import type { LinkDetails, SwitchPort } from '../../link-status.js';
+import { isMovableAddress } from '../../movable-address.js';
 import { retainEntries } from '../../removed-names.js';
 import type { Ms } from '../../time.js';
 import type { SharedLinkDetails } from '../../wire/link-details-report.js';
 import { isTestingLinks } from '../link-facts.js';
 import { NEVER, nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import { isLinkLocal } from '../target.js';
 import { reportLinkDetailsSoon } from './reports.js';
 import { updateSpeedAlarms } from './speed-alarm.js';
 import type { DeviceState, OwnLinkState } from './state.js';
@@ -77,7 +77,7 @@ export function updateSharedLinkDetails(context: HealthContextWithoutActions, ni
   if (link === undefined) return;
   const shared: SharedLinkDetails = describeLink(link, false);
   const addresses = world.host[nic]?.addresses ?? [];
-  if (addresses.some(({ local }) => !isLinkLocal(local) && !local.startsWith('169.254.'))) shared.isActive = true;
+  if (addresses.some(isMovableAddress)) shared.isActive = true;
   if (isDeepEqual(shared, link.shared)) return;
   link.shared = shared;
   reportLinkDetailsSoon(context);

@@ -1,9 +1,9 @@
 /** Classifies the traffic on a NIC, so that the loss in a full queue is not taken for a fault. */
+import { isMovableAddress } from '../../movable-address.js';
 import type { NicLoadLevel, NicLoadLevels } from '../../wire/link-probe.js';
 import type { NodeContext } from '../../world.js';
 import { nicLoad } from '../link-facts.js';
 import type { HealthContextWithoutActions } from '../state.js';
-import { isLinkLocal } from '../target.js';
 
 /** This is well above the rate of a test's own probes with a standard MTU. */
 const BUSY_BITS_PER_SECOND = 8e6;
@@ -35,5 +35,5 @@ export function loadOnPath(sender: NicLoadLevels, receiver: NicLoadLevels): NicL
 
 /** Returns whether the NIC is the active one of a network, as opposed to a standby. */
 export function hasAddresses({ host }: NodeContext, nic: string): boolean {
-  return host[nic]?.addresses.some(({ local }) => !isLinkLocal(local)) === true;
+  return host[nic]?.addresses.some(isMovableAddress) === true;
 }

@@ -1,6 +1,7 @@
 /** Tests what loss moves, and what it does not, on simulated clusters with default timing. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
+import { addAddress } from '../../../../drivers/simulator/addresses.js';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { serviceStates } from '../../../../src/core/alarm/service-state.js';
 import { interfaceFindings } from '../../../../src/render/diagnosis/interface-findings.js';
@@ -135,6 +136,18 @@ describe('with a standby interface', () => {
     await wait(90);
     await inject('loss 20% alpha.eth0 out');
     expect(await nextMove(15)).toBe('lossy alpha.eth1');
+  });
+
+  test('an IPv4 link-local address that stays on the primary does not make it look active', async () => {
+    const { lab, inject, wait, nextMove, status } = await start(network({ nics: STANDBY }));
+    const host = lab.network.hosts.get('alpha')!;
+    const common = { family: 4 as const, prefixLength: 24, flags: 0 };
+    addAddress(host, host.nics.get('eth0')!, { ...common, local: '169.254.3.3', scope: 253 });
+    addAddress(host, host.nics.get('eth0')!, { ...common, local: '192.0.2.1', scope: 0 });
+    await inject('loss 20% alpha.eth0 out');
+    expect(await nextMove(15)).toBe('lossy alpha.eth1');
+    await wait(3);
+    expect((await status()).alarms.map(({ text }) => text)).toEqual([expect.stringContaining('has moved to eth1')]);
   });
 
   test('a package leaves a node whose standby is no better', async () => {
