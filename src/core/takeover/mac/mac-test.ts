@@ -183,12 +183,13 @@ function advanceAttempt(context: TakeoverContext, name: string, test: MacReachab
     if (test.use === 'wait') settle(context, name, test, 'mac', 'nobody-answers', { asked: asking.asked });
     return;
   }
-  const due = ROUNDS[asking.sent];
-  if (due === undefined || now < asking.since + due) return;
-  asking.sent++;
-  const bytes = encodeMacTest({ token: asking.token, macs: [test.mac] });
-  for (const node of asking.asked) context.peers.tell(node, { kind: PART_KIND.macTest, bytes });
-  sendTest(context, test);
+  // After a stall, several rounds are due at once.
+  while (now >= asking.since + (ROUNDS[asking.sent] ?? Infinity)) {
+    asking.sent++;
+    const bytes = encodeMacTest({ token: asking.token, macs: [test.mac] });
+    for (const node of asking.asked) context.peers.tell(node, { kind: PART_KIND.macTest, bytes });
+    sendTest(context, test);
+  }
 }
 
 /**
