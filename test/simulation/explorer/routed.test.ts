@@ -9,6 +9,8 @@ test.each(['routed', 'providers'])('a run of the strategy %s can be saved as a s
   expect(violations).toEqual([]);
   const saved = parseScenario(formatScenarioYaml(toScenario(story)), 'seed-1.yaml');
   expect(saved.topology).toEqual(story.scenario.topology);
+  const cutShort = parseScenario(formatScenarioYaml(toScenario({ ...story, peace: null, until: 1 })), 'seed-1.yaml');
+  expect(cutShort.steps.length).toBeLessThan(story.acts.length);
 });
 
 test('the kernel lab refuses a scenario with a router', async () => {
