@@ -11,6 +11,7 @@ import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 const WITHIN_MS: Ms = 10_000;
+const UNANSWERED = 'no node answers for';
 /** After this time of undisturbed service, every probe of a package has succeeded and all nodes know that. */
 const VERIFIED_AFTER_MS: Ms = 3000;
 /** The faults that send a virtual IP's packets astray, while the node's own address still works. */
@@ -51,6 +52,11 @@ export class OutageNoticedInvariant implements Invariant {
    */
   journalled({ event, node, package: name = '', to, at }: NodeEvent): void {
     const outage = this.#outages.get(name);
+    // A start on a nearly expired lease can serve the clients for less than the time between two samples.
+    if (outage?.cause.startsWith(UNANSWERED) && event === 'package' && to === 'running') {
+      const one = this.#clients.packages.find((it) => it.name === name);
+      if (one && this.#causeSeenLocally(one) === null) this.#outages.delete(name);
+    }
     if (outage === undefined || outage.isNoticed) return;
     if (event === 'reachability' && to === 'unreachable') outage.isNoticed = true;
     const isBlocked = this.#lab.activeFaults.some((it) => it.fault === 'block-service' && it.node === node);
@@ -93,7 +99,7 @@ export class OutageNoticedInvariant implements Invariant {
   #causeSeenLocally(one: Package): string | null {
     for (const address of addressesOf(one).filter((it) => this.#facts.floating.includes(it))) {
       const [node, second] = this.#facts.answering(address);
-      if (node === undefined) return `no node answers for ${address}`;
+      if (node === undefined) return `${UNANSWERED} ${address}`;
       if (second !== undefined) continue;
       const nics = [...this.#lab.network.hosts.get(node)!.nics.values()];
       if (!nics.some((nic) => nic.carrier && nic.has(address))) return `${address} has no link on ${node}`;
