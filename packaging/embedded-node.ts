@@ -49,7 +49,7 @@ export function embedNode(tree: PackageTree, home: string, node: TargetNode): st
     tree.write(join(home, 'lib', soname), withoutPrefix(readFileSync(path), node.prefix));
     return [tree.resolve(join(home, 'lib', soname))];
   });
-  // conda has already stripped its binaries, and has edited them in a way that strip can damage.
+  // conda has edited its binaries in a way that strip can damage.
   if (added.length === 0) runTool('strip', ['--strip-unneeded', '--remove-section=.comment', tree.resolve(program)]);
   const inside = `${realpathSync(tree.folder)}/`;
   const outside = privateLibraries(tree.resolve(program)).filter(({ path }) => !path?.startsWith(inside));
