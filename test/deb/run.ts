@@ -82,6 +82,8 @@ async function main(): Promise<void> {
       for (const [name, step] of Object.entries(DEB_PARTS[part]!)) await timed(name, () => step(built));
       site = undefined;
       await built.remove();
+      // The next part's cluster has another key, and would refuse this arbiter disk.
+      rmSync(join(shared, 'arbiter'), { force: true });
     }
   } catch (error) {
     for (const on of site ? [site.alpha, site.beta] : [])
