@@ -26,7 +26,10 @@ const REQUESTS: Record<Route, [purpose: string, body?: object]> = {
 async function attempt(url: string, token: string | null, route: string, body?: object): Promise<string> {
   const [method, path] = route.split(' /') as [string, string];
   const headers = token === null ? {} : { authorization: `Bearer ${token}` };
-  const response = await fetch(url + path, { method, headers, body: body ? JSON.stringify(body) : null });
+  const request = { method, headers, body: body ? JSON.stringify(body) : null, signal: AbortSignal.timeout(80_000) };
+  const response = await fetch(url + path, request).catch((cause: unknown) => {
+    throw new Error(`${route} got no response`, { cause });
+  });
   await response.body?.cancel();
   return response.ok ? 'yes' : String(response.status);
 }

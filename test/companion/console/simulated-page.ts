@@ -36,8 +36,8 @@ export async function startSimulatedCluster(
   return lab;
 }
 
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
+export async function freePort(host = '127.0.0.1'): Promise<number> {
+  const server = createServer().listen(0, host);
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   await once(server.close(), 'close');
@@ -144,10 +144,12 @@ export async function startSimulatedConsole(
   control.ask = (request) => (requesters.push(control.onBehalfOf), ask(request));
   const console = { listen: `127.0.0.1:${await freePort()}`, control: true, ...page };
   const simulatedCluster = lab.clusterOf(node);
+  const nodes = onLoopback(simulatedCluster);
   const cluster = {
     ...simulatedCluster,
-    nodes: onLoopback(simulatedCluster),
-    port: port ?? (await freePort()),
+    nodes,
+    // A port that is free on 127.0.0.1 may be in use on the nodes' addresses, and the peers would wait for it forever.
+    port: port ?? (await freePort(nodes[0]!.nets[0]?.addresses.find(({ family }) => family === 4)?.address)),
     key,
     console,
   };
