@@ -21,8 +21,9 @@ const EXACT_PEERS_MAX = 16;
 /** Evaluates the peers and sends the heartbeats that are due. */
 export function runHeartbeatTimers(context: HealthContext): void {
   const { world, state, now } = context;
-  if (now < state.beatDueAt) return;
+  // The coordinator's lease rounds keep postponing its periodic heartbeats, so these alarms cannot wait for one.
   updateClonedNodeAlarms(context);
+  if (now < state.beatDueAt) return;
   for (const name in state.peers) {
     const peer = state.peers[name]!;
     if (now < peerDueAt(world, peer)) continue;
