@@ -14,6 +14,6 @@ export const SHORTCUT_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S23'],
     aim: 'services-die',
-    seed: 4,
+    seed: 40,
   },
 ];

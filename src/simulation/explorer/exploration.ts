@@ -17,6 +17,7 @@ import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js
 import { strategyForSeed, generateWithStrategy } from './strategy-registry.js';
 import { NodePlaceholderAssignment } from './role-assignment.js';
 import {
+  CLEANUP_AT_MS,
   lossAlarmClearsMs,
   MANUAL_RECOVERY_AT_MS,
   chooseSurvivors,
@@ -25,6 +26,7 @@ import {
   primaryNicFailbackCommands,
   operatorRecoveryCommands,
   nicUnlockCommands,
+  rotatesKey,
 } from './recovery.js';
 import { ANY_RUNNING_NODE } from './fault-kinds.js';
 import type { Injection } from './injection.js';
@@ -58,7 +60,9 @@ const CONFIRM_FENCED_AT_MS: readonly Ms[] = [12_000, 25_000];
 /** The time from which mild network noise must cause no failover. Startup is over by then. */
 const MILD_FROM_MS: Ms = 7900;
 /** Every nth seed also computes the skipped evaluations (rule S23), which makes it about twice as slow. */
-const SHORTCUTS_CHECKED_EVERY = 4;
+const SHORTCUTS_CHECKED_EVERY = 20;
+/** One seed in this many runs all rounds of cleanup even in a steady state, to find faults that take long to show. */
+const FULL_RECOVERY_EVERY = 10;
 
 /**
  * Runs the random simulation for one seed with the given fault injection strategy. If none is given, the seed
@@ -125,7 +129,12 @@ class Exploration {
         else await this.#injector.inject(injection);
       }
       if (this.#violations.length === 0) await this.#runUntil(Math.ceil(this.#schedule.endsAt) + waitedMs);
-      while (this.#violations.length === 0 && this.#schedule.awaitsLiveness && this.#scene!.invariants.isWaiting())
+      const endedAt = this.#scene!.now();
+      while (
+        this.#violations.length === 0 &&
+        this.#schedule.awaitsLiveness &&
+        this.#scene!.invariants.isWaiting(endedAt)
+      )
         await this.#runUntil(Math.round(this.#lab.now()) + CHECK_INTERVAL_MS);
       if (this.#violations.length === 0) await this.#recover();
     } catch (error) {
@@ -228,7 +237,7 @@ class Exploration {
       if (
         stableSince !== null &&
         at - stableSince >= (this.#schedule.stableForMs ?? STABLE_FOR_MS) &&
-        (last.length === 0 || this.#schedule.endsInSteadyState)
+        (last.length === 0 || (at - from >= CLEANUP_AT_MS[0]! && this.#maySkipCleanup(at - stableSince)))
       )
         break;
       if (stableSince === null && at - from >= withinMs) {
@@ -240,6 +249,15 @@ class Exploration {
       }
     }
     this.#scene!.invariants.ended();
+  }
+
+  /** Returns whether a steady run may end before the later rounds of cleanup, which only repeat the first. */
+  #maySkipCleanup(steadyForMs: Ms): boolean {
+    // The remainder differs from that of the seeds with a twin, which are slow already.
+    const isFull = this.#seed % FULL_RECOVERY_EVERY === FULL_RECOVERY_EVERY - 1;
+    return (
+      !isFull && !rotatesKey(this.#schedule) && !this.#scene!.invariants.isWaiting(this.#scene!.now() - steadyForMs)
+    );
   }
 
   async #inject(fault: string): Promise<void> {

@@ -18,7 +18,7 @@ import type { GeneratedCluster } from './topology.js';
  */
 const CONVERGENCE_TIMEOUT_MS: Ms = 45_000;
 /** The times after the last heal at which the operator runs cleanup commands. */
-const CLEANUP_AT_MS: readonly Ms[] = [1500, 8000, 15_000, 25_000];
+export const CLEANUP_AT_MS: readonly Ms[] = [1500, 8000, 15_000, 25_000];
 /** The time after the last heal at which an operator visits the rack and sees what is still powered off. */
 export const MANUAL_RECOVERY_AT_MS: Ms = 12_000;
 /** The time after the last heal at which the old key of a rotation is removed. */
@@ -129,14 +129,18 @@ export function primaryNicFailbackCommands(
  * have received the key too.
  */
 export function finishKeyRotationSteps(
-  { injections }: InjectionSchedule,
+  schedule: InjectionSchedule,
   { nodes }: GeneratedCluster,
 ): { after: Ms; fault?: string; command?: string }[] {
-  if (!injections.some((injection) => injection.do === 'command' && injection.command.startsWith('keygen'))) return [];
+  if (!rotatesKey(schedule)) return [];
   const [first, ...others] = nodes;
   const copies = (after: Ms) => others.map((name) => ({ after, fault: `copy-key ${first!} ${name}` }));
   const finish = { after: ROTATION_FINISH_AT_MS, command: 'keygen --rotate --finish --force' };
   return [...copies(500), ...copies(MANUAL_RECOVERY_AT_MS + 6000), finish, ...copies(ROTATION_FINISH_AT_MS + 100)];
+}
+
+export function rotatesKey({ injections }: InjectionSchedule): boolean {
+  return injections.some((injection) => injection.do === 'command' && injection.command.startsWith('keygen'));
 }
 
 /** Returns the time in which a repaired path proves that it has neither 1% loss nor periodic bursts. */

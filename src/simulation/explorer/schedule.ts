@@ -22,8 +22,6 @@ export interface InjectionSchedule {
   awaitsLiveness?: true;
   /** Whether all nodes are healed at the end. Otherwise only a subset may be healed, and the rest stays down. */
   healsAll?: boolean;
-  /** Whether the run ends as soon as the cluster is in a steady state, skipping the remaining cleanup commands. */
-  endsInSteadyState?: true;
   /** How long the steady state must last, if the default is longer than the strategy needs. */
   stableForMs?: Ms;
   /**

@@ -5,7 +5,7 @@ import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 /** By default, a package fails back once its primary node has been healthy for this many times `nodeTimeout`. */
-const FAILBACK_HEALTHY_TIMEOUTS = 5;
+export const FAILBACK_HEALTHY_TIMEOUTS = 5;
 /**
  * The tolerance factor for clocks, which may drift by 0.1%. The next constant allows for a daemon noticing a NIC change
  * one poll later.

@@ -122,8 +122,11 @@ export interface Invariant {
   providerAsked?(request: ProviderRequest): void;
   /** Called when a fault has been injected or healed. Recordings have none. */
   faulted?(fault: Fault, isInjected: boolean): void;
-  /** Returns whether a time limit is running, so that ending the faults now would leave the rule untested. */
-  isWaiting?(): boolean;
+  /**
+   * Returns whether a time limit that began by the given time is still running, so that ending the faults or the run now
+   * would leave the rule untested.
+   */
+  isWaiting?(begunBy: Ms): boolean;
   /** Activates an invariant that holds only from a certain time, which the caller knows. */
   arm?(): void;
   /** Called at the end, when all faults are healed and the cluster is in a steady state. */
@@ -203,8 +206,8 @@ export class InvariantSet {
     for (const one of this.#by.faulted) one.faulted!(fault, isInjected);
   }
 
-  isWaiting(): boolean {
-    return this.#by.isWaiting.some((one) => one.isWaiting!());
+  isWaiting(begunBy: Ms): boolean {
+    return this.#by.isWaiting.some((one) => one.isWaiting!(begunBy));
   }
 
   arm(): void {

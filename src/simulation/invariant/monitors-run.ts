@@ -34,6 +34,10 @@ export class MonitorsRunInvariant implements Invariant {
     });
   }
 
+  isWaiting(begunBy: Ms): boolean {
+    return this.#monitored.some(({ unmonitored }) => unmonitored.isWaiting(begunBy));
+  }
+
   stepped(node: string, input: Input, actions: readonly Action[], { cluster, state }: Node): void {
     const started = actions.flatMap((action) => (action.kind === 'run-program' ? action.run : []));
     const { locks, kept } = state.membership.record.document?.orders ?? {};

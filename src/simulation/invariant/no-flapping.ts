@@ -1,6 +1,8 @@
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { isFailover } from './back-off.js';
+import { addressesOf } from './client-experience.js';
+import { FAILBACK_HEALTHY_TIMEOUTS } from './healthy-target.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 /** The tolerance factor for clocks, which may run fast by 0.1%. */
@@ -43,6 +45,19 @@ export class NoFlappingInvariant implements Invariant {
         'L6',
         `network ${net} on ${node} failed back ${times} times within ${seconds(flapWindowMs)} s, but flapMax is ${flapMax}`,
       );
+  }
+
+  /** A package that is away from its first node may yet fail back, and only then is that move judged. */
+  isWaiting(begunBy: Ms): boolean {
+    const facts = this.#facts;
+    const { packages, timing } = facts.cluster;
+    return packages.some((one) => {
+      const first = one.nodes[0]!;
+      if (one.failback !== 'automatic' || !facts.host(first).powered) return false;
+      const dueAt =
+        begunBy + (one.failbackDelayMs ?? FAILBACK_HEALTHY_TIMEOUTS * timing.nodeTimeoutMs) + timing.nodeTimeoutMs;
+      return facts.now() < dueAt && addressesOf(one).some((address) => !facts.answering(address).includes(first));
+    });
   }
 
   #placed(entry: NodeEvent, machine: Node): void {

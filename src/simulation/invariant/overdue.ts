@@ -34,6 +34,11 @@ export class ConditionTimeLimitTracker {
     this.#facts.after(this.#withinMs, () => this.#check(node, key, state, onOverdue));
   }
 
+  /** Returns whether a condition that began by the given time still holds. */
+  isWaiting(begunBy: Ms): boolean {
+    return [...this.#open.values()].some(({ since }) => since <= begunBy);
+  }
+
   #check(node: string, key: string, state: Since, onOverdue: () => void): void {
     if (this.#open.get(key) !== state) return;
     const { awakeSince, heldMs } = this.#facts.host(node);

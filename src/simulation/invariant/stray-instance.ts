@@ -42,6 +42,10 @@ export class StrayProgramHandledInvariant implements Invariant {
       .map((one) => ({ one, unreported: new ConditionTimeLimitTracker(facts, withinMs(one)) }));
   }
 
+  isWaiting(begunBy: Ms): boolean {
+    return this.#packages.some(({ unreported }) => unreported.isWaiting(begunBy));
+  }
+
   stepped(node: string, input: Input, actions: readonly Action[], { state }: Node): void {
     if (this.#lab.activeFaults.some(({ fault }) => fault !== 'program-stray')) this.#disturbedAt = this.#facts.now();
     const keeper = this.#keeper(node);

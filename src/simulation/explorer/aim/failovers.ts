@@ -76,7 +76,6 @@ function failuresThenDeath(random: Random): GeneratedClusterAndSchedule {
     drawn,
     schedule: buildSchedule(injections, {
       endsAt: at + JUDGED_AFTER_MS + (hasProgram ? 3000 : 0),
-      endsInSteadyState: true,
     }),
   };
 }
@@ -116,7 +115,6 @@ function crashLoop(random: Random): GeneratedClusterAndSchedule {
     drawn,
     schedule: buildSchedule(injections, {
       endsAt: FIRST_INJECTION_MS + loopsMs + JUDGED_AFTER_MS + 6000,
-      endsInSteadyState: true,
     }),
   };
 }

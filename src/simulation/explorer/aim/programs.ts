@@ -102,7 +102,7 @@ function hungMonitor(random: Random): GeneratedClusterAndSchedule {
     faultAt(dies, `program-die alpha web ${pick(random, [2, 2, 3])}`),
     ...pick(random, [[], [move(dies + randomDuration(random, [1, 900]))], [faultAt(dies + 100, 'restart alpha')]]),
   ];
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 9000, endsInSteadyState: true }) };
+  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 9000 }) };
 }
 
 function withoutFaults(random: Random): GeneratedClusterAndSchedule {

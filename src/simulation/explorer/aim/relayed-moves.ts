@@ -269,7 +269,7 @@ function relayedMoves(random: Random): GeneratedClusterAndSchedule {
   const endsAt = Math.max(...injections.map((one) => one.at)) + (isFaultFree ? DRAIN_MS + 1200 : HEALED_AFTER_MS);
   return {
     drawn: applies ? withFiles(drawn, plan) : drawn,
-    schedule: buildSchedule(injections, { endsAt, driftPpm, endsInSteadyState: true, stableForMs: 500 }),
+    schedule: buildSchedule(injections, { endsAt, driftPpm, stableForMs: 500 }),
   };
 }
 

@@ -145,7 +145,7 @@ function draw(random: Random): GeneratedClusterAndSchedule {
     effect: chance(random, 0.2) ? { chance: 0.003, maxMs: 4000 } : NO_PROCESS_PAUSES,
     gate: NO_PROCESS_PAUSES,
   };
-  return { drawn, schedule: buildSchedule(injections, { endsAt, pauses, endsInSteadyState: true }) };
+  return { drawn, schedule: buildSchedule(injections, { endsAt, pauses }) };
 }
 
 function lateMount(random: Random): GeneratedClusterAndSchedule {
@@ -156,7 +156,7 @@ function lateMount(random: Random): GeneratedClusterAndSchedule {
     faultAt(FROM_MS + 1000, `${pick(random, ['isolate', 'isolate', 'freeze'])} beta`, 11_000),
     ...(chance(random, 0.5) ? [faultAt(FROM_MS + randomDuration(random, [800, 5000]), 'kill beta', 10)] : []),
   ];
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FROM_MS + 12_000, endsInSteadyState: true }) };
+  return { drawn, schedule: buildSchedule(injections, { endsAt: FROM_MS + 12_000 }) };
 }
 
 function heldMount(random: Random): GeneratedClusterAndSchedule {
@@ -176,7 +176,7 @@ function heldMount(random: Random): GeneratedClusterAndSchedule {
     );
   return {
     drawn,
-    schedule: buildSchedule(injections, { endsAt: FROM_MS + Math.max(heldMs, 6500), endsInSteadyState: true }),
+    schedule: buildSchedule(injections, { endsAt: FROM_MS + Math.max(heldMs, 6500) }),
   };
 }
 
@@ -211,7 +211,7 @@ function strayInstance(random: Random): GeneratedClusterAndSchedule {
   const endsAt = Math.max(
     ...injections.map((injection) => injection.at + (('healAfterMs' in injection && injection.healAfterMs) || 500)),
   );
-  return { drawn, schedule: buildSchedule(injections, { endsAt, endsInSteadyState: true }) };
+  return { drawn, schedule: buildSchedule(injections, { endsAt }) };
 }
 
 /** Returns the positions (from 1, in start order) of the database's programs that have a monitor. */
