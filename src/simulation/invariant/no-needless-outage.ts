@@ -1,16 +1,19 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
 import { isQuorum } from '../../core/membership/quorum.js';
 import type { Node } from '../../core/node.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import { NodeOrders } from './node-orders.js';
 
 /** The time, in multiples of `nodeTimeout`, in which a cluster adapts to a fault, a repair or a move. */
 const SETTLE_TIMEOUTS = 4;
 const DISK_FAULTS: readonly Fault['fault'][] = ['disk-slow', 'disk-frozen', 'disk-full', 'disk-read-only'];
-const ORDERLY_STOPS: readonly Fault['fault'][] = ['stop', 'restart'];
+/** Rule V5: a stopping node lends its vote in place of a voter that has been missing for this long. */
+const LONG_ABSENCE_MS: Ms = 600_000;
 /** The causes of a failover that blame the active node. Any other move was due whatever the faults did. */
 const BLAMING_CAUSES = ['node-lost', 'no-answer', 'cannot-store', 'net-down'];
 
@@ -33,6 +36,8 @@ export class NoNeedlessOutageInvariant implements Invariant {
   readonly #lab: SimulatorLab;
   readonly #clients: ClientExperience;
   readonly #protected = new Map<string, ProtectedNode>();
+  readonly #orders = new NodeOrders();
+  readonly #injectedAt = new WeakMap<Fault, Ms>();
   #disturbances = 0;
   #changedAt: Ms;
 
@@ -44,8 +49,17 @@ export class NoNeedlessOutageInvariant implements Invariant {
     clients.onSample(() => this.#protectIfCalm());
   }
 
-  stepping(_node: string, { kind }: Input): void {
-    if (kind === 'operator-asked' || kind === 'file-taken') this.#excuseAll();
+  stepping(node: string, input: Input): void {
+    this.#orders.stepping(node, input);
+    if (input.kind === 'file-taken') this.#excuseAll();
+    if (input.kind !== 'operator-asked') return;
+    const { request } = input;
+    const haltsStandby = request.ask === 'node-halt' && this.#protected.size > 0 && !this.#protected.has(request.node);
+    if (!haltsStandby) this.#excuseAll();
+  }
+
+  stepped(node: string, _input: Input, actions: readonly Action[]): void {
+    this.#orders.stepped(node, actions);
   }
 
   journalled({ event, cause = '', from = '' }: NodeEvent): void {
@@ -124,17 +138,30 @@ export class NoNeedlessOutageInvariant implements Invariant {
     this.#notePauses(1);
     const now = this.#facts.now();
     const hasDiskFault = this.#lab.activeFaults.some((it) => DISK_FAULTS.includes(it.fault));
-    const mayGiveUpVote = isInjected && ORDERLY_STOPS.includes(fault.fault) && now - this.#changedAt >= this.#settleMs;
+    const isSettled = now - this.#changedAt >= this.#settleMs;
+    if (isInjected) this.#injectedAt.set(fault, now);
     this.#changedAt = now;
     for (const [node, known] of this.#protected) {
       const hadQuorum = this.#hasQuorum(node, known, fault);
       const touched = this.#votersTouchedBy(fault, node);
       const untilMs = 'forMs' in fault ? fault.forMs : 0;
       for (const voter of touched ?? []) known.absentUntil.set(voter, now + untilMs + this.#settleMs);
-      const keepsQuorum = mayGiveUpVote && !hasDiskFault ? hadQuorum : this.#hasQuorum(node, known);
+      const lendsVote = isInjected && isSettled && !hasDiskFault && this.#lendsVote(fault, node);
+      const keepsQuorum = lendsVote ? hadQuorum : this.#hasQuorum(node, known);
       if (touched === null || !keepsQuorum || this.#isException(node, known, hasDiskFault))
         this.#protected.delete(node);
     }
+  }
+
+  /** Rule V5: returns whether the fault is an orderly stop after which the node must do without that vote. */
+  #lendsVote(fault: Fault, node: string): boolean {
+    if (fault.fault !== 'stop' && fault.fault !== 'restart') return false;
+    if (this.#orders.halted.has(fault.node)) return true;
+    // A daemon announces a restart only if it will come back with the same configuration.
+    if (fault.fault === 'restart') return this.#lab.network.daemons.get(fault.node)!.files.isUnchanged;
+    const missing = this.#lab.activeFaults.filter((it) => it !== fault && this.#votersTouchedBy(it, node)?.length);
+    const longAgo = this.#facts.now() - LONG_ABSENCE_MS - this.#settleMs;
+    return missing.length > 0 && missing.every((it) => this.#injectedAt.get(it)! <= longAgo);
   }
 
   #isException(node: string, { isOnlyActive, absentUntil }: ProtectedNode, hasDiskFault: boolean): boolean {

@@ -79,6 +79,9 @@ function bystanders(random: Random): GeneratedClusterAndSchedule {
     at += NOTICED_MS;
     isNeeded = true;
   }
+  // Rule V5: a standby that stops lends its vote only if it was halted. Without the halt, the package may go down.
+  if (isNeeded && chance(random.stream('halt'), 0.75))
+    injections.push({ at: at - 1000, do: 'ask', node: active, request: { ask: 'node-halt', node: standbys[0]! } });
   injections.push(standbyFault(random, at, drawn, standbys[0]!, isNeeded));
   return { drawn, schedule: buildSchedule(injections, { endsAt: at + 4000, stableForMs: 500 }) };
 }

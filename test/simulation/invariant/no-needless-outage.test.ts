@@ -1,0 +1,80 @@
+/** Tests which outages invariant S25 excuses. The outage is made by hand, so no daemon runs. */
+import { describe, expect, it } from 'vitest';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { OperatorRequest } from '../../../src/core/request.js';
+import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
+import type { ClientExperience } from '../../../src/simulation/invariant/client-experience.js';
+import { NoNeedlessOutageInvariant } from '../../../src/simulation/invariant/no-needless-outage.js';
+import { fakeAddress, FakeFacts, FakeHost } from './fake-facts.js';
+
+const FLOATING = '10.77.0.100';
+const SETTLED_MS = 5000;
+
+/** Builds a calm cluster in which alpha serves. */
+async function fixture(spec: StrategyClusterSpec) {
+  const { scenario, nodes } = buildClusterFromSpec('test', spec);
+  const lab = new SimulatorLab({ seed: 1 });
+  await lab.build(scenario);
+  const facts = Object.assign(new FakeFacts(), { cluster: lab.clusterOf('alpha'), nodes });
+  for (const node of nodes) facts.hosts[node] = new FakeHost();
+  const alpha = facts.host('alpha');
+  alpha.on['eth0'] = [fakeAddress(FLOATING)];
+  alpha.open.add(FLOATING);
+  let sample = (): void => {};
+  const clients = {
+    packages: facts.cluster.packages,
+    onSample: (listener: () => void) => void (sample = listener),
+    wasServedThroughout: () => true,
+  };
+  const rule = new NoNeedlessOutageInvariant(facts, lab, clients as unknown as ClientExperience);
+  lab.onFault = (fault, change) => rule.faulted(fault, change === 'injected');
+  const wait = (ms: number): void => {
+    facts.pass(ms);
+    sample();
+  };
+  const ask = (request: OperatorRequest, ok = true): void => {
+    const input = { kind: 'operator-asked', id: 1, request } as const;
+    rule.stepping('alpha', input);
+    rule.stepped('alpha', input, [{ kind: 'answer-operator', id: 1, answer: { ok, text: '' } }]);
+  };
+  /** Runs steps such as `stop beta`, `heal stop beta`, `halt beta` and `wait 5000`. */
+  const run = async (steps: readonly string[]): Promise<void> => {
+    for (const step of steps) {
+      const [verb, node = ''] = step.split(' ');
+      if (verb === 'wait') wait(Number(node));
+      else if (verb === 'halt' || verb === 'refused-halt') ask({ ask: 'node-halt', node }, verb === 'halt');
+      else if (verb === 'run') ask({ ask: 'node-run', node });
+      else if (verb === 'remove') ask({ ask: 'node-remove', node });
+      else if (verb === 'heal') await lab.clearFault(parseFault(step.slice('heal '.length)));
+      else await lab.injectFault(parseFault(step));
+    }
+  };
+  const isOutageReported = (forMs = 1): boolean => {
+    alpha.open.clear();
+    rule.changed();
+    facts.pass(forMs);
+    alpha.open.add(FLOATING);
+    rule.changed();
+    return facts.violations.length > 0;
+  };
+  wait(SETTLED_MS);
+  return { facts, rule, run, isOutageReported };
+}
+
+describe('S25: the orderly stop of a standby whose vote is needed', () => {
+  it.each([
+    [['arbiter-off', 'wait 5000', 'halt beta', 'stop beta'], true],
+    [['halt beta', 'arbiter-off', 'wait 5000', 'stop beta'], true],
+    [['arbiter-off', 'wait 5000', 'restart beta'], true],
+    [['arbiter-off', 'wait 605000', 'stop beta'], true],
+    [['arbiter-off', 'wait 590000', 'stop beta'], false],
+    [['arbiter-off', 'wait 5000', 'refused-halt beta', 'stop beta'], false],
+    [['halt beta', 'run beta', 'wait 5000', 'arbiter-off', 'wait 5000', 'stop beta'], false],
+    [['arbiter-off', 'wait 5000', 'halt beta', 'power-off beta'], false],
+  ])('after %j, an outage is a violation: %s', async (steps, isViolation) => {
+    const { run, isOutageReported } = await fixture({ nodes: 2, arbiter: 'etcd' });
+    await run(steps);
+    expect(isOutageReported()).toBe(isViolation);
+  });
+});
