@@ -1,9 +1,9 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
-import { isQuorum } from '../../core/membership/quorum.js';
 import type { Node } from '../../core/node.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
@@ -11,6 +11,8 @@ import { NodeOrders } from './node-orders.js';
 
 /** The time, in multiples of `nodeTimeout`, in which a cluster adapts to a fault, a repair or a move. */
 const SETTLE_TIMEOUTS = 4;
+/** Rule V2: the part of a change of voters that does not depend on `nodeTimeout`. */
+const VOTER_CHANGE_MS: Ms = 1100;
 const DISK_FAULTS: readonly Fault['fault'][] = ['disk-slow', 'disk-frozen', 'disk-full', 'disk-read-only'];
 /** Rule V5: a stopping node lends its vote in place of a voter that has been missing for this long. */
 const LONG_ABSENCE_MS: Ms = 600_000;
@@ -81,7 +83,8 @@ export class NoNeedlessOutageInvariant implements Invariant {
   }
 
   get #settleMs(): Ms {
-    return SETTLE_TIMEOUTS * this.#facts.cluster.timing.nodeTimeoutMs;
+    const { nodeTimeoutMs } = this.#facts.cluster.timing;
+    return Math.max(SETTLE_TIMEOUTS * nodeTimeoutMs, 2 * nodeTimeoutMs + VOTER_CHANGE_MS);
   }
 
   #hasVirtualMacs(): boolean {
@@ -106,6 +109,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
     if (this.#protected.size > 0 || this.#changedAt > from || this.#facts.cluster.fence !== 'gate') return;
     if (this.#lab.activeFaults.some(({ fault }) => fault !== 'drift')) return;
     if (this.#facts.nodes.some((node) => this.#facts.host(node).awakeSince > from)) return;
+    if (new Set(this.#facts.nodes.map((node) => this.#configurationOf(node).digest)).size > 1) return;
     const { packages } = this.#clients;
     const served = packages.filter((one) => this.#clients.wasServedThroughout(one, from, now));
     for (const node of this.#facts.nodes) {
@@ -169,14 +173,23 @@ export class NoNeedlessOutageInvariant implements Invariant {
     return !isOnlyActive && absentUntil.has(this.#machine(node)?.state.membership.coordinator ?? '');
   }
 
+  /** Returns whether a majority of the configured voters is left. The arbiter votes only in a cluster of even size. */
   #hasQuorum(node: string, { absentUntil }: ProtectedNode, ignored?: Fault): boolean {
-    const document = this.#machine(node)?.state.membership.record.document;
-    if (!document) return false;
-    if (this.#facts.cluster.quorum === 'none') return true;
-    const failing = this.#lab.activeFaults.flatMap((it) => (it !== ignored && this.#votersTouchedBy(it, node)) || []);
+    const { quorum, nodes } = this.#configurationOf(node);
+    if (quorum === 'none') return true;
+    const { activeFaults } = this.#lab;
+    const failing = activeFaults.flatMap((it) => (it !== ignored && this.#votersTouchedBy(it, node)) || []);
+    // A voter that has returned may not get its vote back while a disk fails.
+    const now = activeFaults.some(({ fault }) => DISK_FAULTS.includes(fault)) ? -Infinity : this.#facts.now();
     const isPresent = (name: string): boolean =>
-      !failing.includes(name) && (absentUntil.get(name) ?? 0) <= this.#facts.now();
-    return isQuorum(document.voters, (voter) => isPresent(voter.slice(0, voter.lastIndexOf('/'))));
+      !failing.includes(name) && !this.#orders.removed.has(name) && (absentUntil.get(name) ?? -Infinity) <= now;
+    const voters = nodes.map(({ name }) => name);
+    if (quorum?.arbiter && voters.length % 2 === 0) voters.push(ARBITER_VOTER_NAME);
+    return 2 * voters.filter(isPresent).length > voters.length;
+  }
+
+  #configurationOf(node: string): Cluster {
+    return this.#lab.network.daemons.get(node)!.cluster;
   }
 
   /** Returns the voters that the fault takes away from the node, or null if it may harm the node in another way. */

@@ -5,6 +5,8 @@ import type { Input } from '../../core/input.js';
 export class NodeOrders {
   /** The nodes that are certainly halted, because the operator was told so. */
   readonly halted = new Set<string>();
+  /** The nodes that may have lost their vote, because even a command without an answer can take effect. */
+  readonly removed = new Set<string>();
   /** Maps each unanswered `node halt`, such as `alpha 3`, to the node that it halts. */
   readonly #halting = new Map<string, string>();
 
@@ -12,6 +14,7 @@ export class NodeOrders {
     if (input.kind !== 'operator-asked') return;
     const { request } = input;
     if (request.ask === 'node-halt' && !request.dryRun) this.#halting.set(`${node} ${input.id}`, request.node);
+    if (request.ask === 'node-remove') this.removed.add(request.node);
     if (request.ask !== 'node-run' && request.ask !== 'cluster-run') return;
     this.#halting.clear();
     if (request.ask === 'node-run') this.halted.delete(request.node);

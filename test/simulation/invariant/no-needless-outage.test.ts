@@ -78,3 +78,19 @@ describe('S25: the orderly stop of a standby whose vote is needed', () => {
     expect(isOutageReported()).toBe(isViolation);
   });
 });
+
+describe('S25: the quorum is a majority of the configured voters', () => {
+  it.each<[StrategyClusterSpec, string[], boolean]>([
+    [{ nodes: 2, arbiter: 'etcd' }, ['power-off beta'], true],
+    [{ nodes: 3 }, ['power-off beta'], true],
+    [{ nodes: 3 }, ['power-off beta', 'power-off gamma'], false],
+    [{ nodes: 3 }, ['remove gamma', 'wait 5000', 'power-off beta'], false],
+    [{ nodes: 3, arbiter: 'etcd' }, ['arbiter-off', 'power-off beta'], true],
+    [{ nodes: 4 }, ['power-off beta', 'power-off gamma'], false],
+    [{ nodes: 4, arbiter: 'etcd' }, ['power-off beta', 'power-off gamma'], true],
+  ])('with %j after %j, an outage is a violation: %s', async (spec, steps, isViolation) => {
+    const { run, isOutageReported } = await fixture(spec);
+    await run(steps);
+    expect(isOutageReported()).toBe(isViolation);
+  });
+});
