@@ -4,10 +4,10 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
-import type { Node } from '../../core/node.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { NodeOrders } from './node-orders.js';
+import { RoleDelays } from './role-delays.js';
 
 /** The time, in multiples of `nodeTimeout`, in which a cluster adapts to a fault, a repair or a move. */
 const SETTLE_TIMEOUTS = 4;
@@ -39,6 +39,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
   readonly #clients: ClientExperience;
   readonly #protected = new Map<string, ProtectedNode>();
   readonly #orders = new NodeOrders();
+  readonly #roleDelays: RoleDelays;
   readonly #injectedAt = new WeakMap<Fault, Ms>();
   #disturbances = 0;
   #changedAt: Ms;
@@ -48,7 +49,11 @@ export class NoNeedlessOutageInvariant implements Invariant {
     this.#lab = lab;
     this.#clients = clients;
     this.#changedAt = facts.now();
-    clients.onSample(() => this.#protectIfCalm());
+    this.#roleDelays = new RoleDelays(facts);
+    clients.onSample(() => {
+      this.#noteHarm(lab.activeFaults);
+      this.#protectIfCalm();
+    });
   }
 
   stepping(node: string, input: Input): void {
@@ -67,7 +72,8 @@ export class NoNeedlessOutageInvariant implements Invariant {
   journalled({ event, cause = '', from = '' }: NodeEvent): void {
     if (event === 'switch-started' && cause === 'switch-back' && this.#hasVirtualMacs()) this.#excuseAll();
     if (event !== 'placed') return;
-    if (!BLAMING_CAUSES.includes(cause)) this.#excuseAll();
+    const isUnfounded = cause === 'loses-lease' && !this.#roleDelays.mayLoseLeases(from);
+    if (!BLAMING_CAUSES.includes(cause) && !isUnfounded) this.#excuseAll();
     else if (!this.#protected.has(from)) this.#changedAt = this.#facts.now();
   }
 
@@ -98,7 +104,10 @@ export class NoNeedlessOutageInvariant implements Invariant {
 
   /** The explorer pauses daemons without a fault, which shows only in the number of disturbances. */
   #notePauses(explained: number): void {
-    if (this.#lab.disturbances > this.#disturbances + explained) this.#excuseAll();
+    if (this.#lab.disturbances > this.#disturbances + explained) {
+      this.#excuseAll();
+      for (const node of this.#facts.nodes) this.#roleDelays.noteHarm(node, null);
+    }
     this.#disturbances = this.#lab.disturbances;
   }
 
@@ -116,26 +125,32 @@ export class NoNeedlessOutageInvariant implements Invariant {
       const here = served.filter((one) => this.#facts.answering(addressesOf(one)[0]!)[0] === node);
       if (here.length === 0) continue;
       const addresses = here.flatMap(addressesOf).filter((it) => this.#facts.floating.includes(it));
-      const isOnlyActive = here.length === packages.length && !this.#isDeniedRole(node);
+      const isDeniedRole = this.#roleDelays.mayLackRole(node) && this.#coordinatorOf(node) !== node;
+      const isOnlyActive = here.length === packages.length && !isDeniedRole;
       this.#protected.set(node, { addresses, isOnlyActive, absentUntil: new Map() });
     }
   }
 
-  /** Rules H1 and H2 keep the role where it is for a while after lost leases, a failed transfer or a failed start. */
-  #isDeniedRole(node: string): boolean {
-    const { lapses, roleTaken, now } = this.#machine(node)!.state.membership;
-    if (this.#isCoordinator(node)) return false;
-    const hasFailedStart = (it: string): boolean =>
-      Object.keys(this.#machine(it)?.state.packages.failed ?? {}).length > 0;
-    return lapses.length > 2 || (roleTaken?.retryAt ?? now) > now || this.#facts.nodes.some(hasFailedStart);
+  /** Tells `RoleDelays` of the faults that may harm a node, alone or together with the active ones. */
+  #noteHarm(faults: readonly Fault[]): void {
+    if (faults.length === 0) return;
+    for (const node of this.#facts.nodes) {
+      const hasQuorum = this.#hasQuorum(node, { absentUntil: new Map() });
+      for (const fault of faults)
+        if (!hasQuorum || this.#votersTouchedBy(fault, node) === null || this.#mayDelayLeases(fault))
+          this.#roleDelays.noteHarm(node, fault, ('forMs' in fault && fault.forMs) || 0);
+    }
   }
 
-  #machine(node: string): Node | null {
-    return this.#lab.network.daemons.get(node)?.node ?? null;
+  /** These faults spare a coordinator that serves, but can cost a follower one lease after another. */
+  #mayDelayLeases({ fault }: Fault): boolean {
+    return DISK_FAULTS.includes(fault) || fault === 'arbiter-slow';
   }
 
-  #isCoordinator(node: string): boolean {
-    return this.#machine(node)?.state.membership.election.role === 'coordinator';
+  /** This is the only thing that S25 reads from a daemon. It can withdraw an excuse that the faults give, but not add one. */
+  #coordinatorOf(node: string): string | null {
+    const state = this.#lab.network.daemons.get(node)!.node?.state.membership;
+    return state?.election.role === 'coordinator' ? node : (state?.coordinator ?? null);
   }
 
   faulted(fault: Fault, isInjected: boolean): void {
@@ -144,6 +159,8 @@ export class NoNeedlessOutageInvariant implements Invariant {
     const hasDiskFault = this.#lab.activeFaults.some((it) => DISK_FAULTS.includes(it.fault));
     const isSettled = now - this.#changedAt >= this.#settleMs;
     if (isInjected) this.#injectedAt.set(fault, now);
+    if (isInjected && fault.fault !== 'drift') this.#roleDelays.noteInjection();
+    this.#noteHarm([fault]);
     this.#changedAt = now;
     for (const [node, known] of this.#protected) {
       const hadQuorum = this.#hasQuorum(node, known, fault);
@@ -170,11 +187,11 @@ export class NoNeedlessOutageInvariant implements Invariant {
 
   #isException(node: string, { isOnlyActive, absentUntil }: ProtectedNode, hasDiskFault: boolean): boolean {
     if (hasDiskFault && (!isOnlyActive || this.#lab.network.sharedDisk !== null)) return true;
-    return !isOnlyActive && absentUntil.has(this.#machine(node)?.state.membership.coordinator ?? '');
+    return !isOnlyActive && absentUntil.has(this.#coordinatorOf(node) ?? '');
   }
 
   /** Returns whether a majority of the configured voters is left. The arbiter votes only in a cluster of even size. */
-  #hasQuorum(node: string, { absentUntil }: ProtectedNode, ignored?: Fault): boolean {
+  #hasQuorum(node: string, { absentUntil }: Pick<ProtectedNode, 'absentUntil'>, ignored?: Fault): boolean {
     const { quorum, nodes } = this.#configurationOf(node);
     if (quorum === 'none') return true;
     const { activeFaults } = this.#lab;

@@ -6,7 +6,7 @@ import type { OperatorRequest } from '../../../src/core/request.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
 import type { ClientExperience } from '../../../src/simulation/invariant/client-experience.js';
 import { NoNeedlessOutageInvariant } from '../../../src/simulation/invariant/no-needless-outage.js';
-import { fakeAddress, FakeFacts, FakeHost } from './fake-facts.js';
+import { eventFrom, fakeAddress, FakeFacts, FakeHost } from './fake-facts.js';
 
 const FLOATING = '10.77.0.100';
 const SETTLED_MS = 5000;
@@ -91,6 +91,36 @@ describe('S25: the quorum is a majority of the configured voters', () => {
   ])('with %j after %j, an outage is a violation: %s', async (spec, steps, isViolation) => {
     const { run, isOutageReported } = await fixture(spec);
     await run(steps);
+    expect(isOutageReported()).toBe(isViolation);
+  });
+});
+
+describe("S25: only injected faults explain why the active node lacks the coordinator's role", () => {
+  const blip = (fault: string): string[] => [fault, `heal ${fault}`];
+  const thrice = [1, 2, 3].flatMap(() => blip('freeze gamma'));
+  /** A command ends the protection, which then begins again with what is known by that time. */
+  const after = (ms: number): string[] => ['run beta', `wait ${ms}`, 'disk-frozen beta'];
+
+  it.each([
+    [after(5000), true],
+    [[...blip('freeze gamma'), ...after(5000)], true],
+    [[...thrice, ...after(5000)], false],
+    [[...thrice, ...after(15_000)], true],
+    [[...blip('cut alpha.eth0'), ...after(200_000)], false],
+    [[...blip('cut alpha.eth0'), ...after(700_000)], true],
+  ])('after %j, an outage is a violation: %s', async (steps, isViolation) => {
+    const { run, isOutageReported } = await fixture({ nodes: 3 });
+    await run(steps);
+    expect(isOutageReported()).toBe(isViolation);
+  });
+
+  it.each([
+    [[], true],
+    [[...thrice, 'wait 5000'], false],
+  ])('after %j, a move for lost leases is a violation: %s', async (steps, isViolation) => {
+    const { facts, rule, run, isOutageReported } = await fixture({ nodes: 3 });
+    await run(steps);
+    rule.journalled(eventFrom(facts, 'beta', { event: 'placed', from: 'alpha', to: 'beta', cause: 'loses-lease' }));
     expect(isOutageReported()).toBe(isViolation);
   });
 });
