@@ -4,9 +4,14 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
+import { findFloatingAddress } from '../../core/takeover/floating-address.js';
+import { macvlanName } from '../../core/wire/macvlan.js';
+import { requireClusterNode } from '../../core/node.js';
+import { maxKernelChangeMs } from './bounds.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { NodeOrders } from './node-orders.js';
+import { ConditionTimeLimitTracker } from './overdue.js';
 import { RoleDelays } from './role-delays.js';
 
 /** The time, in multiples of `nodeTimeout`, in which a cluster adapts to a fault, a repair or a move. */
@@ -26,6 +31,8 @@ interface ProtectedNode {
   isOnlyActive: boolean;
   /** Maps each voter that a fault has touched to the time from which it counts again. */
   absentUntil: Map<string, Ms>;
+  /** The addresses whose virtual MAC must leave a standby interface before it can return to the primary one. */
+  onStandby: Set<string>;
 }
 
 /**
@@ -40,6 +47,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
   readonly #protected = new Map<string, ProtectedNode>();
   readonly #orders = new NodeOrders();
   readonly #roleDelays: RoleDelays;
+  readonly #switchingBack: ConditionTimeLimitTracker;
   readonly #injectedAt = new WeakMap<Fault, Ms>();
   #disturbances = 0;
   #changedAt: Ms;
@@ -49,6 +57,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
     this.#lab = lab;
     this.#clients = clients;
     this.#changedAt = facts.now();
+    this.#switchingBack = new ConditionTimeLimitTracker(facts, maxKernelChangeMs());
     this.#roleDelays = new RoleDelays(facts);
     clients.onSample(() => {
       this.#noteHarm(lab.activeFaults);
@@ -70,7 +79,6 @@ export class NoNeedlessOutageInvariant implements Invariant {
   }
 
   journalled({ event, cause = '', from = '' }: NodeEvent): void {
-    if (event === 'switch-started' && cause === 'switch-back' && this.#hasVirtualMacs()) this.#excuseAll();
     if (event !== 'placed') return;
     const isUnfounded = cause === 'loses-lease' && !this.#roleDelays.mayLoseLeases(from);
     if (!BLAMING_CAUSES.includes(cause) && !isUnfounded) this.#excuseAll();
@@ -79,22 +87,40 @@ export class NoNeedlessOutageInvariant implements Invariant {
 
   changed(): void {
     this.#notePauses(0);
-    for (const [node, { addresses }] of this.#protected) {
-      const lost = addresses.find((address) => !this.#facts.answering(address).includes(node));
-      if (lost === undefined) continue;
-      const faults = this.#lab.activeFaults.map(({ fault }) => fault).join(', ');
-      this.#facts.violated('S25', `${node} stopped answering for ${lost}, although it kept its quorum (${faults})`);
-      this.#excuseAll();
-    }
+    for (const [node, known] of this.#protected)
+      for (const address of known.addresses) {
+        const isAnswered = this.#facts.answering(address).includes(node);
+        if (isAnswered) this.#noteInterface(node, known, address);
+        if (!isAnswered && !known.onStandby.has(address)) return this.#violated(node, address);
+        this.#switchingBack.note(node, `${node} ${address}`, !isAnswered, () => {
+          if (this.#protected.get(node) === known) this.#violated(node, address);
+        });
+      }
+  }
+
+  #violated(node: string, address: string): void {
+    const faults = this.#lab.activeFaults.map(({ fault }) => fault).join(', ');
+    this.#facts.violated('S25', `${node} stopped answering for ${address}, although it kept its quorum (${faults})`);
+    this.#excuseAll();
+  }
+
+  /** Records whether an address that the node answers for has a virtual MAC that is away from the primary interface. */
+  #noteInterface(node: string, { onStandby }: ProtectedNode, address: string): void {
+    const cluster = this.#configurationOf(node);
+    const { mac, net } = findFloatingAddress(cluster, address) ?? {};
+    if (mac === undefined) return;
+    const { standby } = requireClusterNode(cluster, node).nets.find((it) => it.net === net)!;
+    const macvlans = standby.map((nic) => macvlanName(nic, mac));
+    const isOnStandby = [...this.#facts.host(node).nics()].some(
+      ({ name, admin, addresses }) => admin && macvlans.includes(name) && addresses.some((it) => it.local === address),
+    );
+    if (isOnStandby) onStandby.add(address);
+    else onStandby.delete(address);
   }
 
   get #settleMs(): Ms {
     const { nodeTimeoutMs } = this.#facts.cluster.timing;
     return Math.max(SETTLE_TIMEOUTS * nodeTimeoutMs, 2 * nodeTimeoutMs + VOTER_CHANGE_MS);
-  }
-
-  #hasVirtualMacs(): boolean {
-    return this.#clients.packages.some(({ resources }) => resources.some((it) => it.kind === 'address' && it.mac));
   }
 
   #excuseAll(): void {
@@ -127,7 +153,9 @@ export class NoNeedlessOutageInvariant implements Invariant {
       const addresses = here.flatMap(addressesOf).filter((it) => this.#facts.floating.includes(it));
       const isDeniedRole = this.#roleDelays.mayLackRole(node) && this.#coordinatorOf(node) !== node;
       const isOnlyActive = here.length === packages.length && !isDeniedRole;
-      this.#protected.set(node, { addresses, isOnlyActive, absentUntil: new Map() });
+      const known: ProtectedNode = { addresses, isOnlyActive, absentUntil: new Map(), onStandby: new Set() };
+      for (const address of addresses) this.#noteInterface(node, known, address);
+      this.#protected.set(node, known);
     }
   }
 

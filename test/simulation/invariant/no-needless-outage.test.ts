@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
+import { macvlanName } from '../../../src/core/wire/macvlan.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
 import type { ClientExperience } from '../../../src/simulation/invariant/client-experience.js';
 import { NoNeedlessOutageInvariant } from '../../../src/simulation/invariant/no-needless-outage.js';
@@ -12,14 +13,14 @@ const FLOATING = '10.77.0.100';
 const SETTLED_MS = 5000;
 
 /** Builds a calm cluster in which alpha serves. */
-async function fixture(spec: StrategyClusterSpec) {
+async function fixture(spec: StrategyClusterSpec, nic = 'eth0') {
   const { scenario, nodes } = buildClusterFromSpec('test', spec);
   const lab = new SimulatorLab({ seed: 1 });
   await lab.build(scenario);
   const facts = Object.assign(new FakeFacts(), { cluster: lab.clusterOf('alpha'), nodes });
   for (const node of nodes) facts.hosts[node] = new FakeHost();
   const alpha = facts.host('alpha');
-  alpha.on['eth0'] = [fakeAddress(FLOATING)];
+  alpha.on[nic] = [fakeAddress(FLOATING)];
   alpha.open.add(FLOATING);
   let sample = (): void => {};
   const clients = {
@@ -122,5 +123,21 @@ describe("S25: only injected faults explain why the active node lacks the coordi
     await run(steps);
     rule.journalled(eventFrom(facts, 'beta', { event: 'placed', from: 'alpha', to: 'beta', cause: 'loses-lease' }));
     expect(isOutageReported()).toBe(isViolation);
+  });
+});
+
+describe('S25: a switch back to the primary interface', () => {
+  const mac = '02:00:5e:00:01:10';
+
+  it.each([
+    ['a virtual MAC on the standby', FLOATING, macvlanName('eth1', mac), 1, false],
+    ['a virtual MAC on the standby', FLOATING, macvlanName('eth1', mac), 301, true],
+    ['a virtual MAC on the primary', FLOATING, macvlanName('eth0', mac), 1, true],
+    ["another address's virtual MAC", '10.77.0.101', 'eth1', 1, true],
+  ])('with %s (%s, %s), an outage of %i ms is a violation: %s', async (_, address, nic, forMs, isViolation) => {
+    const packages = { web: { addresses: [...(address === FLOATING ? [] : [FLOATING]), { address, mac }] } };
+    const { facts, rule, isOutageReported } = await fixture({ nodes: 3, standby: true, packages }, nic);
+    rule.journalled(eventFrom(facts, 'alpha', { event: 'switch-started', net: 'public', cause: 'switch-back' }));
+    expect(isOutageReported(forMs)).toBe(isViolation);
   });
 });
