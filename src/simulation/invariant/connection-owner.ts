@@ -1,6 +1,6 @@
 import { EXPIRY_LATE_MS } from '../../../drivers/simulator/gate.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Packet, TrafficEvent } from '../../../drivers/simulator/wire.js';
+import type { Packet, PacketTrace, TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { RELAY_LINGER_MS } from '../../core/relay.js';
@@ -22,7 +22,8 @@ export function packageOfAddress(lab: SimulatorLab, node: string, address: strin
  * - At most one node accepts a packet, and no packet circles between nodes.
  * - Only the node that answers for an address (rule S1) accepts new connections or requests. A draining node may
  *   also accept those that another node has forwarded to it (rule M8).
- * - After it has stopped answering, a node sends only during the linger time, or while it is draining.
+ * - After it has stopped answering, a node sends only during the linger time, or for what it drains: the
+ *   connections that it accepted before, and the packets that were forwarded to it.
  * - No node answers a connection that a draining node may still serve.
  * - An exclusive package is never relayed.
  *
@@ -35,6 +36,10 @@ export class ConnectionOwnerInvariant implements Invariant {
   readonly #lab: SimulatorLab;
   /** Maps a node and address, such as `alpha 10.77.0.100`, to the time since which the node has been forwarding it. */
   #flippedAt = new Map<string, Ms>();
+  /** The connections that a node has rightly accepted a segment of, such as `alpha client:40001`. */
+  readonly #ownConnections = new Set<string>();
+  /** Maps each request without a connection that was forwarded to a draining node to that node. */
+  readonly #handedBack = new WeakMap<PacketTrace, string>();
   /** The packet that was accepted last. A packet reaches all of its receivers within one instant. */
   #last: { packet: Packet; node: string } | null = null;
 
@@ -69,11 +74,14 @@ export class ConnectionOwnerInvariant implements Invariant {
     else this.#checkAccepted(node, packet);
   }
 
-  #checkSent(node: string, { source: address }: Packet): void {
+  #checkSent(node: string, { source: address, segment, trace }: Packet): void {
     const flippedAt = this.#flippedAt.get(`${node} ${address}`);
     if (flippedAt === undefined) return;
     const afterMs = this.#facts.now() - flippedAt;
-    if (afterMs <= LINGER_MAX_MS || this.#gate(node).isDraining(address)) return;
+    const isOwn = segment
+      ? this.#ownConnections.has(`${node} ${segment.connection}`)
+      : this.#handedBack.get(trace) === node;
+    if (afterMs <= LINGER_MAX_MS || (isOwn && this.#gate(node).isDraining(address))) return;
     // The node may have taken the address back in this instant, which rule S1 judges.
     if (this.#facts.answering(address).includes(node)) return;
     this.#violated(`${node} sent a packet from ${address} ${afterMs.toFixed(0)} ms after it had begun to forward it`);
@@ -85,7 +93,10 @@ export class ConnectionOwnerInvariant implements Invariant {
     this.#last = { packet, node };
     const isHandedBack = packet.isForwarded === true && this.#gate(node).isDraining(address);
     const isNew = (segment === undefined || segment.flag === 'syn') && !isHandedBack;
-    if (isNew && this.#flippedAt.has(`${node} ${address}`) && !this.#facts.answering(address).includes(node))
+    const isForwarding = this.#flippedAt.has(`${node} ${address}`) && !this.#facts.answering(address).includes(node);
+    if (segment && (isHandedBack || !isForwarding)) this.#ownConnections.add(`${node} ${segment.connection}`);
+    if (!segment && isHandedBack) this.#handedBack.set(packet.trace, node);
+    if (isNew && isForwarding)
       this.#violated(`${node} accepted new traffic for ${address} while it was forwarding that address`);
     if (this.#facts.cluster.quorum === 'none' && this.#lab.faultFreeSince() > -Infinity) return;
     if (last?.packet === packet && last.node !== node)
