@@ -93,6 +93,7 @@ const TO_TEST = {
   'qemu-aarch64': 'qemu-user',
   'qemu-system-x86_64': 'qemu-system-x86',
   socat: 'socat',
+  spin: 'spin',
   'musl-gcc': 'musl-tools',
   rpmbuild: 'rpm',
   mmdebstrap: 'mmdebstrap',

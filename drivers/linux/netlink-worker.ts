@@ -24,7 +24,7 @@ import { type NetlinkMessage, NetlinkError } from './netlink/message.js';
 import { NetlinkMonitor } from './netlink/monitor.js';
 import { RtnetlinkSession } from './netlink/session.js';
 import { LvsRealServerDetector } from './real-server.js';
-import { readRunDirectoryFiles, writeRunDirectoryFiles } from './run-directory.js';
+import { readBootMark, readRunDirectoryFiles, writeRunDirectoryFiles } from './run-directory.js';
 import { setThreadName } from './syscalls.js';
 import { readDurableState } from './state-store.js';
 import {
@@ -127,6 +127,7 @@ export class NetlinkWorker {
       testsReadiness: true,
       run: readRunDirectoryFiles(data.runDir),
       ...this.#readDurable(data),
+      bootMark: readBootMark(data.runDir),
       hostUpMs: uptime() * 1000,
     });
     this.#scanNow();

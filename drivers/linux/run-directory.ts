@@ -7,7 +7,7 @@ import type { RunDirectoryRecord } from '../../src/core/action.js';
 import { readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 import { replaceFileSync } from '../../src/config/replace-file.js';
 
-const FILES = { switch: 'switch.json', ledger: 'ledger.json' } as const;
+const FILES = { switch: 'switch.json', ledger: 'ledger.json', boot: 'boot.json' } as const;
 type RecordName = keyof typeof FILES;
 
 /**
@@ -29,6 +29,11 @@ export function writeRunDirectoryFiles(directory: string, record: RunDirectoryRe
 export function readRunDirectoryFiles(directory: string): { switch: unknown; ledger: unknown } | null {
   const [plan, ledger] = [readRecord(directory, 'switch'), readRecord(directory, 'ledger')];
   return plan === null && ledger === null ? null : { switch: plan, ledger };
+}
+
+/** Reads the mark of rule E11. A missing or damaged file yields null. */
+export function readBootMark(directory: string): unknown {
+  return readRecord(directory, 'boot');
 }
 
 function readRecord(directory: string, name: RecordName): unknown {

@@ -215,7 +215,7 @@ export class SimulatorDriver implements Driver {
     host.onCarrier = () => this.#scheduleCarrierPoll();
     host.onFrame = (nic, bytes) => this.#frame(nic, bytes);
     host.onUdp = (nic, datagram) => this.#datagram(nic, datagram);
-    const { switch: plan, ledger } = runDirectory;
+    const { switch: plan, ledger, boot } = runDirectory;
     const run = {
       switch: plan === undefined ? null : (JSON.parse(plan) as unknown),
       ledger: ledger === undefined ? null : (JSON.parse(ledger) as unknown),
@@ -230,6 +230,7 @@ export class SimulatorDriver implements Driver {
       testsReadiness: true,
       run: run.switch === null && run.ledger === null ? null : run,
       ...disk.read(),
+      bootMark: boot === undefined ? null : (JSON.parse(boot) as unknown),
       hostUpMs: host.clock.now - host.bootedAt,
       ...(runs.length > 0 && { runs }),
       ...(this.#options.probesBeforeClaim && { inherited: [] }),

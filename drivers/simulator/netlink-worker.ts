@@ -16,7 +16,7 @@ type HostChanged = Extract<Input, { kind: 'host-changed' }>;
 const STEP_MS = { from: 0.05, to: 0.3 };
 const RECORD_MS = { from: 0.1, to: 0.4 };
 
-/** The two files of the run directory as JSON text. They survive a restart of the daemon. */
+/** The files of the run directory as JSON text. They survive a restart of the daemon. */
 export type RunDirectory = Partial<Record<keyof RunDirectoryRecord, string>>;
 
 export interface NetlinkWorkerOptions {
@@ -95,7 +95,10 @@ export class SimulatedNetlinkWorker {
         });
         break;
       case 'persist':
-        this.#record(action.record, () => this.#next());
+        if (action.record.boot === undefined) return this.#record(action.record, () => this.#next());
+        // The boot mark takes no time, because a random duration would change the run of every recorded seed.
+        this.#options.runDirectory.boot = JSON.stringify(action.record.boot);
+        this.#next();
         break;
       case 'change-host':
         this.#record(action.record, () => this.#change(action, 0));

@@ -165,7 +165,7 @@ quorum:
   #   it loses the arbiter, but if that node fails too, the other node can return and serve with the arbiter's vote.
   #   With `keep`, the remaining node becomes the only voter about two seconds after the other node fails, and then
   #   keeps serving without the arbiter. If the only voter then fails, the other node must wait for it, even if the
-  #   arbiter is reachable. Default: `surrender`.
+  #   arbiter is reachable. After a boot, the only voter needs the arbiter or the other node once. Default: `surrender`.
   onArbiterLoss: surrender
   # startWait: A node that has quorum only with the arbiter's vote waits for the other nodes until its host has been up
   #   for this long, including the boot. Increase this if your servers boot slowly. Default: `10s`.

@@ -246,12 +246,13 @@ export type Action =
 
 /**
  * The state that a restarted daemon reads from the run directory. `switch` (an address move between NICs) goes to
- * switch.json, and `ledger` (the kernel objects that baton added) to ledger.json. If a property is absent, its file is
- * left unchanged.
+ * switch.json, `ledger` (the kernel objects that baton added) to ledger.json, and `boot` (rule E11) to boot.json. If a
+ * property is absent, its file is left unchanged.
  */
 export interface RunDirectoryRecord {
   switch?: unknown;
   ledger?: unknown;
+  boot?: unknown;
 }
 
 export type { Ms };

@@ -288,6 +288,7 @@ type ClusterAlarm =
   | 'arbiter-restored'
   | 'arbiter-unreachable'
   | 'dual'
+  | 'ran-twice'
   | 'fencing-failed'
   | 'file-not-taken'
   | 'file-stays'

@@ -308,6 +308,8 @@ export type Input =
       durable: unknown;
       damaged: boolean;
       hostUpMs: Ms;
+      /** The content of `boot.json` in the run directory, or null if it is missing. Absent in recordings before 0.5.0. */
+      bootMark?: unknown;
       /**
        * The commands that earlier daemons asked the process supervisor (the keeper) to run, and whose results they have
        * not yet discarded. It is absent if there are none.

@@ -324,6 +324,7 @@ export type QuorumWaitCode =
   | 'quorum-switch'
   | 'operator'
   | 'start-wait'
+  | 'boot'
   | 'election'
   | 'lost-state'
   | 'voters'

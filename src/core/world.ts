@@ -68,6 +68,8 @@ export interface LocalPackageState {
   isBusy?: true;
   /** Whether part of an exclusive package is not confirmed stopped, and baton has nothing left to try (rule X5). */
   isUnclean?: true;
+  /** The latest placement on another node that began while this node could still write to the storage (rule X9). */
+  ranBeside?: { node: string; epoch: StateVersion };
   /**
    * Whether this node's nftables rules and watchdog depend on its lease again, although the cluster state still lists
    * it as exempt because of maintenance mode (rule K3), or it has served as the sole voter (rule O4).

@@ -20,6 +20,7 @@ import { FAILOVER_TAKES_MS, isAboutToBeOutranked, isCriticalFor, outageCondition
 /** The alarms that several nodes raise for the same cause. */
 const SHARED: readonly AlarmName[] = [
   'no-quorum',
+  'ran-twice',
   'package-down',
   'unreachable',
   'net-down-nowhere-to-go',

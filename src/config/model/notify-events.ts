@@ -61,7 +61,7 @@ export const NOTIFY_TOPICS = {
     info: ['nic-switched'],
   },
   cluster: {
-    critical: ['no-quorum', 'dual', 'fencing-failed', 'state-not-stored'],
+    critical: ['no-quorum', 'dual', 'ran-twice', 'fencing-failed', 'state-not-stored'],
     warning: [
       'arbiter-unreachable',
       'arbiter-lost',

@@ -368,6 +368,7 @@ export function handleArbiterAnswer(
     arbiter.trouble = { why: answer.why ?? null, text: answer.text };
     if (!wasRead) {
       arbiter.lostWrites++;
+      if (arbiter.lostWrites === 1) arbiter.unwritableSince = now;
       arbiter.failure = answer.text;
     }
     // The content of the etcd key is now unknown, because the failed write may have taken effect. A disk arbiter's

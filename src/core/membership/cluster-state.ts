@@ -125,6 +125,8 @@ export interface PackageOverride {
    * failed accepts it again.
    */
   resets?: number;
+  /** The nodes on which this exclusive package may have run at the same time (rule X9), until an operator clears that. */
+  ranTwice?: string[] | undefined;
 }
 
 /** A run of failovers, each within `movesWindow` of the previous one. */
@@ -180,6 +182,8 @@ export interface ClusterState {
   version: StateVersion;
   /** The voters. `previous` is present during a voter change (joint consensus). */
   voters: { next: Voter[]; previous?: Voter[] };
+  /** The voters that left through a loan (rule V5), and have yet to get their votes back. It is absent if there are none. */
+  lentVoters?: Voter[] | undefined;
   placements: Record<string, Placement>;
   /** The reasons for the placements. It is absent if the state was written by a version of baton that records none. */
   reasons?: Record<string, PlacementReason>;
@@ -221,6 +225,18 @@ export function compareVersions(a: StateVersion, b: StateVersion): number {
 
 export function formatStateVersion({ term, revision }: StateVersion): string {
   return `${term}.${revision}`;
+}
+
+/**
+ * How far `baton cluster run --force` advances the election term. Partitioned nodes may meanwhile elect their own
+ * coordinators several times, and none of their terms may equal the forced one, or neither side would yield when they
+ * meet.
+ */
+export const FORCED_TERMS = 1000;
+
+/** Returns whether a forced start lies between the two versions. */
+export function isAfterForce(version: StateVersion, before: StateVersion): boolean {
+  return version.term - before.term >= FORCED_TERMS / 2;
 }
 
 /** Returns the newer of two cluster state versions. */
@@ -390,7 +406,9 @@ export function parseClusterState(value: unknown): ClusterState | null {
   }
   const who = previous === undefined ? { next } : { next, previous };
   const reasons = parseReasons(value['reasons']);
+  const lentVoters = parseVoters(value['lentVoters']);
   const rest = {
+    ...(lentVoters && { lentVoters }),
     ...(overMs !== undefined && { overMs }),
     ...(fences !== undefined && { fences }),
     ...(alone === true && { alone: true as const }),

@@ -15,7 +15,7 @@ import {
 import { suspendOffice } from './arbiter-pause.js';
 import { recordAck, advanceCommit, appendClusterState } from './commit.js';
 import { BLANK_VERSION, compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
-import { removeDepartingVoters } from './departing-voters.js';
+import { borrowDepartingVotes } from './departing-voters.js';
 import { isRecordOnDisk, mayActAsCoordinator } from './durable.js';
 import { fencingAllowsLeaseGrant, invalidateFencingOnLeaseGrant } from './fence.js';
 import { commitVersionToReportToNode, advanceHandovers, withoutFinishedHandovers } from './handover.js';
@@ -289,7 +289,7 @@ export function runCoordinator(context: MembershipContext, election: Coordinator
   switchToLocalConfig(context, election);
   advanceQuorumSwitch(context, election);
   finishVoterChange(context, election);
-  removeDepartingVoters(context, election);
+  borrowDepartingVotes(context, election);
   if (election.roundWanted) sendAppendRound(context, election);
   // Send only to the nodes that must act next in a package move, because its address is down in the meantime and
   // replies from other nodes would cause delay.

@@ -1,7 +1,8 @@
-/** Implements the election of the coordinator: campaigning, pre-votes, votes and winning (rules E1 to E10). */
+/** Implements the election of the coordinator: campaigning, pre-votes, votes and winning (rules E1 to E11). */
 import type { VoteRequestMessage, VoteReplyMessage } from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
 import { wouldArbiterGrantVote, arbiterVoterKey } from './arbiter.js';
+import { votersAwaitedAfterBoot } from './boot.js';
 import { maxLeaseExpiryMs } from './lease-config.js';
 import { becomeCoordinator } from './coordinator.js';
 import { compareVersions, type ClusterState, type Voter } from './cluster-state.js';
@@ -38,7 +39,7 @@ export function campaignIfDue(context: MembershipContextWithoutActions, isClone:
   // A node that ran with `quorum: none` may have been one side of a split brain, and only an operator knows which side
   // is right.
   if (document === null || document.alone === true || !isRecordOnDisk(state) || isClone) return;
-  if (isWaitingForPeersAfterBoot(context, document)) return;
+  if (isWaitingForPeersAfterBoot(context, document) || votersAwaitedAfterBoot(context, document).length > 0) return;
   state.tries++;
   const round = ++state.sequence;
   const candidacy = undecidedCandidacy(state);

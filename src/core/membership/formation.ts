@@ -2,10 +2,12 @@
 import type { Cause } from '../cause.js';
 import type { NodeContext } from '../world.js';
 import { arbiterVoterKey, initializeArbiter, canArbiterVote } from './arbiter.js';
+import { endBootWait, votersAwaitedAfterBoot } from './boot.js';
 import { localConfigDigestAndLeaseExpiry } from './lease-config.js';
 import {
   ARBITER_VOTER_NAME,
   compareVersions,
+  FORCED_TERMS,
   formatStateVersion,
   type ClusterState,
   type OperatorOverrides,
@@ -117,12 +119,6 @@ export function distributeInitialState({ world, state, now }: MembershipContextW
 }
 
 /**
- * How far `baton cluster run --force` advances the election term. Partitioned nodes may meanwhile elect their own
- * coordinators several times, and none of their terms may equal the forced one, or neither side would yield when they
- * meet.
- */
-const FORCED_TERMS = 1000;
-/**
  * If enough voters are present but there is no coordinator after this many `nodeTimeout` periods, the election counts
  * as stuck.
  */
@@ -168,14 +164,18 @@ export function forceClusterState(context: MembershipContext): string | null {
   const refusal = whyForceStartIsRefused(context);
   if (refusal !== null) return refusal;
   const { nodeTimeoutMs } = world.cluster.timing;
-  const hasWaited = now >= state.patientUntil && now - state.quorumMissedAt >= UNELECTED_TIMEOUTS * nodeTimeoutMs;
+  const stored = state.record.document;
+  const wasHeldBack =
+    now < state.patientUntil || (stored !== null && votersAwaitedAfterBoot(context, stored).length > 0);
+  const hasWaited = !wasHeldBack && now - state.quorumMissedAt >= UNELECTED_TIMEOUTS * nodeTimeoutMs;
   state.patientUntil = now;
+  endBootWait(context);
   const voters = presentVoters(context);
   const arbiter = arbiterVoterKey(state);
   const hasArbiter = arbiter !== null && now - state.arbiter!.answeredAt < 2 * nodeTimeoutMs && canArbiterVote(state);
   if (hasArbiter) voters.push({ name: ARBITER_VOTER_NAME, storageId: state.arbiter!.seen!.record.storageId });
   // A node that has lost its state continues from the arbiter's copy.
-  const document = state.record.document ?? state.arbiter?.seen?.record.document ?? null;
+  const document = stored ?? state.arbiter?.seen?.record.document ?? null;
   const present = voters.map(voterKey);
   state.electAt = Math.min(state.electAt, now);
   const isPresent = (voter: VoterKey): boolean => present.includes(voter);
@@ -195,7 +195,7 @@ export function forceClusterState(context: MembershipContext): string | null {
     context,
     document === null
       ? initialClusterState(world, version, voters)
-      : { ...withQuorum(document), version, voters: { next: voters } },
+      : { ...withQuorum(document), version, voters: { next: voters }, lentVoters: undefined },
   );
   logClusterFormed(context, 'forced');
   return null;

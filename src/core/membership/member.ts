@@ -38,9 +38,11 @@ import {
   nextReplyRetransmitAt,
 } from './follower.js';
 import { handleArbiterAnswer, arbiterDeadlines, sendNextArbiterRequestIfDue, initialArbiterState } from './arbiter.js';
+import { detectBoot, endBootWaitIfLeased } from './boot.js';
 import { appendClusterState } from './commit.js';
 import { runCoordinator, coordinatorDeadlines, handleAppendReply, handleEarlyAck } from './coordinator.js';
 import { BLANK_VERSION, type ClusterState, type StateVersion } from './cluster-state.js';
+import { recordDoubleRun, reviewDoubleRuns } from './double-run.js';
 import { handleDurableWriteResult, restoreDurableRecord, retryFailedDurableRecordWrite } from './durable.js';
 import {
   handleCoordinatorDeparture,
@@ -255,6 +257,7 @@ function handleStarted(context: MembershipContext, input: Extract<Input, { kind:
   if (typeof quorum === 'object') state.patientUntil = now - input.hostUpMs + quorum.startWaitMs;
   if (input.testsReadiness) state.diskTest = { isWriting: false, dueAt: now + DISK_TEST_INTERVAL_MS };
   restoreDurableRecord(context, input);
+  detectBoot(context, input);
   assumeUnleasedAtStartup(context);
 }
 
@@ -315,6 +318,8 @@ function handleMessage(context: MembershipContext, heartbeat: AcceptedHeartbeat,
       return count(handleEarlyAck(context, heartbeat.node, message));
     case 'transfer':
       return count(handleRoleTransfer(context, message));
+    case 'double-run':
+      return recordDoubleRun(context, message);
   }
 }
 
@@ -354,11 +359,13 @@ function reconcile(context: MembershipInputContext, input: Input): void {
     tallyVotes(context);
   }
   updateUnleasedServing(context, health, mustNotLead);
+  reviewDoubleRuns(context);
   if (state.election.role === 'coordinator') {
     decideWhetherToOutlastDisk(context, state.election, work);
     runCoordinator(context, state.election);
   }
   if (state.unleased === 'on') updateUnleasedServing(context, health, mustNotLead);
+  endBootWaitIfLeased(context);
   transferRoleIfDue(context, work);
   state.seeksRole = shouldSeekRole(context);
   if (state.restart && currentLeaseEnd(context) !== null && !isVoteStillNeeded(context))

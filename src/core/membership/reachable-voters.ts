@@ -7,13 +7,16 @@ import { NEVER, type MembershipContextWithoutActions, type MembershipState, type
 
 /** Returns whether the voters that this node can reach form a majority without the nodes in `except`. */
 export function reachesMajority(
-  { world, state }: MembershipContextWithoutActions,
+  context: MembershipContextWithoutActions,
   document: ClusterState,
   except: readonly string[] = [],
 ): boolean {
-  const unable = [...absentVoters(world, state, document), ...except];
-  if (!canArbiterVote(state)) unable.push(ARBITER_VOTER_NAME);
-  return isQuorum(document.voters, allBut(unable));
+  return isQuorum(document.voters, allBut([...unavailableVoters(context, document), ...except]));
+}
+
+/** Returns the voters that are absent, and the arbiter if it can be read but not written. */
+export function unavailableVoters({ world, state }: MembershipContextWithoutActions, document: ClusterState): string[] {
+  return [...absentVoters(world, state, document), ...(canArbiterVote(state) ? [] : [ARBITER_VOTER_NAME])];
 }
 
 export function allBut(names: readonly string[]): (voter: VoterKey) => boolean {

@@ -248,6 +248,8 @@ export interface ArbiterState {
   triedAt: Ms;
   /** The number of consecutive failed writes, and the error message of the latest. */
   lostWrites: number;
+  /** While `lostWrites` is above zero, the time of the first of those writes. */
+  unwritableSince?: Ms;
   failure: string;
   /** The time before which no further request is sent, except for a vote. */
   pauseUntil: Ms;
@@ -278,6 +280,16 @@ export interface ArbiterState {
   /** This node's state as coordinator when its majority lease expired, and what must not change until it resumes (rule A11). */
   suspended?: { election: CoordinatorState; term: number; version: StateVersion; heardAt: Ms; digest: string };
   sequence: number;
+}
+
+/** The evidence that exclusive packages may have run twice (rule X9). */
+export interface DoubleRunState {
+  /** For each exclusive package, the node on which this daemon last saw it run, and the cluster state at that time. */
+  lastRuns: Record<string, { node: string; version: StateVersion }>;
+  /** The double runs that the cluster state does not record yet. `resets` is the package's count when it was found. */
+  unrecorded: Record<string, { nodes: string[]; resets: number }>;
+  /** For each package, the epoch of the latest `ranBeside` that has been handled. */
+  noted: Record<string, StateVersion>;
 }
 
 export interface OutboxEntry {
@@ -336,6 +348,10 @@ export interface MembershipState extends FailedRelayPaths {
   spreadAt: Ms;
   /** Rule E10: until this time, the node does not campaign if it would need the arbiter's vote. */
   patientUntil: Ms;
+  /** Set from a boot of the host until this node has a lease, or an operator forces it (rule E11). */
+  hasBooted?: true;
+  /** It is absent until the cluster has an exclusive package. */
+  doubleRuns?: DoubleRunState;
   /** The last sequence number used for appends, replies and voting rounds. */
   sequence: number;
   /** The send times of recent appends and replies, newest last. Entries older than one lease duration are discarded. */

@@ -5,6 +5,7 @@ import type { MembershipStatus, QuorumWaitCode } from '../status.js';
 import type { NodeContext } from '../world.js';
 import { hasTieBreaker } from './arbiter.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
+import { nodesForcedWithoutThisNode, votersAwaitedAfterBoot } from './boot.js';
 import { ARBITER_VOTER_NAME, compareVersions, formatStateVersion, type ClusterState } from './cluster-state.js';
 import { isWaitingForPeersAfterBoot } from './election.js';
 import { fenceStatuses } from './fence.js';
@@ -74,6 +75,8 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): Qu
       `waiting for ${document.toQuorum.leader}, which was switching the cluster to a quorum. If that node is off, run: baton cluster run --force`,
     );
   if (document.alone === true) return waitingFor('operator', RAN_ALONE_TEXT);
+  const awaited = votersAwaitedAfterBoot(context, document);
+  if (awaited.length > 0) return waitingAfterBoot(context, document, awaited);
   const missing = absentVoters(world, state, document);
   const nodes = missing.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');
   const names =
@@ -98,6 +101,23 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): Qu
   return waitingFor(
     'latest-state',
     `waiting for ${names}, because only ${names} ${missing.length > 1 ? 'have' : 'has'} the latest cluster state`,
+  );
+}
+
+function waitingAfterBoot(
+  context: MembershipContextWithoutActions,
+  document: ClusterState,
+  awaited: readonly string[],
+): QuorumWait {
+  const names = awaited.map(voterDisplayName).join(', ');
+  if (nodesForcedWithoutThisNode(context, document).length > 0)
+    return waitingFor(
+      'coordinator',
+      `waiting for a coordinator, because ${names} ran without this node after a forced start`,
+    );
+  return waitingFor(
+    'boot',
+    `waiting for a majority after its boot, because the cluster may have been forced to run without it. It has not heard from ${names}`,
   );
 }
 

@@ -1,5 +1,5 @@
 /**
- * Determines the set of voters (rules V1 to V4). Only the coordinator changes it, in one step of joint consensus:
+ * Determines the set of voters (rules V1 to V4 and V6). Only the coordinator changes it, in one step of joint consensus:
  *
  *   {a b c d} ──d is lost, 0.8 s──▶ next {a b c}, previous {a b c d} ──committed by both──▶ {a b c}
  *
@@ -10,10 +10,12 @@ import { recordDecision } from '../journal.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { NodeContext } from '../world.js';
+import { canArbiterVote } from './arbiter.js';
 import { appendClusterState } from './commit.js';
-import { ARBITER_VOTER_NAME, compareVersions, type ClusterState, type Voter } from './cluster-state.js';
+import { ARBITER_VOTER_NAME, BLANK_VERSION, compareVersions, type ClusterState, type Voter } from './cluster-state.js';
 import { clusterStateIfChangeable } from './proposal.js';
 import { isQuorum, voterNames } from './quorum.js';
+import { isArbiterReached } from './reachable-voters.js';
 import {
   selfVoter,
   voterKey,
@@ -87,13 +89,17 @@ export function desiredVoters(context: MembershipContextWithoutActions, election
   const { quorum } = world.cluster;
   if (document === null) return null;
   const present = document.voters.next;
+  const { lentVoters = [] } = document;
   const names = eligibleNodeNames(world, document);
   const wanted = answering(context, election).filter(
     ({ name }) => names.includes(name) && (!isDeparting(state, name) || voterNames(present).includes(name)),
   );
   // At most one lost voter is kept, and sorting makes it always the same one, so that the desired voters are stable
   // while nothing else changes.
-  const lost = present.filter(({ name }) => names.includes(name) && !voterNames(wanted).includes(name)).sort(byName);
+  const lost = [present, lentVoters].flatMap((voters) =>
+    voters.filter(({ name }) => names.includes(name) && !voterNames(wanted).includes(name)).sort(byName),
+  );
+  const online = wanted.length;
   if (wanted.length === 0) return null;
   // A node that was removed from the cluster loses its vote however few voters remain, because that vote would be
   // missing as soon as the node stops.
@@ -102,11 +108,18 @@ export function desiredVoters(context: MembershipContextWithoutActions, election
   if (typeof quorum === 'object' && quorum.arbiter !== undefined) {
     if (!isEven() && quorum.onArbiterLoss === 'surrender') wanted.push(...lost.slice(0, 1));
     if (!isEven()) return wanted;
-    const arbiter = knownArbiter(state, election, present);
-    return arbiter === null ? few : [...wanted, arbiter];
+    const arbiter = knownArbiter(state, election, [...present, ...lentVoters]);
+    // Rule V6: the end of a loan must not cost the quorum.
+    const isPremature = lentVoters.length > 0 && online === 1 && !isArbiterUpToDate(state, election);
+    return arbiter === null || isPremature ? few : [...wanted, arbiter];
   }
   if (isEven() && wanted.length < names.length) wanted.push(...lost.slice(0, 1));
   return wanted.length < Math.min(MIN_VOTERS, names.length) ? few : wanted;
+}
+
+function isArbiterUpToDate(state: MembershipState, { committed }: CoordinatorState): boolean {
+  const stored = state.arbiter?.seen?.record.document.version ?? BLANK_VERSION;
+  return isArbiterReached(state) && canArbiterVote(state) && compareVersions(stored, committed) >= 0;
 }
 
 function keysOf(voters: readonly Voter[]): string {
@@ -148,7 +161,9 @@ export function startVoterChangeIfPossible(
   const document = clusterStateIfChangeable(context);
   if (document === null || document.voters.previous !== undefined) return;
   if (wanted.some(({ name }) => isSuspect(context.state, name))) return;
-  if (haveStoredCommittedState(context.world, election, document.voters.next, wanted))
+  const online = voterNames(answering(context, election));
+  const offlineLenders = document.lentVoters?.filter(({ name }) => !online.includes(name)) ?? [];
+  if (haveStoredCommittedState(context.world, election, [...document.voters.next, ...offlineLenders], wanted))
     startVoterChange(context, election, document, wanted);
 }
 
@@ -163,7 +178,22 @@ export function startVoterChange(
   const voters = { next: [...wanted].sort(byName), previous: next };
   election.why = voterChangeReasons(context, election, document, wanted);
   recordVoterDecisions(context, election.why, voters);
-  appendClusterState(context, election, { ...document, voters }, 'voters-differ');
+  const lentVoters = lentVotersAfterChange(context.world, election, document, wanted);
+  appendClusterState(context, election, { ...document, voters, lentVoters }, 'voters-differ');
+}
+
+/** Rule V6: remembers the storage IDs of the voters that a loan removes, so that they can return while they are offline. */
+function lentVotersAfterChange(
+  world: NodeContext,
+  { needsDepartingVotes }: CoordinatorState,
+  document: ClusterState,
+  wanted: readonly Voter[],
+): Voter[] | undefined {
+  const eligible = [...eligibleNodeNames(world, document), ARBITER_VOTER_NAME];
+  const lent = [...(document.lentVoters ?? []), ...(needsDepartingVotes ? document.voters.next : [])].filter(
+    ({ name }) => eligible.includes(name) && !voterNames(wanted).includes(name),
+  );
+  return lent.length > 0 && (needsDepartingVotes || wanted.length < MIN_VOTERS) ? lent : undefined;
 }
 
 /**
@@ -227,13 +257,14 @@ export function finishVoterChange(context: MembershipContext, election: Coordina
 function voterChangeReasons(
   { world, state }: MembershipContextWithoutActions,
   { answered, needsDepartingVotes }: CoordinatorState,
-  { voters: { next }, orders }: ClusterState,
+  { voters: { next }, lentVoters = [], orders }: ClusterState,
   wanted: readonly Voter[],
 ): Record<string, string> {
   const why: Record<string, string> = {};
   for (const voter of wanted) {
     if (next.some((it) => voterKey(it) === voterKey(voter))) continue;
     if (voterNames(next).includes(voter.name)) why[voter.name] = 'has lost its saved state';
+    else if (voterNames(lentVoters).includes(voter.name)) why[voter.name] = 'gets its vote back';
     else why[voter.name] = voter.name === ARBITER_VOTER_NAME ? 'is needed as a tie-breaker' : 'is online';
   }
   for (const { name } of next) {

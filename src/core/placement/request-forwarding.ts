@@ -188,7 +188,20 @@ function handleForwardedResponse(context: PlacementStageContext, bytes: Uint8Arr
 
 function answer(context: PlacementStageContext, asked: PendingRequest, response: OperatorAnswer): void {
   context.state.asked = context.state.asked.filter((one) => one !== asked);
-  reply(context, asked.id, addDryRunStepsToAnswer(context.world.cluster, response));
+  const complete = addDryRunStepsToAnswer(context.world.cluster, response);
+  reply(context, asked.id, withLoanWarning(context, asked.request, complete));
+}
+
+/** Says what it risks to stop a halted node that will have to lend its vote (rule V5). */
+function withLoanWarning(
+  context: PlacementStageContext,
+  request: ClusterRequest,
+  response: OperatorAnswer,
+): OperatorAnswer {
+  if (request.ask !== 'node-halt' || !response.ok) return response;
+  if (!membership.isNeededForQuorum(context.world, context.membership, request.node)) return response;
+  const warning = `The cluster needs the vote of ${request.node}, which lends it to the remaining nodes when it stops. If they fail or are shut down before the vote is back, the cluster cannot start without them, except by: baton cluster run --force`;
+  return { ...response, text: `${response.text}\n${warning}` };
 }
 
 /**

@@ -33,18 +33,7 @@ export function planRequest(
   if (refused !== null) return { refused };
   switch (request.ask) {
     case 'cluster-run':
-      return {
-        plan: {
-          ...none,
-          orders: {
-            ...orders,
-            clusterHalted: false,
-            ...(orders.kept && { kept: { ...orders.kept, phase: 'ending' } }),
-          },
-          awaits: snapshot.packages.map(({ name }) => name),
-          text: 'the cluster is running',
-        },
-      };
+      return runCluster(snapshot);
     case 'cluster-halt':
       return {
         plan: {
@@ -130,6 +119,25 @@ function describeStoppedPackages({ document: { placements } }: ClusterSnapshot):
 }
 
 const without = (names: readonly string[], name: string): string[] => names.filter((it) => it !== name);
+
+/** The command does not wait for a package that can start only after another command of the operator. */
+function runCluster(snapshot: ClusterSnapshot): PlanningResult {
+  const { orders, placements } = snapshot.document;
+  const names = snapshot.packages.map(({ name }) => name);
+  const held = names.filter(
+    (name) => snapshot.awaited?.[name] && snapshot.needsManualFencing?.(name, placements[name]!.node!),
+  );
+  return {
+    plan: {
+      orders: { ...orders, clusterHalted: false, ...(orders.kept && { kept: { ...orders.kept, phase: 'ending' } }) },
+      targets: {},
+      awaits: names.filter((name) => !held.includes(name)),
+      text: ['the cluster is running', ...held.map((name) => `${name} is down: ${snapshot.awaited![name]!}`)].join(
+        '\n',
+      ),
+    },
+  };
+}
 
 function runNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
   const { orders } = snapshot.document;
@@ -248,10 +256,12 @@ function resetFailed(snapshot: ClusterSnapshot, name: string): PlanningResult {
   const { orders } = snapshot.document;
   const cleared = {
     failovers: undefined,
+    ranTwice: undefined,
     resets: (orders.packages[name]?.resets ?? 0) + 1,
     ...(isDisabledByFailure(snapshot, name) && { enabled: true }),
   };
-  const text = `the failures, bans and back-off of ${name} are cleared`;
+  const alarm = orders.packages[name]?.ranTwice ? ', and so is the alarm that it may have run twice' : '';
+  const text = `the failures, bans and back-off of ${name} are cleared${alarm}`;
   return { plan: { orders: withPackageOverride(orders, name, cleared), targets: {}, text } };
 }
 

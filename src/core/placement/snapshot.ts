@@ -4,7 +4,7 @@ import * as health from '../health/monitor.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/cluster-state.js';
-import { exclusivePackages, describeNodeStillUsingStorage } from '../membership/exclusive.js';
+import { exclusivePackages, describeNodeStillUsingStorage, needsManualFencing } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
 import { routedNetOf } from '../routed.js';
 import { clientNetsByPackage } from '../client-nets.js';
@@ -74,6 +74,7 @@ export function buildClusterSnapshot(
     ),
     reachability: context.reachability.packages,
     isRouted: (one) => one.providerAddresses !== undefined || routedNetOf(cluster, one) !== undefined,
+    needsManualFencing: (name, node) => needsManualFencing(cluster, name, node),
     memory: state,
     lasts,
     wakeAt,

@@ -284,6 +284,8 @@ export interface ClusterSnapshot {
   reachability?: ReachabilityState['packages'];
   /** Returns whether a route or a provider leads clients to the package. */
   isRouted?: (one: Package) => boolean;
+  /** Returns whether only an operator can release the package from that node once the node is offline. */
+  needsManualFencing?: (name: string, node: string) => boolean;
   memory: Pick<PackagesState, 'requestedNodes' | 'moves' | 'failed' | 'failovers' | 'prerequisites'> &
     Partial<Pick<PackagesState, 'tasks'>>;
   /** Records that the condition holds now, and returns whether it has held for `forMs` without interruption. */

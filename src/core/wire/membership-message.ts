@@ -14,6 +14,7 @@
  *   piece      1 if it founds the cluster · term 6 · version 12 · index 2 · count 2 · bytes
  *   early-ack  term 6 · echo: incarnation 8, sequence 6 · storageId
  *   transfer   term 6 · echo: incarnation 8, sequence 6 · version 12
+ *   double-run the package's index 2 · the names of the nodes, separated by spaces
  *   enclosure  0: none · 1: the cluster state follows · 2: it is sent in chunks
  *
  * The cluster state is JSON with all characters above 0x7e escaped, so that each byte is one character.
@@ -131,6 +132,13 @@ export interface RoleTransferMessage {
   version: WireStateVersion;
 }
 
+/** Reports to the coordinator that an exclusive package may have run on these nodes at the same time. */
+export interface DoubleRunMessage {
+  kind: 'double-run';
+  package: string;
+  nodes: string[];
+}
+
 export type MembershipMessage =
   | AppendMessage
   | AppendReplyMessage
@@ -139,10 +147,11 @@ export type MembershipMessage =
   | VoteReplyMessage
   | StateChunkMessage
   | EarlyAckMessage
-  | RoleTransferMessage;
+  | RoleTransferMessage
+  | DoubleRunMessage;
 
 export function isMembershipMessagePart({ kind }: HeartbeatPart): boolean {
-  if (kind === PART_KIND.earlyAck || kind === PART_KIND.roleTransfer) return true;
+  if (kind === PART_KIND.earlyAck || kind === PART_KIND.roleTransfer || kind === PART_KIND.doubleRun) return true;
   return kind >= PART_KIND.append && kind <= PART_KIND.piece;
 }
 
@@ -329,6 +338,11 @@ export function encodeMembershipMessage(message: MembershipMessage, packages: re
       return writer.number(message.term, 6).echo(message.echo).hex(message.storageId, 16).part(PART_KIND.earlyAck);
     case 'transfer':
       return writer.number(message.term, 6).echo(message.echo).version(message.version).part(PART_KIND.roleTransfer);
+    case 'double-run':
+      return writer
+        .number(packages.indexOf(message.package), 2)
+        .text(message.nodes.join(' '))
+        .part(PART_KIND.doubleRun);
   }
 }
 
@@ -375,6 +389,10 @@ function readMessage(kind: number, reader: Reader, packages: readonly string[]):
       return { kind: 'early-ack', term: reader.number(6), echo: reader.echo(), storageId: reader.hex(16) };
     case PART_KIND.roleTransfer:
       return { kind: 'transfer', term: reader.number(6), echo: reader.echo(), version: reader.version() };
+    case PART_KIND.doubleRun: {
+      const name = packages[reader.number(2)];
+      return name === undefined ? null : { kind: 'double-run', package: name, nodes: reader.text().split(' ') };
+    }
     default:
       return null;
   }

@@ -53,6 +53,8 @@ export const PART_KIND = {
   warning: 35,
   /** The sender's results of the reachability probes. */
   reachability: 36,
+  /** The membership stage's report that an exclusive package may have run twice. */
+  doubleRun: 38,
   /** The takeover stage's request to probe who answers for an address, and the result of that probe. */
   inquiry: 40,
   probeResult: 41,

@@ -71,6 +71,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   port: 'the kernel reported a change in a port of the bond or team',
   elected: 'a coordinator was elected',
   fencing: 'the fencing state of a node changed',
+  'ran-twice': 'an exclusive package may have run on two nodes at once',
   'voters-differ': 'a node or the arbiter is gaining or losing its vote',
   'voters-joint': 'a change of voters is being completed',
   'cluster-file': 'the configuration changed',

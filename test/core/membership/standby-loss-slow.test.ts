@@ -1,46 +1,6 @@
 /** Tests, on simulated clusters with default timing, that the active node keeps serving when others fail or leave. */
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
-
-const VIP = '10.77.0.100';
-const CLUSTERS = {
-  'quorum: none': { nodes: 2, file: { quorum: 'none' } },
-  etcd: { nodes: 2, arbiter: 'etcd' },
-  'onArbiterLoss: keep': { nodes: 2, arbiter: 'etcd', quorum: { onArbiterLoss: 'keep' } },
-  'an arbiter disk': { nodes: 2, arbiter: 'disk' },
-  'three nodes': { nodes: 3 },
-  'four nodes': { nodes: 4 },
-} satisfies Record<string, StrategyClusterSpec>;
-type Kind = keyof typeof CLUSTERS;
-
-/** Starts a cluster, in which alpha is elected, and moves the package to beta. */
-async function start(kind: Kind, keys: object = {}, more: Partial<StrategyClusterSpec> = {}) {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  const packages = { web: { addresses: [VIP], ...keys } };
-  const clients = { client: { switch: 'left', addresses: ['10.77.0.50/24'], probes: [VIP] } };
-  const spec = { ...CLUSTERS[kind], timing: {}, target: true, packages, clients, ...more };
-  await lab.build(buildClusterFromSpec('standby-loss', spec).scenario);
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
-  const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
-  const membership = async (node = 'beta') => (await lab.status(node))!.membership!;
-  const gaps = () => lab.network.clients.get('client')!.probes[0]!.report().gaps;
-  await wait(3);
-  expect((await membership()).coordinator).toBe('alpha');
-  const { term } = await membership();
-  expect((await lab.runCommand('alpha', ['package', 'move', 'web', '--to', 'beta'])).code).toBe(0);
-  const before = gaps().length;
-  await wait(2);
-  return {
-    ...{ lab, wait, membership, term },
-    inject: (fault: string) => lab.injectFault(parseFault(fault)),
-    heal: (fault: string) => lab.clearFault(parseFault(fault)),
-    outages: () => gaps().slice(before),
-  };
-}
+import { describe, expect, test } from 'vitest';
+import { start, VIP, type Kind } from './simulated-cluster.js';
 
 describe('H1, H2: the role follows the package', () => {
   test.each<Kind>(['quorum: none', 'etcd', 'onArbiterLoss: keep', 'an arbiter disk', 'three nodes', 'four nodes'])(
@@ -149,67 +109,6 @@ describe('O1: the poll frames of a returning first node arrive before its heartb
     expect(lab.watcher.answering(VIP)).toEqual([]);
     await wait(5);
     expect(lab.watcher.answering(VIP)).toEqual(['alpha']);
-  });
-});
-
-describe('V5: a node that leaves in order gives up its vote', () => {
-  test.each<[Kind, string, string]>([
-    ['etcd', 'arbiter-off', 'stop alpha'],
-    ['etcd', 'arbiter-off', 'slow-restart alpha 4s'],
-    ['three nodes', 'power-off gamma', 'stop alpha'],
-  ])('with %s, after %s, on %s', async (kind, earlier, fault) => {
-    const { inject, wait, membership, outages } = await start(kind);
-    await inject(earlier);
-    await wait(4);
-    await inject(fault);
-    await wait(3);
-    expect((await membership()).voters).toEqual(['beta']);
-    await wait(5);
-    expect(outages()).toEqual([]);
-  });
-
-  test('also if both standbys leave at once, and they vote again when they are back', async () => {
-    const { inject, heal, wait, membership, outages } = await start('three nodes');
-    for (const node of ['alpha', 'gamma']) await inject(`stop ${node}`);
-    await wait(5);
-    for (const node of ['alpha', 'gamma']) await heal(`stop ${node}`);
-    await wait(5);
-    expect([(await membership()).voters, outages()]).toEqual([['alpha', 'beta', 'gamma'], []]);
-  });
-
-  test('and a node that has just failed is not among the remaining voters', async () => {
-    const { inject, wait, membership, outages } = await start('three nodes');
-    await inject('power-off gamma');
-    await wait(0.7);
-    await inject('stop alpha');
-    await wait(8);
-    expect([(await membership()).voters, outages()]).toEqual([['beta'], []]);
-  });
-
-  test('also if it is the active node', async () => {
-    const { lab, inject, wait, membership } = await start('etcd');
-    await inject('arbiter-off');
-    await wait(4);
-    await inject('stop beta');
-    await wait(8);
-    expect([lab.currentOwner(VIP), (await membership('alpha')).voters]).toEqual(['alpha', ['alpha']]);
-  });
-
-  test('but not if the others keep the quorum', async () => {
-    const { inject, wait, membership } = await start('etcd');
-    await inject('stop alpha');
-    await wait(5);
-    expect((await membership()).voters).toEqual(['alpha', 'beta', '@arbiter']);
-  });
-
-  test('and not if no package runs', async () => {
-    const { lab, inject, wait, membership } = await start('etcd');
-    await lab.runCommand('beta', ['package', 'halt', 'web']);
-    await inject('arbiter-off');
-    await wait(4);
-    await inject('stop alpha');
-    await wait(5);
-    expect((await membership()).voters).toEqual(['alpha', 'beta', '@arbiter']);
   });
 });
 

@@ -543,6 +543,8 @@ function describeMessage(message: MembershipMessage, votersText: (voters: Cluste
       return `early acknowledgment, term ${message.term}`;
     case 'transfer':
       return `transfer, term ${message.term}, committed ${formatStateVersion(message.version)}`;
+    case 'double-run':
+      return `double run of ${message.package} on ${message.nodes.join(' and ')}`;
     case 'ask':
       return `ask${message.pre ? ' before the vote' : ''}, term ${message.term}, has ${formatStateVersion(message.version)}, round ${message.round}`;
     case 'reply':

@@ -43,6 +43,11 @@ const echo = fc.record({ incarnation: hex(8), sequence: number });
 const held = fc.subarray(PACKAGES);
 const message: fc.Arbitrary<MembershipMessage> = fc.oneof(
   fc.record({ kind: fc.constant('early-ack' as const), term: number, echo, storageId: hex(16) }),
+  fc.record({
+    kind: fc.constant('double-run' as const),
+    package: fc.constantFrom(...PACKAGES),
+    nodes: fc.constant(['alpha', 'beta']),
+  }),
   fc.record({ kind: fc.constant('transfer' as const), term: number, echo, version }),
   fc.record({
     kind: fc.constant('append' as const),
@@ -182,7 +187,8 @@ describe('consensus messages', () => {
     fc.assert(
       fc.property(message, (said) => {
         const { kind, bytes } = encodeMembershipMessage(said, PACKAGES);
-        const takesText = said.kind === 'piece' || ('document' in said && said.document.how === 'whole');
+        const takesText =
+          said.kind === 'piece' || said.kind === 'double-run' || ('document' in said && said.document.how === 'whole');
         if (takesText) return;
         expect(decodeMembershipMessage({ kind, bytes: bytes.slice(0, -1) }, PACKAGES)).toBeNull();
         expect(decodeMembershipMessage({ kind, bytes: Uint8Array.from([...bytes, 0]) }, PACKAGES)).toBeNull();

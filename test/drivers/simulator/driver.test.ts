@@ -81,6 +81,7 @@ test("the simulator driver first delivers `started`, then an observation of the 
   expect(seen[0]!.input).toEqual({
     kind: 'started',
     testsReadiness: true,
+    bootMark: null,
     run: null,
     durable: null,
     damaged: false,

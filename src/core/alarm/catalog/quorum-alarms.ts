@@ -22,6 +22,15 @@ export const QUORUM_ALARMS = {
     page: 'docs/configuring/quorum.md',
     danger: 'Both nodes may have served the same virtual IPs and run the same programs at the same time.',
   },
+  'ran-twice': {
+    title: 'An exclusive package may have run twice',
+    meaning:
+      'A node that was declared powered off, with `baton cluster run --force` or `baton node fenced`, ran the package while another node had it too. The alarm stays until an operator clears it.',
+    effect: 'Only one node runs the package now, but its data may be damaged or may have diverged.',
+    action: 'Check the file systems and the data of the package. Then run `baton package reset-failed PACKAGE`.',
+    page: 'docs/configuring/quorum.md',
+    danger: 'Two nodes may have written to the same storage at the same time.',
+  },
   'arbiter-unreachable': {
     title: 'Arbiter unreachable',
     meaning:

@@ -85,10 +85,14 @@ export function markProgramsOfMovedAwayPackage(
   name: string,
   programState: PackageProgramState,
 ): void {
-  const placement = context.servingPermission.document?.placements[name];
-  if (placement?.node == null || placement.node === context.world.self.name) return;
+  const { world, servingPermission } = context;
+  const placement = servingPermission.document?.placements[name];
+  if (placement?.node == null || placement.node === world.self.name) return;
+  const isCutOff = servingPermission.document?.fences?.[world.self.name]?.cut === 'storage';
+  const job = world.jobs[name];
   for (const start of programState.runs) {
     if (!start.exclusive || compareVersions(start.exclusive.epoch, placement.epoch) >= 0) continue;
+    if (job && !start.isStale && !isCutOff) job.ranBeside = { node: placement.node, epoch: placement.epoch };
     start.isStale = start.isDoomed = true;
     const halt = findRunForProgram(programState, start, 'halt');
     if (halt) terminateRun(context, programState, halt, 'at-once');

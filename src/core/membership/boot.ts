@@ -1,0 +1,74 @@
+/**
+ * Keeps a node that has booted from acting on its own vote alone (rule E11). While it was off, an operator may have
+ * forced the other nodes to run without it.
+ *
+ * A boot empties the run directory, and a restart of the daemon does not. The mark in that directory lets a restarted
+ * daemon continue the wait of its predecessor.
+ */
+import type { Input } from '../input.js';
+import { ARBITER_VOTER_NAME, isAfterForce, type ClusterState } from './cluster-state.js';
+import { currentLeaseEnd } from './lease.js';
+import { isQuorum } from './quorum.js';
+import { isArbiterReached } from './reachable-voters.js';
+import { selfVoterKey, type MembershipContext, type MembershipContextWithoutActions } from './state.js';
+import { eligibleNodeNames } from './voters.js';
+
+/** The content of `boot.json` in the run directory. */
+interface BootMark {
+  format: 1;
+  /** Whether this node has had a lease, or an operator has forced it, since its host booted. */
+  hasJoined: boolean;
+}
+
+function saveBootMark({ out }: MembershipContext, hasJoined: boolean): void {
+  out.push({ kind: 'persist', record: { boot: { format: 1, hasJoined } satisfies BootMark } });
+}
+
+export function detectBoot(context: MembershipContext, { bootMark, run }: Extract<Input, { kind: 'started' }>): void {
+  if (bootMark === undefined) return;
+  // Versions before 0.5.0 leave no mark, but their other records show that they have run since the boot.
+  if (bootMark === null ? run !== null : (bootMark as Partial<BootMark>).hasJoined === true) return;
+  context.state.hasBooted = true;
+  if (bootMark === null) saveBootMark(context, false);
+}
+
+export function endBootWait(context: MembershipContext): void {
+  if (!context.state.hasBooted) return;
+  delete context.state.hasBooted;
+  saveBootMark(context, true);
+}
+
+export function endBootWaitIfLeased(context: MembershipContext): void {
+  if (context.state.hasBooted && currentLeaseEnd(context) !== null) endBootWait(context);
+}
+
+/**
+ * Rule E11: returns the configured voters for which this node waits before it campaigns. The list is empty if it need
+ * not wait.
+ */
+export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): string[] {
+  const { world, state } = context;
+  if (!state.hasBooted || world.cluster.nodes.length === 1) return [];
+  if (!isQuorum(document.voters, (voter) => voter === selfVoterKey(context))) return [];
+  const forced = nodesForcedWithoutThisNode(context, document);
+  if (forced.length > 0) return forced;
+  const configured = [...eligibleNodeNames(world, document), ...(state.arbiter === null ? [] : [ARBITER_VOTER_NAME])];
+  const unheard = configured.filter((name) => !isHeard(context, name));
+  return 2 * unheard.length < configured.length ? [] : unheard;
+}
+
+/** A newer cluster state on the arbiter needs no such test, because this node adopts it (rule A1). */
+export function nodesForcedWithoutThisNode(
+  { state }: MembershipContextWithoutActions,
+  { version }: ClusterState,
+): string[] {
+  return Object.entries(state.peers).flatMap(([name, { standing }]) =>
+    standing !== null && isAfterForce(standing.version, version) ? name : [],
+  );
+}
+
+function isHeard({ world, state }: MembershipContextWithoutActions, name: string): boolean {
+  if (name === ARBITER_VOTER_NAME) return isArbiterReached(state);
+  const peer = state.peers[name];
+  return name === world.self.name || (peer?.health === 'alive' && peer.standing !== null);
+}

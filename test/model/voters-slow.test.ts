@@ -1,0 +1,42 @@
+/** Checks the voting rules exhaustively with Spin, and shows that the model fails without each rule that it is meant to prove. */
+import { execFile, spawnSync } from 'node:child_process';
+import { copyFile, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, onTestFinished, test } from 'vitest';
+
+const TWO_WRITERS = /assertion violated .*serves/;
+const hasSpin = spawnSync('spin', ['-V']).status === 0;
+
+/** Returns the verifier's report on a breadth-first search of all states. */
+async function verify(options: string[], optimization: string) {
+  const cwd = await mkdtemp(join(tmpdir(), 'baton-model-'));
+  onTestFinished(() => rm(cwd, { recursive: true }));
+  const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
+  await copyFile('test/model/voters.pml', join(cwd, 'voters.pml'));
+  await run('spin', '-a', ...options.map((option) => `-D${option}`), 'voters.pml');
+  await run('cc', optimization, '-w', '-DSAFETY', '-DBFS', '-DNOREDUCE', '-DMEMLIM=2048', '-o', 'pan', 'pan.c');
+  return (await run('./pan', '-w23')).stdout;
+}
+
+describe.skipIf(!hasSpin)(`the Spin model of the voters ${hasSpin ? '' : '(needs spin)'}`, { timeout: 900_000 }, () => {
+  test.each([
+    { cluster: 'three nodes', options: [] },
+    { cluster: 'two nodes and an arbiter', options: ['ARBITER'] },
+  ])('has no violation with $cluster', async ({ options }) => {
+    const report = await verify(options, '-O2');
+    expect(report).toContain('errors: 0');
+    expect(report).not.toContain('Search not completed');
+    expect(Number(/(\S+) states, stored/.exec(report)![1])).toBeGreaterThan(100_000);
+  });
+
+  test.each([
+    { change: 'without the boot rule', option: 'NO_BOOT_RULE' },
+    { change: 'without joint consensus', option: 'NO_JOINT_CONSENSUS' },
+    { change: 'if an unleased node votes', option: 'VOTES_WHILE_UNLEASED' },
+    { change: 'if an operator forces a minority', option: 'FORCED_MINORITY' },
+  ])('finds two writers $change', async ({ option }) => {
+    expect(await verify(['ARBITER', 'ONLY_SAFETY', option], '-O0')).toMatch(TWO_WRITERS);
+  });
+});
