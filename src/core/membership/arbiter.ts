@@ -170,6 +170,7 @@ export function sendNextArbiterRequestIfDue(context: MembershipContext): void {
   const { arbiter, election } = state;
   if (arbiter === null) return;
   countVoteAsAck(context, arbiter);
+  noteChange(context, arbiter);
   hastenElection(context);
   if (arbiter.question !== null && now >= abandonAt(world, arbiter.question)) {
     arbiter.question = null;
@@ -182,6 +183,15 @@ export function sendNextArbiterRequestIfDue(context: MembershipContext): void {
   const amended = now < arbiter.pauseUntil ? null : writeToRefreshOwnDiskBlock(context, arbiter);
   if (amended !== null) sendArbiterRequest(context, arbiter, amended, { for: 'look' });
   else if (now >= nextReadAt(context, arbiter)) readArbiter(context, arbiter);
+}
+
+function noteChange({ state, now }: MembershipContextWithoutActions, arbiter: ArbiterState): void {
+  const { coordinator, record } = state;
+  const version = clusterStateVersionInRecord(record);
+  const last = arbiter.lastChange;
+  if (coordinator === null || (last?.coordinator === coordinator && compareVersions(last.version, version) === 0))
+    return;
+  arbiter.lastChange = { at: now, coordinator, version };
 }
 
 function readArbiter(context: MembershipContext, arbiter: ArbiterState): void {
@@ -319,16 +329,27 @@ export function initializeArbiter(
 }
 
 /**
- * Rule A4: returns the time of the next read. The arbiter is read once per `nodeTimeout` in steady state, and as often
- * as possible once the coordinator has been silent for 1.5 heartbeat intervals.
+ * Rule A4: returns the time of the next read. The arbiter is read once per `nodeTimeout` in steady state, sooner after a
+ * change, and as often as possible once the coordinator has been silent for 1.5 heartbeat intervals.
  */
 function nextReadAt(context: MembershipContextWithoutActions, arbiter: ArbiterState): Ms {
   const { world, state } = context;
   const steadyStateAt = arbiter.askedAt + world.cluster.timing.nodeTimeoutMs;
   if (state.election.role === 'coordinator') return steadyStateAt;
   // With a slow arbiter, a read before the election timeout would only delay the request that counts.
-  const silentMs = isArbiterSlow(context) ? minElectionTimeoutMs(world) : replyTimeoutMs(world);
-  return Math.min(steadyStateAt, Math.max(state.heardAt + silentMs, arbiter.pauseUntil));
+  const eagerAt = isArbiterSlow(context)
+    ? state.heardAt + minElectionTimeoutMs(world)
+    : Math.min(state.heardAt + replyTimeoutMs(world), readAfterChangeAt(world, arbiter));
+  return Math.min(steadyStateAt, Math.max(eagerAt, arbiter.pauseUntil));
+}
+
+/**
+ * Rule A4: returns the time of the next read after a change, at doubling intervals. A write that this node first saw
+ * after the coordinator had failed would count from then, and delay the failover by up to 1.5 heartbeat intervals.
+ */
+function readAfterChangeAt({ cluster }: NodeContext, { lastChange, askedAt }: ArbiterState): Ms {
+  if (lastChange === undefined) return FAR_FUTURE;
+  return lastChange.at + Math.max(cluster.timing.heartbeatMs / 4, 2 * (askedAt - lastChange.at));
 }
 
 /** Returns the times at which an arbiter request may become due. */

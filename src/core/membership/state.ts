@@ -273,6 +273,8 @@ export interface ArbiterState {
    * the arbiter's vote (rule A8).
    */
   reach: ClientReachability;
+  /** The latest change of the coordinator or the cluster state, after which the coordinator writes to the arbiter. */
+  lastChange?: { at: Ms; coordinator: string | null; version: StateVersion };
   /** The time that the latest valid answer took. It is absent before the first. */
   tookMs?: Ms;
   /** The send time of a vote that also counts as an acknowledgment (rule A10), until the votes have been counted. */
