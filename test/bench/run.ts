@@ -24,6 +24,7 @@ import { macBench } from './mac.js';
 import { activeLabs } from './outage.js';
 import { outagesBench } from './outages-bench.js';
 import { programsBench } from './programs.js';
+import { quorumsBench } from './quorums.js';
 import { scaleBench } from './scale.js';
 import { simulatorBench } from './simulator.js';
 import { takeoverBench } from './takeover-bench.js';
@@ -39,6 +40,7 @@ const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
+  quorums: quorumsBench,
   outages: outagesBench,
   'link-quality': linkQualityBench,
   crash: crashBench,

@@ -14,7 +14,7 @@ import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { advertIntervalSeconds, Keepalived, masterDownMs } from './keepalived.js';
 import { takeoverNetwork, type TakeoverTiming } from './network.js';
 import { activeLabs, destroyLab, waitForLabCondition } from './outage.js';
-import { LabTieBreaker, TIE_BREAKER_QUORUM, withTieBreakerHost } from './tie-breaker.js';
+import { LabTieBreaker, TIE_BREAKER, TIE_BREAKER_QUORUM, withTieBreakerHost } from './tie-breaker.js';
 
 export type FailoverTrigger = 'power-off' | 'links-lost' | 'planned-move' | 'orderly-stop' | 'killed' | 'frozen';
 export const FAILOVER_TRIGGERS: readonly FailoverTrigger[] = [
@@ -26,7 +26,7 @@ export const FAILOVER_TRIGGERS: readonly FailoverTrigger[] = [
   'frozen',
 ];
 
-export const QUORUMS = ['three-nodes', 'tie-breaker', 'none'] as const;
+export const QUORUMS = ['three-nodes', 'tie-breaker', 'etcd', 'disk', 'none'] as const;
 
 export interface TakeoverSetup {
   quorum: (typeof QUORUMS)[number];
@@ -123,6 +123,28 @@ async function raise(scenario: Scenario, addresses: readonly string[]): Promise<
   return lab;
 }
 
+/** Adds the setup's arbiter, if it has one. The lab itself provides etcd and the disk. */
+function withArbiter(network: Scenario, { quorum }: TakeoverSetup): Scenario {
+  const configured = (scenario: Scenario, value: object): Scenario => ({
+    ...scenario,
+    cluster: { ...scenario.cluster, quorum: value },
+  });
+  switch (quorum) {
+    case 'three-nodes':
+    case 'none':
+      return network;
+    case 'tie-breaker':
+      return configured(withTieBreakerHost(network), TIE_BREAKER_QUORUM);
+    case 'etcd': {
+      const topology = { ...withTieBreakerHost(network).topology, arbiter: TIE_BREAKER.host };
+      const etcd = { endpoints: [`http://${TIE_BREAKER.address}:2379`] };
+      return configured({ ...network, topology }, { arbiter: { etcd } });
+    }
+    case 'disk':
+      return configured(network, { arbiter: { disk: '/run/baton-arbiter' } });
+  }
+}
+
 export async function startBatonCluster(
   timing: TakeoverTiming,
   addresses: readonly string[],
@@ -130,9 +152,7 @@ export async function startBatonCluster(
   setup = DEFAULT_SETUP,
 ): Promise<BenchCluster> {
   const nodes = nodesOf(setup);
-  const network = takeoverNetwork(timing, addresses, mac, nodes);
-  if (setup.quorum === 'tie-breaker') network.cluster['quorum'] = TIE_BREAKER_QUORUM;
-  const lab = await raise(setup.quorum === 'tie-breaker' ? withTieBreakerHost(network) : network, addresses);
+  const lab = await raise(withArbiter(takeoverNetwork(timing, addresses, mac, nodes), setup), addresses);
   if (setup.quorum === 'tie-breaker') {
     const tieBreaker = new LabTieBreaker(lab);
     await tieBreaker.join();
