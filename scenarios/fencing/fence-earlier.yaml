@@ -1,5 +1,5 @@
-# The active node is also the coordinator, and dies. The new coordinator fences it as soon as it is elected, and does
-# not have to wait until the old lease has safely expired.
+# The active node is also the coordinator. The others elect a new one long before nodeTimeout, which must not fence the
+# node any earlier for that. The node survives a pause, and is fenced when it dies.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a failed active node is fenced, so failover does not have to wait for its lease to expire
+title: a silent coordinator is fenced after nodeTimeout, and no earlier
 topology:
   switches: [left, heart]
   nodes:
@@ -47,20 +47,24 @@ steps:
     expect:
       within: 5s
       holder: { web: beta }
-  # Failover is faster even with a slow fence device.
-  - { at: 4s, fault: fence-slow ports 300ms }
-  - at: 5s
+  - at: 6s
+    fault: freeze-for beta 2200ms
+    expect:
+      within: 4s
+      throughout: true
+      holder: { web: beta }
+  - at: 14s
     fault: power-off beta
     expect:
-      within: 3s
+      within: 4s
       holder: { web: alpha }
       answers: [10.77.0.100]
-  - at: 9s
+  - at: 19s
     expect:
       within: 1s
       noAlarms: { alpha: [fencing-failed, package-down], gamma: [fencing-failed, package-down] }
       peers: { alpha.beta: lost }
-until: 10s
+until: 20s
 always:
   outage:
-    10.77.0.100: { simulator: 2s, kernel: 4500ms }
+    10.77.0.100: { simulator: 3100ms, kernel: 4500ms }

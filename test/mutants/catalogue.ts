@@ -1,6 +1,7 @@
 /** The catalog of all planted bugs. */
 import { BYSTANDER_MUTANTS } from './bystanders.js';
 import { CHANGE_MUTANTS } from './change.js';
+import { FENCING_MUTANTS } from './fencing.js';
 import { HEALTH_MUTANTS } from './health.js';
 import { LEASE_MUTANTS } from './lease.js';
 import { LINK_QUALITY_MUTANTS } from './link-quality.js';
@@ -24,6 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TAKEOVER_MUTANTS,
   ...PROGRAM_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...FENCING_MUTANTS,
   ...SOLE_VOTER_MUTANTS,
   ...CHANGE_MUTANTS,
   ...RELAY_MUTANTS,

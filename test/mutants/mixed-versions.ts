@@ -4,7 +4,7 @@ import { buildRelease, RELEASES } from '../release.js';
 import type { Mutant } from './mutant.js';
 
 /** These invariants need state that the last release lacks, or promise more than it did. */
-const NEWER_INVARIANTS = ['S23', 'S24', 'S25', 'S26', 'L12', 'L13'];
+const NEWER_INVARIANTS = ['S23', 'S24', 'S25', 'S26', 'S27', 'L12', 'L13'];
 
 export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
   const released = join(dirname(buildRelease(RELEASES.at(-1))), '../dist/src/core/node.js');

@@ -109,7 +109,6 @@ export function runNextFenceAgent(
   if (fence.isGranted) delete fence.cut;
   fence.isGranted = false;
   const action = effectiveFenceAction(agent, traits);
-  if (fence.does === 'fence') fence.action = action;
   const options = buildFenceAgentRun(world.cluster, agent, fence.does === 'fence' ? action : 'on', node, traits);
   fence.withinMs = options.withinMs;
   out.push({ kind: 'run-agent', id, ...options });

@@ -1,5 +1,4 @@
 /** The coordinator's record of fencing or unfencing one node with fence agents. */
-import type { FenceAgent } from '../../config/cluster.js';
 import type { FenceAgentMetadata, Ms } from '../input.js';
 
 export interface FenceOperation {
@@ -30,8 +29,6 @@ export interface FenceOperation {
   text: string;
   /** The index of the agent that fenced the node. It is null if none has yet, or if an operator confirmed the fencing. */
   by: number | null;
-  /** The action with which that agent was run. */
-  action?: FenceAgent['action'];
   /**
    * How the node was cut off from shared storage, as in `FenceRecord`. An earlier agent may have done this before the
    * last one succeeds.

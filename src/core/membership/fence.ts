@@ -11,7 +11,7 @@ import type { NodeContext } from '../world.js';
 import type { ClusterState, FenceRecord } from './cluster-state.js';
 import type { MembershipStatus } from '../status.js';
 import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
-import type { CoordinatorState, MembershipState, MembershipContextWithoutActions } from './state.js';
+import type { MembershipState, MembershipContextWithoutActions } from './state.js';
 import type { FenceOperation } from './fence-state.js';
 import { findPackage } from '../lookup.js';
 
@@ -58,18 +58,10 @@ export function invalidateFencingOnLeaseGrant({ fencing }: MembershipState, node
  * Rule C6c: returns whether the node was successfully fenced by an operation that began after its last grant, with no
  * grant since. Cutting only its storage does not count, because it still answers clients.
  */
-export function isFenced(
-  { world, state, now }: MembershipContextWithoutActions,
-  election: CoordinatorState,
-  node: string,
-): boolean {
+export function isFenced({ world, state }: MembershipContextWithoutActions, node: string): boolean {
   const fence = state.fencing.nodes[node];
   if (fence?.does !== 'fence' || fence.phase !== 'done' || fence.isGranted) return false;
-  if (fence.by !== null && world.cluster.fenceAgents[fence.by]?.cuts === 'storage') return false;
-  // Determine whether the fencing left the node powered off, so that it cannot get a lease from an earlier coordinator.
-  // A rebooted node could, until that coordinator has lost its majority.
-  const isOff = fence.by === null || (fence.action ?? world.cluster.fenceAgents[fence.by]?.action) !== 'reboot';
-  return isOff || now >= election.oldLeasesEnd;
+  return fence.by === null || world.cluster.fenceAgents[fence.by]?.cuts !== 'storage';
 }
 
 /**

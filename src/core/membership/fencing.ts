@@ -3,7 +3,8 @@
  * while it has a majority. Its progress is valid for one term, and the next coordinator starts over from the fence
  * records in the cluster state.
  *
- * Fencing begins when a node that has packages is lost (rule C6b), and tries the node's agents in configuration order.
+ * Fencing begins when a node that has packages has been silent for `nodeTimeout`, and tries the node's agents in
+ * configuration order.
  * A node that was fenced with `off` is unfenced once it is back and has released everything that is not placed on it.
  */
 import type { Input, Ms } from '../input.js';
@@ -50,7 +51,7 @@ import {
 const STARTUP_GRACE_MS: Ms = 10_000;
 
 /**
- * Does all fencing work that the current state calls for. A peer's silence starts a new operation only if
+ * Does all fencing work that the current state calls for. A peer's silence starts a round of agents only if
  * `mayJudgeSilence` is set.
  */
 export function advanceFenceOperations(context: MembershipContext, mayJudgeSilence: boolean): void {
@@ -142,7 +143,36 @@ function advanceNode(one: FencingContext, node: string, mayJudgeSilence: boolean
     if (!isMarked && now >= unfencedNodeBootGraceEnd(state, node, known)) delete state.fencing.nodes[node];
   } else if (known.does === 'fence' && isRemoved(one, node)) delete state.fencing.nodes[node];
   else if (known.does === 'fence' && !isSilent(one, node)) giveUp(one, node, known);
-  else if (now >= known.dueAt) runNextFenceAgent(one, node, known);
+  else if (now >= nextAgentAt(one, node, known) && (mayJudgeSilence || known.at > 0 || known.does === 'unfence'))
+    runNextFenceAgent(one, node, known);
+}
+
+function nextAgentAt(one: FencingContext, node: string, { does, dueAt }: FenceOperation): Ms {
+  return does === 'fence' ? Math.max(dueAt, earliestFenceAt(one, node)) : dueAt;
+}
+
+/**
+ * Returns the time from which the node has been silent for `nodeTimeout`, if nothing more arrives. `nodeLostAt` alone
+ * does not prove that: it counts from the node's last answer, and is shorter under a new coordinator.
+ */
+function earliestFenceAt({ world, state, election }: FencingContext, node: string): Ms {
+  const { nodeTimeoutMs } = world.cluster.timing;
+  // Until the old leases end, the node may have been in contact with the previous coordinator, the other voters or the
+  // arbiter. If it were rebooted sooner, it could also get a lease from that coordinator and mount the storage again.
+  const lostAt = Math.max(nodeLostAt(world, state, election, node), election.oldLeasesEnd);
+  const { health, heardAt, steadyAt } = state.peers[node] ?? { health: 'unheard', heardAt: NEVER, steadyAt: NEVER };
+  switch (health) {
+    case 'lost':
+      return lostAt;
+    case 'suspect':
+      return FAR_FUTURE;
+    // A node that resumes after a pause sends a heartbeat before it answers.
+    case 'alive':
+      return Math.max(lostAt, steadyAt + nodeTimeoutMs);
+    case 'left':
+    case 'unheard':
+      return Math.max(lostAt, Math.max(heardAt, state.startedAt) + nodeTimeoutMs);
+  }
 }
 
 /**
@@ -167,19 +197,16 @@ function isSilent({ world, state, election, now }: FencingContext, node: string)
 function isToBeFenced(one: FencingContext, node: string): boolean {
   const { world, state, election, now } = one;
   if (fenceAgentsForNode(world.cluster, node).length === 0 || !isSilent(one, node)) return false;
-  if (now >= majorityLeaseEnd(world, state, election)) return false;
+  if (now < earliestFenceAt(one, node) || now >= majorityLeaseEnd(world, state, election)) return false;
   if (isRemoved(one, node) || hasOtherFile(one, node)) return false;
   if (state.record.document !== null && isPlacementFrozen(state.record.document.orders)) return false;
   const placed = packagesPlacedOn(one, node);
   const isDue = state.record.document?.fences?.[node]?.state === 'due';
   const health = state.peers[node]?.health ?? 'unheard';
   if (health === 'unheard' && !isDue && now < startupGraceUntil(state)) return false;
-  // A suspect node (one that has missed heartbeats) still counts as present, unless it has never answered this
-  // coordinator since the election (rule C6b).
-  const isThere = health === 'alive' || (health === 'suspect' && election.answered[node] !== undefined);
   // A node that sends heartbeats but does not answer, or was never seen, is fenced only if nothing else can release its
   // packages.
-  if (isThere || (health === 'unheard' && !isDue))
+  if (health === 'alive' || (health === 'unheard' && !isDue))
     return holdsExclusiveStorage(world, state, node) || placed.some((each) => needsFence(world, state, each));
   return placed.length > 0 || state.kind === 'solo' || isDue;
 }
@@ -214,10 +241,7 @@ function isRemoved(one: FencingContext, node: string): boolean {
  * Returns the time at which to start fencing the node. With `quorum: none`, one node waits so that the two do not fence
  * each other, but a node that has made itself coordinator has already waited.
  */
-function fenceStartAt({ world, state, election, now }: FencingContext, node: string): Ms {
-  // Wait for the old leases to end, because a node rebooted sooner could get a lease from the previous coordinator and
-  // mount the storage again.
-  if (holdsExclusiveStorage(world, state, node)) return Math.max(now, election.oldLeasesEnd);
+function fenceStartAt({ world, state, now }: FencingContext, node: string): Ms {
   const context = fenceRaceDelayMs(world, state, node);
   const silentSince = (state.peers[node]?.heardAt ?? now) + world.cluster.timing.nodeTimeoutMs;
   return context === 0 ? now : Math.max(now, silentSince + context);
@@ -301,9 +325,12 @@ export function hasNodeAwaitingFencing(
 ): boolean {
   if (world.cluster.fenceAgents.length === 0 || election.committed.term !== state.record.term) return false;
   const one: FencingContext = { world, state, election, now, out: [] };
-  return otherNodeNames(world).some(
-    (node) => mayStartFencing(one, node, state.fencing.nodes[node]) && isToBeFenced(one, node),
-  );
+  return otherNodeNames(world).some((node) => {
+    const fence = state.fencing.nodes[node];
+    if (mayStartFencing(one, node, fence)) return isToBeFenced(one, node);
+    const isBetweenAgents = fence?.does === 'fence' && (fence.phase === 'waiting' || fence.phase === 'failed');
+    return isBetweenAgents && now >= nextAgentAt(one, node, fence);
+  });
 }
 
 /** Returns the times at which fencing work becomes due without any input. */
@@ -316,7 +343,7 @@ export function fencingDeadlines(
   return otherNodeNames(world).flatMap((node) => {
     const fence = state.fencing.nodes[node];
     if (fence === undefined || fence.phase === 'done') {
-      const silent = nodeLostAt(world, state, election, node);
+      const silent = earliestFenceAt(one, node);
       if (fence === undefined) return [silent, startupGraceUntil(state)];
       const isHeard = state.peers[node]?.health === 'alive';
       return [
@@ -326,7 +353,7 @@ export function fencingDeadlines(
         ...(isHeard ? [distrustFencedHeartbeatsUntil(world, fence)] : []),
       ];
     }
-    return [fence.phase === 'running' ? fenceAgentOverdueAt(world, fence) : fence.dueAt];
+    return [fence.phase === 'running' ? fenceAgentOverdueAt(world, fence) : nextAgentAt(one, node, fence)];
   });
 }
 

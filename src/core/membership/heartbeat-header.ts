@@ -60,7 +60,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
 }
 
 export function initialMembershipPeer(): MembershipState['peers'][string] {
-  const never = { heardAt: NEVER, otherFileAt: NEVER, aliveAt: NEVER };
+  const never = { heardAt: NEVER, otherFileAt: NEVER, aliveAt: NEVER, steadyAt: NEVER };
   return {
     health: 'unheard',
     standing: null,
@@ -83,6 +83,7 @@ export function syncPeerHealthAndListLeaving(
     if (current.health === 'left' && known.health !== 'left') gone.push(name);
     const isBack = current.health === 'alive' && known.health !== 'alive' && known.health !== 'suspect';
     if (isBack || current.incarnation !== known.incarnation) known.aliveAt = state.now;
+    if (current.health === 'alive' && known.health !== 'alive') known.steadyAt = state.now;
     known.health = current.health;
     known.heardAt = current.heardAt;
     known.otherFileAt = current.otherFileAt;

@@ -284,6 +284,8 @@ function handleStall({ world, state, now }: MembershipContextWithoutActions, for
   const { election } = state;
   if (election.role !== 'coordinator') return;
   for (const status of Object.values(election.answered)) status.at = Math.min(now, status.at + forMs);
+  for (const peer of Object.values(state.peers))
+    peer.steadyAt = Math.min(now, Math.max(peer.steadyAt, election.since) + forMs);
 }
 
 function handleHeartbeat(context: MembershipContext, heartbeat: AcceptedHeartbeat): void {

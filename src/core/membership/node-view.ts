@@ -80,7 +80,7 @@ export function buildCoordinatorViewOfNode(
   const { election } = state;
   // A fenced node counts as lost immediately, because there is no need to wait for it.
   const context = { world, state, now };
-  const isOff = health !== 'left' && election.role === 'coordinator' && isFenced(context, election, node);
+  const isOff = health !== 'left' && election.role === 'coordinator' && isFenced(context, node);
   const { leaving = false, jobs = {} } = standing ?? {};
   const isBeingShut = election.role === 'coordinator' && !fencingAllowsLeaseGrant(context, node);
   const reported = { stores: !healthFlags.cannotStore, keepsLease: !healthFlags.losesLease };

@@ -23,6 +23,7 @@ import {
   watchdogTimeoutForPlacement,
 } from './exclusive.js';
 import { isFenced, waitsForFence, withFenceRecords } from './fence.js';
+import { fenceAgentsForNode } from './fence-agent.js';
 import { abandonHandover, mayNewOwnerHaveStartedPackage, placementRevertedToSourceNode } from './handover.js';
 import { mayServeAfterLeaseExpires } from './maintenance.js';
 import { withPlacementReasons } from './reasons.js';
@@ -111,8 +112,10 @@ export function isPackageReleasedByNode(
   const { world, state } = context;
   if (ordered === 'halt' && hasConfirmedRelease(context, election, node, name)) return true;
   if (node === world.self.name || mayUseStorage(context, election, node, name)) return false;
-  if (isFenced(context, election, node)) return true;
+  if (isFenced(context, node)) return true;
   if (mayServeAfterLeaseExpires(state, node)) return false;
+  // A node is fenced only if it has packages, and never while it is suspect, so they must not leave it before then.
+  if (state.peers[node]?.health === 'suspect' && fenceAgentsForNode(world.cluster, node).length > 0) return false;
   return !waitsForFence(world, state, name, node) && isLostWithLeasesExpired(context, election, node);
 }
 

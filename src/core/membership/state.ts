@@ -186,6 +186,8 @@ export interface MembershipPeer {
   otherFileAt: Ms;
   /** The time at which the peer last came back online or started a new daemon. */
   aliveAt: Ms;
+  /** The time since which the peer's heartbeats have arrived without a gap that made it suspect. */
+  steadyAt: Ms;
 }
 
 /** The chunks of one cluster state that have been received from one node. */

@@ -21,6 +21,7 @@ import { QUORUM_SWITCH_STRATEGIES } from './aim/quorum-switch.js';
 import { REACHABILITY_STRATEGIES } from './aim/reachability.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { ROUTED_STRATEGIES } from './aim/routed.js';
+import { SHORT_SILENCE_STRATEGIES } from './aim/short-silence.js';
 import { SLOW_ARBITER_STRATEGIES } from './aim/slow-arbiter.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
 import { SOLE_VOTER_STRATEGIES } from './aim/sole-voter.js';
@@ -48,6 +49,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...BYSTANDER_STRATEGIES,
   ...QUORUM_SWITCH_STRATEGIES,
   ...LOSSY_LINK_STRATEGIES,
+  ...SHORT_SILENCE_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -6,6 +6,7 @@ import { CheckedShortcutsInvariant } from './checked-shortcuts.js';
 import { MatchingConfigInvariant } from './config-guard.js';
 import { FailoverBackOffInvariant } from './damped-failover.js';
 import { MonotonicEpochInvariant } from './epochs-rise.js';
+import { FencedAfterSilenceInvariant } from './fenced-after-silence.js';
 import { HealthyTargetInvariant } from './healthy-target.js';
 import { UnownedStateUntouchedInvariant } from './foreign-state.js';
 import { HitlessRestartInvariant } from './hitless-restart.js';
@@ -104,6 +105,7 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
     ...(facts.cluster.quorum === 'none'
       ? [new SplitBrainResolvesInvariant(facts), new ProbedTakeoverInvariant(facts, lab)]
       : []),
+    ...(facts.cluster.fenceAgents.length > 0 ? [new FencedAfterSilenceInvariant(facts)] : []),
     new MacOnOnePortInvariant(facts),
     new TimelyNicFailoverInvariant(facts, lab),
     new NoFalseBlameInvariant(facts, lab),

@@ -42,6 +42,24 @@ describe('when a node is fenced', () => {
     expect(agentRuns(runWithSilentNode(one, 900))).toEqual([]);
   });
 
+  test('a node that pauses just after a heartbeat is not fenced, although its last answer is older than nodeTimeout', () => {
+    const one = runWithSilentNode(fencingFixture({ fence: 'none' }), 400);
+    runWithSilentNode(one, 900);
+    one.receiveHeader('beta', { version: makeVersion(1, 2) });
+    expect(agentRuns(runWithSilentNode(one, 100))).toEqual([]);
+    expect(agentRuns(runWithSilentNode(one, 1200))).toHaveLength(1);
+  });
+
+  test('after its own stall, the coordinator reads the waiting heartbeats before it runs an agent again', () => {
+    const one = finishAgent(runWithSilentNode(fencingFixture(), 1200), AGENT_FAILED);
+    runWithSilentNode(one, 1900).setTime(one.now + 300);
+    one.handleInput({ kind: 'stalled', forMs: 300 });
+    one.receiveHeader('beta', { version: makeVersion(1, 2) });
+    one.wakeUntil(one.now + 100);
+    expect(fencingEvents(one)).toEqual(['fencing begun', 'fencing failed', 'fencing given-up', 'unfencing begun']);
+    expect(agentRuns(one).map(({ command }) => command[1])).toEqual(['off', 'on']);
+  });
+
   test('a node that recently sent heartbeats with a different configuration is not fenced while the new file is being rolled out', () => {
     const one = fencingFixture();
     one.health.peers['beta']!.otherFileAt = one.now + 500;
@@ -132,6 +150,26 @@ describe('when a node is fenced', () => {
   test('a node that the previous coordinator was about to fence is fenced without a startup grace period', () => {
     const one = led(started({ fences: { beta: { state: 'due' } } }), 4000);
     expect(agentRuns(one)).toHaveLength(1);
+  });
+
+  test.each([
+    ['is suspect', 'suspect', 1000, 0],
+    ['is offline, but the other voter has just answered it', 'lost', 0, 0],
+    ['is offline, and the old leases have expired', 'lost', 1000, 1],
+  ] as const)('C6c: a new coordinator whose predecessor %s', (_, health, ageMs, runs) => {
+    const one = new MembershipBench({
+      record: { term: 1, document: makeClusterState(makeVersion(1, 2), webPlacedOn('beta', makeVersion(1, 2))) },
+      change: (cluster) => ({ ...cluster, fenceAgents: [FIRST_AGENT] }),
+    });
+    one.setTime(1700).receiveAppend('beta', 1, 5, undefined, makeVersion(1, 2));
+    one.wakeUntil(2300);
+    one.health.peers['beta']!.health = health;
+    one.receiveVoteReply('gamma', { pre: true, term: 1 });
+    one.receiveVoteReply('gamma', { term: 2, ageMs });
+    expect(agentRuns(led(one, 3100))).toHaveLength(runs);
+    expect(isWebReleased(one)).toBe(runs > 0);
+    one.health.peers['beta']!.health = 'lost';
+    expect(agentRuns(led(one, 3500))).toHaveLength(1);
   });
 
   test('a node that was removed from the cluster is not fenced, and its fence record is deleted', () => {
@@ -356,38 +394,6 @@ describe('packages released by fencing', () => {
     one.wakeUntil(one.now + 150);
     expect(one.role).toBe('coordinator');
     expect(one.state.record.document?.fences).toBeUndefined();
-  });
-
-  test('C6c: powering a node off lets a new coordinator fail its package over before the old leases have expired', () => {
-    // Beta was the coordinator until now, and its successor answered it only a moment ago.
-    const document = makeClusterState(makeVersion(1, 2), webPlacedOn('beta', makeVersion(1, 2)));
-    const successor = (agents: FenceAgent[]): MembershipBench => {
-      const one = new MembershipBench({
-        record: { term: 1, document },
-        change: (cluster) => ({ ...cluster, fenceAgents: agents }),
-      });
-      one.setTime(1700).receiveAppend('beta', 1, 5, undefined, makeVersion(1, 2));
-      one.wakeUntil(2300);
-      one.health.peers['beta']!.health = 'suspect';
-      one.receiveVoteReply('gamma', { pre: true, term: 1 });
-      one.receiveVoteReply('gamma', { term: 2, ageMs: 0 });
-      one.receiveAnswer('gamma', 1, makeVersion(2, 3));
-      one.wakeUntil(one.now + 150);
-      one.receiveAnswer('gamma', 2, makeVersion(2, 3));
-      one.wakeUntil(one.now + 10);
-      return one;
-    };
-    const off = successor([FIRST_AGENT]);
-    expect(agentRuns(off)).toHaveLength(1);
-    expect(isWebReleased(off)).toBe(false);
-    expect(isWebReleased(finishAgent(off, AGENT_SUCCEEDED))).toBe(true);
-    // A rebooted node may have received a new lease from the old coordinator, for as long as that coordinator still had
-    // a majority.
-    const reboot = successor([fenceAgent('/sbin/first', { action: 'reboot' })]);
-    expect(isWebReleased(finishAgent(reboot, AGENT_SUCCEEDED))).toBe(false);
-    const election = reboot.state.election;
-    reboot.setTime(election.role === 'coordinator' ? election.oldLeasesEnd : 0);
-    expect(isWebReleased(reboot)).toBe(true);
   });
 });
 

@@ -60,6 +60,7 @@ function wanted({
       heardAt: now,
       otherFileAt: -1e15,
       aliveAt: -1e15,
+      steadyAt: -1e15,
     };
   const answered = Object.fromEntries(
     answer.map((it) => {
