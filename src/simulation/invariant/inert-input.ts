@@ -18,18 +18,25 @@ const COUNTS: ReadonlySet<string> = new Set([
 const CHECK_FIRST = 32;
 const THEN_ONE_IN = 16;
 
-interface Sender {
+interface SentMessage {
   node: string;
   incarnation: string;
+  deliveries: Delivery[];
+}
+
+interface Delivery {
+  /** The receiving daemon run. */
+  machine: Node;
+  nic: string;
+  to: string;
 }
 
 /** The drop reasons for messages with an unknown key. The daemon has not processed such a message. */
 const UNREAD = ['heartbeat-key', 'poll-key'];
 
-/** A message that is being delivered for the first time, and is recorded in `places` under `where`. */
+/** A message that is being delivered for the first time, and is the last of its `deliveries`. */
 interface FirstDelivery {
-  places: Set<string>;
-  where: string;
+  deliveries: Delivery[];
   unread: number;
 }
 
@@ -104,11 +111,9 @@ function withoutCounters(value: unknown): string {
 export class InvalidInputIgnoredInvariant implements Invariant {
   readonly name = 'S5';
   readonly #facts: ClusterViewForInvariants;
-  readonly #sent = new WeakMap<Uint8Array, Sender>();
-  /** Maps each node to the messages that its current daemon run has received, and where it received them. */
-  readonly #taken = new Map<string, WeakMap<Uint8Array, Set<string>>>();
-  /** Maps each node to the first delivery that it is currently handling. */
-  readonly #first = new Map<string, FirstDelivery>();
+  readonly #sent = new WeakMap<Uint8Array, SentMessage>();
+  /** The first delivery that a node is currently handling. Steps do not overlap. */
+  #first: FirstDelivery | null = null;
   readonly #seen = new Map<string, number>();
   readonly #comparisons = new Map<string, Comparison>();
 
@@ -117,7 +122,6 @@ export class InvalidInputIgnoredInvariant implements Invariant {
   }
 
   stepping(node: string, input: Input, machine: Node, at: Ms): void {
-    if (input.kind === 'started') this.#taken.set(node, new WeakMap());
     const bytes = bytesOf(input);
     if (bytes === null) return;
     const why = this.#classifyBadInput(node, input, bytes, machine);
@@ -131,10 +135,10 @@ export class InvalidInputIgnoredInvariant implements Invariant {
   stepped(node: string, _input: Input, actions: readonly Action[], machine: Node): void {
     for (const action of actions)
       if (action.kind === 'send-frame' || action.kind === 'send-datagram' || action.kind === 'send-serial')
-        this.#sent.set(action.bytes, { node, incarnation: machine.options.incarnation });
-    const first = this.#first.get(node);
-    this.#first.delete(node);
-    if (first && unreadBy(machine) > first.unread) first.places.delete(first.where);
+        if (!this.#sent.has(action.bytes))
+          this.#sent.set(action.bytes, { node, incarnation: machine.options.incarnation, deliveries: [] });
+    if (this.#first && unreadBy(machine) > this.#first.unread) this.#first.deliveries.pop();
+    this.#first = null;
     const comparison = this.#comparisons.get(node);
     if (comparison === undefined) return;
     this.#comparisons.delete(node);
@@ -159,15 +163,14 @@ export class InvalidInputIgnoredInvariant implements Invariant {
     if (this.#facts.lab === null) return null;
     const sender = this.#sent.get(bytes);
     if (sender === undefined) return input.kind === 'serial-received' ? null : 'forged';
-    const where = 'nic' in input ? `${input.nic} ${'to' in input ? input.to : ''}` : 'line';
-    const taken = this.#taken.get(node);
     const session = machine.state.health.sessions[sender.node];
     if (sender.node !== node && session?.accepted !== sender.incarnation) return null;
-    const places = taken?.get(bytes) ?? new Set<string>();
-    taken?.set(bytes, places);
-    if (places.has(where)) return 'replayed';
-    places.add(where);
-    this.#first.set(node, { places, where, unread: unreadBy(machine) });
+    const nic = 'nic' in input ? input.nic : '';
+    const to = input.kind === 'datagram-received' ? input.to : '';
+    const { deliveries } = sender;
+    if (deliveries.some((it) => it.machine === machine && it.nic === nic && it.to === to)) return 'replayed';
+    deliveries.push({ machine, nic, to });
+    this.#first = { deliveries, unread: unreadBy(machine) };
     return null;
   }
 

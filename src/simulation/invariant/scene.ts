@@ -93,8 +93,8 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
     lab.ports.onMoved = (from, to) => invariants.macMoved(from, to);
     lab.watcher.onLooked = () => this.#changed();
     lab.witness = {
-      stepping: (...args) => invariants.stepping(...args),
-      stepped: (...args) => invariants.stepped(...args),
+      stepping: invariants.stepping.bind(invariants),
+      stepped: invariants.stepped.bind(invariants),
       made: (node, step, code) => {
         if (code === null) invariants.made(node, step);
       },
