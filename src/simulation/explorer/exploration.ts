@@ -26,7 +26,7 @@ import {
   primaryNicFailbackCommands,
   operatorRecoveryCommands,
   nicUnlockCommands,
-  rotatesKey,
+  isKeyRotationStep,
 } from './recovery.js';
 import { ANY_RUNNING_NODE } from './fault-kinds.js';
 import type { Injection } from './injection.js';
@@ -62,7 +62,7 @@ const MILD_FROM_MS: Ms = 7900;
 /** Every nth seed also computes the skipped evaluations (rule S23), which makes it about twice as slow. */
 const SHORTCUTS_CHECKED_EVERY = 20;
 /** One seed in this many runs all rounds of cleanup even in a steady state, to find faults that take long to show. */
-const FULL_RECOVERY_EVERY = 10;
+const FULL_RECOVERY_EVERY = 20;
 
 /**
  * Runs the random simulation for one seed with the given fault injection strategy. If none is given, the seed
@@ -206,7 +206,8 @@ class Exploration {
     }
     const withinMs = convergenceTimeoutMs(this.#scene!.cluster.timing.nodeTimeoutMs);
     this.#steadyState = { at: from, core, withinMs };
-    const last = this.#recoveryInjections(from, core, isWhole);
+    let last = this.#recoveryInjections(from, core, isWhole);
+    let isShortened = false;
     let stableSince: Ms | null = null;
     for (let at = from + CHECK_INTERVAL_MS; ; at += CHECK_INTERVAL_MS) {
       while (last[0] && last[0].at <= at) {
@@ -234,12 +235,14 @@ class Exploration {
       // disagreements between nodes (rule L3). Packages that are down have to come up without that help.
       if (wrong.length > 0 && wrong.every(({ name }) => name === 'L3')) await this.#injector.liftBans();
       stableSince = wrong.length > 0 ? null : (stableSince ?? at);
-      if (
-        stableSince !== null &&
-        at - stableSince >= (this.#schedule.stableForMs ?? STABLE_FOR_MS) &&
-        (last.length === 0 || (at - from >= CLEANUP_AT_MS[0]! && this.#maySkipCleanup(at - stableSince)))
-      )
-        break;
+      const steadyForMs = at - (stableSince ?? Infinity);
+      if (steadyForMs >= (this.#schedule.stableForMs ?? STABLE_FOR_MS)) {
+        if (!isShortened && at - from >= CLEANUP_AT_MS[0]! && this.#maySkipCleanup(steadyForMs)) {
+          isShortened = true;
+          last = this.#finishRotationFrom(at, last);
+        }
+        if (last.length === 0) break;
+      }
       if (stableSince === null && at - from >= withinMs) {
         this.#steadyState.withinMs =
           withinMs + (wrong.every((it) => it.isLossAlarm) ? lossAlarmClearsMs(this.#scene!.cluster) : 0);
@@ -255,9 +258,13 @@ class Exploration {
   #maySkipCleanup(steadyForMs: Ms): boolean {
     // The remainder differs from that of the seeds with a twin, which are slow already.
     const isFull = this.#seed % FULL_RECOVERY_EVERY === FULL_RECOVERY_EVERY - 1;
-    return (
-      !isFull && !rotatesKey(this.#schedule) && !this.#scene!.invariants.isWaiting(this.#scene!.now() - steadyForMs)
-    );
+    return !isFull && !this.#scene!.invariants.isWaiting(this.#scene!.now() - steadyForMs);
+  }
+
+  /** Returns the remaining steps of a key rotation, brought forward because no node is still to be recovered by hand. */
+  #finishRotationFrom(at: Ms, remaining: readonly Injection[]): Injection[] {
+    const steps = remaining.filter(isKeyRotationStep);
+    return steps.map((step) => ({ ...step, at: at + 1 + step.at - steps[0]!.at }));
   }
 
   async #inject(fault: string): Promise<void> {

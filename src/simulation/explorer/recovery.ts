@@ -9,6 +9,7 @@ import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/input.js';
 import { chance, shuffled } from './sampling.js';
 import { canServeAlone } from './losses.js';
+import type { Injection } from './injection.js';
 import type { InjectionSchedule } from './schedule.js';
 import type { GeneratedCluster } from './topology.js';
 
@@ -129,18 +130,19 @@ export function primaryNicFailbackCommands(
  * have received the key too.
  */
 export function finishKeyRotationSteps(
-  schedule: InjectionSchedule,
+  { injections }: InjectionSchedule,
   { nodes }: GeneratedCluster,
 ): { after: Ms; fault?: string; command?: string }[] {
-  if (!rotatesKey(schedule)) return [];
+  if (!injections.some((injection) => injection.do === 'command' && isKeyRotationStep(injection))) return [];
   const [first, ...others] = nodes;
   const copies = (after: Ms) => others.map((name) => ({ after, fault: `copy-key ${first!} ${name}` }));
   const finish = { after: ROTATION_FINISH_AT_MS, command: 'keygen --rotate --finish --force' };
   return [...copies(500), ...copies(MANUAL_RECOVERY_AT_MS + 6000), finish, ...copies(ROTATION_FINISH_AT_MS + 100)];
 }
 
-export function rotatesKey({ injections }: InjectionSchedule): boolean {
-  return injections.some((injection) => injection.do === 'command' && injection.command.startsWith('keygen'));
+export function isKeyRotationStep(injection: Injection): boolean {
+  if (injection.do === 'command') return injection.command.startsWith('keygen');
+  return injection.do === 'inflict' && injection.fault.startsWith('copy-key');
 }
 
 /** Returns the time in which a repaired path proves that it has neither 1% loss nor periodic bursts. */
