@@ -115,10 +115,7 @@ function waitingAfterBoot(
       'coordinator',
       `waiting for a coordinator, because ${names} ran without this node after a forced start`,
     );
-  return waitingFor(
-    'boot',
-    `waiting for a majority after its boot, because the cluster may have been forced to run without it. It has not heard from ${names}`,
-  );
+  return waitingFor('boot', `waiting for a majority after its boot, and has not heard from ${names}`);
 }
 
 /**

@@ -36,7 +36,7 @@ describe('X9: the alarm ran-twice', () => {
       await inject('split alpha,beta|gamma');
       for (const node of ['alpha', 'beta']) await heal(`power-off ${node}`);
       await wait(6);
-      expect([lab.watcher.answering(VIP).sort(), await alarmed()]).toEqual([['beta', 'gamma'], []]);
+      expect([[...lab.watcher.answering(VIP)].sort(), await alarmed()]).toEqual([['beta', 'gamma'], []]);
       if (isStopped) await inject('power-off beta');
       await wait(3);
       await heal('split alpha,beta|gamma');

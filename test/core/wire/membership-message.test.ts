@@ -46,7 +46,7 @@ const message: fc.Arbitrary<MembershipMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('double-run' as const),
     package: fc.constantFrom(...PACKAGES),
-    nodes: fc.constant(['alpha', 'beta']),
+    nodes: fc.subarray(['alpha', 'beta'], { minLength: 1 }),
   }),
   fc.record({ kind: fc.constant('transfer' as const), term: number, echo, version }),
   fc.record({
