@@ -6,6 +6,7 @@ import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth, PeerStatus } from '../status.js';
 import type { NodeContext } from '../world.js';
+import { BLANK_VERSION, isAfterForce } from './cluster-state.js';
 import { describeWaitForStorageRelease, exclusivePackages, manualFenceHint } from './exclusive.js';
 import { isFenced, fencingAllowsLeaseGrant, waitsForFence } from './fence.js';
 import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
@@ -145,16 +146,21 @@ export function describeFenceWait(world: NodeContext, state: MembershipState, no
 }
 
 /**
- * Returns whether another node may also be serving the package, as far as this node knows. That is possible only with
- * `quorum: none`, if the peer is unreachable or reports that it holds the package.
+ * Returns whether another node may also be serving the package, as far as this node knows. That is possible if the
+ * peer is unreachable or reports that it holds the package, but only with `quorum: none`, or if a forced start has left
+ * the peer out, because it may then belong to a second quorum.
  */
 export function mayBeServedElsewhere(world: NodeContext, state: MembershipState, { name, nodes }: Package): boolean {
-  if (state.kind !== 'solo') return false;
+  const { document } = state.record;
+  const forced = state.kind === 'voting' && document && isAfterForce(document.version, BLANK_VERSION) ? document : null;
+  if (state.kind !== 'solo' && forced === null) return false;
   return otherNodeNames(world).some((node) => {
+    if (forced?.voters.next.some((voter) => voter.name === node)) return false;
     const { health, standing } = state.peers[node] ?? { health: 'unheard', standing: null };
     if (!nodes.includes(node) || health === 'left') return false;
     if (health === 'lost' || standing === null) return true;
+    if (forced !== null && isAfterForce(forced.version, standing.version)) return true;
     // Both nodes of a relayed move have the addresses, but only one of them answers ARP.
-    return standing.jobs[name]?.held === true && !isRelayed(state.record.document?.placements[name]);
+    return standing.jobs[name]?.held === true && !isRelayed(document?.placements[name]);
   });
 }

@@ -130,8 +130,8 @@ function sendFinalAnnouncement(context: TakeoverContext, address: string, confli
 }
 
 /**
- * Announces a package's addresses again once no other node may be serving it. With `quorum: none`, both nodes may serve
- * during a partition, and the one that gives up may have announced last.
+ * Announces a package's addresses again once no other node may be serving it. With `quorum: none`, or after a
+ * forced start, both sides of a partition may serve, and the one that gives up may have announced last.
  */
 export function reannounceAfterSplitBrain(context: TakeoverContext): void {
   const { world, state, now, peers } = context;
