@@ -2,6 +2,7 @@ import type { Ms } from '../../core/input.js';
 import type { ClusterViewForInvariants } from './invariant.js';
 
 interface Since {
+  node: string;
   since: Ms;
   /** The total time for which the node's kernel had blocked calls when the condition began. */
   heldMs: Ms;
@@ -29,14 +30,16 @@ export class ConditionTimeLimitTracker {
       return;
     }
     if (this.#open.has(key)) return;
-    const state = { since: this.#facts.now(), heldMs: this.#facts.host(node).heldMs };
+    const state = { node, since: this.#facts.now(), heldMs: this.#facts.host(node).heldMs };
     this.#open.set(key, state);
     this.#facts.after(this.#withinMs, () => this.#check(node, key, state, onOverdue));
   }
 
-  /** Returns whether a condition that began by the given time still holds. */
+  /** Returns whether a condition that began by the given time still holds on a node whose daemon runs. */
   isWaiting(begunBy: Ms): boolean {
-    return [...this.#open.values()].some(({ since }) => since <= begunBy);
+    return [...this.#open.values()].some(
+      ({ node, since }) => since <= begunBy && this.#facts.host(node).awakeSince !== Infinity,
+    );
   }
 
   #check(node: string, key: string, state: Since, onOverdue: () => void): void {
