@@ -197,7 +197,7 @@ class Exploration {
     const core =
       this.#schedule.isMild || this.#schedule.healsAll
         ? this.#generated.nodes
-        : chooseSurvivors(this.#random.stream('core'), this.#lab.network, this.#generated);
+        : chooseSurvivors(this.#random.stream('core'), this.#scene!.voterHistory, this.#schedule, this.#generated);
     const isWhole = core.length === this.#generated.nodes.length;
     await this.#injector.healAll();
     for (const name of this.#generated.nodes) {

@@ -1,6 +1,6 @@
 /**
- * Decides which losses the cluster can survive without an operator, and which subsets of nodes are enough to keep
- * serving.
+ * Decides which stored state the explorer may destroy without destroying a majority. That depends on what the disks
+ * hold. Which nodes must then recover is decided without them, in `invariant/voter-history.ts`.
  */
 import type { Network } from '../../../drivers/simulator/network.js';
 import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../../core/membership/cluster-state.js';
@@ -99,20 +99,6 @@ export function isSafeToEraseArbiter(network: Network): boolean {
 }
 
 /**
- * Returns the nodes that a surviving node may still consider alive. They could become voters just before they die,
- * because rule V1 makes every responding node a voter.
- */
-function believedAlive({ daemons }: Network, core: readonly string[]): Set<string> {
-  const believed = new Set(core);
-  for (const [name, daemon] of daemons) {
-    if (daemon.runs) believed.add(name);
-    for (const { node, health } of daemon.status()?.peers ?? [])
-      if (health === 'alive' || health === 'suspect') believed.add(node);
-  }
-  return believed;
-}
-
-/**
  * Returns whether a coordinator that sees the given nodes would create a voter set in which the surviving nodes lack a
  * majority. Rules V1 and V2 make the responding nodes the voters, so the set may include nodes that are about to die,
  * and omit survivors that the coordinator does not see yet. `present` lists the current voters.
@@ -157,37 +143,4 @@ function mayBeOutvoted(
   const present = voterNames(voters.next).filter((name) => name !== ARBITER_VOTER_NAME && isEntitled(name));
   const views = nodesSeenByCoordinators(network, core).map((visible) => visible.filter(isEntitled));
   return alone !== true && views.some((visible) => wouldSurvivorsLoseMajority(visible, core, present, arbiter));
-}
-
-/**
- * Returns the cluster states that the survivors hold in memory. They will store them once their disks work, and the
- * states then take effect.
- */
-function knownBy({ daemons }: Network, core: readonly string[]): (ClusterState | null | undefined)[] {
-  return core.map((name) => daemons.get(name)!.node?.state.membership.record.document);
-}
-
-/**
- * Returns whether these nodes can keep serving if all others die now. They must form a quorum of each of these voter
- * sets: that of the newest cluster state anywhere, that of the newest one that they hold in memory or on disk, and any
- * set that may still be created. A state newer than theirs was never committed.
- */
-export function canServeAlone(network: Network, core: readonly string[]): boolean {
-  const names = [...network.daemons.keys()];
-  // The arbiter disk counts as a voter only if every node whose block on it is corrupt survives to rewrite that block.
-  // Otherwise the disk is unusable until it is reinitialized.
-  const isReadable =
-    network.sharedDisk?.corruptBlocks.every((name) => core.includes(name)) === true &&
-    !hasUnrepairableArbiterBlock(network);
-  const hasArbiter = network.arbiter !== null || isReadable;
-  const own = [...core.map((name) => storedAtNode(network, name)), hasArbiter ? storedAtArbiter(network) : null];
-  const all = [...own, ...names.map((name) => storedAtNode(network, name))];
-  const newest = newestState(all.map((one) => one?.document));
-  if (newest === null || mayBeOutvoted(network, core, newest, arbiterAvailability(network, hasArbiter))) return false;
-  const isEntitled = (name: string): boolean => !newest.orders.removedNodes.includes(name);
-  const voters = [...believedAlive(network, core)].filter(isEntitled).length;
-  const ours = core.filter(isEntitled).length;
-  if (2 * ours < voters || (2 * ours === voters && !hasArbiter)) return false;
-  const stored = [own, all].map((kept) => kept.map((one) => one?.document));
-  return [...stored, [...stored[0]!, ...knownBy(network, core)]].every((some) => formsQuorum(own, newestState(some)));
 }

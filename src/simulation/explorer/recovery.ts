@@ -4,12 +4,11 @@
  */
 import type { Cluster } from '../../config/cluster.js';
 import { paceOf } from '../../core/health/quality/pace.js';
-import type { Network } from '../../../drivers/simulator/network.js';
 import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/input.js';
 import { chance, shuffled } from './sampling.js';
-import { canServeAlone } from './losses.js';
 import type { Injection } from './injection.js';
+import type { VoterHistory } from '../invariant/voter-history.js';
 import type { InjectionSchedule } from './schedule.js';
 import type { GeneratedCluster } from './topology.js';
 
@@ -26,15 +25,22 @@ export const MANUAL_RECOVERY_AT_MS: Ms = 12_000;
 const ROTATION_FINISH_AT_MS: Ms = 22_000;
 const TRIES = 6;
 
-/** Chooses the nodes to heal: either all, or a subset that the quorum rules allow to serve while the others stay down. */
-export function chooseSurvivors(random: Random, network: Network, { nodes, scenario }: GeneratedCluster): string[] {
+/** Chooses the nodes to heal: either all, or a subset that must recover while the others stay down. */
+export function chooseSurvivors(
+  random: Random,
+  history: VoterHistory,
+  { survivors }: InjectionSchedule,
+  { nodes, scenario }: GeneratedCluster,
+): string[] {
+  const mustRecover = (core: readonly string[]): boolean => history.mustRecover(core, { hasArbiter: true });
+  if (survivors) return [...(mustRecover(survivors) ? survivors : nodes)];
   if (nodes.length === 1 || chance(random, 0.5) || scenario.cluster['quorum'] === 'none') return [...nodes];
   // Heal all nodes if fencing disables switch ports. Only the other nodes or an operator at the switch could re-enable
   // them, and the latter is not simulated here.
   if (Object.values(scenario.topology.fences).some(({ shuts }) => shuts === 'ports')) return [...nodes];
   for (let n = 0; n < TRIES; n++) {
     const core = shuffled(random, nodes).slice(0, 1 + Math.floor(random.unit() * (nodes.length - 1)));
-    if (canServeAlone(network, core)) return nodes.filter((name) => core.includes(name));
+    if (mustRecover(core)) return nodes.filter((name) => core.includes(name));
   }
   return [...nodes];
 }
@@ -68,7 +74,17 @@ export function operatorRecoveryCommands(
       (injection.do === 'inflict' && /^program-(?:fail|die) \S+ (\S+)(?: \d| \w+ 1)$/.exec(injection.fault)) || [];
     if (name !== undefined) commands.add(`package enable ${name}`);
   }
-  const written = generated.scenario.cluster['packages'] as Record<string, { failover?: string }>;
+  const written = generated.scenario.cluster['packages'] as Record<string, { failover?: string; exclusive?: boolean }>;
+  const typed = schedule.injections.flatMap((injection) => (injection.do === 'command' ? [injection.command] : []));
+  for (const name of core)
+    if (typed.includes(`node halt ${name}`) || typed.includes(`node remove ${name}`)) commands.add(`node run ${name}`);
+  // Without a fence agent, an exclusive package waits until an operator confirms that its node is off.
+  if (schedule.survivors && Object.values(written).some(({ exclusive }) => exclusive))
+    for (const name of generated.nodes) if (!core.includes(name)) commands.add(`node fenced ${name}`);
+  // This clears the alarm `ran-twice`, which rule L14 has checked by now.
+  if (typed.includes('cluster run --force'))
+    for (const [name, { exclusive }] of Object.entries(written))
+      if (exclusive) commands.add(`package reset-failed ${name}`);
   for (const [name, { failover }] of Object.entries(written))
     if (failover === 'manual' || failover === 'never') commands.add(`package start ${name}`);
   if (generated.scenario.cluster['fenceAgents'] !== undefined)

@@ -22,6 +22,8 @@ export interface InjectionSchedule {
   awaitsLiveness?: true;
   /** Whether all nodes are healed at the end. Otherwise only a subset may be healed, and the rest stays down. */
   healsAll?: boolean;
+  /** The subset to heal, instead of a random one. All nodes are healed if it need not recover by itself. */
+  survivors?: readonly string[];
   /** How long the steady state must last, if the default is longer than the strategy needs. */
   stableForMs?: Ms;
   /**

@@ -16,6 +16,7 @@ import { LOSSY_LINK_STRATEGIES } from './aim/lossy-links.js';
 import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
 import { ELECTION_STRATEGIES } from './aim/elections.js';
 import { PRIORITY_STRATEGIES } from './aim/priorities.js';
+import { PROCEDURE_STRATEGIES } from './aim/procedures.js';
 import { PROGRAM_STRATEGIES } from './aim/programs.js';
 import { QUORUM_SWITCH_STRATEGIES } from './aim/quorum-switch.js';
 import { REACHABILITY_STRATEGIES } from './aim/reachability.js';
@@ -50,6 +51,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...QUORUM_SWITCH_STRATEGIES,
   ...LOSSY_LINK_STRATEGIES,
   ...SHORT_SILENCE_STRATEGIES,
+  ...PROCEDURE_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -7,6 +7,7 @@ import { MatchingConfigInvariant } from './config-guard.js';
 import { FailoverBackOffInvariant } from './damped-failover.js';
 import { MonotonicEpochInvariant } from './epochs-rise.js';
 import { FencedAfterSilenceInvariant } from './fenced-after-silence.js';
+import { ForcedQuorumInvariant } from './forced-quorum.js';
 import { HealthyTargetInvariant } from './healthy-target.js';
 import { UnownedStateUntouchedInvariant } from './foreign-state.js';
 import { HitlessRestartInvariant } from './hitless-restart.js';
@@ -123,7 +124,12 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
       ? [new SingleMountInvariant(facts, lab), new StrayProgramHandledInvariant(facts, lab)]
       : []),
     new ConflictDetectedInvariant(facts, lab),
-    new AvailabilityInvariant(facts, lab),
+    ...(facts.voterHistory
+      ? [
+          new AvailabilityInvariant(facts, lab, facts.voterHistory),
+          new ForcedQuorumInvariant(facts, lab, facts.voterHistory),
+        ]
+      : []),
     new NoFalseDowntimeInvariant(facts, lab, clients),
     new OutageNoticedInvariant(facts, lab, clients),
     new NoNeedlessOutageInvariant(facts, lab, clients),

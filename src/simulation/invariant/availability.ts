@@ -3,7 +3,6 @@ import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { ClusterState, OperatorOverrides } from '../../core/membership/cluster-state.js';
 import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
-import { canServeAlone } from '../explorer/losses.js';
 import { isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
@@ -12,6 +11,7 @@ import { FailoverCounts, isFailover } from './back-off.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { VoterHistory } from './voter-history.js';
 
 /**
  * The time within which a package must be up again, in units of `nodeTimeout`. It covers one or two failed elections,
@@ -35,13 +35,14 @@ interface FaultImpact {
   failingStarts: ReadonlySet<string>;
   /** The NICs, such as `alpha.eth0`, that pass no frames, regardless of their carrier. */
   deaf: ReadonlySet<string>;
+  hasArbiter: boolean;
 }
 
 /**
  * Rule L1: a package is up within the time limit whenever the unaffected nodes could serve it, with the arbiter's vote
  * if needed, regardless of what the other nodes can reach and whose votes they have. A package that keeps flapping is
  * not up. The rule is checked once the world has been stable for that long, and only for faults that take out whole
- * nodes, their cables, a checked service or the start of a program. Partial faults such as packet loss have no defined
+ * nodes, their cables, the arbiter, a checked service or the start of a program. Partial faults such as packet loss have no defined
  * outcome.
  *
  * Earlier moves excuse nothing except the back-off that applies to the next failover, and `stopAfterMoves`. While a
@@ -51,6 +52,7 @@ export class AvailabilityInvariant implements Invariant {
   readonly name = 'L1';
   readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
+  readonly #history: VoterHistory;
   readonly #withinMs: Ms;
   #disturbances = -1;
   #disturbedAt: Ms = 0;
@@ -60,7 +62,8 @@ export class AvailabilityInvariant implements Invariant {
   /** Maps each address to the time since which some node has answered for it, or to Infinity if none does. */
   readonly #upSince = new Map<string, Ms>();
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, history: VoterHistory) {
+    this.#history = history;
     this.#facts = facts;
     this.#lab = lab;
     const { quorum, timing } = facts.cluster;
@@ -100,7 +103,7 @@ export class AvailabilityInvariant implements Invariant {
     const impact = classifyFaults(this.#lab.activeFaults, this.#facts);
     const core = impact === null ? [] : this.#facts.nodes.filter((name) => !impact.nodes.has(name));
     const downCounts = new Map<string, number>();
-    if (impact !== null && core.length > 0 && this.#areHealthy(core) && canServeAlone(this.#lab.network, core))
+    if (impact !== null && core.length > 0 && this.#areHealthy(core) && this.#history.mustRecover(core, impact))
       for (const one of this.#facts.cluster.packages) {
         if (!this.#mustRun(one, core, impact) || this.#isServed(one, core, impact)) continue;
         const isOverdue = this.#facts.now() >= this.#dueAt(one, core, impact);
@@ -233,8 +236,9 @@ function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInv
         nodes.add(injected.node);
         dead.add(injected.node);
         break;
-      // This fault needs no handling here, because `actualServiceState` already accounts for the failing health checks.
+      // `actualServiceState` accounts for the failing health checks, and `hasArbiter` for the arbiter.
       case 'service-off':
+      case 'arbiter-off':
         break;
       case 'program-fail':
       case 'program-hang':
@@ -274,5 +278,6 @@ function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInv
     const lost = nics.filter((nic) => deaf.has(`${name}.${nic}`)).length;
     return lost === 0 || lost === nics.length;
   });
-  return isWhole ? { nodes, dead, failingStarts, deaf } : null;
+  const hasArbiter = !faults.some(({ fault }) => fault === 'arbiter-off');
+  return isWhole ? { nodes, dead, failingStarts, deaf, hasArbiter } : null;
 }

@@ -4,7 +4,9 @@ import type { Host } from '../../../drivers/simulator/host.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { allInvariants, type InvariantOptions } from './all.js';
+import { ForcedQuorumInvariant } from './forced-quorum.js';
 import { InvariantSet, type ClusterViewForInvariants, type ActualHostState, type InvariantName } from './invariant.js';
+import { VoterHistory } from './voter-history.js';
 
 const SYSCTL = /^(ipv[46]\/(?:conf|neigh))\/([^/]+)\/(\w+)$/;
 
@@ -65,7 +67,9 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
   readonly cluster: Cluster;
   readonly nodes: readonly string[];
   readonly invariants: InvariantSet;
+  readonly voterHistory: VoterHistory;
   readonly isUnopened = false;
+  readonly #forcedQuorum: ForcedQuorumInvariant | null;
   readonly #hosts = new Map<string, SimulatedHost>();
   readonly #violated: ClusterViewForInvariants['violated'];
   #touched = new Set<string>();
@@ -81,20 +85,29 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
     this.nodes = [...daemons.keys()];
     this.cluster = lab.clusterOf(this.nodes[0]!);
     for (const [name, host] of hosts) this.#hosts.set(name, new SimulatedHost(host));
-    this.invariants = new InvariantSet(this, allInvariants(this, options));
-    const { invariants } = this;
+    this.voterHistory = new VoterHistory(this, lab);
+    const list = allInvariants(this, options);
+    this.#forcedQuorum = list.find((one) => one instanceof ForcedQuorumInvariant) ?? null;
+    this.invariants = new InvariantSet(this, list);
+    const { invariants, voterHistory } = this;
     world.onTouched = (name) => {
       if (this.#hosts.has(name)) this.#touched.add(name);
     };
     world.onSpoken = (host, bytes) => invariants.spoken(host, bytes);
     world.onTraffic = (event) => invariants.traffic(event);
     if (lab.network.provider) lab.network.provider.onRequest = (request) => invariants.providerAsked(request);
-    lab.onFault = (fault, change) => invariants.faulted(fault, change === 'injected');
+    lab.onFault = (fault, change) => {
+      voterHistory.faulted(fault);
+      invariants.faulted(fault, change === 'injected');
+    };
     lab.ports.onMoved = (from, to) => invariants.macMoved(from, to);
     lab.watcher.onLooked = () => this.#changed();
     lab.witness = {
       stepping: invariants.stepping.bind(invariants),
-      stepped: invariants.stepped.bind(invariants),
+      stepped: (node, input, actions, machine) => {
+        voterHistory.stepped(node, input, actions);
+        invariants.stepped(node, input, actions, machine);
+      },
       made: (node, step, code) => {
         if (code === null) invariants.made(node, step);
       },
@@ -126,7 +139,7 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
   }
 
   violated(name: InvariantName, text: string): void {
-    this.#violated(name, text);
+    if (this.#forcedQuorum?.excuses(name) !== true) this.#violated(name, text);
   }
 
   #changed(): void {

@@ -2,11 +2,7 @@
 import { describe, expect, it, test } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
-import {
-  canServeAlone,
-  isSafeToInjectDiskLoss,
-  wouldSurvivorsLoseMajority,
-} from '../../../src/simulation/explorer/losses.js';
+import { isSafeToInjectDiskLoss, wouldSurvivorsLoseMajority } from '../../../src/simulation/explorer/losses.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 
 const FOUR = ['alpha', 'beta', 'delta', 'gamma'];
@@ -67,31 +63,5 @@ test("with `quorum: none`, the fault generator may wipe the disk of the coordina
   const { lab, leader, others } = await formed({ nodes: 2, file: { quorum: 'none' } });
   expect(isSafeToInjectDiskLoss(lab.network, others[0]!)).toBe(true);
   expect(isSafeToInjectDiskLoss(lab.network, leader)).toBe(false);
-  await lab.destroy();
-});
-
-test('the fault generator also considers cluster state that the surviving nodes have not yet stored when it decides whether they can serve (seed 1018330)', async () => {
-  const { lab, leader, others } = await formed({ nodes: 3 });
-  const core = [leader, others[0]!];
-  expect(canServeAlone(lab.network, core)).toBe(true);
-  const { record } = lab.network.daemons.get(leader)!.node!.state.membership;
-  const { version, voters } = record.document!;
-  const next = voters.next.filter(({ name }) => !core.includes(name));
-  record.document = {
-    ...record.document!,
-    version: { ...version, revision: version.revision + 1 },
-    voters: { next, previous: voters.next },
-  };
-  expect(canServeAlone(lab.network, core)).toBe(false);
-});
-
-test('the fault generator does not count on a non-voter whose arbiter disk block is half written, because that block is not rewritten (seed 2015393)', async () => {
-  const { lab, leader, others } = await formed({ nodes: 3, arbiter: 'disk' });
-  const third = others[1]!;
-  await lab.injectFault(parseFault(`power-off ${third}`));
-  await lab.runUntil(lab.now() + 3000);
-  expect(canServeAlone(lab.network, [leader, third])).toBe(true);
-  await lab.injectFault(parseFault(`arbiter-torn ${third}`));
-  expect(canServeAlone(lab.network, [leader, third])).toBe(false);
   await lab.destroy();
 });

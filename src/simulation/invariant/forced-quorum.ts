@@ -1,0 +1,95 @@
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Package } from '../../config/cluster.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { ClusterViewForInvariants, Invariant, InvariantName, NodeEvent } from './invariant.js';
+import { ARBITER } from './voter-conditions.js';
+import type { ForcedQuorum, VoterHistory } from './voter-history.js';
+import { canElect } from './voter-sets.js';
+
+const SAMPLE_EVERY_MS: Ms = 100;
+/** The time, in units of `nodeTimeout`, in which two quorums become one after their links have settled. */
+const REUNION_TIMEOUTS = 3;
+/** The invariants that two quorums cannot keep, because each serves the packages. */
+const SINGLE_QUORUM_INVARIANTS: readonly InvariantName[] = ['S1', 'S4', 'S9', 'S11', 'S14', 'S19'];
+
+/**
+ * Rule L14: if an exclusive package ran on two nodes at once after a forced quorum, every node raises the alarm
+ * `ran-twice` once the nodes have met. A force causes no alarm unless the missing nodes could form a second quorum.
+ *
+ * That is the only case in which two nodes may serve: the missing nodes boot, are a majority of the voters that they
+ * knew, and are cut off from the forced nodes, so that they cannot learn of the force.
+ */
+export class ForcedQuorumInvariant implements Invariant {
+  readonly name = 'L14';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+  readonly #history: VoterHistory;
+  readonly #exclusive: readonly Package[];
+  #wasForced = false;
+  /** The time by which two quorums must have become one. It is null if there never were two. */
+  #reunitedBy: Ms | null = null;
+  /** The packages that have run on two nodes at once, and whose alarm has not been checked or cleared. */
+  readonly #ranTwice = new Set<string>();
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, history: VoterHistory) {
+    this.#facts = facts;
+    this.#lab = lab;
+    this.#history = history;
+    this.#exclusive = facts.cluster.packages.filter(({ exclusive }) => exclusive);
+    const sample = (): void => {
+      facts.after(SAMPLE_EVERY_MS, sample);
+      this.#wasForced ||= history.lastForce !== null;
+      if (this.#wasForced) this.#sample(history.lastForce);
+    };
+    facts.after(SAMPLE_EVERY_MS, sample);
+  }
+
+  /** Returns whether a violation of the invariant is the known consequence of two quorums. */
+  excuses(name: InvariantName): boolean {
+    return SINGLE_QUORUM_INVARIANTS.includes(name) && this.isWaiting();
+  }
+
+  isWaiting(): boolean {
+    return this.#reunitedBy !== null && this.#facts.now() <= this.#reunitedBy + SAMPLE_EVERY_MS;
+  }
+
+  stepping(_node: string, input: Input): void {
+    if (input.kind === 'operator-asked' && input.request.ask === 'package-reset-failed') this.#ranTwice.clear();
+  }
+
+  journalled({ event, node, cause }: NodeEvent): void {
+    if (event === 'alarm-raised' && cause === 'ran-twice' && this.#wasForced && this.#reunitedBy === null)
+      this.#facts.violated('L14', `${node} raised the alarm ran-twice, although there never was a second quorum`);
+  }
+
+  #sample(force: ForcedQuorum | null): void {
+    const { cluster, nodes } = this.#facts;
+    const now = this.#facts.now();
+    if (force !== null && this.#mayHaveSecondQuorum(force))
+      this.#reunitedBy = now + REUNION_TIMEOUTS * cluster.timing.nodeTimeoutMs;
+    if (this.#reunitedBy === null) return;
+    const { hosts, daemons } = this.#lab.network;
+    for (const { name } of this.#exclusive)
+      if (nodes.filter((node) => hosts.get(node)!.keeper.runningPrograms(name).length > 0).length > 1)
+        this.#ranTwice.add(name);
+    if (now < this.#reunitedBy) return;
+    for (const name of this.#ranTwice)
+      for (const node of nodes) {
+        const alarms = daemons.get(node)!.status()?.alarms;
+        if (alarms?.some(({ what }) => what === 'ran-twice') === false)
+          this.#facts.violated('L14', `package ${name} ran on two nodes at once, and ${node} has no alarm ran-twice`);
+      }
+    this.#ranTwice.clear();
+  }
+
+  #mayHaveSecondQuorum({ present, missing, before }: ForcedQuorum): boolean {
+    const { conditions } = this.#history;
+    const { up, voters } = conditions;
+    // An arbiter that took part in the force tells the returning nodes of it.
+    const returned = up.filter((name) => missing.includes(name) || (name === ARBITER && !present.includes(name)));
+    const isCutOff =
+      up.some((name) => conditions.mayBeDeaf(name, 0)) ||
+      !present.every((name) => name === ARBITER || up.includes(name));
+    return isCutOff && before.some((set) => canElect(returned, set, voters));
+  }
+}

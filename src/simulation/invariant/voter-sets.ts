@@ -1,0 +1,42 @@
+/** Computes with sets of voters as the manual describes them, independently of the daemon's code. */
+import type { Cluster } from '../../config/cluster.js';
+import { ARBITER } from './voter-conditions.js';
+
+export interface VoterSet {
+  /** The names, in the order of the configuration. */
+  names: readonly string[];
+  /** The voters whose stored state has been lost since, so that they no longer count in this set. */
+  lost: readonly string[];
+  /** Whether the set has one member, which has booted since. */
+  hasBooted: boolean;
+  /** Whether other voters have lent their votes to this set (rule V5). */
+  isLoan: boolean;
+}
+
+export function isMajority(present: readonly string[], of: readonly string[]): boolean {
+  return 2 * of.filter((name) => present.includes(name)).length > of.length;
+}
+
+/** Returns whether the present voters may elect a coordinator. A sole voter that has booted needs a configured majority. */
+export function canElect(present: readonly string[], set: VoterSet, configured: readonly string[]): boolean {
+  const intact = present.filter((name) => !set.lost.includes(name));
+  return isMajority(intact, set.names) && (!set.hasBooted || isMajority(present, configured));
+}
+
+export function subsets(names: readonly string[]): string[][] {
+  return names.reduce<string[][]>((all, name) => all.flatMap((some) => [some, [...some, name]]), [[]]);
+}
+
+/**
+ * Rule V1: returns the voters that may follow `before` if these nodes answer. There are several results if one of
+ * several offline nodes remains a voter, and none if the voters must stay as they are.
+ */
+export function votersAfter({ nodes, quorum }: Cluster, before: readonly string[], answering: string[]): string[][] {
+  const offline = before.filter((name) => name !== ARBITER && !answering.includes(name));
+  const withOffline = offline.length > 0 ? offline.map((name) => [...answering, name]) : [answering];
+  const isEven = answering.length % 2 === 0;
+  if (typeof quorum !== 'object' || quorum.arbiter === undefined)
+    return (isEven ? withOffline : [answering]).filter(({ length }) => length >= Math.min(3, nodes.length));
+  const sets = !isEven && quorum.onArbiterLoss === 'surrender' ? withOffline : [answering];
+  return sets.map((names) => (names.length % 2 === 0 ? [...names, ARBITER] : names));
+}
