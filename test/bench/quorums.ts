@@ -14,7 +14,7 @@ export const quorumsBench: Bench = {
   usage: `[--runs N] [--only ${VOTING_QUORUMS.join(',')}] [--json]`,
   async run(words, say) {
     const values = parseBenchOptions(words, OPTIONS);
-    const runs = parseCountOption('runs', values.runs, 15);
+    const runs = parseCountOption('runs', values.runs, 9);
     const [timing] = takeoverTimings();
     const failovers: (TakeoverFigures & { quorum: string; medianMs: number })[] = [];
     for (const quorum of parseChoiceOption('only', values.only, VOTING_QUORUMS)) {
