@@ -232,7 +232,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],
     aim: 'slow-arbiter',
-    seed: 3,
+    seed: 4,
   },
   {
     name: 'vote-kept-without-clients',

@@ -27,8 +27,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
       },
     ],
     caughtBy: ['S14'],
-    aim: 'storage',
-    seed: 30,
+    aim: 'left-mounted',
+    seed: 1,
   },
   {
     name: 'ports-are-enough',
@@ -41,8 +41,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
       },
     ],
     caughtBy: ['S14'],
-    aim: 'storage',
-    seed: 30,
+    aim: 'left-mounted',
+    seed: 1,
   },
   {
     name: 'failed-is-halted',

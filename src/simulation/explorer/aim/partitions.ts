@@ -257,7 +257,7 @@ function ownerLosesAllLinks(random: Random): GeneratedClusterAndSchedule {
 
 /**
  * Lets the heuristics fence agent (which only decides whether fencing may proceed) succeed, and then makes the real
- * fence device fail. The isolated active node may keep serving until its lease ends.
+ * fence device fail. The isolated active node misses the end of maintenance mode, so it keeps serving without a lease.
  */
 function fencingFailsAfterHeuristics(random: Random): GeneratedClusterAndSchedule {
   const fenceAgents = [HEURISTICS_FENCE_AGENT, { command: ['/lab/pdu'], timeout: '2s' }];
@@ -276,7 +276,9 @@ function fencingFailsAfterHeuristics(random: Random): GeneratedClusterAndSchedul
         `${pick(random, ['fence-fail', 'fence-hang'])} pdu`,
         FAULT_DURATION_UNTIL_RECOVERY_MS,
       ),
-      faultAt(FIRST_INJECTION_MS, 'isolate first', FAULT_DURATION_UNTIL_RECOVERY_MS),
+      { at: FIRST_INJECTION_MS, do: 'ask', node: 'first', request: { ask: 'cluster-keep' } },
+      faultAt(FIRST_INJECTION_MS + 500, 'isolate first', FAULT_DURATION_UNTIL_RECOVERY_MS),
+      { at: FIRST_INJECTION_MS + 800, do: 'ask', node: 'second', request: { ask: 'cluster-run' } },
     ]),
   };
 }

@@ -180,6 +180,19 @@ function heldMount(random: Random): GeneratedClusterAndSchedule {
   };
 }
 
+/** Stops the active node's daemon while its file system cannot be unmounted, and leaves it stopped for a while. */
+function leftMounted(random: Random): GeneratedClusterAndSchedule {
+  const guard = { cuts: pick(random, [['ports'], ['ports', 'power']]), onLeaseLoss: 'halt', timeout: '12s' };
+  const injections = [
+    faultAt(FROM_MS, 'program-hang alpha db halt', 11_000),
+    faultAt(FROM_MS + 10, 'stop alpha', 10_000),
+  ];
+  return {
+    drawn: generateStorageCluster(random.stream('cluster'), guard),
+    schedule: buildSchedule(injections, { endsAt: FROM_MS + 11_000 }),
+  };
+}
+
 /**
  * How long a program that was started outside baton runs. It is long enough to check rule S18, which requires baton to
  * find such a program and stop or report it.
@@ -239,6 +252,11 @@ export const STORAGE_STRATEGIES: Record<string, FaultInjectionStrategy> = {
     tries: 'a container keeps the file system of an exclusive package mounted while the package leaves its node',
     isLater: true,
     draw: heldMount,
+  },
+  'left-mounted': {
+    tries: 'a daemon stops in order while the file system of its exclusive package is still mounted',
+    isByNameOnly: true,
+    draw: leftMounted,
   },
   'stray-instance': {
     tries:
