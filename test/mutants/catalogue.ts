@@ -8,6 +8,7 @@ import { LINK_QUALITY_MUTANTS } from './link-quality.js';
 import { MEMBERSHIP_MUTANTS } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PACKAGE_MUTANTS } from './package.js';
+import { PROCEDURE_MUTANTS } from './procedures.js';
 import { PROGRAM_MUTANTS } from './programs.js';
 import { REACHABILITY_MUTANTS } from './reachability.js';
 import { RELAY_MUTANTS } from './relay.js';
@@ -34,4 +35,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...REACHABILITY_MUTANTS,
   ...BYSTANDER_MUTANTS,
   ...LINK_QUALITY_MUTANTS,
+  ...PROCEDURE_MUTANTS,
 ];

@@ -1,0 +1,77 @@
+/** Planted bugs that show only when an operator follows the procedures of the manual. */
+import type { Mutant } from './mutant.js';
+
+export const PROCEDURE_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'every-stop-lends',
+    plants: 'the nodes of a site that shuts down lend their votes to the last one',
+    edits: [
+      {
+        file: 'src/core/membership/departing-voters.ts',
+        find: '  if (mayBeSiteShutdown(context, document, departing)) return;\n',
+        replace: '',
+      },
+    ],
+    caughtBy: ['L1', 'L5'],
+    aim: 'site-shutdown',
+    seed: 7,
+  },
+  {
+    name: 'loan-never-ends',
+    plants: 'lent votes are not restored until all of their nodes are back',
+    edits: [
+      {
+        file: 'src/core/membership/voters.ts',
+        find: 'const { lentVoters = [] } = document;',
+        replace: 'const lentVoters = [];',
+      },
+    ],
+    caughtBy: ['L1', 'L5'],
+    aim: 'patching',
+    seed: 1,
+  },
+  {
+    name: 'boots-on-own-vote',
+    plants: 'the only voter elects itself after a boot, without hearing from a majority',
+    edits: [
+      {
+        file: 'src/core/membership/boot.ts',
+        find: 'return 2 * unheard.length < configured.length ? [] : unheard;',
+        replace: 'return [];',
+      },
+    ],
+    caughtBy: ['S1', 'S4', 'S11', 'S14'],
+    aim: 'forced-quorum',
+    seed: 1,
+  },
+  {
+    name: 'restart-counts-as-boot',
+    plants: 'the only voter waits for a majority after a restart of its daemon',
+    edits: [{ file: 'src/core/membership/boot.ts', find: 'saveBootMark(context, true);', replace: '' }],
+    caughtBy: ['L1'],
+    aim: 'last-node-upgrade',
+    seed: 3,
+  },
+  {
+    name: 'double-run-unreported',
+    plants: 'only the node that finds out that an exclusive package ran twice raises the alarm',
+    edits: [{ file: 'src/core/membership/double-run.ts', find: 'report(context, name, found.nodes);', replace: ';' }],
+    caughtBy: ['L14'],
+    aim: 'forced-quorum',
+    seed: 3,
+  },
+  {
+    name: 'silent-after-reunion',
+    plants: 'a forced node does not announce its addresses again when a second quorum gives them up',
+    edits: [
+      {
+        file: 'src/core/membership/node-view.ts',
+        find: "if (state.kind !== 'solo' && forced === null) return false;",
+        replace: "if (state.kind !== 'solo') return false;",
+      },
+    ],
+    caughtBy: ['S9'],
+    aim: 'forced-quorum',
+    seed: 3,
+  },
+];
