@@ -10,7 +10,7 @@ import { runExplorerProcess } from './trial.js';
 const COUNT = repetitions(10);
 const WITHIN_MS = 60_000 * COUNT;
 
-test.skipIf(whyReleasesUnavailable()).each([undefined, 'bystanders', 'role-transfer'])(
+test.skipIf(whyReleasesUnavailable()).each([undefined, 'bystanders', 'role-transfer', 'patching', 'forced-quorum'])(
   'daemons of the last release and of this version violate no invariant together (strategy %s)',
   { timeout: WITHIN_MS },
   async (aim) => {

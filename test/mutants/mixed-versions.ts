@@ -1,10 +1,33 @@
 /** Builds an explorer in which each start of a daemon runs, at random, today's state machine or that of the last release. */
 import { dirname, join } from 'node:path';
 import { buildRelease, RELEASES } from '../release.js';
-import type { Mutant } from './mutant.js';
+import type { Mutant, SourceEdit } from './mutant.js';
 
-/** These invariants need state that the last release lacks, or promise more than it did. */
-const NEWER_INVARIANTS = ['S23', 'S24', 'S25', 'S26', 'S27', 'L12', 'L13'];
+/** The last release fences a node too early (S27), and has no alarm `ran-twice` (L14). */
+const NEWER_INVARIANTS = ['S27', 'L14'];
+
+/** The known faults of the last release in the quorum rules, as changes to what the invariants expect. */
+const KNOWN_QUORUM_FAULTS: readonly SourceEdit[] = [
+  // Every stopping node gives up its vote, and gets it back only when it returns.
+  {
+    file: 'src/simulation/invariant/voter-history.ts',
+    find: '[...this.#departing].some(mayLend) ? [this.#setOf(staying, { isLoan: true })] : []',
+    replace: '[this.#setOf(staying)]',
+  },
+  // The only voter elects itself after a boot, even if the others were forced to run without it.
+  {
+    file: 'src/simulation/invariant/forced-quorum.ts',
+    find: 'isCutOff && before.some((set) => canElect(returned, set, voters))',
+    replace:
+      'before.some((set) => (isCutOff || set.hasBooted) && canElect(returned, { ...set, hasBooted: false }, voters))',
+  },
+  // A forced node does not announce its addresses again when a second quorum gives them up.
+  {
+    file: 'src/simulation/invariant/forced-quorum.ts',
+    find: 'includes(name) && this.isWaiting()',
+    replace: "includes(name) && (this.isWaiting() || (name === 'S9' && this.#reunitedBy !== null))",
+  },
+];
 
 export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
   const released = join(dirname(buildRelease(RELEASES.at(-1))), '../dist/src/core/node.js');
@@ -25,12 +48,13 @@ export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
       },
       {
         file: 'src/simulation/invariant/scene.ts',
-        find: 'allInvariants(this, options)',
-        replace: `allInvariants(this, options).filter(({ name }) => !${JSON.stringify(NEWER_INVARIANTS)}.includes(name))`,
+        find: 'this.#violated = violated;',
+        replace: `this.#violated = (name, text) => ${JSON.stringify(NEWER_INVARIANTS)}.includes(name) || violated(name, text);`,
       },
-      // S5 compares a state machine with a twin, which must be of the same version.
+      // S5 and S23 compare a state machine with a twin, which must be of the same version.
       { file: 'src/simulation/invariant/inert-input.ts', find: 'new Node(', replace: 'new machine.constructor(' },
-      { file: 'src/simulation/invariant/client-experience.ts', find: 'this.#listeners.push(listener);', replace: '' },
+      { file: 'src/simulation/invariant/checked-shortcuts.ts', find: 'new Node(', replace: 'new machine.constructor(' },
+      ...KNOWN_QUORUM_FAULTS,
     ],
   };
 }
