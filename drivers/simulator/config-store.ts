@@ -4,9 +4,9 @@
  */
 import { computeConfigChange, whyChangeIsRefused } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
-import { describeDraft } from '../../src/config/draft.js';
+import { describeDraft, isChangedAlone } from '../../src/config/draft.js';
 import { ClusterFileError } from '../../src/config/problem.js';
-import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../src/core/revision.js';
+import type { ConfigReadResult, Draft, RunningConfig, ConfigTextId } from '../../src/core/revision.js';
 import {
   shouldOverwriteConfigFile,
   classifyConfigFileOnDisk,
@@ -29,13 +29,21 @@ export class SimulatedConfigStore {
   readonly #files: ScenarioConfigFiles;
   readonly #host: Host;
   readonly #disk: SimulatedStateDisk;
+  readonly #isArbiterUsable: (cluster: Cluster) => boolean;
   readonly #stored = new Map<ConfigTextId, string>();
   #storedRecord: RevisionRecord | null = null;
   /** The configuration texts that the daemon holds in memory. */
   readonly #texts = new Map<ConfigTextId, string>();
   #record: RevisionRecord;
 
-  constructor(files: ScenarioConfigFiles, host: Host, disk: SimulatedStateDisk, onDisk: string) {
+  constructor(
+    files: ScenarioConfigFiles,
+    host: Host,
+    disk: SimulatedStateDisk,
+    onDisk: string,
+    isArbiterUsable: (cluster: Cluster) => boolean,
+  ) {
+    this.#isArbiterUsable = isArbiterUsable;
     this.#files = files;
     this.#host = host;
     this.#disk = disk;
@@ -55,7 +63,7 @@ export class SimulatedConfigStore {
     this.#texts.clear();
     const active = this.isDraft ? this.#lastRun : null;
     const edited = active !== null && active !== this.onDisk;
-    const draft = edited ? describeDraft(this.#files.read(active), this.#files.read(this.onDisk)) : null;
+    const draft = edited ? this.#draftOf(this.#files.read(active)) : null;
     const diskId = this.addText(draft === null ? this.onDisk : active!);
     const record = this.#storedRecord ?? initialRevisionRecord(diskId);
     const file = selectStartupConfig(record, diskId);
@@ -85,13 +93,21 @@ export class SimulatedConfigStore {
   /** Reads and validates a configuration. In the simulator, the transfer payload is the plain text of the file. */
   read(id: ConfigTextId, payload: string | undefined, running: Cluster): ConfigReadResult | null {
     if (payload !== undefined && configTextId(payload) === id) this.addText(payload);
+    if (id === configTextId(this.onDisk)) this.addText(this.onDisk);
     const text = this.#textOf(id);
     if (text === undefined) return null;
     try {
       const cluster = this.#files.read(text);
-      const problems = [...whyChangeIsRefused(running, cluster), ...this.#missingNics(running, cluster)];
+      const liveOnly = whyChangeIsRefused(running, cluster);
+      const problems = [...liveOnly, ...this.#hostProblems(running, cluster)];
       if (!this.#store([id])) problems.push(`cannot write to the state directory: ${this.#disk.refusal!.text}`);
-      return { parcel: text, problems, warnings: [], change: computeConfigChange(running, cluster) };
+      return {
+        parcel: text,
+        problems,
+        warnings: [],
+        change: computeConfigChange(running, cluster),
+        ...(liveOnly.length > 0 && { liveOnly }),
+      };
     } catch (error) {
       if (!(error instanceof ClusterFileError)) throw error;
       return { parcel: text, problems: [error.message], warnings: [], change: null };
@@ -120,6 +136,25 @@ export class SimulatedConfigStore {
   #store(ids: readonly ConfigTextId[]): boolean {
     if (this.#disk.refusal === null) for (const id of ids) this.#stored.set(id, this.#textOf(id)!);
     return this.#disk.refusal === null;
+  }
+
+  #draftOf(active: Cluster): Draft | null {
+    const edited = this.#files.read(this.onDisk);
+    const draft = describeDraft(active, edited, configTextId(this.onDisk));
+    if (!isChangedAlone(active, edited)) return draft;
+    const problems = this.#hostProblems(active, edited);
+    return problems.length === 0 ? null : { ...draft, problems };
+  }
+
+  /**
+   * Only the arbiter of a draft is checked. A scenario that applies a file with a dead arbiter tests the rollback, as
+   * if the arbiter had failed just after the check.
+   */
+  #hostProblems(running: Cluster, cluster: Cluster): string[] {
+    const isDraft = this.isDraft && cluster.digest === this.#files.read(this.onDisk).digest;
+    const lacksArbiter =
+      isDraft && computeConfigChange(running, cluster).hasOtherArbiter && !this.#isArbiterUsable(cluster);
+    return [...this.#missingNics(running, cluster), ...(lacksArbiter ? ['the arbiter cannot be reached'] : [])];
   }
 
   #missingNics(running: Cluster, cluster: Cluster): string[] {

@@ -65,6 +65,8 @@ export interface DaemonOptions {
   keys: SimulatedKeys;
   /** The shared disk, if the cluster uses a disk arbiter. */
   sharedDisk?: SharedDisk;
+  /** Returns whether the arbiter that a configuration names exists and runs. By default, it does. */
+  isArbiterUsable?: (cluster: Cluster) => boolean;
   /** The serial line, if the host has one. */
   serial?: SerialWire;
   settle: () => void;
@@ -123,7 +125,13 @@ export class Daemon {
     const { world, name } = options.host;
     this.#cluster = options.files.forNode(name);
     this.disk = new SimulatedStateDisk(world, world.random.stream(`disk ${name}`));
-    this.files = new SimulatedConfigStore(options.files, options.host, this.disk, options.files.textForNode(name));
+    this.files = new SimulatedConfigStore(
+      options.files,
+      options.host,
+      this.disk,
+      options.files.textForNode(name),
+      options.isArbiterUsable ?? (() => true),
+    );
   }
 
   get keys(): SimulatedKeys {

@@ -35,7 +35,7 @@ import { injectFault } from './faults.js';
 import { SimulatedFenceAgents } from './fence-programs.js';
 import type { Host } from './host.js';
 import { BOOT_MS, powerOff } from './power.js';
-import { buildNetwork, hasDiskArbiter, createClonedHost, type Network } from './network.js';
+import { buildNetwork, hasDiskArbiter, isArbiterUsable, createClonedHost, type Network } from './network.js';
 import { MacLocationTracker } from './port-watch.js';
 import { SimulatedKeys } from './key-file.js';
 import { simulateKeygen } from './keygen.js';
@@ -193,6 +193,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       ...(provider && { providerCommands: () => new SimulatedProviderCommands(host, provider, router) }),
       journal: (at, entry) => this.#logEvent(name, at, entry),
       ...(this.#network.sharedDisk && hasDiskArbiter(cluster) && { sharedDisk: this.#network.sharedDisk }),
+      isArbiterUsable: (other) => isArbiterUsable(this.#network, other),
       ...(this.#network.serial && { serial: this.#network.serial }),
       made: (step, code) => {
         this.#note(name, `hands ${JSON.stringify(step)} ${code ?? 'done'}`);
@@ -227,9 +228,14 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     return this.#watcher!;
   }
 
-  /** Returns the parsed configuration file of the node. */
-  clusterOf(node: string): Cluster {
-    return this.#files!.forNode(node);
+  /** Returns the parsed configuration file of the node or, with `later`, the file that replaces it. */
+  clusterOf(node: string, later = false): Cluster {
+    return this.#files!.forNode(node, later);
+  }
+
+  /** Whether the scenario has a configuration file that can replace a node's own. */
+  get hasLaterFile(): boolean {
+    return Object.keys(this.#scenario!.later ?? {}).length > 0;
   }
 
   /** Whether the scenario has configuration files that an operator can apply. */

@@ -9,6 +9,7 @@ import { floatingAddressStrings } from '../../src/core/takeover/floating-address
 import { usesGate } from '../../src/core/takeover/floating/gate-request.js';
 import { parseRoute } from '../route-text.js';
 import { addAddress } from './addresses.js';
+import { arbiterHosts } from '../../src/config/rules/arbiter-hosts.js';
 import { Arbiter } from './arbiter.js';
 import { Bridge, connectBridgesWithTrunk, type Port } from './bridge.js';
 import type { Cable } from './cable.js';
@@ -72,6 +73,15 @@ function connectSerialLine(network: Network, clusterOf: (node: string) => Cluste
   const serials = hosts.map(({ name }) => clusterOf(name).nodes.find((node) => node.name === name)?.serial);
   if (hosts.length === 2 && serials[0] && serials[1])
     network.serial = new SerialWire(network.world, serials[0].baud, [first!, second!]);
+}
+
+/** Returns whether the arbiter that the configuration names, if any, exists in this network and runs. */
+export function isArbiterUsable({ arbiter, sharedDisk }: Network, cluster: Cluster): boolean {
+  if (hasDiskArbiter(cluster)) return sharedDisk !== null;
+  const [named] = arbiterHosts(cluster);
+  if (named === undefined) return true;
+  if (!arbiter?.runs || !arbiter.host.powered) return false;
+  return [...arbiter.host.nics.values()].some(({ addresses }) => addresses.some(({ local }) => local === named));
 }
 
 export function hasDiskArbiter({ quorum }: Cluster): boolean {

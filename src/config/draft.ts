@@ -1,10 +1,13 @@
 /** Determines how many nodes must be restarted with an edited file before it replaces the active configuration (rule F9). */
-import type { Draft } from '../core/revision.js';
+import type { ConfigTextId, Draft } from '../core/revision.js';
 import type { Cluster } from './cluster.js';
 
-/** Returns null if no other node has a say, so that the restart of this node activates the file. */
-export function describeDraft(active: Cluster, edited: Cluster): Draft | null {
-  if (active.nodes.length === 1 || edited.nodes.length === 1) return null;
+/** Returns whether no other node has a say, so that the restart of this node activates a file that suits its host. */
+export function isChangedAlone(active: Cluster, edited: Cluster): boolean {
+  return active.nodes.length === 1 || edited.nodes.length === 1;
+}
+
+export function describeDraft(active: Cluster, edited: Cluster, id: ConfigTextId): Draft {
   const nodes = active.nodes.map(({ name }) => name).filter((name) => edited.nodes.some((it) => it.name === name));
   const channel = (cluster: Cluster): string =>
     JSON.stringify([
@@ -15,7 +18,7 @@ export function describeDraft(active: Cluster, edited: Cluster): Draft | null {
   // A node that is left behind on the old channel could never learn that the others have changed over.
   const needed = channel(active) === channel(edited) ? Math.floor(nodes.length / 2) + 1 : nodes.length;
   // One node is never enough, because a mistyped name of its only peer must not take it out of the cluster.
-  return { digest: edited.digest, nodes, needed: Math.max(2, needed) };
+  return { id, digest: edited.digest, nodes, needed: Math.max(2, needed) };
 }
 
 export function ownAddresses({ nodes }: Cluster, node: string): string[] {

@@ -291,6 +291,8 @@ type ClusterAlarm =
   | 'ran-twice'
   | 'fencing-failed'
   | 'file-not-taken'
+  | 'file-outdated'
+  | 'file-rejected'
   | 'file-stays'
   | 'no-quorum'
   | 'node-removed'

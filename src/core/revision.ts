@@ -1,5 +1,5 @@
 /**
- * Defines the plain-data types for changing the configuration file while the cluster runs (rules F1 to F14 of
+ * Defines the plain-data types for changing the configuration file while the cluster runs (rules F1 to F15 of
  * docs/reference/internals/membership.md).
  */
 import type { Ms } from './time.js';
@@ -49,11 +49,14 @@ export interface RunningConfig {
 
 /** A valid configuration file that waits until enough nodes have been restarted with it (rule F9). */
 export interface Draft {
+  id: ConfigTextId;
   digest: string;
   /** The nodes that both the active configuration and the draft list. */
   nodes: string[];
   /** How many of these nodes must have the draft, including this one. */
   needed: number;
+  /** Set if the draft failed the checks of this host at startup, because no other node has a say (rule F8). */
+  problems?: string[];
 }
 
 /** Describes the effects on the cluster of switching from the active configuration to a new one. */
@@ -94,6 +97,8 @@ export interface NodeConfigValidation {
 export interface ConfigReadResult extends NodeConfigValidation {
   /** The configuration text, compressed and encrypted for transfer to other nodes. Each character represents one byte. */
   parcel: string;
+  /** Those of the problems that only rule out a change while the cluster runs, and not one by restarting. */
+  liveOnly?: string[];
   /** The effects of the change. It is null if the text is not a configuration that this version of baton can run. */
   change: ConfigChangeImpact | null;
 }
@@ -121,6 +126,11 @@ export function compareRevisions(a: Revision | null | undefined, b: Revision | n
 /** Returns whether the node runs exactly that revision. */
 export function runsRevision(file: RunningConfig, revision: Revision | null): boolean {
   return file.departs === undefined && compareRevisions(file.revision, revision) === 0;
+}
+
+/** Returns the problems that also rule out a change by restarting. */
+export function restartProblems({ problems, liveOnly }: Pick<ConfigReadResult, 'problems' | 'liveOnly'>): string[] {
+  return problems.filter((problem) => !liveOnly?.includes(problem));
 }
 
 export function withoutDraft(file: RunningConfig): RunningConfig {

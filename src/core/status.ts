@@ -7,7 +7,7 @@ import type { JournalEvent } from './event-catalog.js';
 export type { DownReason, HealthReason, SuspectReason, NicUpCaveat } from './cause.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
 import type { LinkDetails, LinkQualityStatus } from './link-status.js';
-import type { RevisionOrigin } from './revision.js';
+import type { Revision, RevisionOrigin } from './revision.js';
 
 export type NicHealth = 'up' | 'suspect' | 'down';
 
@@ -418,9 +418,10 @@ export interface ConfigRevisionStatus extends Partial<RevisionOrigin> {
   departs?: 'edited' | 'went-back';
   /**
    * The progress of the change. While it is `changing`, the next change has to wait. An `unconfirmed` revision is
-   * rolled back unless an operator keeps it.
+   * rolled back unless an operator keeps it. An `outdated` node serves with an older file than the revision `missing`.
    */
-  state: 'changing' | 'trial' | 'unconfirmed' | 'settled';
+  state: 'changing' | 'trial' | 'unconfirmed' | 'settled' | 'outdated';
+  missing?: Revision;
   /** The latest time at which the revision will be rolled back, as far as this node knows. */
   backAt?: Ms;
 }

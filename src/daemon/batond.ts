@@ -311,7 +311,9 @@ class Daemon {
       clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
       linkHistory: (query) => this.#linkHistory.read(query),
       ask,
-      file: shadow ? REJECT_CONFIG_REQUESTS : createConfigRequestHandler(runDir, this.#files, ask),
+      file: shadow
+        ? REJECT_CONFIG_REQUESTS
+        : createConfigRequestHandler(runDir, this.#files, ask, () => this.#engine.status(shadow)),
       listeners: (input) => this.#engine.send({ ask: 'listeners', input }),
       note: (note) => this.#journal.add({ ...note, at: monotonicMs() }),
       last: (count) => this.#journal.last(count),

@@ -152,10 +152,42 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     name: 'text-missing-at-the-arbiter',
     plants: 'a coordinator waits forever for the text of a configuration that it knows only from the arbiter',
     edits: [
-      { file: 'src/core/reconfig/activation.ts', find: '    membershipState.forgone = revision;\n', replace: '' },
+      {
+        file: 'src/core/reconfig/activation.ts',
+        find: '    if (isOverdue) membershipState.forgone = revision;\n',
+        replace: '',
+      },
     ],
     caughtBy: ['L1', 'L3', 'L5'],
     aim: 'file-missed',
+    seed: 2,
+  },
+  {
+    name: 'draft-unchecked',
+    plants: 'a file that failed its checks becomes active once enough nodes have restarted with it (rule F9)',
+    edits: [
+      {
+        file: 'src/core/reconfig/draft-check.ts',
+        find: '  return problems.length === 0;',
+        replace: '  return true;',
+      },
+    ],
+    caughtBy: ['S28'],
+    aim: 'files-left',
+    seed: 1,
+  },
+  {
+    name: 'older-file-becomes-revision',
+    plants: 'a node that returns alone with an older file makes it the next revision (rule F15)',
+    edits: [
+      {
+        file: 'src/core/membership/lease-config.ts',
+        find: '  if (hasOlderFile(world, document)) return withRevisionSuspended(document, adapted);\n',
+        replace: '',
+      },
+    ],
+    caughtBy: ['S29'],
+    aim: 'files-left',
     seed: 2,
   },
   {

@@ -3,8 +3,11 @@ import { dirname, join } from 'node:path';
 import { buildRelease, RELEASES } from '../release.js';
 import type { Mutant, SourceEdit } from './mutant.js';
 
-/** The last release fences a node too early (S27), and has no alarm `ran-twice` (L14). */
-const NEWER_INVARIANTS = ['S27', 'L14'];
+/**
+ * The last release fences a node too early (S27), activates a rejected file (S28), makes an older file a revision (S29),
+ * and has no alarm `ran-twice` (L14).
+ */
+const NEWER_INVARIANTS = ['S27', 'S28', 'S29', 'L14'];
 
 /** The known faults of the last release in the quorum rules, as changes to what the invariants expect. */
 const KNOWN_QUORUM_FAULTS: readonly SourceEdit[] = [
@@ -35,6 +38,8 @@ export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
   return {
     name: 'mixed-versions',
     edits: [
+      // The outage that follows a rejected file on the last release would violate L1.
+      { file: 'src/simulation/explorer/aim/files-left.ts', find: 'share: 0.03,', replace: 'isByNameOnly: true,' },
       {
         file: 'drivers/simulator/daemon.ts',
         find: nodeImport,

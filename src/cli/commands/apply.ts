@@ -131,7 +131,11 @@ export default class Apply extends ApplyConfigCommand {
    */
   private async reload(control: Control, flags: ApplyFlags): Promise<{ revision: number; plan?: ConfigChangePlan }> {
     const [{ diskFile, status }, { path }] = await Promise.all([control.status(), control.clusterFile()]);
-    const { number = 1, by = 'another node', departs } = status.file ?? {};
+    const { number = 1, by = 'another node', departs, missing } = status.file ?? {};
+    if (missing !== undefined)
+      throw new CommandFailure(
+        `this node lacks revision ${missing.number} of the configuration, and a reload could undo it\nTo apply ${path} anyway, run: baton apply`,
+      );
     if (diskFile?.isOfOlder)
       throw new CommandFailure(
         `revision ${number} arrived from ${by} after ${path} was edited, and a reload could undo it\nTo see the differences, run: baton file diff\nTo apply the file anyway, run: baton apply`,

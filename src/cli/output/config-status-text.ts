@@ -21,7 +21,9 @@ export function configStatusText(daemon: DaemonStatus, paint: Colorizer): string
 }
 
 function revisionText(file: ConfigRevisionStatus, now: number, paint: Colorizer): string {
-  const { number, departs, state, backAt } = file;
+  const { number, departs, state, backAt, missing } = file;
+  if (missing !== undefined)
+    return paint.warn(`This node serves with an older configuration file than revision ${missing.number}.`);
   if (departs === 'edited')
     return paint.warn(
       `This node was started with an edited configuration file instead of revision ${number}. To see the changes, run: baton plan`,

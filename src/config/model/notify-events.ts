@@ -77,6 +77,8 @@ export const NOTIFY_TOPICS = {
       'key-newer',
       'file-went-back',
       'file-not-taken',
+      'file-outdated',
+      'file-rejected',
       'file-stays',
       'file-not-written',
       'file-unsafe',

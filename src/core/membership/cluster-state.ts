@@ -176,6 +176,15 @@ export interface AppliedRevision extends Revision, RevisionOrigin {
    * enabled again when `barred` is removed (rule F6).
    */
   restores?: string[];
+  /**
+   * Set while the cluster serves with an older file, whose digest the cluster state then has (rule F15). It holds the
+   * unfinished part of the change, and the state of the packages and nodes that the older file does not list.
+   */
+  suspended?: Pick<AppliedRevision, 'before' | 'barred'> & {
+    placements: Record<string, Placement>;
+    packages: Record<string, PackageOverride>;
+    locks: Record<string, OperatorLock>;
+  };
 }
 
 export interface ClusterState {
@@ -360,14 +369,31 @@ function isTexts(value: unknown): value is string[] {
 
 function parseAppliedRevision(value: unknown): AppliedRevision | null {
   if (!isRecord(value) || parseStateVersion(value['since']) === null) return null;
-  const { number, id, by, cause, before, barred, trial } = value;
+  const { number, id, by, cause, trial, suspended } = value;
   const fits =
     Number.isSafeInteger(number) &&
     [id, by, cause].every(isText) &&
-    (before === undefined || (isRecord(before) && isText(before['digest']) && isText(before['id']))) &&
-    (barred === undefined || isTexts(barred)) &&
+    hasValidTransition(value) &&
+    (suspended === undefined || isValidSuspension(suspended)) &&
     (trial === undefined || (isRecord(trial) && isTexts(trial['nodes']) && isTexts(trial['packages'])));
   return fits ? (value as unknown as AppliedRevision) : null;
+}
+
+function hasValidTransition({ before, barred }: Fields): boolean {
+  return (
+    (before === undefined || (isRecord(before) && isText(before['digest']) && isText(before['id']))) &&
+    (barred === undefined || isTexts(barred))
+  );
+}
+
+function isValidSuspension(value: unknown): boolean {
+  if (!isRecord(value) || !hasValidTransition(value)) return false;
+  const { placements, packages, locks } = value;
+  return (
+    [packages, locks].every((all) => isRecord(all) && Object.values(all).every(isRecord)) &&
+    isRecord(placements) &&
+    Object.values(placements).every((placement) => parsePlacement(placement) !== null)
+  );
 }
 
 function parseRestarts(value: unknown): Record<string, string> | null {

@@ -8,8 +8,8 @@ import type { Ms } from '../input.js';
 import { nextMessageSequence, retransmitMs, sentAtForSequence } from './follower.js';
 import {
   isConfigRevisionPendingLocally,
-  matchesLocalConfig,
   mayGrantLeases,
+  needsAdaptingToLocalConfig,
   adaptClusterStateToLocalConfig,
 } from './lease-config.js';
 import { suspendOffice } from './arbiter-pause.js';
@@ -329,7 +329,12 @@ function endRelays(context: MembershipContext, election: CoordinatorState): void
 function switchToLocalConfig(context: MembershipContext, election: CoordinatorState): void {
   const { world, state, now } = context;
   const { document } = state.record;
-  if (document === null || matchesLocalConfig(world, document) || now < election.oldLeasesEnd || !isRecordOnDisk(state))
+  if (
+    document === null ||
+    !needsAdaptingToLocalConfig(world, document) ||
+    now < election.oldLeasesEnd ||
+    !isRecordOnDisk(state)
+  )
     return;
   if (compareVersions(election.committed, document.version) !== 0) return;
   if (

@@ -11,12 +11,13 @@
  */
 import type { Timing } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import { compareRevisions, revisionNumber, type Revision, type ConfigTextId } from '../revision.js';
+import { compareRevisions, revisionNumber, runsRevision, type Revision, type ConfigTextId } from '../revision.js';
 import type { NodeContext } from '../world.js';
 import { compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
 import { watchdogTimeoutForPlacement } from './exclusive.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from './lease-duration.js';
 import type { MembershipState } from './state.js';
+import { withRevisionResumed, withRevisionSuspended } from './suspended-revision.js';
 
 /** Returns T(L) for these timing settings: the time after which the longest lease has certainly expired. */
 function leaseExpiryBoundMs(timing: Timing): Ms {
@@ -47,9 +48,10 @@ export function withoutRemovedPackages({ cluster }: NodeContext, document: Clust
 
 /**
  * Returns the cluster state adapted to this node's configuration. If revisions are in use, that configuration becomes
- * the next revision, so that all nodes activate it.
+ * the next revision, so that all nodes activate it, unless it is older than the cluster state's revision (rule F15).
  */
-export function adaptClusterStateToLocalConfig(world: NodeContext, document: ClusterState): ClusterState {
+export function adaptClusterStateToLocalConfig(world: NodeContext, stored: ClusterState): ClusterState {
+  const document = withRevisionResumed(stored);
   const { packages, fence } = world.cluster;
   const { orders, placements } = withoutRemovedPackages(world, document);
   delete orders.kept;
@@ -69,13 +71,33 @@ export function adaptClusterStateToLocalConfig(world: NodeContext, document: Clu
     const { watchdogMs } = watchdogTimeoutForPlacement(world.cluster, name);
     placements[name] = watchdogMs ? { ...placement, watchdogMs: Math.max(before, watchdogMs) } : placement;
   }
-  return {
-    ...document,
-    ...localConfigDigestAndLeaseExpiry(world),
-    placements,
-    orders,
-    ...ownRevision(world, document),
-  };
+  const adapted = { ...document, ...localConfigDigestAndLeaseExpiry(world), placements, orders };
+  if (hasOlderFile(world, document)) return withRevisionSuspended(document, adapted);
+  const resumes = stored.file?.suspended !== undefined && runsRevision(world.file, stored.file);
+  return resumes ? adapted : { ...adapted, ...ownRevision(world, document) };
+}
+
+/** Returns whether a coordinator has to adapt the cluster state to its configuration. */
+export function needsAdaptingToLocalConfig(world: NodeContext, document: ClusterState): boolean {
+  if (!matchesLocalConfig(world, document)) return true;
+  return document.file?.suspended !== undefined && !hasOlderFile(world, document);
+}
+
+/**
+ * Returns whether this node's file precedes the cluster state's revision. That includes a node that rolled back on its
+ * own (rule F7) from a revision that then passed its probation.
+ */
+function hasOlderFile({ file }: NodeContext, { file: applied }: ClusterState): boolean {
+  if (applied === undefined) return false;
+  const order = compareRevisions(applied, file.revision);
+  return order > 0 || (order === 0 && file.departs === 'went-back' && applied.trial === undefined);
+}
+
+/** Rule F15: returns the revision in whose place the cluster serves with this node's older file, or null. */
+export function suspendedRevision(world: NodeContext, { record: { document } }: MembershipState): Revision | null {
+  if (document?.file?.suspended === undefined || needsAdaptingToLocalConfig(world, document)) return null;
+  const { number, since, id } = document.file;
+  return { number, since, id };
 }
 
 /**
@@ -137,10 +159,10 @@ export function maxLeaseExpiryMs({ cluster }: NodeContext, document: ClusterStat
 }
 
 /**
- * Returns whether the cluster state names a revision that this node has yet to activate. A coordinator must not replace
- * such a revision with its own configuration.
+ * Returns whether the cluster state names a revision that this node has yet to activate. A coordinator first tries to
+ * fetch it.
  */
-export function isConfigRevisionPendingLocally({ file }: NodeContext, { record, forgone }: MembershipState): boolean {
-  const applied = record.document?.file;
-  return compareRevisions(applied, file.revision) > 0 && compareRevisions(applied, forgone) !== 0;
+export function isConfigRevisionPendingLocally(world: NodeContext, { record, forgone }: MembershipState): boolean {
+  const { document } = record;
+  return document !== null && hasOlderFile(world, document) && compareRevisions(document.file, forgone) !== 0;
 }

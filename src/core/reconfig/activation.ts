@@ -12,6 +12,7 @@ import { setRecurringPart, sendToPeer } from '../health/monitor.js';
 import { PART_KIND } from '../wire/part.js';
 import type { Ms } from '../input.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../journal.js';
+import { suspendedRevision } from '../membership/lease-config.js';
 import * as membership from '../membership/member.js';
 import { isBoundToQuorum } from '../membership/quorum-switch.js';
 import {
@@ -28,7 +29,7 @@ import { loadConfigText } from './config-transfer.js';
 
 /**
  * A coordinator grants no leases while it cannot fetch the configuration named in the cluster state. After this many
- * `nodeTimeout` periods it continues with its own configuration.
+ * `nodeTimeout` periods it serves with its older file (rule F15).
  */
 const FETCH_GIVE_UP_TIMEOUTS = 5;
 
@@ -68,14 +69,16 @@ export function activateCommittedRevision(context: ReconfigContext): boolean {
   const { known, file } = state;
   if (known === null || state.isTaking || takeover.stopping !== null) return state.isTaking;
   const document = membership.clusterState(membershipState);
-  const hasQuorumForConfig =
-    document?.digest === world.cluster.digest && membership.hasQuorum({ world, state: membershipState, now });
+  const hasQuorum = document !== null && membership.hasQuorum({ world, state: membershipState, now });
+  const hasQuorumForConfig = hasQuorum && document.digest === world.cluster.digest;
+  // A node that rolled back on its own can learn from the arbiter alone that the revision passed its probation.
+  const isInformed = hasQuorumForConfig || (hasQuorum && file.departs === 'went-back' && document.file !== undefined);
   // Fall back to the newest known revision, because a coordinator that runs an older version of baton omits the
   // revision from the cluster state.
   const applied = document?.file ?? known.revision;
   if (
     membershipState.kind === 'off' ||
-    (hasQuorumForConfig && compareRevisions(applied, known.revision) === 0 && !document.file?.trial)
+    (isInformed && compareRevisions(applied, known.revision) === 0 && !document.file?.trial)
   )
     known.isOnTrial = false;
   if (hasQuorumForConfig) state.ledAt = now;
@@ -114,15 +117,18 @@ function activateKnownRevision(
   const reading = loadConfigText(context, id, sources.length > 0 ? sources : peers);
   const change = reading?.change ?? null;
   if (change === null) {
-    if (now - at < FETCH_GIVE_UP_TIMEOUTS * world.cluster.timing.nodeTimeoutMs) return true;
-    membershipState.forgone = revision;
+    if (state.texts[id]?.is === 'being-read') return true;
+    const isOverdue = now - at >= FETCH_GIVE_UP_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
+    if (isOverdue) membershipState.forgone = revision;
     const why = reading === null ? 'no online node has a copy of that revision' : reading.problems.join('; ');
-    raiseAlarm(
-      context,
-      'file-not-taken',
-      'file-not-taken',
-      `this node cannot load revision ${number} of the configuration: ${why}`,
-    );
+    const problem = `cannot load revision ${number} of the configuration: ${why}`;
+    if (compareRevisions(suspendedRevision(world, membershipState), revision) === 0) {
+      clearAlarm(context, 'file-not-taken');
+      raiseAlarm(context, 'file-outdated', 'file-outdated', outdatedText(problem));
+    } else if (isOverdue) {
+      clearAlarm(context, 'file-outdated');
+      raiseAlarm(context, 'file-not-taken', 'file-not-taken', `this node ${problem}`);
+    }
     return true;
   }
   if (!change.nodes.includes(world.self.name)) saveRunningConfig(context, { ...state.file, leftWith: revision });
@@ -179,7 +185,7 @@ export function logConfigActivated(context: ReconfigContext): void {
     cause: departs !== undefined ? 'no-coordinator' : (cause ?? 'heard'),
     evidence,
   });
-  for (const key of ['file-not-taken', 'file-stays']) clearAlarm(context, key);
+  for (const key of ['file-not-taken', 'file-outdated', 'file-stays']) clearAlarm(context, key);
 }
 
 /**
@@ -204,6 +210,10 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
     for (const node of listeners) sendToPeer(world, health, now, node, [], out, true);
   }
   return runsKnownRevision && !isClear;
+}
+
+function outdatedText(problem: string): string {
+  return `this node serves with an older file, because it ${problem}. Start a node that has the revision. To replace the revision with this node's file for good, run: baton apply`;
 }
 
 function removedText({ number }: Revision): string {

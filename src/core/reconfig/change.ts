@@ -1,5 +1,5 @@
 /**
- * The entry point of the reconfig stage, which switches the configuration file while the cluster runs (rules F1 to F14 of
+ * The entry point of the reconfig stage, which switches the configuration file while the cluster runs (rules F1 to F15 of
  * docs/reference/internals/membership.md).
  *
  *   operator ─▶ request ─▶ validation ──check, want, chunk──▶ every node reads the text
@@ -14,6 +14,7 @@ import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
 import { decodeRevisionReport } from '../wire/revision-report.js';
 import { retainEntries } from '../removed-names.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
+import { suspendedRevision } from '../membership/lease-config.js';
 import * as membership from '../membership/member.js';
 import { isSwitchingToQuorum } from '../membership/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
@@ -64,17 +65,18 @@ export function initialState(file: RunningConfig, now: Ms): ReconfigState {
 function hasWork({ world, state, now, membership: membershipState }: ReconfigContext, input: Input): boolean {
   if (isNicTrafficInput(input)) return false;
   if (state.isBusy || world.mail.length > 0 || now >= (state.dueAt ?? Infinity)) return true;
-  if (input.kind === 'draft-withdrawn') return true;
+  if (state.file.draft !== undefined) return true;
   return input.kind === 'operator-asked' || input.kind === 'file-read' || isChangeInProgress(state, membershipState);
 }
 
 /**
- * Returns whether this node is the coordinator and the cluster state records a change that is unfinished or new to this
- * node.
+ * Returns whether this node is the coordinator and the cluster state records a change that is unfinished, new to this
+ * node, or rolled back by it alone.
  */
 function isChangeInProgress(state: ReconfigState, membershipState: membership.MembershipState): boolean {
   const applied = membership.clusterState(membershipState)?.file;
   if (applied === undefined || membershipState.election.role !== 'coordinator') return false;
+  if (state.file.departs === 'went-back') return true;
   return applied.before !== undefined || compareRevisions(applied, state.known?.revision) > 0;
 }
 
@@ -206,6 +208,7 @@ export function status(
   const isFinished = before === undefined && !isSwitchingToQuorum(world, membership.clusterState(membershipState));
   const onTrial = trial?.confirmMs === undefined ? 'trial' : 'unconfirmed';
   const isOnTrial = file.fallback !== undefined && file.leftWith === undefined;
+  const missing = suspendedRevision(world, membershipState);
   return {
     ...report,
     file: {
@@ -213,7 +216,8 @@ export function status(
       id: file.id,
       ...(file.departs && { departs: file.departs }),
       ...file.origin,
-      state: isBehind ? 'changing' : isOnTrial ? onTrial : isFinished ? 'settled' : 'changing',
+      ...(missing && { missing }),
+      state: missing ? 'outdated' : isBehind ? 'changing' : isOnTrial ? onTrial : isFinished ? 'settled' : 'changing',
       ...(isOnTrial && { backAt: known.at + (trial?.confirmMs ?? configProbationTimeoutMs(world)) }),
     },
   };

@@ -1,6 +1,6 @@
 /**
- * Rule F9: activates an edited file once enough nodes have been restarted with it. Until then the node runs the active
- * configuration, and only reports the digest of its draft.
+ * Rule F9: activates an edited file once it has passed its checks and enough nodes have been restarted with it. Until
+ * then the node runs the active configuration, and only reports the digest of its draft.
  *
  * Safety does not depend on this file, because a daemon that starts with another configuration has no lease (rule F3).
  */
@@ -8,6 +8,7 @@ import { peerInfo, setRecurringPart } from '../health/monitor.js';
 import { compareRevisions, withoutDraft } from '../revision.js';
 import { encodeDraftReport, reportsDraft } from '../wire/draft-report.js';
 import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
+import { advanceDraftCheck, forgetDraftCheck } from './draft-check.js';
 import type { ReconfigContext } from './state.js';
 
 /** Returns whether the report names this node's draft. */
@@ -23,13 +24,18 @@ export function withdrawDraft({ world, state }: ReconfigContext): void {
   world.file = state.file = withoutDraft(state.file);
 }
 
-/** Reports the draft, and activates it when its time has come. Returns whether the node is waiting for that time. */
-export function advanceDraft({ world, state, now, health, takeover, out }: ReconfigContext): boolean {
+/**
+ * Checks and reports the draft, and activates it when its time has come. Returns whether the node is waiting for the
+ * check or for that time.
+ */
+export function advanceDraft(context: ReconfigContext): boolean {
+  const { world, state, now, health, takeover, out } = context;
   const { draft, revision } = state.file;
-  if (draft === undefined) {
+  if (draft === undefined) forgetDraftCheck(context);
+  if (draft === undefined || !advanceDraftCheck(context, draft)) {
     if (state.draft !== undefined) setRecurringPart(health, PART_KIND.draft, null);
     delete state.draft;
-    return false;
+    return state.draftCheck?.survey != null;
   }
   if (state.draft === undefined) setRecurringPart(health, PART_KIND.draft, encodeDraftReport(draft.digest));
   const progress = (state.draft ??= { reportedAt: {}, agreedAt: null });

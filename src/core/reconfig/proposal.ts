@@ -110,7 +110,7 @@ function drainBlocker(document: ClusterState): string | null {
 
 /** Rule F6: only one configuration change may be in progress at a time. Returns the reason for a refusal, or null. */
 function probationBlocker({ file }: ClusterState): string | null {
-  if (file?.trial === undefined) return null;
+  if (file?.trial === undefined || file.suspended !== undefined) return null;
   return `revision ${file.number} is still in its probation period${file.trial.confirmMs ? '. To confirm it, run: baton apply --keep' : ''}`;
 }
 

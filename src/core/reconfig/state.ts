@@ -30,6 +30,8 @@ export interface ValidationRound {
   token: string;
   id: ConfigTextId;
   afresh: boolean;
+  /** Set if the text is a draft, which a restart would activate. */
+  forRestart?: true;
   /** The nodes that were reachable when the round began, including this node. */
   nodes: string[];
   verdicts: Record<string, NodeConfigValidation>;
@@ -98,7 +100,7 @@ export interface ReconfigState {
   words: Record<string, RevisionReport>;
   texts: Record<ConfigTextId, CachedConfigText>;
   /** The latest validation request from each peer. `isOwed` means that this node has not sent its result yet. */
-  checks: Record<string, { token: string; id: ConfigTextId; isOwed: boolean; until: Ms }>;
+  checks: Record<string, { token: string; id: ConfigTextId; isOwed: boolean; until: Ms; forRestart?: true }>;
   pendingRequests: PendingConfigRequest[];
   tokens: number;
   watch: RevisionProbationState | null;
@@ -112,6 +114,8 @@ export interface ReconfigState {
    * the same draft, and `agreedAt` the time since which enough nodes have it.
    */
   draft?: { reportedAt: Record<string, Ms>; agreedAt: Ms | null };
+  /** The check of this node's draft. `runs` holds the daemon run of each node when it was last asked. */
+  draftCheck?: { runs: Record<string, string>; survey: ValidationRound | null; hasPassed: boolean };
   /** Whether this node is in the middle of switching to a new configuration file (the `take-file` action). */
   isTaking: boolean;
   /**

@@ -4,7 +4,13 @@
  */
 import type { ConfigTransferMessage } from '../wire/transfer-message.js';
 import type { Ms } from '../input.js';
-import type { ConfigReadResult, ClusterConfigValidation, NodeConfigValidation, ConfigTextId } from '../revision.js';
+import {
+  restartProblems,
+  type ConfigReadResult,
+  type ClusterConfigValidation,
+  type NodeConfigValidation,
+  type ConfigTextId,
+} from '../revision.js';
 import {
   nextRequestToken,
   isNodeReachable,
@@ -47,18 +53,19 @@ function isCachedAsValid({ state }: ReconfigContext, id: ConfigTextId): boolean 
  */
 export function advanceValidation(context: ReconfigContext, survey: ValidationRound): ClusterConfigValidation | null {
   const { world, now } = context;
-  const { token, id, afresh, verdicts } = survey;
+  const { token, id, afresh, forRestart, verdicts } = survey;
   const own = loadConfigText(context, id, reachablePeers(context));
   // The peers start only now, and a large file takes them about as long as it took this node.
   if (own !== null && !(world.self.name in verdicts))
     survey.until = Math.max(survey.until, now + 3 * (now - survey.askedAt));
-  if (own !== null) verdicts[world.self.name] = localValidationResult(context, own);
+  if (own !== null) verdicts[world.self.name] = localValidationResult(context, own, survey);
   const silent = survey.nodes.filter((node) => !(node in verdicts) && isNodeReachable(context, node));
   // Do not wait for the other nodes if the text is not a configuration at all, because it is then invalid everywhere.
   if (silent.length > 0 && now < survey.until && own?.change !== null) {
     if (own === null || now - survey.askedAt < resendIntervalMs(world)) return null;
     survey.askedAt = now;
-    for (const node of silent) sendTransferMessage(context, node, { says: 'check', token, id, afresh });
+    for (const node of silent)
+      sendTransferMessage(context, node, { says: 'check', token, id, afresh, ...(forRestart && { forRestart }) });
     return null;
   }
   for (const node of own?.change === null ? [] : silent)
@@ -75,8 +82,11 @@ export function advanceValidation(context: ReconfigContext, survey: ValidationRo
  */
 function localValidationResult(
   { world, takeover }: ReconfigContext,
-  { problems, warnings, change }: ConfigReadResult,
+  reading: ConfigReadResult,
+  { forRestart }: Pick<ValidationRound, 'forRestart'>,
 ): NodeConfigValidation {
+  const { problems, warnings, change } = reading;
+  if (forRestart) return { problems: restartProblems(reading), warnings: [] };
   const stranded = Object.values(takeover.nets)
     .filter(({ active }) => active in world.host && change?.goneNics.includes(`${world.self.name}/${active}`))
     .map(
@@ -102,16 +112,29 @@ export function handleValidationResult(
   const { token, problems, warnings } = message;
   for (const survey of [...state.pendingRequests.map((request) => request.survey), state.watch?.back?.survey])
     if (survey?.token === token) survey.verdicts[node] = { problems, warnings };
+  const survey = state.draftCheck?.survey;
+  if (survey?.token !== token) return;
+  const own = state.texts[survey.id];
+  if (own?.is !== 'read') return;
+  // A peer with version 0.4.0 objects to every change that needs a restart, so its objection says nothing about its host.
+  const isInconclusive = !message.forRestart && own.reading.liveOnly !== undefined;
+  survey.verdicts[node] = { problems: isInconclusive ? [] : problems, warnings };
 }
 
 export function handleValidationRequest(
   context: ReconfigContext,
   node: string,
-  { token, id, afresh }: ConfigTransferMessage & { says: 'check' },
+  { token, id, afresh, forRestart }: ConfigTransferMessage & { says: 'check' },
 ): void {
   const { state, now } = context;
   if (state.checks[node]?.token !== token && (afresh || !isCachedAsValid(context, id))) evictConfigText(context, id);
-  state.checks[node] = { token, id, isOwed: true, until: now + VALIDATION_TIMEOUT_MS };
+  state.checks[node] = {
+    token,
+    id,
+    isOwed: true,
+    until: now + VALIDATION_TIMEOUT_MS,
+    ...(forRestart && { forRestart }),
+  };
 }
 
 /** Answers the peers' validation requests whose text has been read. Returns whether any request is still unanswered. */
@@ -124,7 +147,8 @@ export function answerValidationRequests(context: ReconfigContext): boolean {
       sendTransferMessage(context, node, {
         says: 'verdict',
         token: check.token,
-        ...localValidationResult(context, reading),
+        ...(check.forRestart && { forRestart: true }),
+        ...localValidationResult(context, reading, check),
       });
     if (reading !== null || now >= check.until) check.isOwed = false;
   }

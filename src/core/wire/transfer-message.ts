@@ -19,9 +19,13 @@ export const CONFIG_PAYLOAD_MAX_BYTES = 64 * CONFIG_CHUNK_LENGTH;
 export type ConfigTransferMessage =
   /** Requests the chunks of that configuration text, starting at the index `from`. */
   | { says: 'want'; id: ConfigTextId; from: number }
-  /** Asks a node to validate that text against its host. With `afresh`, it must not reuse a recent result. */
-  | { says: 'check'; token: string; id: ConfigTextId; afresh: boolean }
-  | ({ says: 'verdict'; token: string } & NodeConfigValidation)
+  /**
+   * Asks a node to validate that text against its host. With `afresh`, it must not reuse a recent result. With
+   * `forRestart`, it omits what only rules out a change while the cluster runs. Version 0.4.0 does not know that field,
+   * and does not repeat it in its verdict.
+   */
+  | { says: 'check'; token: string; id: ConfigTextId; afresh: boolean; forRestart?: true }
+  | ({ says: 'verdict'; token: string; forRestart?: true } & NodeConfigValidation)
   /**
    * Asks the coordinator to commit that text if revision `base` is still the newest. `checked` is the number of nodes
    * that validated it.

@@ -2,6 +2,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { DaemonStatus } from '../../client/document.js';
 import { ROOT_TOKEN_FILE_NAME, type ConfigFileCommand } from '../../client/protocol.js';
 import type { OperatorAnswer } from '../../core/request.js';
 import type { ConfigFileCoordinator } from '../revisions/config-file-coordinator.js';
@@ -18,6 +19,7 @@ export function createConfigRequestHandler(
   runDir: string,
   files: ConfigFileCoordinator,
   send: OrderSender,
+  status: () => Promise<DaemonStatus>,
 ): ConfigRequestHandler {
   const token = Buffer.from(randomBytes(16).toString('hex'));
   const path = join(runDir, ROOT_TOKEN_FILE_NAME);
@@ -42,7 +44,7 @@ export function createConfigRequestHandler(
       case 'keep':
         return send({ ask: 'file-keep', by });
       case 'restart': {
-        const problem = await files.restartWithFile();
+        const problem = await files.restartWithFile((await status()).status.file?.missing);
         return { ok: problem === null, text: problem ?? 'batond restarts with its own configuration file' };
       }
       case 'rewrite': {

@@ -19,6 +19,8 @@ export interface AcceptedConfig {
    * it with the file on disk (rule F8).
    */
   isUntested?: boolean;
+  /** Whether the next start must not check the file on disk, because an operator or the other nodes have chosen it. */
+  isFileChosen?: boolean;
 }
 
 /** Returns null if the record is missing, damaged or unreadable. Throws `StartupError` if it has an unknown format. */
@@ -28,15 +30,16 @@ export async function readAcceptedConfig(stateDir: string): Promise<AcceptedConf
     .then((bytes) => JSON.parse(bytes.toString()) as Partial<AcceptedConfig> | null)
     .catch(() => null);
   assertKnownFormat(path, record);
-  const { text, key, isUntested } = record ?? {};
+  const { text, key, isUntested, isFileChosen } = record ?? {};
   return typeof text === 'string' && typeof key === 'string'
-    ? { text, key, ...(isUntested === true && { isUntested }) }
+    ? { text, key, ...(isUntested === true && { isUntested }), ...(isFileChosen === true && { isFileChosen }) }
     : null;
 }
 
 /** Throws `ErrnoException`. */
 export async function writeAcceptedConfig(stateDir: string, accepted: AcceptedConfig): Promise<void> {
   const known = await readAcceptedConfig(stateDir);
-  if (known?.text !== accepted.text || known.key !== accepted.key || !known.isUntested !== !accepted.isUntested)
+  const hasSameFlags = !known?.isUntested === !accepted.isUntested && !known?.isFileChosen === !accepted.isFileChosen;
+  if (known?.text !== accepted.text || known.key !== accepted.key || !hasSameFlags)
     await replaceFile(join(stateDir, FILE), JSON.stringify({ format: STORED_FORMAT, ...accepted }));
 }

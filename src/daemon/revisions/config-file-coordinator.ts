@@ -20,10 +20,10 @@ import { replaceFile } from '../../config/replace-file.js';
 import { decodeTextFile, TEXT_FILE_MAX_BYTES } from '../../config/reading/text-file.js';
 import { CONFIG_PAYLOAD_MAX_BYTES } from '../../core/wire/transfer-message.js';
 import type { Input } from '../../core/input.js';
-import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../core/revision.js';
+import type { ConfigReadResult, Revision, RunningConfig, ConfigTextId } from '../../core/revision.js';
 import { cacheParsedConfig } from '../startup/config-cache.js';
 import type { PreflightResult } from '../startup/startup-config.js';
-import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
+import { runConfigReaderProcess, type ConfigCheckResult, type ParsedConfigFile } from '../startup/reader.js';
 import { newPrivilegedSettings } from '../../config/privileged-settings.js';
 import { checkConfigFilePermissions, whyNewSettingsAreRefused } from '../../host/trust/unsafe-files.js';
 import { writeAcceptedConfig } from './accepted-config.js';
@@ -148,11 +148,20 @@ export class ConfigFileCoordinator {
     this.#enqueueWrite(() => this.#writeAccepted()).catch(() => undefined);
   }
 
-  /** Restarts the daemon with the file on disk, whatever the other nodes run. Returns the reason for a refusal, or null. */
-  async restartWithFile(): Promise<string | null> {
+  /**
+   * Restarts the daemon with the file on disk, whatever the other nodes run. The file also replaces the revision
+   * `missing`, which this node could not load (rule F15). Returns the reason for a refusal, or null.
+   */
+  async restartWithFile(missing?: Revision): Promise<string | null> {
     this.#isTakingFile = true;
     try {
-      await this.#enqueueWrite(() => this.#writeAccepted());
+      await this.#enqueueWrite(async () => {
+        await this.#writeAccepted();
+        if (missing === undefined) return;
+        const running = { id: this.#record.running.id, revision: missing, departs: 'edited' } as const;
+        await this.#revisionStore.writeText(this.reading.text);
+        await this.#revisionStore.writeRecord({ ...this.#record, running });
+      });
     } catch (error) {
       this.#isTakingFile = false;
       return `cannot write to the state directory: ${(error as Error).message}`;
@@ -167,11 +176,12 @@ export class ConfigFileCoordinator {
       await sleep(WRITE_RETRY_MS, null, { ref: false });
   }
 
-  /** Marking the running configuration as untested is what makes the next daemon prefer the file on disk. */
+  /** A file that is being taken also marks the running configuration as untested, which version 0.4.0 goes by. */
   #writeAccepted(): Promise<void> {
     const { text, cluster } = this.reading;
     const isUntested = this.#isUntested || this.#isTakingFile;
-    return writeAcceptedConfig(this.#options.stateDir, { text, key: cluster.key, ...(isUntested && { isUntested }) });
+    const flags = { ...(isUntested && { isUntested }), ...(this.#isTakingFile && { isFileChosen: true }) };
+    return writeAcceptedConfig(this.#options.stateDir, { text, key: cluster.key, ...flags });
   }
 
   /**
@@ -238,7 +248,9 @@ export class ConfigFileCoordinator {
 
   async #textById(id: ConfigTextId): Promise<string | null> {
     if (id === this.#record.running.id) return this.reading.text;
-    return this.#cachedTexts.get(id)?.text ?? this.#revisionStore.text(id);
+    const known = this.#cachedTexts.get(id)?.text ?? (await this.#revisionStore.text(id));
+    const text = known ?? (await this.#diskTextUnlessHung());
+    return text !== null && configTextId(text) === id ? text : null;
   }
 
   async #read(id: ConfigTextId, received: string | undefined): Promise<ConfigReadResult | null> {
@@ -261,24 +273,24 @@ export class ConfigFileCoordinator {
       looksAtHost: true,
       local,
     } as const;
-    const failed = (error: Error): { problems: string[]; warnings: string[]; read: null } => ({
+    const failed = (error: Error): ConfigCheckResult => ({
       problems: [`the configuration file could not be checked: ${error.message.split('\n')[0]}`],
       warnings: [],
       read: null,
     });
-    const { problems, warnings, read } = await runConfigReaderProcess(question).catch(failed);
+    const { problems, warnings, read, liveOnly = [] } = await runConfigReaderProcess(question).catch(failed);
     // Texts that differ in their `key:` line share an ID, and a refused one must not replace an accepted one.
     if (read !== null || !this.#cachedTexts.has(id)) this.cacheText(text, read ?? undefined);
-    if (parcel.length > CONFIG_PAYLOAD_MAX_BYTES)
-      problems.push(
-        `the configuration file is too large to send to other nodes: ${parcel.length} bytes compressed, and the limit is ${CONFIG_PAYLOAD_MAX_BYTES}`,
-      );
+    if (parcel.length > CONFIG_PAYLOAD_MAX_BYTES) {
+      const tooLarge = `the configuration file is too large to send to other nodes: ${parcel.length} bytes compressed, and the limit is ${CONFIG_PAYLOAD_MAX_BYTES}`;
+      for (const list of [problems, liveOnly]) list.push(tooLarge);
+    }
     // The text of the running configuration is stored too, because a rollback needs it.
     if (read !== null)
       await this.#enqueueWrite(() => this.#putAll([text, this.reading.text])).catch((error: Error) =>
         problems.push(`cannot write to the state directory: ${error.message}`),
       );
-    return { parcel, problems, warnings, change: read?.change ?? null };
+    return { parcel, problems, warnings, change: read?.change ?? null, ...(liveOnly.length > 0 && { liveOnly }) };
   }
 
   async #putAll(texts: readonly string[]): Promise<void> {

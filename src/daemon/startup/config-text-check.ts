@@ -32,7 +32,8 @@ export async function checkConfigText(request: ConfigCheckRequest): Promise<Conf
       ? await newHostFindings(running, cluster, node)
       : { problems: [], warnings: [] };
     const read = { cluster, shown: textWithoutSecrets(text), change: computeConfigChange(running, cluster) };
-    return { problems: [...whyChangeIsRefused(running, cluster), ...problems], warnings, read };
+    const liveOnly = whyChangeIsRefused(running, cluster);
+    return { problems: [...liveOnly, ...problems], warnings, read, ...(liveOnly.length > 0 && { liveOnly }) };
   } catch (error) {
     if (!(error instanceof ClusterFileError)) throw error;
     return { problems: error.message.split('\n'), warnings: [], read: null };

@@ -1,7 +1,7 @@
 /** batond's client for the short-lived process that parses files for it (reader-process.ts). */
 import { fork } from 'node:child_process';
 import type { Cluster } from '../../config/cluster.js';
-import type { ConfigChangeImpact, NodeConfigValidation } from '../../core/revision.js';
+import type { ConfigChangeImpact, ConfigReadResult } from '../../core/revision.js';
 import { BUNDLE_LOADER_PATH } from '../bundled.js';
 import type { FenceAgentCheckResult } from '../../host/quorum/fence-readiness.js';
 import { StartupError } from '../../host/startup-error.js';
@@ -28,7 +28,7 @@ export type ConfigCheckRequest = {
 };
 
 /** The result of validating a configuration text. `read` is null if the text is invalid, or if this node must not load it. */
-export type ConfigCheckResult = NodeConfigValidation & {
+export type ConfigCheckResult = Pick<ConfigReadResult, 'problems' | 'warnings' | 'liveOnly'> & {
   read: { cluster: Cluster; shown: string; change: ConfigChangeImpact } | null;
 };
 

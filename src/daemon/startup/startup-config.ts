@@ -4,9 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import type { Cluster } from '../../config/cluster.js';
-import { describeDraft, ownAddresses } from '../../config/draft.js';
+import { describeDraft, isChangedAlone, ownAddresses } from '../../config/draft.js';
 import { configTextId } from '../../core/revision-record.js';
-import type { Draft } from '../../core/revision.js';
+import { restartProblems, type Draft } from '../../core/revision.js';
 import { listHostNics, type HostNic } from '../../host/host.js';
 import { StartupError } from '../../host/startup-error.js';
 import { readAcceptedConfig } from '../revisions/accepted-config.js';
@@ -20,7 +20,7 @@ export interface PreflightResult extends CheckedStartup {
   isUntested: boolean;
   /** Why the file on disk is not used. It is absent if the file has no settings of its own. */
   unapplied?: 'unusable' | 'edited';
-  /** The edited file, if restarting the other nodes with it would activate it. */
+  /** The edited file, if it waits for the other nodes or has failed the checks of this host. */
   draft?: Draft;
 }
 
@@ -49,11 +49,33 @@ export async function preflight(options: DaemonOptions): Promise<PreflightResult
     const isEdited = cluster.digest !== file.cluster.digest && configTextId(text) !== file.record.onDisk;
     return { ...file, isUntested, ...(isEdited && file.refused === null && { unapplied: 'edited' }) };
   }
-  const active = isUntested ? null : await checkStored(options, stored, host, cluster.key);
+  const active = stored.isFileChosen ? null : await checkStored(options, stored, host, cluster.key);
   if (active?.cluster.digest === cluster.digest) return { ...file, isUntested };
-  const draft = active && isStillMember(active, cluster, host) ? describeDraft(active.cluster, cluster) : null;
+  // A configuration with a single node needs no peer to prove that it works.
+  const isProven = active !== null && (!isUntested || active.cluster.nodes.length === 1);
+  const draft = isProven && isStillMember(active, cluster, host) ? await draftOf(active, { cluster, text }) : null;
   if (active === null || draft === null) return { ...file, isUntested: true };
   return { ...active, isUntested, unapplied: 'edited', draft };
+}
+
+/** Returns null if the edited file becomes active at once, because no other node has a say and it suits this host. */
+async function draftOf(
+  active: CheckedStartup,
+  { cluster, text }: Pick<ParsedConfigFile, 'cluster' | 'text'>,
+): Promise<Draft | null> {
+  const draft = describeDraft(active.cluster, cluster, configTextId(text));
+  if (!isChangedAlone(active.cluster, cluster)) return draft;
+  const running = { ...active.cluster, key: cluster.key };
+  const problems = await runConfigReaderProcess({
+    ask: 'check',
+    text,
+    running,
+    node: active.node,
+    looksAtHost: true,
+  }).then(restartProblems, (error: Error) => [
+    `the configuration file could not be checked: ${error.message.split('\n')[0]}`,
+  ]);
+  return problems.length === 0 ? null : { ...draft, problems };
 }
 
 function asStartupError(error: unknown): StartupError {

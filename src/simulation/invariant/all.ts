@@ -31,6 +31,8 @@ import { AvailabilityInvariant } from './availability.js';
 import { SplitBrainResolvesInvariant } from './sign-of-life.js';
 import { StationaryAddressInvariant } from './stationary-stays.js';
 import { RevisionStoredByQuorumInvariant } from './stored-revision.js';
+import { ConfirmedChangeInvariant } from './confirmed-change.js';
+import { RejectedFileInvariant } from './rejected-file.js';
 import { ConflictDetectedInvariant } from './conflict-detected.js';
 import { StrayProgramHandledInvariant } from './stray-instance.js';
 import { TimelyNicFailoverInvariant } from './timely-nic-failover.js';
@@ -144,6 +146,9 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
         ]
       : []),
     ...(lab.appliesFiles ? [new HitlessReconfigurationInvariant(facts)] : []),
-    ...(lab.appliesFiles && hasVoters ? [new RevisionStoredByQuorumInvariant(facts)] : []),
+    ...(lab.appliesFiles && hasVoters
+      ? [new RevisionStoredByQuorumInvariant(facts), new ConfirmedChangeInvariant(facts, lab)]
+      : []),
+    ...(lab.hasLaterFile ? [new RejectedFileInvariant(facts, lab)] : []),
   ];
 }

@@ -190,7 +190,8 @@ function disagreements(statuses: readonly NodeStatus[], core: readonly string[])
 function stuck(statuses: readonly NodeStatus[]): string[] {
   const wrong: string[] = [];
   for (const { node, membership, file } of statuses) {
-    if (file && file.state !== 'settled')
+    // A node is `outdated` until one with the newer file returns. Rule L3 fails if such a node is among the survivors.
+    if (file && file.state !== 'settled' && file.state !== 'outdated')
       wrong.push(`revision ${file.number} is still in the state "${file.state}" on ${node}`);
     if (membership?.previousVoters !== undefined) wrong.push(`${node} has not finished changing the set of voters`);
     // A node that was removed from the voters and runs again need not be a voter yet. Rule V1 adds it only once a third

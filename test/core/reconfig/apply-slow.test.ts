@@ -152,26 +152,6 @@ describe('nodes and voters', () => {
     expect(fixture.gaps()).toEqual([]);
   });
 
-  test('a node that restarts alone and cannot fetch the new configuration serves with its own file, and its peer later adopts that file', async () => {
-    const files = { more: { packages: { web: packageConfig(TWO, 100, 101) } } };
-    const fixture = await createChangeFixture(files, {
-      nodes: TWO,
-      cluster: { quorum: { ...ETCD_QUORUM, onArbiterLoss: 'surrender' } },
-    });
-    await fixture.inflict('power-off beta');
-    await fixture.pass(3000);
-    expect(await fixture.do('alpha', 'apply more')).toMatchObject({ code: 0 });
-    await fixture.pass(3000);
-    await fixture.inflict('power-off alpha');
-    await fixture.heal('power-off beta');
-    await fixture.pass(20_000);
-    expect(fixture.lab.currentOwner(labAddress(100))).toBe('beta');
-    await fixture.heal('power-off alpha');
-    await fixture.pass(10_000);
-    expect(fixture.running()).toEqual(['first', 'first']);
-    expect((await fixture.status('beta')).file).toMatchObject({ number: 3, cause: 'own-file', by: 'beta' });
-  });
-
   test('a standby interface that currently holds the addresses cannot be removed from the configuration', async () => {
     const cluster = { nodes: nodesConfig(THREE_NODES, { standby: ['eth1'] }) };
     const fixture = await createChangeFixture(

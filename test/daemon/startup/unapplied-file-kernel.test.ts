@@ -1,6 +1,7 @@
-/** Restarts real daemons with configuration files that were never applied (rules F8 and F9). */
+/** Restarts real daemons with configuration files that were never applied (rules F8, F9 and F15). */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import { Control } from '../../../src/client/control.js';
 import { readAcceptedConfig } from '../../../src/daemon/revisions/accepted-config.js';
@@ -11,11 +12,11 @@ const reason = kernelLabUnavailableReason();
 const NODES = ['alpha', 'beta'];
 const DRAFT = '\nport: 5999\n';
 
-async function startCluster() {
+async function startCluster(quorum: unknown = 'none') {
   const lab = new NamespacesLab();
   onTestFinished(() => lab.destroy());
   const web = { nodes: NODES, resources: [{ address: '10.77.0.100', net: 'public' }] };
-  await lab.build(plainNetwork(NODES, [], { quorum: 'none', packages: { web } }));
+  await lab.build(plainNetwork(NODES, [], { quorum, packages: { web } }));
   for (const node of NODES) await lab.startDaemon(node);
   lab.begin();
   const isMember = (node: string, hasAlarm: boolean): Promise<unknown> =>
@@ -98,5 +99,71 @@ test.skipIf(reason)(
     await lab.injectFault({ fault: 'kill', node: 'beta' });
     expect(await lab.runCommand('alpha', ['apply', '--local'])).toMatchObject({ code: 0 });
     await waitUpToAMinute('alpha runs the draft', () => runsDraft('alpha').catch(() => false));
+  },
+);
+
+const ABSENT_ARBITER = "quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.254:2379'] } } }";
+
+function waitForAlarm(lab: NamespacesLab, node: string, alarm: string, isRaised = true): Promise<unknown> {
+  return waitUpToAMinute(`${node} ${isRaised ? 'raises' : 'clears'} ${alarm}`, async () => {
+    const status = await lab.status(node).catch(() => null);
+    return status?.alarms.some(({ what }) => what === alarm) === isRaised;
+  });
+}
+
+test.skipIf(reason)(
+  `F8, F9: restarts do not activate a file whose arbiter does not answer, even if it has a single node ${reason ?? ''}`,
+  { tags: 'release' },
+  async () => {
+    const { lab, path, restart, isMember, runsDraft } = await startCluster();
+    const active = readFileSync(path('alpha'), 'utf8');
+    for (const node of NODES) {
+      writeFileSync(path(node), active.replace('quorum: none', ABSENT_ARBITER) + DRAFT);
+      await restart(node);
+      await waitForAlarm(lab, node, 'file-rejected');
+    }
+    expect([await runsDraft('alpha'), await runsDraft('beta')]).toEqual([false, false]);
+
+    const restartAlone = (standby: string[]): Promise<void> => {
+      const nodes = { alpha: { public: { primary: 'eth0', standby, address: '10.77.0.1/24' } } };
+      const packages = { web: { nodes: ['alpha'], resources: [{ address: '10.77.0.100', net: 'public' }] } };
+      writeFileSync(path('alpha'), stringify({ ...parse(active), quorum: undefined, nodes, packages }) + DRAFT);
+      return restart('alpha');
+    };
+    await restartAlone(['eth7']);
+    await waitForAlarm(lab, 'alpha', 'file-rejected');
+    await isMember('alpha', true);
+    expect(await runsDraft('alpha')).toBe(false);
+    await restartAlone([]);
+    await waitUpToAMinute('alpha runs the file', () => runsDraft('alpha').catch(() => false));
+  },
+);
+
+test.skipIf(reason)(
+  `F15: a node with an older file refuses a reload, and --local makes that file the next revision ${reason ?? ''}`,
+  { tags: 'release' },
+  async () => {
+    const { lab, path } = await startCluster({ arbiter: { disk: '/dev/shared' }, startWait: '200ms' });
+    await waitUpToAMinute(
+      'the arbiter votes',
+      async () => (await lab.status('alpha'))?.membership?.voters.length === 3,
+    );
+    await lab.injectFault({ fault: 'power-off', node: 'beta' });
+    await waitForAlarm(lab, 'alpha', 'node-lost');
+    writeFileSync(path('alpha'), readFileSync(path('alpha'), 'utf8').replace('10.77.0.100', '10.77.0.101'));
+    expect(await lab.runCommand('alpha', ['apply', '--no-rehearsal'])).toMatchObject({ code: 0 });
+    await lab.injectFault({ fault: 'power-off', node: 'alpha' });
+    await lab.clearFault({ fault: 'power-off', node: 'beta' });
+    await waitForAlarm(lab, 'beta', 'file-outdated');
+    expect(await lab.runCommand('beta', ['apply', '--reload'])).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('lacks revision 2') as string,
+    });
+    expect(await lab.runCommand('beta', ['apply', '--local'])).toMatchObject({ code: 0 });
+    await waitUpToAMinute('beta runs revision 3', async () => {
+      const file = (await lab.status('beta').catch(() => null))?.file;
+      return file?.number === 3 && file.state === 'settled';
+    });
+    await waitForAlarm(lab, 'beta', 'file-outdated', false);
   },
 );

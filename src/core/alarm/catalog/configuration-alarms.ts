@@ -21,6 +21,25 @@ export const CONFIGURATION_ALARMS = {
     page: 'docs/operating/changing-configuration.md',
     explains: ['node', 'quorum'],
   },
+  'file-outdated': {
+    title: 'Outdated configuration in use',
+    meaning:
+      'This node serves with an older file, because it missed a configuration change and cannot load the newest revision. Usually, the nodes that have the revision are offline.',
+    effect:
+      'Packages run with the older settings. Virtual IPs and packages that only the newest revision has are down.',
+    action:
+      'Start a node that has the revision, which then comes back into force. If no such node will return, repeat the changes that you need in the file on this node, and run `baton apply`.',
+    page: 'docs/operating/changing-configuration.md',
+  },
+  'file-rejected': {
+    title: 'Edited configuration file rejected',
+    meaning:
+      'When batond started, it found an edited file that fails the checks of hosts and arbiter that `baton apply` makes. The active configuration stays.',
+    effect: 'Clients are not affected. The settings in the file are not in force.',
+    action:
+      'Fix the problem that the alarm names. Then run `baton apply` or, for a change that needs a restart, restart batond. To discard the edits, replace the file with the output of `baton file show`.',
+    page: 'docs/operating/changing-configuration.md',
+  },
   'file-stays': {
     title: 'Configuration not rolled back',
     meaning: 'A new revision failed its probation period, but baton could not restore the previous configuration.',

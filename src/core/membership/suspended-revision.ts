@@ -1,0 +1,42 @@
+/**
+ * Rule F15: keeps a revision in the cluster state while the coordinator has only an older file. The revision is
+ * suspended, and a coordinator that runs it resumes it with the state that the older file has no place for.
+ */
+import type { ClusterState } from './cluster-state.js';
+
+/**
+ * Returns `adapted`, which is `document` reduced to the older file, with the revision suspended. `before` is set aside,
+ * because it would let a lease of the older file survive the revision's activation (rule F3).
+ */
+export function withRevisionSuspended(document: ClusterState, adapted: ClusterState): ClusterState {
+  const { before, barred, ...revision } = document.file!;
+  const suspended = {
+    ...(before && { before }),
+    ...(barred && { barred }),
+    placements: entriesMissingFrom(adapted.placements, document.placements),
+    packages: entriesMissingFrom(adapted.orders.packages, document.orders.packages),
+    locks: entriesMissingFrom(adapted.orders.locks ?? {}, document.orders.locks ?? {}),
+  };
+  return { ...adapted, file: { ...revision, suspended } };
+}
+
+export function withRevisionResumed(document: ClusterState): ClusterState {
+  if (document.file?.suspended === undefined) return document;
+  const { suspended, ...revision } = document.file;
+  const { placements, packages, locks, ...change } = suspended;
+  const { orders } = document;
+  return {
+    ...document,
+    placements: { ...placements, ...document.placements },
+    orders: {
+      ...orders,
+      packages: { ...packages, ...orders.packages },
+      ...(Object.keys(locks).length > 0 && { locks: { ...locks, ...orders.locks } }),
+    },
+    file: { ...revision, ...change },
+  };
+}
+
+function entriesMissingFrom<T>(kept: Record<string, T>, all: Record<string, T>): Record<string, T> {
+  return Object.fromEntries(Object.entries(all).filter(([name]) => !Object.hasOwn(kept, name)));
+}

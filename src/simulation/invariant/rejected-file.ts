@@ -1,0 +1,57 @@
+import type { Fault } from '../../../drivers/scenario/fault.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { arbiterHosts } from '../../config/rules/arbiter-hosts.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { Action } from '../../core/action.js';
+import type { Input } from '../../core/input.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+
+/**
+ * Rule S28: no node activates a file that was left on its disk if the file names an arbiter that does not exist, or a
+ * new interface that a node lacks. Another node's interfaces count if no fault has kept that node from being asked.
+ */
+export class RejectedFileInvariant implements Invariant {
+  readonly name = 'S28';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+  /** The nodes on whose disks the scenario's later file was left. */
+  readonly #edited = new Set<string>();
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+    this.#facts = facts;
+    this.#lab = lab;
+  }
+
+  faulted(fault: Fault): void {
+    if (fault.fault === 'draft-file') this.#edited.add(fault.node);
+  }
+
+  stepped(node: string, _input: Input, actions: readonly Action[]): void {
+    if (!this.#edited.has(node) || !actions.some(({ kind }) => kind === 'take-draft')) return;
+    const file = this.#lab.clusterOf(node, true);
+    const isCalm = this.#facts.calmSince() <= this.#facts.host(node).runsSince;
+    const asked = this.#facts.nodes.filter((name) => name === node || (isCalm && this.#isUp(name)));
+    const [problem] = [...this.#missingArbiters(file), ...asked.flatMap((name) => this.#missingNics(file, name))];
+    if (problem !== undefined) this.#facts.violated('S28', `${node} activated its edited file, although ${problem}`);
+  }
+
+  #isUp(node: string): boolean {
+    return this.#facts.host(node).awakeSince !== Infinity;
+  }
+
+  #missingArbiters(file: Cluster): string[] {
+    const nics = [...(this.#lab.network.arbiter?.host.nics.values() ?? [])];
+    const known = [
+      ...arbiterHosts(this.#facts.cluster),
+      ...nics.flatMap((nic) => nic.addresses.map(({ local }) => local)),
+    ];
+    return arbiterHosts(file).flatMap((host) => (known.includes(host) ? [] : `there is no arbiter at ${host}`));
+  }
+
+  #missingNics(file: Cluster, node: string): string[] {
+    const nicsIn = ({ nodes }: Cluster): string[] =>
+      nodes.find(({ name }) => name === node)?.nets.flatMap(({ primary, standby }) => [primary, ...standby]) ?? [];
+    const known = [...nicsIn(this.#facts.cluster), ...[...this.#facts.host(node).nics()].map(({ name }) => name)];
+    return nicsIn(file).flatMap((nic) => (known.includes(nic) ? [] : `${node} has no interface ${nic}`));
+  }
+}
