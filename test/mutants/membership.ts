@@ -50,9 +50,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/voters.ts',
-        find: '  const voters = { next: [...wanted].sort(byName), previous: next };\n  election.why = voterChangeReasons(context, election, document, wanted);\n  recordVoterDecisions(context, election.why, voters);\n  appendClusterState(context, election, { ...document, voters }, ',
-        replace:
-          '  const voters = { next: [...wanted].sort(byName), previous: next };\n  election.why = voterChangeReasons(context, election, document, wanted);\n  recordVoterDecisions(context, election.why, voters);\n  appendClusterState(context, election, { ...document, voters: { next: voters.next } }, ',
+        find: '{ ...document, voters, lentVoters }',
+        replace: '{ ...document, voters: { next: voters.next }, lentVoters }',
       },
     ],
     caughtBy: ['S1', 'S4', 'S9', 'S11'],
