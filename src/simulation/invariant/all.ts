@@ -49,6 +49,7 @@ import { NoNeedlessOutageInvariant } from './no-needless-outage.js';
 import { OutageNoticedInvariant } from './outage-noticed.js';
 import { NoFalseBlameInvariant } from './no-false-blame.js';
 import { LossyLinkLeftInvariant } from './lossy-link-left.js';
+import type { VoterHistory } from './voter-history.js';
 
 export interface InvariantOptions {
   /**
@@ -71,6 +72,7 @@ export interface InvariantOptions {
 export function allInvariants(
   facts: ClusterViewForInvariants,
   { mild = false, isEstimated = false, splitBrainOnly = false, checkShortcuts = false }: InvariantOptions,
+  voterHistory?: VoterHistory,
 ): Invariant[] {
   if (splitBrainOnly) return [new SingleOwnerInvariant(facts)];
   return [
@@ -89,7 +91,7 @@ export function allInvariants(
     new MatchingConfigInvariant(facts),
     new HitlessRestartInvariant(facts),
     new HealthyTargetInvariant(facts),
-    ...(facts.lab === null ? [] : simulatorOnlyInvariants(facts, facts.lab)),
+    ...(facts.lab && voterHistory ? simulatorOnlyInvariants(facts, facts.lab, voterHistory) : []),
     new NoFlappingInvariant(facts),
     ...(checkShortcuts ? [new CheckedShortcutsInvariant(facts)] : []),
     ...(mild ? [new NoFalseFailoverInvariant(facts)] : []),
@@ -100,7 +102,11 @@ export function allInvariants(
  * Returns the invariants that need facts that only the simulator has: cables, disks, switch ports and whether any fault
  * is active.
  */
-function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: SimulatorLab): Invariant[] {
+function simulatorOnlyInvariants(
+  facts: ClusterViewForInvariants,
+  lab: SimulatorLab,
+  voterHistory: VoterHistory,
+): Invariant[] {
   const hasVoters = facts.cluster.quorum !== 'none' && facts.cluster.packages.length > 0;
   const clients = new ClientExperience(facts, lab);
   return [
@@ -126,12 +132,8 @@ function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: Simulator
       ? [new SingleMountInvariant(facts, lab), new StrayProgramHandledInvariant(facts, lab)]
       : []),
     new ConflictDetectedInvariant(facts, lab),
-    ...(facts.voterHistory
-      ? [
-          new AvailabilityInvariant(facts, lab, facts.voterHistory),
-          new ForcedQuorumInvariant(facts, lab, facts.voterHistory),
-        ]
-      : []),
+    new AvailabilityInvariant(facts, lab, voterHistory),
+    new ForcedQuorumInvariant(facts, lab, voterHistory),
     new NoFalseDowntimeInvariant(facts, lab, clients),
     new OutageNoticedInvariant(facts, lab, clients),
     new NoNeedlessOutageInvariant(facts, lab, clients),

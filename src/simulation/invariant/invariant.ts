@@ -17,7 +17,6 @@ import type { Address, Input, Ms, Route } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import type { GateRelay } from '../../core/relay.js';
 import type { JournalEntry } from '../../core/status.js';
-import type { VoterHistory } from './voter-history.js';
 
 /** The rule number of an invariant, such as `S1`. */
 export type InvariantName = `S${number}` | `L${number}`;
@@ -93,8 +92,6 @@ export interface ClusterViewForInvariants {
   readonly isUnopened: boolean;
   /** The simulated world. It is null when only recordings are available. */
   readonly lab: SimulatorLab | null;
-  /** The voters that the injected faults justify. Recordings have none. */
-  readonly voterHistory?: VoterHistory;
   violated(name: InvariantName, text: string): void;
 }
 

@@ -86,7 +86,7 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
     this.cluster = lab.clusterOf(this.nodes[0]!);
     for (const [name, host] of hosts) this.#hosts.set(name, new SimulatedHost(host));
     this.voterHistory = new VoterHistory(this, lab);
-    const list = allInvariants(this, options);
+    const list = allInvariants(this, options, this.voterHistory);
     this.#forcedQuorum = list.find((one) => one instanceof ForcedQuorumInvariant) ?? null;
     this.invariants = new InvariantSet(this, list);
     const { invariants, voterHistory } = this;
