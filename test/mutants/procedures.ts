@@ -36,7 +36,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/boot.ts',
-        find: 'return 2 * unheard.length < configured.length ? [] : unheard;',
+        find: 'return isEnough ? [] : unheard;',
         replace: 'return [];',
       },
     ],

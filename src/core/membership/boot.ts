@@ -1,6 +1,6 @@
 /**
- * Keeps a node that has booted from acting on its own vote alone (rule E11). While it was off, an operator may have
- * forced the other nodes to run without it.
+ * Keeps a node that has booted from relying on its own vote alone, or on voters that have shrunk to a minority (rule
+ * E11). While it was off, an operator may have forced the other nodes to run without it.
  *
  * A boot empties the run directory, and a restart of the daemon does not. The mark in that directory lets a restarted
  * daemon continue the wait of its predecessor.
@@ -49,12 +49,14 @@ export function endBootWaitIfLeased(context: MembershipContext): void {
 export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): string[] {
   const { world, state } = context;
   if (!state.hasBooted || world.cluster.nodes.length === 1) return [];
-  if (!isQuorum(document.voters, (voter) => voter === selfVoterKey(context))) return [];
   const forced = nodesForcedWithoutThisNode(context, document);
   if (forced.length > 0) return forced;
   const configured = [...eligibleNodeNames(world, document), ...(state.arbiter === null ? [] : [ARBITER_VOTER_NAME])];
   const unheard = configured.filter((name) => !isHeard(context, name));
-  return 2 * unheard.length < configured.length ? [] : unheard;
+  const isOnlyVoter = isQuorum(document.voters, (voter) => voter === selfVoterKey(context));
+  // Half is enough if others vote too, so that two nodes of three can start while their arbiter is down.
+  const isEnough = 2 * unheard.length < configured.length + (isOnlyVoter ? 0 : 1);
+  return isEnough ? [] : unheard;
 }
 
 /** A newer cluster state on the arbiter needs no such test, because this node adopts it (rule A1). */

@@ -75,8 +75,6 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): Qu
       `waiting for ${document.toQuorum.leader}, which was switching the cluster to a quorum. If that node is off, run: baton cluster run --force`,
     );
   if (document.alone === true) return waitingFor('operator', RAN_ALONE_TEXT);
-  const awaited = votersAwaitedAfterBoot(context, document);
-  if (awaited.length > 0) return waitingAfterBoot(context, document, awaited);
   const missing = absentVoters(world, state, document);
   const nodes = missing.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');
   const names =
@@ -88,7 +86,7 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): Qu
     return waitingFor('start-wait', `waiting up to ${seconds} s for ${nodes} to come online`);
   }
   if (isQuorum(document.voters, allBut(missing)))
-    return waitingFor('election', 'waiting for the election of a coordinator');
+    return waitingAfterBoot(context, document) ?? waitingFor('election', 'waiting for the election of a coordinator');
   const areBack = missing.every((name) => name === world.self.name || state.peers[name]?.health === 'alive');
   if (areBack)
     return waitingFor(
@@ -104,12 +102,9 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): Qu
   );
 }
 
-function waitingAfterBoot(
-  context: MembershipContextWithoutActions,
-  document: ClusterState,
-  awaited: readonly string[],
-): QuorumWait {
-  const names = awaited.map(voterDisplayName).join(', ');
+function waitingAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): QuorumWait | undefined {
+  const names = votersAwaitedAfterBoot(context, document).map(voterDisplayName).join(', ');
+  if (names === '') return undefined;
   if (nodesForcedWithoutThisNode(context, document).length > 0)
     return waitingFor(
       'coordinator',

@@ -158,7 +158,8 @@ export class VoterHistory {
     const { daemons } = this.#lab.network;
     for (const name of this.#departing.keys()) if (!daemons.get(name)!.runs) this.#departing.delete(name);
     for (const set of this.#sets)
-      if (set.names.length === 1 && daemons.get(set.names[0]!)?.host.powered === false) set.hasBooted = true;
+      if (set.names.length === 1 || 2 * ((set.names.length >> 1) + 1) < conditions.voters.length)
+        set.hasBooted ||= set.names.some((name) => daemons.get(name)?.host.powered === false);
     const isSettled = this.#isSettled();
     const silent = conditions.voters.map((name) => [
       conditions.mayAnswer(name),

@@ -7,7 +7,7 @@ export interface VoterSet {
   names: readonly string[];
   /** The voters whose stored state has been lost since, so that they no longer count in this set. */
   lost: readonly string[];
-  /** Whether the set has one member, which has booted since. */
+  /** Whether a member has booted since. It is set only where that can matter (rule E11). */
   hasBooted: boolean;
   /** Whether other voters have lent their votes to this set (rule V5). */
   isLoan: boolean;
@@ -17,10 +17,15 @@ export function isMajority(present: readonly string[], of: readonly string[]): b
   return 2 * of.filter((name) => present.includes(name)).length > of.length;
 }
 
-/** Returns whether the present voters may elect a coordinator. A sole voter that has booted needs a configured majority. */
+/**
+ * Returns whether the present voters may elect a coordinator. After a boot, they must be half of the configured voters,
+ * and a sole voter needs more than half.
+ */
 export function canElect(present: readonly string[], set: VoterSet, configured: readonly string[]): boolean {
   const intact = present.filter((name) => !set.lost.includes(name));
-  return isMajority(intact, set.names) && (!set.hasBooted || isMajority(present, configured));
+  const absent = configured.filter((name) => !present.includes(name));
+  const isEnoughAfterBoot = set.names.length === 1 ? isMajority(present, configured) : !isMajority(absent, configured);
+  return isMajority(intact, set.names) && (!set.hasBooted || isEnoughAfterBoot);
 }
 
 export function subsets(names: readonly string[]): string[][] {

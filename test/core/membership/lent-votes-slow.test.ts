@@ -167,6 +167,22 @@ describe('V6: lent votes return', () => {
   });
 });
 
+test('E11: two voters that remain of five wait after a boot, because the other three may have been forced', async () => {
+  const { lab, inject, heal, wait, run, membership } = await start('five nodes');
+  const others = ['gamma', 'delta', 'epsilon'];
+  for (const node of ['delta', 'epsilon']) await inject(`power-off ${node}`);
+  await wait(4);
+  expect((await membership()).voters).toEqual(THREE_NODES);
+  for (const node of ['alpha', 'beta']) await inject(`power-off ${node}`);
+  for (const node of ['delta', 'epsilon']) await heal(`power-off ${node}`);
+  await wait(3);
+  expect((await run('gamma', 'cluster run --force')).code).toBe(0);
+  await inject(`split alpha,beta|${others.join()}`);
+  for (const node of ['alpha', 'beta']) await heal(`power-off ${node}`);
+  await wait(5);
+  expect([lab.watcher.answering(VIP), (await membership()).waitingFor]).toEqual([['gamma'], 'boot']);
+});
+
 describe('E11: the only voter', () => {
   async function reboot({ inject, heal, wait }: Awaited<ReturnType<typeof start>>) {
     await inject('power-off beta');
