@@ -53,6 +53,7 @@ steps:
       within: 4s
       throughout: true
       holder: { web: beta }
+  - { at: 13s, fault: fence-slow ports 300ms }
   - at: 14s
     fault: power-off beta
     expect:

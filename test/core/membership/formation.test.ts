@@ -320,15 +320,20 @@ describe('the arbiter', () => {
 
   test('A4: the arbiter is read once per nodeTimeout in the steady state, and more often after 1.5 heartbeat intervals of silence', () => {
     const stand = withRegister();
-    const count = stand.asked.length;
-    for (let t = 1000; t < 3200; t += 100) {
-      stand.setTime(t).receiveAppend('beta', 1, t);
-      stand.wakeUntil(t + 90);
-      if (stand.state.arbiter?.question) again(stand);
-    }
-    expect(stand.asked.length - count).toBe(2);
+    const countReads = (from: number, to: number): number => {
+      const count = stand.asked.length;
+      for (let t = from; t < to; t += 100) {
+        stand.setTime(t).receiveAppend('beta', 1, t);
+        stand.wakeUntil(t + 90);
+        if (stand.state.arbiter?.question) again(stand);
+      }
+      return stand.asked.length - count;
+    };
+    // A new coordinator is a change, which causes reads at doubling intervals.
+    expect(countReads(1000, 3200)).toBe(6);
+    expect(countReads(3200, 5200)).toBe(2);
     const calm = stand.asked.length;
-    for (let t = 3200; t < 3550; t += 10) {
+    for (let t = 5200; t < 5550; t += 10) {
       stand.wakeUntil(t);
       if (stand.state.arbiter?.question?.request.ask === 'read') again(stand);
     }
