@@ -97,3 +97,16 @@ test('F15: a node that rolled back on its own returns to a revision that was con
   await it.pass(8000);
   expect([it.owner(101), (await it.status('beta')).file?.number]).toEqual(['beta', 2]);
 });
+
+test('E11: a node that missed the revision ends the wait of the only voter after its boot', async () => {
+  const cluster = await startCluster({ ...ETCD_QUORUM, onArbiterLoss: 'keep' });
+  await cluster.inflict('power-off beta');
+  await cluster.pass(4000);
+  expect(await cluster.do('alpha', 'apply more')).toMatchObject({ code: 0 });
+  for (const fault of ['arbiter-off', 'power-off alpha']) await cluster.inflict(fault);
+  await cluster.bringBackAlpha();
+  expect((await cluster.status('alpha')).membership).toMatchObject({ waitingFor: 'boot' });
+  await cluster.heal('power-off beta');
+  await cluster.pass(5000);
+  expect(cluster.owner(101)).toBe('alpha');
+});
