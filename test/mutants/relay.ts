@@ -40,7 +40,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S1'],
     aim: 'relayed-moves',
-    seed: 5,
+    seed: 13,
   },
   {
     name: 'linger-skipped',
