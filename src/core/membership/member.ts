@@ -107,6 +107,7 @@ export { applyConfig } from './apply-config.js';
 export {
   describeFenceWait,
   mayBeServedElsewhere,
+  mayHaveSplitBrain,
   nodesWithoutLockSupport,
   peerVersionStatus,
   buildCoordinatorViewOfNode,

@@ -145,6 +145,13 @@ export function describeFenceWait(world: NodeContext, state: MembershipState, no
   return `failover waits until ${node} is fenced by ${fenceAgentsForNode(world.cluster, node).map(fenceAgentName).join(' or ')}`;
 }
 
+/** Returns whether `mayBeServedElsewhere` can be true for any package, so that the peers' reports have to be followed. */
+export function mayHaveSplitBrain(world: NodeContext, { kind, record: { document } }: MembershipState): boolean {
+  if (kind === 'solo') return true;
+  if (document === null || !isAfterForce(document.version, BLANK_VERSION)) return false;
+  return otherNodeNames(world).some((node) => !document.voters.next.some(({ name }) => name === node));
+}
+
 /**
  * Returns whether another node may also be serving the package, as far as this node knows. That is possible if the
  * peer is unreachable or reports that it holds the package, but only with `quorum: none`, or if a forced start has left

@@ -61,6 +61,8 @@ export interface PeerLookupAndMessaging {
   nodeOf: (mac: string) => string | null;
   /** Returns whether a peer may be serving the package at the same time as this node, as far as is known. */
   mayShare: (one: Package) => boolean;
+  /** Returns whether `mayShare` can be true for any package. */
+  mayShareAny: () => boolean;
   /** Returns whether the peer's kernel may be answering for the virtual IPs without a lease (rule O7). */
   mayServeUnleased: () => boolean;
   /** Returns whether the peer is online and reports that it has nothing of the package. */

@@ -82,8 +82,8 @@ function handleInputForHost(context: TakeoverStageContext, input: Input): void {
   const isMembershipIdle = !membershipEvaluated && now < membership.dueAt;
   if (isIdle && (isNicTrafficInput(input) || (isMembershipIdle && isPermissionUnchanged(context)))) return;
   const servingPermission = currentPermission(context, state.stopping !== null || input.kind === 'stop-asked');
-  // Without a quorum, it also matters which packages the peer serves.
-  if (isIdle && membership.kind !== 'solo' && isPermissionUnchanged(context, servingPermission))
+  // If a split brain is possible, it also matters which packages the peers serve.
+  if (isIdle && !member.mayHaveSplitBrain(world, membership) && isPermissionUnchanged(context, servingPermission))
     return noteLeaseEnd(state, servingPermission);
   const { lastEvaluation } = state.floating;
   runTakeoverStep(buildStepContext(context, servingPermission), input);
@@ -298,6 +298,7 @@ function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageC
     tell: (node, part) => sendToPeer(world, health, now, node, [part], out),
     nodeOf: (mac) => nodeOfMac(health, mac),
     mayShare: (one) => member.mayBeServedElsewhere(world, membership, one),
+    mayShareAny: () => member.mayHaveSplitBrain(world, membership),
     mayServeUnleased: () => mayPeerServeUnleased({ world, state: membership, now }),
     reportsHalted: (node, name) => {
       const peer = membership.peers[node];

@@ -265,6 +265,7 @@ export class TakeoverBench {
           nodeOf: () => null,
           mayShare: () => false,
           reportsHalted: () => false,
+          mayShareAny: () => false,
           mayServeUnleased: () => false,
         },
         out: actions,

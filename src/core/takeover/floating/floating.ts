@@ -231,7 +231,7 @@ export function advanceFloatingAddresses(context: TakeoverContext, input: Input)
   if (isDue || INPUTS_FORCING_EVALUATION.has(input.kind) || !isDeepEqual(facts, floating.facts)) reconcileAll(context);
   else if (input.kind === 'gate-written' || floating.lastPermission?.leaseEnd !== context.servingPermission.leaseEnd)
     handleLeaseExtension(context);
-  else if (context.world.cluster.quorum === 'none' || floating.shared.length > 0) reannounceAfterSplitBrain(context);
+  else if (context.peers.mayShareAny() || floating.shared.length > 0) reannounceAfterSplitBrain(context);
   // Schedule another step now. The stages that run before this one learn that the package has stopped only with the
   // next input, and none may come for a while.
   if (input.kind === 'program-changed' && context.world.jobs[input.run.package]?.held === false) floating.lookAt = now;

@@ -240,6 +240,7 @@ export class FloatingBench {
       tell: (node: string, part: HeartbeatPart) => void this.sentToPeers.push({ node, part }),
       nodeOf: (mac: string) => (mac.endsWith(':bb') ? 'beta' : null),
       reportsHalted: () => false,
+      mayShareAny: () => world.cluster.quorum === 'none',
       mayServeUnleased: () => false,
       mayShare: ({ name }: Package) => this.alsoServed.includes(name),
     };
