@@ -17,6 +17,7 @@ const ENTRY_POINTS = {
   hands: 'drivers/linux/netlink-worker.ts',
   serial: 'drivers/linux/serial/serial-thread.ts',
   'tie-breaker': 'src/daemon/tie-breaker/main.ts',
+  http: 'src/companion/console/http/main.ts',
   'at-once': 'src/cli/fast-path.ts',
 };
 

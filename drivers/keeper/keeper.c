@@ -171,7 +171,7 @@ int main(int argc, char **argv) {
   if (argc >= 2 && strcmp(argv[1], "--exists-each") == 0) return report_each_existence(argv + 2);
   if (argc == 4 && strcmp(argv[1], "--may-run") == 0) return run_as_user(argv[2], argv + 3, true);
   if (argc >= 4 && strcmp(argv[1], "--as") == 0) return run_as_user(argv[2], argv + 3, false);
-  if (argc >= 4 && strcmp(argv[1], "--confined") == 0) return run_confined(argv[2], argv + 3);
+  if (argc >= 6 && strcmp(argv[1], "--confined") == 0) return run_confined(argv[2], argv[3], argv[4], argv + 5);
   if (argc >= 3 && strcmp(argv[1], "--init") == 0) return run_init(argv + 2);
   if (argc != 2) {
     fputs("usage: baton-keeper FOLDER (batond starts it)\n", stderr);

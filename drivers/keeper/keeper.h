@@ -59,7 +59,7 @@ void become_command(const Order *order, int output);
 /* launcher.c, user.c, confine.c, exists.c and init.c: the other modes of this program. Each returns the exit code. */
 int run_launcher(const char *folder);
 int run_init(char **command);
-int run_confined(const char *port, char **command);
+int run_confined(const char *port, const char *socket_path, const char *input, char **command);
 int run_as_user(const char *name, char **command, bool is_dry_run);
 int report_existence(char *path);
 int report_each_existence(char **paths);

@@ -1,6 +1,6 @@
 /**
- * Starts a Node.js server with only the privileges that it needs to open its port and switch to another user. In the
- * sandbox of batond.service no process may switch users, so systemd is then asked to start the server.
+ * Starts a Node.js server without privileges (drivers/keeper/confine.c). In the sandbox of batond.service no process may
+ * switch users, so systemd is then asked to start the server.
  */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -40,18 +40,20 @@ export interface ConfinedServer {
 }
 
 /**
- * Starts the server and returns a connection to it. The script must connect to the Unix socket that its argument
- * names, or use file descriptor 3 if it has no argument. It must exit when the connection closes.
+ * Starts the server and returns a connection to it, which the script has as file descriptor 3. The script must import
+ * only Node's own modules, and must exit when the connection closes.
  */
 export async function startConfinedServer(server: ConfinedServer, signal: AbortSignal): Promise<Socket> {
-  const args = ['--confined', String(server.port), process.execPath, server.script];
-  const inherited = Object.entries(process.env).filter(([name]) => INHERITED_VARIABLES.includes(name));
-  // Node.js refuses to switch users while io_uring is enabled.
-  const env = { ...Object.fromEntries(inherited), UV_USE_IO_URING: '0' };
-  if (process.getuid?.() === 0 && !canSwitchUser() && isSystemdRunning()) return startAsUnit(server, args, env, signal);
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => INHERITED_VARIABLES.includes(name)));
+  if (process.getuid?.() === 0 && !canSwitchUser() && isSystemdRunning()) return startAsUnit(server, env, signal);
+  const args = launcherArguments(server, '-');
   const child = spawn(keeperExecutablePath(), args, { env, cwd: '/', stdio: ['ignore', 'ignore', 'inherit', 'pipe'] });
   await once(child, 'spawn');
   return child.stdio[3] as Socket;
+}
+
+function launcherArguments({ port, script }: ConfinedServer, socketPath: string): string[] {
+  return ['--confined', String(port), socketPath, script, process.execPath, '-'];
 }
 
 function canSwitchUser(): boolean {
@@ -80,12 +82,8 @@ async function addressFilterProperties(): Promise<string[]> {
   );
 }
 
-async function startAsUnit(
-  { name, description, runDir }: ConfinedServer,
-  args: readonly string[],
-  env: NodeJS.ProcessEnv,
-  signal: AbortSignal,
-): Promise<Socket> {
+async function startAsUnit(server: ConfinedServer, env: NodeJS.ProcessEnv, signal: AbortSignal): Promise<Socket> {
+  const { name, description, runDir } = server;
   const id = randomBytes(4).toString('hex');
   const directory = resolve(runDir, name);
   const properties = [
@@ -103,8 +101,9 @@ async function startAsUnit(
     START_TIMEOUT_MS,
   );
   try {
-    startKeeperUnit(`${name}-${id}`, properties, [...args, join(directory, id)]).catch((error: { stderr?: string }) =>
-      fail(new Error(`systemd cannot start ${name}: ${error.stderr?.trim() || 'systemd-run did not respond'}`)),
+    startKeeperUnit(`${name}-${id}`, properties, launcherArguments(server, join(directory, id))).catch(
+      (error: { stderr?: string }) =>
+        fail(new Error(`systemd cannot start ${name}: ${error.stderr?.trim() || 'systemd-run did not respond'}`)),
     );
     const [socket] = (await once(listener, 'connection', { signal })) as [Socket];
     return socket;

@@ -14,7 +14,7 @@ import { HTTP_LIMITS } from './http/limits.js';
 const PROGRAM = {
   name: 'baton-http',
   description: 'baton web console and metrics',
-  script: fileURLToPath(new URL('dist/src/companion/console/http/main.js', packageRoot())),
+  script: fileURLToPath(new URL('dist/bundles/http.js', packageRoot())),
 };
 export const RETRY_DELAY_MS = 2000;
 const CERTIFICATE_RELOAD_INTERVAL_MS = 10 * 60_000;
@@ -38,7 +38,10 @@ export async function serveHttp(
   const exchanges = new HttpExchanges(channel, handler);
   let timer: NodeJS.Timeout | undefined;
   let isListening = false;
+  let failure: string | undefined;
   const retry = (problem: string): void => {
+    failure = problem;
+    clearTimeout(timer);
     report(problem);
     timer = setTimeout(listen, RETRY_DELAY_MS);
   };
@@ -54,6 +57,7 @@ export async function serveHttp(
     if (isListening) throw new Error('the HTTP process sent an unexpected message');
     if (message.type === 'failed') return retry(message.reason);
     isListening = true;
+    failure = undefined;
     timer = setInterval(() => renewCertificate(channel, config), CERTIFICATE_RELOAD_INTERVAL_MS);
     report(null);
   });
@@ -64,7 +68,7 @@ export async function serveHttp(
   await new Promise((resolve) => channel.once('close', resolve));
   clearTimeout(timer);
   signal.removeEventListener('abort', stop);
-  if (!signal.aborted) throw new Error(`the process ${PROGRAM.name} has exited, and is being restarted`);
+  if (!signal.aborted) throw new Error(failure ?? `the process ${PROGRAM.name} has exited, and is being restarted`);
 }
 
 function readCredentials({ cert, key }: WebConsoleConfig): TlsCredentials | null {

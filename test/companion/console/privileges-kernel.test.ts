@@ -1,6 +1,7 @@
 /** Tests the privileges of the process that serves HTTP, under the shipped unit and without systemd. */
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync, type StdioOptions } from 'node:child_process';
+import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
@@ -15,10 +16,18 @@ const PATIENTLY = { timeout: 60_000, interval: 100 };
 
 /** Checks the text of /proc/PID/status. */
 function expectUnprivileged(status: string): void {
-  expect(status).toMatch(/^Uid:(\t65534){4}\nGid:(\t65534){4}$/m);
+  expect(status).toMatch(/^Uid:(\t65534){4}\nGid:(\t65533){4}$/m);
   expect(status).toMatch(/^Groups:\s*$/m);
   expect(status).toMatch(/^NoNewPrivs:\t1$/m);
   expect(status).not.toMatch(/^Cap(?:Inh|Prm|Eff|Amb):\t0*[1-9a-f]/m);
+}
+
+/** Confines `cat` in place of the server. Returns its status, and what the launcher has sent to the companion process. */
+function confine([wrapper, ...options]: string[], port: number, cat = '/bin/cat'): { status: string; channel: string } {
+  const command = [keeperExecutablePath(), '--confined', String(port), '-', '/dev/null', cat, '/proc/self/status'];
+  const stdio: StdioOptions = ['ignore', 'pipe', 'inherit', 'pipe'];
+  const { output } = spawnSync(wrapper!, [...options, ...command], { encoding: 'utf8', stdio });
+  return { status: output[1]!, channel: output[3]! };
 }
 
 const pidIn = (listing: string): string => /pid=(\d+)/.exec(listing)?.[1] ?? '';
@@ -38,10 +47,32 @@ describe.skipIf(!asRoot)('the HTTP process (needs root)', { timeout: 120_000 }, 
 
   test('it loses the ambient capabilities of a batond that is not root', () => {
     const capabilities = '+net_admin,+net_raw,+net_bind_service,+dac_override';
-    const user = ['--reuid=65534', '--regid=65534', '--clear-groups'];
-    const command = [keeperExecutablePath(), '--confined', '7780', '/bin/cat', '/proc/self/status'];
-    const args = [...user, `--inh-caps=${capabilities}`, `--ambient-caps=${capabilities}`, ...command];
-    expectUnprivileged(execFileSync('setpriv', args, { encoding: 'utf8' }));
+    const user = ['--reuid=65534', '--regid=65533', '--clear-groups'];
+    const args = [...user, `--inh-caps=${capabilities}`, `--ambient-caps=${capabilities}`];
+    expectUnprivileged(confine(['setpriv', ...args], 7780).status);
+  });
+
+  test('it keeps only the capability for a port below 1024', () => {
+    const { status } = confine(['env'], 443);
+    expect(status).toMatch(/^Uid:(\t65534){4}$/m);
+    expect(status).toMatch(/^CapPrm:\t0*400$/m);
+  });
+
+  test('it starts from a directory that only root can enter', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'baton-http-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    copyFileSync('/bin/cat', join(folder, 'cat'));
+    chmodSync(join(folder, 'cat'), 0o755);
+    expectUnprivileged(confine(['env'], 7780, join(folder, 'cat')).status);
+  });
+
+  test.each([
+    ['root lacks CAP_SETUID', ['setpriv', '--bounding-set=-setuid']],
+    ['a user namespace has no other user', ['unshare', '--map-root-user']],
+  ])('it does not start if %s', (_, wrapper) => {
+    const { status, channel } = confine(wrapper, 7780);
+    expect(status).toBe('');
+    expect(JSON.parse(channel)).toEqual({ type: 'failed', reason: expect.stringContaining('must not run as root') });
   });
 
   test.skipIf(!hasSystemd)(

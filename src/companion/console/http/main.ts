@@ -1,10 +1,11 @@
 /**
- * The entry point of the HTTP process, `baton-http`. It opens the port, gives up root, and relays requests to the
- * companion process. It never receives the cluster key or the configuration, and reads no files once it has started.
+ * The entry point of the HTTP process, `baton-http`. It starts without privileges (drivers/keeper/confine.c), opens the
+ * port, and relays requests to the companion process. It never receives the cluster key or the configuration, and reads
+ * no files.
  */
 import type { Server } from 'node:http';
 import type { Server as SecureServer } from 'node:https';
-import { connect, Socket } from 'node:net';
+import { Socket } from 'node:net';
 import {
   receiveMessages,
   sendMessage,
@@ -15,32 +16,12 @@ import {
 import { startConsoleServer } from './listener.js';
 import { RequestRelay } from './relay.js';
 
-/** The user and group ID of `nobody`. A number also works on hosts without a user database. */
-const NOBODY = 65534;
-
-const [, , socketPath] = process.argv;
-const channel = socketPath === undefined ? new Socket({ fd: 3 }) : connect(socketPath);
+const channel = new Socket({ fd: 3 });
 let server: Server | undefined;
 let relay: RequestRelay | undefined;
 
-/** Switches to `nobody`, which clears the remaining capabilities. Monitoring must go on where that is impossible. */
-function giveUpRoot(): void {
-  if (process.getuid!() !== 0) return;
-  try {
-    process.setgroups!([]);
-    process.setgid!(NOBODY);
-    process.setuid!(NOBODY);
-  } catch (error) {
-    process.stderr.write(
-      `baton-http: warning: the web console is served as root, because the process cannot switch to user ${NOBODY} (${(error as Error).message}). Give batond CAP_SETUID and CAP_SETGID, or run it under systemd.\n`,
-    );
-  }
-}
-
 async function listen(settings: ListenSettings): Promise<void> {
   server = await startConsoleServer(settings);
-  // No connection is accepted before the event loop runs again.
-  giveUpRoot();
   relay = new RequestRelay(server, channel, settings.assets);
 }
 
