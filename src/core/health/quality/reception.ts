@@ -71,6 +71,8 @@ export function countProbe(path: Reception, probe: LinkProbe, now: Ms, { pace }:
   const lost = small + large - 1;
   const lostLarge = large - Number(probe.isLarge);
   if (small < 0 || lostLarge < 0 || (lost > lostLarge && now - path.at > pace.outageMs)) return 0;
+  // When a long delay ends, this probe overtakes others, which may arrive too late for `countLateProbe`.
+  if (lost > 0 && probe.time - path.time - (now - path.at) > pace.sampleMs / 2) return 0;
   const sample = openSample(path, now);
   for (const tally of [sample, path.total]) {
     tally.sent += small + large;

@@ -1,6 +1,6 @@
 /** Tests which samples of a path count as evidence. */
 import { expect, test } from 'vitest';
-import { measurePath, newReception } from '../../../../src/core/health/quality/reception.js';
+import { countProbe, measurePath, newReception } from '../../../../src/core/health/quality/reception.js';
 import type { LinkProbe } from '../../../../src/core/wire/link-probe.js';
 
 const PACE = { idleMs: 2000, testMs: 20, sampleMs: 500, windowMs: 30_000, outageMs: 5000 };
@@ -17,4 +17,13 @@ test.each<[string, number[], { sent: number; lost: number }]>([
   const clean = { sent: 50, large: { sent: 25, lost: 0 }, timed: 0, queued: 0, hasBurst: false };
   path.samples = losses.map((lost, i) => ({ ...clean, at: i * PACE.sampleMs, lost }));
   expect(measurePath(path, losses.length * PACE.sampleMs, PACE)).toMatchObject(evidence);
+});
+
+test.each([
+  ['probes that are missing after a silence are lost', 400, 39],
+  ['probes that were overtaken at the end of a delay are not lost', 20, 0],
+])('%s', (_, arrivesAt, lost) => {
+  const path = newReception({ small: 1, large: 1, time: 1000 } as LinkProbe, 0);
+  const probe = { small: 21, large: 21, isLarge: true, time: 1400 } as LinkProbe;
+  expect(countProbe(path, probe, arrivesAt, { pace: PACE, lossRatio: 0.01, latencyMs: undefined })).toBe(lost);
 });
