@@ -38,6 +38,7 @@ const PROGRAMS = [
   'umount',
   'modprobe',
   'socat',
+  'chrt',
 ];
 /** The commands for which the busybox version is sufficient. */
 const APPLETS =

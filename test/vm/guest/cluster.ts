@@ -38,7 +38,17 @@ function vlanCommands(parent: string, host: number): string[] {
   ];
 }
 
+/**
+ * The guest's only processor is also the switch and the cables. Before Linux 6.5, all packets wait for ksoftirqd once it
+ * has been woken, and three real-time engines can starve it until its queue overflows.
+ */
+function prioritizePacketProcessing(): void {
+  const pid = execFileSync('sh', ['-c', 'grep -l ksoftirqd/0 /proc/[0-9]*/comm | cut -d/ -f3'], { encoding: 'utf8' });
+  execFileSync('chrt', ['--fifo', '--pid', '50', pid.trim()]);
+}
+
 export async function buildNetwork(): Promise<void> {
+  prioritizePacketProcessing();
   await runIpBatch(undefined, ['netns attach client 1', ...['switch', ...NODES].map((name) => `netns add ${name}`)]);
   const cable = (host: string, nic: string): string =>
     `link add name ${host}-${nic} up master lan type veth peer name ${nic} netns ${host}`;
