@@ -33,7 +33,8 @@ import { HandshakeWatcher } from './handshake-watch.js';
 import { NetworkIo, type NetworkIoConfig } from './network-io.js';
 
 export type DaemonHandledAction =
-  Extract<Action, { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'exit' }> | ConfigFileAction;
+  | Extract<Action, { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'store-leased' | 'exit' }>
+  | ConfigFileAction;
 
 /** The driver settings that come from the configuration file. */
 export interface LinuxDriverConfig {
@@ -373,9 +374,11 @@ export class LinuxDriver implements Driver {
       case 'journal':
       case 'answer-operator':
       case 'tell-listeners':
+      case 'store-leased':
         return this.#options.local(action);
       case 'exit':
         this.#exiting = true;
+        this.#options.gate?.release?.();
         return this.#flushWorkers(() => this.#options.local(action));
     }
   }

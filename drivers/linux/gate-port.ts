@@ -53,4 +53,7 @@ export function drainWithoutGate({ relay, does }: DrainAction): GateInput {
   return { kind: 'connections-counted', relay, does, count: 0, error: 'this node has no gate' };
 }
 
-export type FirewallGateChannel = ThreadPort<GateAction | DrainAction | GateConfigUpdate, GateInput>;
+export interface FirewallGateChannel extends ThreadPort<GateAction | DrainAction | GateConfigUpdate, GateInput> {
+  /** Prepares the tables for the daemon's exit, after the actions that were posted before. */
+  release?(): void;
+}

@@ -81,6 +81,17 @@ export class Gate implements FirewallGateChannel {
     this.#enqueue(() => Promise.resolve().then(done));
   }
 
+  release(): void {
+    this.#enqueue(async () => {
+      if (!this.#keeper.isOwner) return;
+      await this.#keeper
+        .release()
+        .catch((error: unknown) =>
+          this.#log(`cannot give up the ownership of baton's nftables tables (the gate): ${errorText(error)}`),
+        );
+    });
+  }
+
   /**
    * Sets the floating addresses for which this host is a load balancer's real server, as detected by the netlink
    * worker.

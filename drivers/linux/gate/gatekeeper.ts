@@ -27,6 +27,7 @@ import {
   tableExists,
   type GateInspection,
 } from './inspection.js';
+import { recreateGateTables } from './ownership.js';
 import { RELAY_TABLE } from './relay-rules.js';
 import { RelayWriter } from './relay-writer.js';
 import { closeGateBatch, expireLeaseBatch, LeaseRenewalBatches, RENEWAL_MESSAGES } from './renewal.js';
@@ -59,7 +60,7 @@ export const OWNER_FLAG_UNSUPPORTED_ERRNOS: readonly string[] = ['ENOTSUP', 'EIN
 export type GateSetupResult = { is: 'made' | 'replaced' } | { is: 'adopted'; held: string[]; leftMs: Ms };
 
 export interface GatekeeperOptions {
-  /** If this is false, the tables get no owner, as on a kernel before 6.9. */
+  /** If this is false, the tables get no owner, as on a kernel before 6.9 or in a process that exits at once. */
   owned?: boolean;
   now?: () => Ms;
   /** Replaces the size of the sets in which the kernel records the connections of a drain. */
@@ -153,7 +154,8 @@ export class GateTableWriter {
   async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<GateSetupResult> {
     const lists = start === 'adopt' ? await this.#listsWithLeftovers() : this.#lists;
     const found = await inspectGateTables(this.#session, lists);
-    this.#refuseForeignOwner(found);
+    if (this.#hasForeignOwner(found.tables))
+      throw new NetlinkError('EPERM', "baton's nftables tables are owned by another process");
     this.#served = null;
     if (found.tables.some(({ table }) => table === INET_GATE_TABLE)) this.#lists = lists;
     const fits = found.tables.length === GATE_TABLES.length && found.tables.every(({ lacks }) => lacks !== null);
@@ -215,17 +217,11 @@ export class GateTableWriter {
     [this.#configuredLists, this.#lists] = [extend(this.#configuredLists), extend(this.#lists)];
   }
 
-  #refuseForeignOwner(found: GateInspection): void {
-    const owner = found.tables.find(
-      (table) => table.owner !== undefined && table.owner !== this.#session.portId,
-    )?.owner;
-    if (owner === undefined) return;
-    throw new NetlinkError('EPERM', "baton's nftables tables are owned by another process");
+  #hasForeignOwner(tables: GateInspection['tables']): boolean {
+    return tables.some(({ owner }) => owner !== undefined && owner !== this.#session.portId);
   }
 
   async #adopt(found: GateInspection): Promise<GateSetupResult> {
-    // The ownership flags cannot be added to a table that was created without them, so such a table is monitored for
-    // changes by other programs instead.
     const claimable = this.#offerOwner && found.tables.every(({ flags }) => (flags & OWNED) === NFT_TABLE_F_PERSIST);
     const mine = found.tables.every(({ flags }) => (flags & OWNED) === OWNED);
     // Ownership is claimed in a separate transaction, because the kernel adds no chain in a transaction that changes
@@ -237,12 +233,32 @@ export class GateTableWriter {
       ...(isRight ? await this.#mismatchedLists() : FILE_LISTS).flatMap((list) => this.#rewriteList(list)),
     ];
     if (drafts.length > 0) await this.#commit(drafts);
-    this.#isOwner = claimable || mine;
+    this.#isOwner = claimable || mine || (await this.#recreateOwned());
     this.#tablesExist = true;
     const { held, leftMs } = await readGateLease(this.#session);
     // A set that was missing is now empty, so the first write must refill all `held` sets.
     this.#held = isRight ? addressSetKey(held) : null;
     return { is: 'adopted', held, leftMs };
+  }
+
+  /** Takes over tables that were created without an owner. If it returns false, they must be monitored instead. */
+  async #recreateOwned(): Promise<boolean> {
+    const messages = this.#offerOwner ? await recreateGateTables(this.#session, this.#lists, OWNED) : null;
+    return messages !== null && this.#tryAsOwner(() => this.#commit(messages));
+  }
+
+  /**
+   * Leaves the tables without ownership flags, unless a lease is running or another process owns them. They block and
+   * allow the same traffic as before. Throws `NetlinkError`.
+   */
+  async release(): Promise<void> {
+    const messages = this.#tablesExist ? await recreateGateTables(this.#session, this.#lists, 0) : null;
+    if (messages === null) return;
+    const { tables } = await inspectGateTables(this.#session, this.#lists);
+    if (tables.every(({ flags }) => flags === 0) || this.#hasForeignOwner(tables)) return;
+    await this.#commit(messages);
+    this.#isOwner = false;
+    this.relays.forget();
   }
 
   /** Returns which of the configured lists differ from the contents of the kernel's sets. */
@@ -280,18 +296,20 @@ export class GateTableWriter {
 
   async #withFlags(make: (flags: number) => Promise<void>): Promise<void> {
     this.#isOwner = false;
-    if (this.#offerOwner) {
-      try {
-        await make(OWNED);
-        this.#isOwner = true;
-        return;
-      } catch (error) {
-        if (!(error instanceof NftTransactionError) || !OWNER_FLAG_UNSUPPORTED_ERRNOS.some((code) => error.has(code)))
-          throw error;
-        this.#offerOwner = false;
-      }
+    if (this.#offerOwner && (await this.#tryAsOwner(() => make(OWNED)))) this.#isOwner = true;
+    else await make(0);
+  }
+
+  /** Returns false if the kernel does not know the ownership flags that `commit` uses. */
+  async #tryAsOwner(commit: () => Promise<void>): Promise<boolean> {
+    try {
+      await commit();
+    } catch (error) {
+      if (!(error instanceof NftTransactionError) || !OWNER_FLAG_UNSUPPORTED_ERRNOS.some((code) => error.has(code)))
+        throw error;
+      this.#offerOwner = false;
     }
-    await make(0);
+    return this.#offerOwner;
   }
 
   async #commit(drafts: readonly NftMessage[]): Promise<void> {

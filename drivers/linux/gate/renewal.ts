@@ -34,7 +34,7 @@ export const RELAYS_UNCHANGED: Record<'withTable' | 'withoutTable', RelayMessage
 
 const ipLease = (timeoutMs: Ms): NftSetElement[] => [{ key: LEASE_ETHERTYPES.ip, timeoutMs }];
 
-function addLeases(timeoutMs: Ms): NftMessage[] {
+export function addLeases(timeoutMs: Ms): NftMessage[] {
   return [
     ...addElements(ARP_GATE_TABLE, 'lease', [{ key: LEASE_ETHERTYPES.arp, timeoutMs }]),
     ...addElements(INET_GATE_TABLE, 'lease', ipLease(timeoutMs)),

@@ -15,7 +15,7 @@ import { readFileOrStoredCluster } from '../revisions/active-cluster.js';
 
 /**
  * Creates the gate (the nftables rules that block virtual IPs) and returns a message for the operator. An existing gate
- * is left unchanged, even if it is open. Throws `StartupError`.
+ * keeps its state, even if it is open. Throws `StartupError`.
  */
 export async function createClosedGate(config: string, node?: string, stateDir?: string): Promise<string> {
   const cluster = await readFile(config, stateDir);
@@ -27,10 +27,14 @@ export async function createClosedGate(config: string, node?: string, stateDir?:
   const count = `${addresses.length} virtual IP${addresses.length === 1 ? '' : 's'}`;
   try {
     const ungated = await findInheritedAddresses(cluster, await listHostNics().catch(() => []));
-    const keeper = new GateTableWriter({ addresses, nics, ungated, renewLateMaxMs: cluster.timing.renewLateMaxMs });
+    const { renewLateMaxMs } = cluster.timing;
+    const keeper = new GateTableWriter({ addresses, nics, ungated, renewLateMaxMs }, { owned: false });
     try {
-      if ((await keeper.check()) === null) return `The gate for ${count} already exists.`;
-      await keeper.establish();
+      const exists = (await keeper.check()) === null;
+      if (!exists) await keeper.establish();
+      // A daemon that was killed could not release its tables.
+      await keeper.release();
+      if (exists) return `The gate for ${count} already exists.`;
       return `The gate for ${count} (a set of nftables rules) was created, and blocks traffic until this node holds a lease.`;
     } finally {
       keeper.close();

@@ -4,8 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
+import type { FromWriter, ToWriter } from '../../drivers/linux/inside/gate-process.js';
+import { NamespaceProcess } from '../../drivers/linux/process.js';
 
 const MODULE = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
+const WRITER = new URL('../../drivers/linux/inside/gate-process.ts', import.meta.url);
 const TIMEOUT_MS = 60_000;
 
 const FILE = `cluster: shop
@@ -60,6 +63,22 @@ describe.skipIf(!asRoot)('the gate before any daemon (needs root)', () => {
       expect(made).toContain('elements = { "eth1" }');
       expect(await makeGate('beta')).toBe('The gate for 2 virtual IPs already exists.');
       expect(ns.run('nft', 'list', 'ruleset')).toBe(made);
+    },
+  );
+
+  it.each([false, true])(
+    'a ruleset that is saved after --gate-only loads again (batond was killed before: %s)',
+    { timeout: TIMEOUT_MS },
+    async (wasKilled) => {
+      if (wasKilled) {
+        const setting = { addresses: ['10.77.0.100', 'fd77::100'], nics: ['eth0'], renewLateMaxMs: 20, owned: true };
+        const writer = new NamespaceProcess<ToWriter, FromWriter>(ns, WRITER, JSON.stringify(setting));
+        await writer.next(({ kind }) => kind === 'ready');
+        await writer.end();
+      }
+      expect(await makeGate('alpha')).toContain(wasKilled ? 'already exists' : 'was created');
+      ns.run('nft', `flush ruleset\n${ns.run('nft', 'list', 'ruleset')}`);
+      expect(await makeGate('alpha')).toContain('was created');
     },
   );
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RELAY_LINGER_MS } from '../../../src/core/relay.js';
-import { asRoot } from './inside.js';
+import { asRoot, isKernelBefore } from './inside.js';
 import { CLIENT_IPS, MAC, RelayNetwork, VIPS, type Host } from './relay-network.js';
 
 interface Target {
@@ -222,6 +222,21 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     await a.write([]);
     expect(hasRelayTable(a)).toBe(false);
     expect(a.nft('list set inet baton draining4')).not.toContain('elements');
+  });
+
+  it('a ruleset that was saved during a drain loads on a host that has booted', async () => {
+    await network.start();
+    await a.write(VIPS, [a.relay('tracking', true)]);
+    await a.drain('keep');
+    await flipWithDrain();
+    await b.write(VIPS, [b.relay('returning', true)]);
+    for (const node of [a, b]) {
+      const saved = node.nft('list ruleset');
+      expect(saved).toContain('table netdev baton');
+      client.nft(`flush ruleset\n${saved}`);
+      // The kernel deletes a table with the owner flag when nft exits.
+      if (!isKernelBefore(6, 9)) expect(client.nft('list tables')).toBe('');
+    }
   });
 
   it('without table ownership, 500 moves share their rules, a saved ruleset loads again, and a change to a relay is detected', async () => {

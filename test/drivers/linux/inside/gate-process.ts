@@ -27,6 +27,7 @@ export type ToWriter =
   | { ask: 'burst'; orders: MessageToThread<GateAction | DrainAction | GateConfigUpdate>[] }
   /** Sets the addresses for which this host is a load balancer's real server, as the netlink worker would. */
   | { ask: 'serve-for'; addresses: string[] }
+  | { ask: 'release' }
   | { ask: 'inspect' };
 export type FromWriter =
   | MessageFromThread<GateInput>
@@ -67,6 +68,7 @@ function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSet
         ...(await readGateLease(session)),
       });
     }
+    if (message.ask === 'release') return gate.release();
     if (message.ask === 'serve-for') return gate.setRealServerAddresses(message.addresses);
     if (message.ask === 'burst') {
       for (const order of message.orders)
