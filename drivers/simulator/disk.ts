@@ -25,6 +25,8 @@ export class SimulatedStateDisk {
   refusal: { code: string; text: string } | null = null;
   /** The factor by which disk syncs are slowed down. */
   slowness = 1;
+  /** The content of `leased.json`. */
+  leased: readonly string[] = [];
   readonly #world: SimulationEnvironment;
   readonly #random: Random;
   #text: string | null = null;

@@ -233,6 +233,7 @@ export class SimulatorDriver implements Driver {
       bootMark: boot === undefined ? null : (JSON.parse(boot) as unknown),
       hostUpMs: host.clock.now - host.bootedAt,
       ...(runs.length > 0 && { runs }),
+      ...(disk.leased.length > 0 && { leased: [...disk.leased] }),
       ...(this.#options.probesBeforeClaim && { inherited: [] }),
     });
     this.#observe(this.#watched);
@@ -315,6 +316,9 @@ export class SimulatorDriver implements Driver {
         case 'run-agent':
         case 'end-agent':
           this.#runAgent(action);
+          break;
+        case 'store-leased':
+          this.#options.disk.leased = action.addresses;
           break;
         case 'read-file':
         case 'take-file':

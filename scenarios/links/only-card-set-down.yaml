@@ -1,6 +1,7 @@
 # `ip link set down` removes all routes of a NIC, for IPv4 without any notification, and `up` restores only the
 # kernel's own. With a standby NIC, the routes would live on there. alpha has none, but must still get its default
-# route back. Routes that an administrator removes while the NIC is up are not restored.
+# route back. Routes that an administrator removes while the NIC is up are not restored. alpha has a package, because a
+# node that only monitors its links restores nothing.
 #
 #     client 10.77.0.254
 #       │
@@ -35,6 +36,9 @@ cluster:
       public: { primary: eth0, address: [10.77.0.1/24, 'fd77::1/64'] }
     beta:
       public: { primary: eth0, address: [10.77.0.2/24, 'fd77::2/64'] }
+  quorum: none
+  packages:
+    web: { nodes: [alpha], resources: [{ address: 10.77.0.100, net: public }] }
 steps:
   - at: 2500ms
     fault: admin-down alpha.eth0

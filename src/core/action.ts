@@ -197,6 +197,8 @@ export type Action =
    * covers the earlier ones.
    */
   | { kind: 'store'; id: number; record: unknown }
+  /** Writes the list of the node's leased addresses to disk. The next daemon receives it with `started`. */
+  | { kind: 'store-leased'; addresses: string[] }
   /** Sends a request to the arbiter, one at a time. If there is no response within `withinMs`, the answer is `unknown`. */
   | { kind: 'ask-arbiter'; id: number; request: ArbiterRequest; withinMs: Ms }
   /**

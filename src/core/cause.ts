@@ -211,6 +211,7 @@ type TakeoverCause =
   | 'put-back-by-other'
   | 'put-by-other'
   | 'raised-at-start'
+  | 'leased'
   | 'rate-limited'
   | 'record-of-other-file'
   | 'record-of-other-node'
@@ -309,6 +310,7 @@ type ClusterAlarm =
 type AddressAlarm =
   | 'address-conflict'
   | 'address-in-use'
+  | 'address-missing'
   | 'announce-unconfirmed'
   | 'unreachable'
   | 'gate-flushed'

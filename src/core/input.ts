@@ -320,6 +320,8 @@ export type Input =
        * also probes for an address before the cluster first takes it.
        */
       inherited?: string[];
+      /** The addresses of the last `store-leased` action. It is absent if there are none. */
+      leased?: string[];
     }
   /**
    * Reports the current kernel state of the listed NICs, including the macvlans of floating addresses. Configured NICs

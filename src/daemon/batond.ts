@@ -42,6 +42,7 @@ import type { HookTransition } from './hooks/hook-observer.js';
 import { HookRecords } from './hooks/hook-records.js';
 import { EARLIER_HOOKS_WAIT_MS, HookRunner, STOP_HOOKS_WAIT_MS } from './hooks/hook-runner.js';
 import { Journal } from './logging/journal.js';
+import { LeasedAddressFile } from './leased-file.js';
 import { LinkHistoryLog } from './link-history/history-log.js';
 import { watchKeyFile } from './key-file.js';
 import { logEvent, openLog } from './logging/log.js';
@@ -110,6 +111,7 @@ class Daemon {
   readonly #removedPackageHooks: readonly HookTransition[];
   readonly #engine: EngineHandle;
   readonly #recorder: FlightRecorder;
+  readonly #leased: LeasedAddressFile;
   readonly #linkHistory: LinkHistoryLog;
   readonly #services: MainThreadServices;
   readonly #files: ConfigFileCoordinator;
@@ -158,9 +160,12 @@ class Daemon {
     const hookStates = earlier?.states ?? new Map<string, never>();
     this.#removedPackageHooks = earlier?.removals ?? [];
     this.#hooks = new HookRunner(hookRecords, (entry) => this.#journal.add({ at: monotonicMs(), ...entry }));
+    this.#leased = new LeasedAddressFile(stateDir, ({ message }) =>
+      this.#log.warn(`batond cannot record which addresses are leased, so it may add one after a reboot: ${message}`),
+    );
     this.#engine = new EngineHandle(
       threads,
-      engineSettings(options, ready, { runs, hookStates }),
+      engineSettings(options, ready, { runs, hookStates, leased: this.#leased.read() }),
       (entry) => this.#journal.add(entry),
       () => this.#log,
     );
@@ -216,7 +221,7 @@ class Daemon {
     await server.close();
     rmSync(join(runDir, SOCKET_NAME), { force: true });
     await hooksEnded;
-    const writers = [this.#journal, this.#recorder, this.#linkHistory, this.#files, this.#logging];
+    const writers = [this.#journal, this.#recorder, this.#linkHistory, this.#leased, this.#files, this.#logging];
     await Promise.all(writers.map((writer) => writer.close()));
     if (this.#ending === 'anew') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
     if (code !== 0 && !engine.wasReady)
@@ -246,6 +251,7 @@ class Daemon {
     engine.onPeerService = (entry) => this.#journal.addToUptimeLog(entry);
     engine.onArbiter = (action) => void this.#services.askArbiter(action);
     engine.onAgent = (action) => this.#runners.perform(action);
+    engine.onLeased = (addresses) => this.#leased.write(addresses);
     engine.onHook = (transition) => this.#hooks.add(transition);
     engine.onFile = (action) => this.#files.perform(action);
     engine.onRecorded = (lines) => this.#recorder.add(lines);
@@ -377,7 +383,7 @@ class Daemon {
 function engineSettings(
   { runDir, stateDir, shadow }: DaemonOptions,
   ready: PreflightResult,
-  earlier: Pick<EngineSettings, 'runs' | 'hookStates'>,
+  earlier: Pick<EngineSettings, 'runs' | 'hookStates' | 'leased'>,
 ): EngineSettings {
   const { cluster, node, keys, record, inherited, draft } = ready;
   const random = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };

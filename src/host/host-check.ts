@@ -46,7 +46,7 @@ export async function checkHost(cluster: Cluster, node: string | undefined): Pro
     disks,
     line: checkSerialLine(self),
     group: await checkSocketGroup(cluster),
-    privileges: checkPrivilegesIfRoot(self),
+    privileges: checkPrivilegesIfRoot(cluster, self),
     port: checkHeartbeatPort(cluster, self),
     host: checkHostInterfaces(cluster, self, nics),
     gate: [],

@@ -7,7 +7,8 @@ import { canUseRealTimeScheduling } from '../../drivers/linux/priority.js';
 import { AF, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/socket.js';
 import { setSocketBufferSize } from '../../drivers/linux/socket-buffer.js';
 import { readNicSysctls } from '../../drivers/linux/sysctl.js';
-import type { ClusterNode } from '../config/cluster.js';
+import type { Cluster, ClusterNode } from '../config/cluster.js';
+import { needsSysctls } from '../core/takeover/involvement.js';
 import { NIC_SYSCTLS } from '../core/takeover/settings.js';
 
 export interface PrivilegeFinding {
@@ -22,7 +23,7 @@ const CAPABILITIES = { CAP_NET_ADMIN: 12, CAP_NET_RAW: 13 };
 /** A socket buffer size that is far above what any host allows without the privileged FORCE socket options. */
 const BUFFER_BYTES = 1 << 26;
 
-export function checkProcessPrivileges(self: ClusterNode): PrivilegeFinding[] {
+export function checkProcessPrivileges(cluster: Cluster, self: ClusterNode): PrivilegeFinding[] {
   const lacking = lackingCapabilities();
   if (lacking.length > 0) {
     const text = `batond needs ${lacking.join(' and ')}`;
@@ -35,15 +36,19 @@ export function checkProcessPrivileges(self: ClusterNode): PrivilegeFinding[] {
       },
     ];
   }
-  return [...socketFindings(), ...priorityFindings(), ...settingFindings(self)];
+  return [
+    ...socketFindings(),
+    ...priorityFindings(),
+    ...(needsSysctls({ cluster, self }) ? settingFindings(self) : []),
+  ];
 }
 
 /**
  * Checks privileges for a CLI command, but only if it runs as root, because an ordinary user's privileges say nothing
  * about batond's.
  */
-export function checkPrivilegesIfRoot(self: ClusterNode): PrivilegeFinding[] {
-  return process.getuid?.() === 0 ? checkProcessPrivileges(self) : [];
+export function checkPrivilegesIfRoot(cluster: Cluster, self: ClusterNode): PrivilegeFinding[] {
+  return process.getuid?.() === 0 ? checkProcessPrivileges(cluster, self) : [];
 }
 
 function lackingCapabilities(): string[] {

@@ -22,6 +22,7 @@ import { resolveAltname } from '../../host/network/altnames.js';
 import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';
 import { readGatedAddresses } from '../../host/network/host-gate.js';
 import { isProgramInPath } from '../../../drivers/program.js';
+import { needsSysctls } from '../../core/takeover/involvement.js';
 import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
 import { definesGateTables, stripGateTables } from './gate-tables.js';
 import { commandOutput } from './command-output.js';
@@ -274,7 +275,7 @@ export async function collectHostFacts(
     host,
     missingTools: Object.keys(REQUIRED_TOOLS).filter((tool) => !isProgramInPath(tool)),
     processes: processes(),
-    settings: readSysctls(self),
+    settings: needsSysctls({ cluster, self }) ? readSysctls(self) : [],
     networkd: networkd(host),
     networkManager: await networkManager(),
     interfaces: interfaces().map(({ nic, line }) => ({ nic: resolveAltname(nic, host), line })),
@@ -297,7 +298,7 @@ export async function collectHostFacts(
     fencing: (await checkFenceAgents(cluster)).findings,
     programs: await checkPackagePrograms(cluster, self),
     group: await checkSocketGroup(cluster),
-    privileges: checkPrivilegesIfRoot(self),
+    privileges: checkPrivilegesIfRoot(cluster, self),
     port: checkHeartbeatPort(cluster, self),
     directories: (['run', 'state'] as const).flatMap((name) => {
       const problem = whyDirectoryIsNotWritable(directories[name]);

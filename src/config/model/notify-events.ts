@@ -53,6 +53,7 @@ export const NOTIFY_TOPICS = {
       'rerouted',
       'heartbeats-blocked',
       'address-in-use',
+      'address-missing',
       'announce-unconfirmed',
       'mac-refused',
       'rival-manager',

@@ -7,6 +7,7 @@ import type { NicObservation } from '../input.js';
 import { logEvent } from './alarms.js';
 import { startAnnouncementBurst } from './announce/announce.js';
 import type { TakeoverContext } from './context.js';
+import { needsSysctls } from './involvement.js';
 import { withoutNicResources } from './owned-resources.js';
 import { primaryAndStandbyNics } from './own-nets.js';
 import { requestKernelChange } from './pending-changes.js';
@@ -26,6 +27,7 @@ export function applyNicSysctls(context: TakeoverContext, nics: readonly NicObse
       const settings = state.ledger.settings.filter((x) => x.nic !== observed.nic);
       state.ledger = { ...withoutNicResources(state.ledger, observed.nic), settings };
     }
+    if (!needsSysctls(world)) continue;
     const role = world.self.nets.some((own) => own.standby.includes(observed.nic)) ? 'standby' : 'primary';
     const wanted = requiredSysctlChanges(observed, role);
     const undone = sysctlsToUndoForRole(observed, role, state.ledger.settings);

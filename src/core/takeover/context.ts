@@ -65,6 +65,8 @@ export interface PeerLookupAndMessaging {
   mayShareAny: () => boolean;
   /** Returns whether the peer's kernel may be answering for the virtual IPs without a lease (rule O7). */
   mayServeUnleased: () => boolean;
+  /** Returns whether another machine is running as this node. */
+  isCloned?: () => boolean;
   /** Returns whether the peer is online and reports that it has nothing of the package. */
   reportsHalted: (node: string, name: string) => boolean;
 }

@@ -1,6 +1,6 @@
 /**
  * Returns whether the takeover stage needs a received frame, because it may test whether the network accepts a moved
- * MAC, or claims a floating address for some MAC.
+ * MAC, or claims a floating address or one of this node's own for some MAC.
  */
 import type { Cluster } from '../../config/cluster.js';
 import { isArpProbeFrame, isArpReplyFrame } from '../wire/arp.js';
@@ -11,6 +11,7 @@ import { floatingAddresses, floatingMacs, findFloatingAddress } from './floating
 import { mayReceiveMacTests } from './mac/test-listener.js';
 import { activeNicForNet } from './own-nets.js';
 import type { TakeoverState } from './state.js';
+import { netsByOwnAddress } from './switch/own-addresses.js';
 
 export function isRelevantFrame(world: NodeContext, state: TakeoverState, nic: string, bytes: Uint8Array): boolean {
   const { macTests, peerProbes } = state.floating;
@@ -20,6 +21,7 @@ export function isRelevantFrame(world: NodeContext, state: TakeoverState, nic: s
   if (etherType === ETHERTYPE_ARP && isArpProbeFrame(bytes)) return false;
   if (peerProbes.open.length > 0) return true;
   const claim = parseAddressClaim(bytes);
+  if (claim !== null && netsByOwnAddress(world.self).has(claim.address)) return !isOwnMac({ world, state }, claim.mac);
   const floating = claim === null ? undefined : findFloatingAddress(world.cluster, claim.address);
   if (floating !== undefined && state.floating.firstClaims?.probes[floating.package]) return true;
   if (claim === null || floating === undefined || world.jobs[floating.package]?.state !== 'running') return false;

@@ -8,6 +8,7 @@ import { configuredNicNames } from '../health/nic-index.js';
 import type { Ms, NicObservation } from '../input.js';
 import { logEvent } from './alarms.js';
 import type { TakeoverContext } from './context.js';
+import { onlyMonitors } from './involvement.js';
 import { describePortMembership, primaryNicNames } from './own-nets.js';
 import { requestKernelChange } from './pending-changes.js';
 import { saveRunDirectoryRecord } from './run-record.js';
@@ -50,6 +51,7 @@ export function setLinksUp(context: TakeoverContext): void {
     if (
       observed === undefined ||
       observed.admin ||
+      onlyMonitors(world) ||
       describePortMembership(observed) !== null ||
       state.stopping !== null
     )

@@ -48,6 +48,8 @@ export interface TakeoverState {
   newNets?: string[];
   /** The keys of the node's own addresses that baton added under an earlier configuration or in an earlier run. */
   suppliedAddresses?: string[];
+  /** The node's configured addresses that came from a lease, in this or an earlier boot. */
+  leased?: string[];
   /**
    * The time at which the daemon restarts even if the coordinator has not granted it a grace period without failover
    * (rule U1).

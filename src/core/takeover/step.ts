@@ -48,6 +48,8 @@ import { finishNetChange } from './switch/net-change.js';
 import { learnOriginalMacs, handleMacMoveResult } from './switch/mac-follow.js';
 import { canSkipNetEvaluation, failOverOrRepairNetIfNeeded } from './switch/interface-failover.js';
 import { expireNicLocks, handleNicOperatorRequest } from './switch/operator.js';
+import { trackLeasedAddresses } from './switch/leased-addresses.js';
+import { recordClaimOfOwnAddress } from './switch/own-addresses.js';
 import { recordCarrierLoss } from './switch/link-loss.js';
 
 export function runTakeoverStep(context: TakeoverContext, input: Input): void {
@@ -128,6 +130,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
   switch (input.kind) {
     case 'started':
       if (input.inherited) enableFirstClaimChecks(context, input.inherited);
+      if (input.leased) context.state.leased = input.leased;
       return loadSavedState(context, input.run);
     case 'host-observed':
       if (input.otherMacs) context.state.floating.otherMacs = input.otherMacs;
@@ -140,10 +143,11 @@ function applyInput(context: TakeoverContext, input: Input): void {
       return handleStopRequest(context, input.how);
     case 'carrier-changed':
       return recordCarrierLoss(context, input);
+    case 'frame-received':
+      return recordClaimOfOwnAddress(context, input.nic, input.bytes);
     case 'counters-read':
     case 'links-read':
     case 'receive-overflowed':
-    case 'frame-received':
     case 'echo-answered':
     case 'stalled':
     case 'datagram-received':
@@ -220,6 +224,7 @@ function handleHostObserved(context: TakeoverContext, { nics, missing }: Input &
     net.unseen = net.unseen.filter((nic) => !looked.includes(nic));
   }
   if (state.ready) {
+    trackLeasedAddresses(context, looked);
     learnOriginalMacs(context);
     markReplacedNics(context, nics);
     applyNicSysctls(context, nics);
@@ -242,6 +247,7 @@ function handleFirstObservation(context: TakeoverContext): void {
   state.ready = true;
   delete state.newNets;
   if (state.run?.suppliedAddresses) state.suppliedAddresses ??= state.run.suppliedAddresses;
+  trackLeasedAddresses(context, configuredNicNames(world.self));
   for (const own of world.self.nets) {
     const net = state.nets[own.net];
     if (net && (newNets?.includes(own.net) ?? true)) adoptNetAtStartup(context, own, net);

@@ -299,6 +299,7 @@ function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageC
     nodeOf: (mac) => nodeOfMac(health, mac),
     mayShare: (one) => member.mayBeServedElsewhere(world, membership, one),
     mayShareAny: () => member.mayHaveSplitBrain(world, membership),
+    isCloned: () => health.double !== null,
     mayServeUnleased: () => mayPeerServeUnleased({ world, state: membership, now }),
     reportsHalted: (node, name) => {
       const peer = membership.peers[node];

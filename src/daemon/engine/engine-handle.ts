@@ -24,6 +24,7 @@ export class EngineHandle {
   onRecording: (start: string) => void = () => {};
   onRecorded: (lines: string) => void = () => {};
   onAgent: (action: AgentAction) => void = () => {};
+  onLeased: (addresses: string[]) => void = () => {};
   onHook: (transition: HookTransition) => void = () => {};
   onArbiter: (action: ArbiterAction) => void = () => {};
   onFile: (action: ConfigFileAction) => void = () => {};
@@ -129,6 +130,9 @@ export class EngineHandle {
         break;
       case 'agent':
         this.onAgent(message.action);
+        break;
+      case 'leased':
+        this.onLeased(message.addresses);
         break;
       case 'hook':
         this.onHook(message.transition);

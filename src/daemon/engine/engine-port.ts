@@ -38,6 +38,8 @@ export interface EngineSettings {
   runs: ProgramRun[];
   /** The virtual IPs that keepalived is serving on this host. If the list is absent, no address is probed for either. */
   inherited?: string[];
+  /** The node's addresses that earlier daemon processes found to be leased. */
+  leased?: string[];
   /** The states that earlier daemon processes last told the packages' hooks. */
   hookStates: ReadonlyMap<string, HookState>;
   version: string;
@@ -67,6 +69,7 @@ export type MessageFromEngine =
   | { say: 'status'; id: number; status: NodeStatus; lateness: WakeUpLatency; inputs: number }
   | { say: 'operator'; id: number; answer: OperatorAnswer }
   | { say: 'listeners'; package: string; news: PlannedMoveNotice }
+  | { say: 'leased'; addresses: string[] }
   | { say: 'agent'; action: AgentAction }
   | { say: 'hook'; transition: HookTransition }
   | { say: 'arbiter'; action: ArbiterAction }

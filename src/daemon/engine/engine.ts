@@ -155,8 +155,12 @@ class Engine {
 
   async run(): Promise<void> {
     if (this.#recording) this.#startRecording(false);
-    const { runs, inherited } = this.#settings;
-    const found = { ...(runs.length > 0 && { runs }), ...(inherited && { inherited }) };
+    const { runs, inherited, leased } = this.#settings;
+    const found = {
+      ...(runs.length > 0 && { runs }),
+      ...(inherited && { inherited }),
+      ...(leased?.length && { leased }),
+    };
     await this.#driver.open((input) => this.#handleInput(input.kind === 'started' ? { ...input, ...found } : input));
     this.#sendToMain({ say: 'ready' });
     // The systemd watchdog is fed from this thread because it makes the decisions. A stalled main thread does no harm.
@@ -264,6 +268,9 @@ class Engine {
         break;
       case 'tell-listeners':
         this.#sendToMain({ say: 'listeners', package: action.package, news: action.news });
+        break;
+      case 'store-leased':
+        this.#sendToMain({ say: 'leased', addresses: action.addresses });
         break;
       case 'read-file':
       case 'take-file':

@@ -46,6 +46,7 @@ export function suppressActionsInShadowMode(
       case 'ping-from':
       case 'watch-handshakes':
       case 'persist':
+      case 'store-leased':
       case 'read-file':
       case 'take-file':
       case 'take-draft':

@@ -65,7 +65,7 @@ export async function checkStartup(
   const listed = findOwnNode(written.cluster, options.node);
   const { reading: onDisk, refusal } = await selectTrustedConfig(options, written, listed.name);
   const keys = loadClusterKeys(onDisk.cluster);
-  const privileges = checkPrivileges(listed);
+  const privileges = checkPrivileges(written.cluster, listed);
   prepareDirectory('run', options.runDir, '--run-dir');
   prepareDirectory('state', options.stateDir, '--state-dir');
   // Shadow mode, in which the daemon only observes, always uses the given configuration file rather than the stored
@@ -94,8 +94,8 @@ function loadClusterKeys({ key }: Cluster): Uint8Array[] {
 }
 
 /** Throws if a required privilege is missing, and returns warnings for the optional ones. */
-function checkPrivileges(self: ClusterNode): string[] {
-  const found = checkProcessPrivileges(self);
+function checkPrivileges(cluster: Cluster, self: ClusterNode): string[] {
+  const found = checkProcessPrivileges(cluster, self);
   const fatal = found.filter(({ severity }) => severity === 'error');
   if (fatal.length > 0) throw new StartupError(fatal.map(({ text, fix }) => `${text}\n${fix}`).join('\n'), 1);
   return found.map(({ text, fix }) => `${text}; ${fix}`);

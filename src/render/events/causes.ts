@@ -97,6 +97,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   unconfirmed: 'no other node confirmed the previous announcement',
   rival: 'another host answered for the address',
   settings: 'the kernel settings of the interface changed',
+  leased: 'baton had added an address that may be the DHCP lease of another host',
   'raised-at-start': 'batond brought the interface up when it started',
   drained: 'the previous node has finished draining its connections',
   'configured-late': 'the host configured the interface after batond had started',

@@ -2,7 +2,7 @@
  * A test bench for interface failover. It has a model kernel, health verdicts that the test sets, and a netlink worker
  * that can be paused, refused or killed.
  */
-import { CLUSTER_DEFAULTS, NET_DEFAULTS } from '../../bare-cluster.js';
+import { CLUSTER_DEFAULTS, NET_DEFAULTS, PACKAGE_DEFAULTS } from '../../bare-cluster.js';
 import { KEY_ID, throwingCipher } from '../../no-cipher.js';
 import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../src/core/action.js';
 import type { Cluster } from '../../../src/config/cluster.js';
@@ -11,6 +11,7 @@ import type { NicHealthVerdict } from '../../../src/core/health/nic-state.js';
 import type { Input, Ms } from '../../../src/core/input.js';
 import type { HealthReason, JournalEntry, NicHealth } from '../../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../../src/core/request.js';
+import { initializePackageJobs } from '../../../src/core/takeover/floating/job.js';
 import { initialTakeoverState, type TakeoverState } from '../../../src/core/takeover/state.js';
 import { nextTakeoverStepAt, runTakeoverStep } from '../../../src/core/takeover/step.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
@@ -36,6 +37,10 @@ export interface TakeoverBenchOptions {
   autoSwitchBack?: boolean;
   mac?: 'follow';
   targets?: string[];
+  /** Whether the daemon probes for an address before it adds it, as a real one does. */
+  probes?: boolean;
+  /** The nodes of the cluster's only package. By default, there is no package. */
+  packageNodes?: string[];
 }
 
 export class WorkerKilled extends Error {}
@@ -47,6 +52,7 @@ export function makeBenchCluster({
   autoSwitchBack = true,
   mac,
   targets = [],
+  packageNodes,
 }: TakeoverBenchOptions): Cluster {
   const prefixes = addresses.map((text) => {
     const [address = '', length] = text.split('/');
@@ -64,6 +70,7 @@ export function makeBenchCluster({
       },
     ],
     nodes: [{ name: 'alpha', nets: [{ net: 'public', primary, standby, addresses: prefixes }] }],
+    packages: packageNodes ? [{ ...PACKAGE_DEFAULTS, name: 'web', nodes: packageNodes, resources: [] }] : [],
     timing: TIMING_PROFILES.default,
   };
 }
@@ -160,6 +167,8 @@ export class TakeoverBench {
   /** Every step that was applied, across all daemon runs. */
   readonly done: KernelNetworkChange[] = [];
   run: RunDirectoryRecord = {};
+  /** The leased addresses on disk, which survive a reboot. */
+  leased: string[] = [];
   exited: number | null = null;
   /** The number of further steps after which the netlink worker is killed. */
   killAfter = Infinity;
@@ -175,6 +184,7 @@ export class TakeoverBench {
   ) {
     const file = makeBenchCluster(options);
     this.world = makeBenchWorld(file);
+    initializePackageJobs(this.world, this.now);
     for (const nic of ['eth0', 'eth1', 'eth2']) this.health(nic, 'up');
     this.state = initialTakeoverState(this.world, this.now);
   }
@@ -202,7 +212,8 @@ export class TakeoverBench {
             switch: unknown;
             ledger: unknown;
           });
-    this.handleInput({ kind: 'started', run, durable: null, damaged: false, hostUpMs: 0 });
+    const found = { leased: this.leased, ...(this.options.probes && { inherited: [] }) };
+    this.handleInput({ kind: 'started', run, durable: null, damaged: false, hostUpMs: 0, ...found });
     this.observe();
     return this;
   }
@@ -309,6 +320,9 @@ export class TakeoverBench {
         return;
       case 'answer-operator':
         this.answers[action.id] = action.answer;
+        return;
+      case 'store-leased':
+        this.leased = action.addresses;
         return;
       case 'send-datagram':
       case 'send-serial':

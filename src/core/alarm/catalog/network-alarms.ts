@@ -119,6 +119,15 @@ export const NETWORK_ALARMS = {
     isAboutPackage: true,
     danger: 'Traffic for the address may go to the wrong host.',
   },
+  'address-missing': {
+    title: 'Address of this node missing',
+    meaning:
+      'The host does not provide an address that the configuration file lists for this node. baton does not add it, because it came from a lease, another host uses it, or this node only monitors its links.',
+    effect: 'Without the address, this node exchanges no heartbeats on that network.',
+    action:
+      'Give the host this address statically or with a DHCP reservation, or change the address in the configuration file. If another host had the address and has released it, restart batond.',
+    page: 'docs/configuring/host-network.md',
+  },
   'address-in-use': {
     title: 'Virtual IP served by other software',
     meaning:

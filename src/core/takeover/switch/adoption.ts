@@ -17,6 +17,8 @@ import { emptyNicConfig } from '../nic-config.js';
 import { ARP_IGNORE_SYSCTL, sysctlStep } from '../settings.js';
 import { nicOfStep } from './net-change.js';
 import { readNetConfigFromNic, withConfiguredAddresses } from './learning.js';
+import { addressesOfNet, withCurrentLeases } from './leased-addresses.js';
+import { probeForAbsentAddresses } from './own-addresses.js';
 import { type NetState, NO_PREEXISTING_NIC_CONFIG } from './state.js';
 
 export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: NetState): void {
@@ -34,10 +36,13 @@ export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: N
   // The kernel's state is trusted if the primary interface is active and has carrier. A primary without a link may have
   // had its addresses removed.
   const trustsKernel = observed?.carrier === true && net.active === own.primary && net.unfinished === null;
-  net.portfolio = withConfiguredAddresses(
-    known && !trustsKernel ? withoutFloatingAddresses(context, known.portfolio) : found,
-    own,
-  );
+  const config =
+    known && !trustsKernel
+      ? withCurrentLeases(context, own, withoutFloatingAddresses(context, known.portfolio))
+      : found;
+  net.portfolio = withConfiguredAddresses(config, own);
+  const moved = state.ledger.addresses.map(({ address }) => address);
+  probeForAbsentAddresses(context, own, net, [...addressesOfNet(context, own), ...moved]);
   const addresses = net.portfolio.addresses.map((x) => x.local);
   if (known) {
     const cause = known.plan ? 'unfinished' : 'left-by-earlier-run';
@@ -77,6 +82,7 @@ export function cleanUpUnconfiguredNics(context: TakeoverContext): void {
     ...putBack.map((record) => sysctlStep(record, record.original)),
   ];
   if (steps.length === 0) return;
+  if (addresses.some(isUnconfigured)) for (const net of Object.values(state.nets)) net.owesAddresses = true;
   const nics = [...new Set(steps.map(nicOfStep))];
   state.ledger = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(world.self));
   state.ledger.settings = settings.filter((record) => !putBack.includes(record));

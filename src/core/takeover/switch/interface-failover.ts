@@ -46,7 +46,8 @@ import {
   standbyCarrierDeadline,
   cancelFailoverIfStandbyFailed,
 } from './mac-follow.js';
-import { removeFormerOwnAddresses } from './renumbering.js';
+import { ownAddressDeadlines, watchOwnAddresses } from './own-addresses.js';
+import { removeFormerOwnAddresses, withdrawLeasedAddresses } from './renumbering.js';
 import { repairNicConfigIfNeeded } from './repair.js';
 import { routesRefusedOn } from './refused-routes.js';
 import { markLinkLost, restoreAfterLinkLoss, linkLossRestoreAt, removeRestoredAddresses } from './link-loss.js';
@@ -79,11 +80,12 @@ export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeN
   }
   if (!net.change && !net.following && net.unseen.length === 0) {
     checkSuitability(context, own, net);
+    watchOwnAddresses(context, own, net);
     if (net.dirty) learnNextHopsViaOtherNets(context, own, net);
     const { health, reason } = context.verdict(net.active);
     if (health !== 'down' && context.world.host[net.active]?.carrier) net.wasUp = true;
     if (net.unsuitable === null) act(context, own, net);
-    else net.dirty = false;
+    else if (!withdrawLeasedAddresses(context, own, net)) net.dirty = false;
     net.health = health;
     net.reason = reason ?? '';
   }
@@ -125,7 +127,8 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (hasMisplacedMac(context, own, net)) return completeUnfinishedMove(context, own, net, net.active);
   if (restoreAfterLinkLoss(context, own, net, active)) return;
   if (repairNicConfigIfNeeded(context, own, net, active)) return;
-  if (removeFormerOwnAddresses(context, own, net, active)) return;
+  if (removeFormerOwnAddresses(context, own, net, active) || withdrawLeasedAddresses(context, own, net)) return;
+  if (net.linkLost === null && net.strippedAt === undefined) delete net.owesAddresses;
   if ((failureAlarmExpiresAt(context, net) ?? Infinity) <= now) clearTakeoverAlarm(context, `switch-failed ${net.net}`);
   // While a repair is delayed, the interface may show the other program's changes, which must not be recorded.
   if (verdict.health === 'up' && now >= net.repairs.holdUntil) {
@@ -266,6 +269,7 @@ function nextEvaluationAt(context: TakeoverContext, own: NodeNet, net: NetState)
     hostConfigurationEndsAt(net),
     net.retryAt,
     net.askAgainAt,
+    ...ownAddressDeadlines(net),
     graceUntil(context, net),
     failureAlarmExpiresAt(context, net),
     ...routesRefusedOn(net, net.active).map(({ until }) => until),

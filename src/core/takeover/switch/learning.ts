@@ -32,6 +32,7 @@ import {
   readNicConfig,
 } from '../nic-config.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
+import { isLeftToHost, withFreshLifetimes } from './leased-addresses.js';
 import { routesRefusedOn } from './refused-routes.js';
 import { findPreexistingNicConfig, withoutPreexistingNicConfig } from './preexisting.js';
 import type { NetState, PreexistingNicConfigKeys } from './state.js';
@@ -54,13 +55,15 @@ function addressFromPrefix({ family, address, prefixLength }: IpPrefix): Address
 }
 
 /**
- * Returns the keys of the addresses that baton restores if they disappear: the ones in the configuration file and the
- * ones that baton moved.
+ * Returns the keys of the addresses that baton restores if they disappear: the ones in the configuration file that
+ * are not left to the host, and the ones that baton moved.
  */
-export function managedAddressKeys({ state }: TakeoverContext, own: NodeNet): Set<string> {
+export function managedAddressKeys(context: TakeoverContext, own: NodeNet): Set<string> {
+  const { state } = context;
   const mine = primaryAndStandbyNics(own);
   const moved = state.ledger.addresses.filter((x) => mine.includes(x.nic)).map((x) => addressKey(x.address));
-  return new Set([...configuredAddressKeys(own), ...moved]);
+  const addresses = own.addresses.filter(({ address }) => !isLeftToHost(context, state.nets[own.net], address));
+  return new Set([...configuredAddressKeys({ ...own, addresses }), ...moved]);
 }
 
 /** Returns the interface configuration with every address from the configuration file added to it. */
@@ -221,19 +224,6 @@ export function learnNextHopsViaOtherNets({ world }: TakeoverContext, own: NodeN
 
 function isShared({ nextHops }: Route, nic: string): boolean {
   return nextHops?.some((hop) => hop.nic !== nic) ?? false;
-}
-
-/**
- * Returns the recorded address with only its lifetimes updated. On a standby interface an address carries baton's
- * protocol tag and flags, so the attributes that it had on the primary must be preserved.
- */
-function withFreshLifetimes(before: Address, fresh: Address): Address {
-  const known: Address = { ...before };
-  delete known.validS;
-  delete known.preferredS;
-  if (fresh.validS !== undefined) known.validS = fresh.validS;
-  if (fresh.preferredS !== undefined) known.preferredS = fresh.preferredS;
-  return known;
 }
 
 /**

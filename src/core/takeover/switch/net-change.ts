@@ -16,6 +16,7 @@ import { backOffDelayMs } from '../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { enablePromoteSecondaries } from '../dependent-addresses.js';
 import { neighborKey } from '../identity.js';
+import { onlyMonitors } from '../involvement.js';
 import { ownedResourcesAfterSteps, type OwnedResources } from '../owned-resources.js';
 import { primaryNicNames, netsOfNic, primaryAndStandbyNics, otherObservedNics } from '../own-nets.js';
 import { requestKernelChange } from '../pending-changes.js';
@@ -25,6 +26,7 @@ import { countDroppedInput } from '../state.js';
 import { isDadRetryDue, duplicateAddressesOfNet } from './duplicate.js';
 import { nicConfigApplicableToTarget } from './applicable-config.js';
 import { existingAddressesAndRoutesOnStandby } from './learning.js';
+import { addressesOfNet, withoutUnavailableAddresses } from './leased-addresses.js';
 import { startStandbyMacTestIfNeeded, prependMacSteps } from './mac-follow.js';
 import { isAvoidedForLoss } from './nic-selection.js';
 import type { KernelChangePlan } from './plan-draft.js';
@@ -49,6 +51,17 @@ const RETRY_MAX_MS: Ms = 10_000;
  */
 const FULL_CONFIG_ATTEMPTS = 20;
 
+/** Returns the part of a network's configuration that baton can and may put on the interface now. */
+export function configForTarget(
+  context: TakeoverContext,
+  own: NodeNet,
+  config: NicConfig,
+  to: NicObservation,
+): NicConfig {
+  const available = withoutUnavailableAddresses(context, own, withAgedLifetimes(config, context.now), to);
+  return nicConfigApplicableToTarget(available, to);
+}
+
 export function planNetChange(
   context: TakeoverContext,
   own: NodeNet,
@@ -61,7 +74,7 @@ export function planNetChange(
   const mine = primaryAndStandbyNics(own);
   const taken = net ? withoutRefusedRoutes(portfolio, own, net, to.nic, now) : portfolio;
   return planAddressMove({
-    portfolio: nicConfigApplicableToTarget(withAgedLifetimes(taken, now), to),
+    portfolio: configForTarget(context, own, taken, to),
     home: own.primary,
     target: to,
     others: otherObservedNics(world, own, to.nic),
@@ -107,6 +120,7 @@ export function beginNetChange(
   given?: KernelChangePlan,
 ): boolean {
   const { state, now } = context;
+  if (onlyMonitors(context.world) && !net.owesAddresses && request.cause !== 'left-by-former-file') return false;
   if (given === undefined && startStandbyMacTestIfNeeded(context, own, net, request)) return true;
   const plan = given ?? planNetChange(context, own, request.to, request.portfolio);
   if (given === undefined) prependMacSteps(context, own, net, request, plan);
@@ -120,7 +134,7 @@ export function beginNetChange(
   const duplicate = duplicateAddressesOfNet(context, own);
   const all =
     kind === 'switch'
-      ? nicConfigApplicableToTarget(request.portfolio, request.to).addresses.map((x) => x.local)
+      ? configForTarget(context, own, request.portfolio, request.to).addresses.map((x) => x.local)
       : added;
   const addresses = all.filter((local) => !duplicate.includes(local));
   const residents =
@@ -138,6 +152,10 @@ export function beginNetChange(
     addresses: [...new Set(addresses)],
   };
   net.missingSince = {};
+  const present = addressesOfNet(context, own).map(({ local }) => local);
+  const lacking = own.addresses.map(({ address }) => address).filter((address) => !present.includes(address));
+  const supplied = addressesAddedTo(to, steps).filter((local) => lacking.includes(local));
+  if (supplied.length > 0) net.supplied = [...new Set([...(net.supplied ?? []), ...supplied])];
   if (kind === 'switch') {
     for (const { local } of net.portfolio.addresses) cancelAnnouncements(state.announcer, net.net, local);
     const evidence = { ...request.evidence, addresses: net.change.addresses, steps: steps.length };

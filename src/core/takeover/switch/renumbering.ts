@@ -1,9 +1,10 @@
 /**
- * Removes an address that the configuration no longer lists for this node, if baton had added it because the host lacked
- * it. Such an address carries baton's protocol tag on the primary interface. Any other address belongs to the host, and
- * stays (invariant S6).
+ * Removes an address that baton added because the host lacked it, if the configuration no longer lists it or it turns out
+ * to be a lease. Such an address carries baton's protocol tag on the primary interface. Any other address belongs to the
+ * host, and stays (invariant S6).
  */
 import type { NodeNet } from '../../../config/cluster.js';
+import type { Cause } from '../../cause.js';
 import type { Address, NicObservation } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import {
@@ -14,6 +15,7 @@ import {
 import { addressKey, BATON_ADDRESS_PROTOCOL } from '../identity.js';
 import { hasPendingChange } from '../pending-changes.js';
 import { configuredAddressKeys } from '../own-nets.js';
+import { isSupplied } from './leased-addresses.js';
 import { beginNetChange } from './net-change.js';
 import { KernelChangePlan } from './plan-draft.js';
 import type { NetState } from './state.js';
@@ -44,6 +46,31 @@ export function removeFormerOwnAddresses(
     if (state.suppliedAddresses.length === 0) delete state.suppliedAddresses;
     return false;
   }
+  return removeSuppliedAddresses(context, own, net, active, leaving, 'left-by-former-file');
+}
+
+/**
+ * Removes a configured address that this daemon added before it could know that the interface uses DHCP. Returns whether
+ * the network must wait for that. One that an earlier daemon added stays, so that an upgrade cuts off no heartbeats.
+ */
+export function withdrawLeasedAddresses(context: TakeoverContext, own: NodeNet, net: NetState): boolean {
+  const { world, state, now } = context;
+  const active = world.host[net.active];
+  if (!active || !state.leased || !net.supplied || now < net.retryAt) return false;
+  const keys = state.leased.filter((address) => net.supplied!.includes(address));
+  const leaving = active.addresses.filter((address) => isSupplied(address) && keys.includes(address.local));
+  return leaving.length > 0 && removeSuppliedAddresses(context, own, net, active, leaving, 'leased');
+}
+
+function removeSuppliedAddresses(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  active: NicObservation,
+  leaving: readonly Address[],
+  cause: Cause,
+): boolean {
+  const { state } = context;
   const { nic } = active;
   for (const address of leaving) enablePromoteSecondaries(context, nic, address);
   if (hasPendingChange(state, (requester) => requester.for === 'settings')) return true;
@@ -55,7 +82,7 @@ export function removeFormerOwnAddresses(
   );
   const plan = new KernelChangePlan();
   for (const address of leaving) plan.push({ do: 'delete-address', nic, address }, { do: 'add-address', nic, address });
-  const request = { kind: 'mend', to: active, cause: 'left-by-former-file', evidence: {}, operator: null } as const;
+  const request = { kind: 'mend', to: active, cause, evidence: {}, operator: null } as const;
   return beginNetChange(context, own, net, { ...request, portfolio: net.portfolio }, plan);
 }
 

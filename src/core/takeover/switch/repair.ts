@@ -20,11 +20,11 @@ import {
   routeOnNic,
   canonicalRouteText,
 } from '../identity.js';
+import { onlyMonitors } from '../involvement.js';
 import { configuredAddressKeys, otherObservedNics } from '../own-nets.js';
-import { withAgedLifetimes, type NicConfig } from '../nic-config.js';
-import { beginNetChange } from './net-change.js';
+import type { NicConfig } from '../nic-config.js';
+import { beginNetChange, configForTarget } from './net-change.js';
 import { isDadRetryDue, duplicateAddressesOfNet, reportDuplicateAddresses } from './duplicate.js';
-import { nicConfigApplicableToTarget } from './applicable-config.js';
 import { isWaitingForHostScripts, planReaddWithoutDad } from './host-scripts.js';
 import {
   hasPrimaryJustReturned,
@@ -81,7 +81,7 @@ export function repairNicConfigIfNeeded(
     repairs.times = 0;
     clearTakeoverAlarm(context, `rival ${net.net}`);
   }
-  if (isWaitingForHostScripts(net, now)) return false;
+  if (isWaitingForHostScripts(net, now) || net.probe) return false;
   const late = unrecordedRoutesOnPrimaryNic(context, own, net);
   const known = withHostAdditionsFromPrimaryNic(context, own, net, late);
   const wanted = configToRestore(context, own, known, active);
@@ -105,7 +105,7 @@ export function repairNicConfigIfNeeded(
   const supplied = found.missing.filter(
     (key) => configuredAddressKeys(own).includes(key) && !found.astray.includes(key),
   );
-  net.portfolio = withTaggedAddresses(known, supplied);
+  if (!onlyMonitors(context.world)) net.portfolio = withTaggedAddresses(known, supplied);
   const cause = causeOf(found, net);
   const request = {
     kind: 'mend',
@@ -215,7 +215,7 @@ function countInterference(context: TakeoverContext, net: NetState, what: string
 function configToRestore(context: TakeoverContext, own: NodeNet, known: NicConfig, active: NicObservation): NicConfig {
   const owned = managedAddressKeys(context, own);
   const there = new Set(active.addresses.map(addressKey));
-  const portfolio = nicConfigApplicableToTarget(withAgedLifetimes(known, context.now), active);
+  const portfolio = configForTarget(context, own, known, active);
   const given = portfolio.addresses.filter((x) => !owned.has(addressKey(x)) && !there.has(addressKey(x)));
   if (given.length === 0) return portfolio;
   const gone = new Set(given.map((x) => x.local));

@@ -60,6 +60,18 @@ export interface NetState {
   strippedAt?: Ms;
   /** The addresses that baton last restored after something else removed them. */
   restored?: { at: Ms; addresses: string[] };
+  /** The configured addresses that this daemon has added, because the host lacked them. */
+  supplied?: string[];
+  /** The probe for the configured addresses that the host lacked at startup. They are not added until it has ended. */
+  probe?: { addresses: string[]; sent: number; dueAt: Ms };
+  /** Maps each address for which another host has answered that probe to the host's MAC address. */
+  taken?: Record<string, string>;
+  /** The recent claims of other hosts to the configured addresses, by address. */
+  claims?: Record<string, { mac: string; reportAt: Ms; lastAt: Ms }>;
+  /** The time since which the host has not provided a configured address that baton does not add. */
+  lackingSince?: Ms;
+  /** Whether baton has taken addresses off an interface that is no longer configured, and has yet to put them back. */
+  owesAddresses?: true;
   /** Whether the primary interface was set down, in which case a network script may configure it again. */
   expectsIfup?: true;
   change: PendingNetChange | null;

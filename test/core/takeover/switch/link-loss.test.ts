@@ -37,7 +37,7 @@ const ALL = ['0.0.0.0/0 10.77.0.254', '10.9.0.0/16 10.77.0.9', '::/0 fd77::fe'];
 
 describe('the only NIC of a network is set down and up', () => {
   const bounced = (seen: boolean, polled: 'blinked' | 'admin' | 'down' = 'blinked'): TakeoverBench => {
-    const bench = new TakeoverBench(undefined, { standby: [] }).start();
+    const bench = new TakeoverBench(undefined, { standby: [], packageNodes: ['alpha'] }).start();
     bench.pass(3000);
     setDown(bench);
     if (seen) {
@@ -143,7 +143,7 @@ it('a promoted virtual IP stays while the link has not been lost, because the ro
 it.each([false, true])(
   'a routed network gets back the routes without which its ping targets are silent (restart while down: %s)',
   (restarts) => {
-    const bench = new TakeoverBench(undefined, { standby: [] });
+    const bench = new TakeoverBench(undefined, { standby: [], packageNodes: ['alpha'] });
     bench.world.cluster.nets[0]!.routed = true;
     bench.start().pass(3000);
     setDown(bench);

@@ -316,7 +316,7 @@ describe('interface failover', () => {
   });
 
   it('a replacement NIC gets the addresses of the old one only once it is up', () => {
-    const bench = new TakeoverBench(makeTypicalKernel(), { standby: [] }).start();
+    const bench = new TakeoverBench(makeTypicalKernel(), { standby: [], packageNodes: ['alpha'] }).start();
     bench.kernel.removeNic('eth0');
     bench.health('eth0', 'down', 'missing');
     bench.observe();
@@ -348,7 +348,7 @@ describe('interface failover', () => {
   });
 
   it('a network without a standby NIC accepts an address with any lifetime, because nothing has to move', () => {
-    const bench = new TakeoverBench(makeTypicalKernel(), { standby: [] });
+    const bench = new TakeoverBench(makeTypicalKernel(), { standby: [], packageNodes: ['alpha'] });
     Object.assign(bench.kernel.nics['eth0']!.addresses[0]!, { validS: 3600, flags: 0 });
     bench.start();
     expect(bench.state.alarms).toEqual({});

@@ -1,0 +1,165 @@
+/**
+ * Watches the addresses that the configuration gives this node. It probes for those that the host lacks at startup
+ * before baton adds them (RFC 5227 section 2.1), and raises an alarm if one stays missing or another host uses it.
+ */
+import type { ClusterNode, IpPrefix, NodeNet } from '../../../config/cluster.js';
+import { memoizeByObject } from '../../computed-once.js';
+import { buildAddressProbeFrame } from '../../health/target.js';
+import type { Address, Ms } from '../../input.js';
+import { isRoutedNet } from '../../routed.js';
+import { ipFamily } from '../../wire/ip.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
+import { isOwnMac, parseAddressClaim } from '../claim.js';
+import type { TakeoverContext } from '../context.js';
+import { onlyMonitors } from '../involvement.js';
+import { findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
+import { addressesOfNet, isLeftToHost, isSupplied, leaseInSubnet } from './leased-addresses.js';
+import type { NetState } from './state.js';
+
+const PROBES = 3;
+const PROBE_INTERVAL_MS: Ms = 100;
+/** A DHCP client or a network script gets this long to provide an address. */
+const MISSING_GRACE_MS: Ms = 3000;
+/**
+ * A claim is reported only after this many `nodeTimeout` periods. It may come from an interface whose new MAC is not yet
+ * observed, or from a clone of this node, which has an alarm of its own.
+ */
+const CLAIM_GRACE_TIMEOUTS = 3;
+const CLAIM_DURATION_MS: Ms = 60_000;
+
+/** Maps each of the node's configured addresses to its network. */
+export const netsByOwnAddress = memoizeByObject(
+  ({ nets }: ClusterNode): ReadonlyMap<string, NodeNet> =>
+    new Map(nets.flatMap((own) => own.addresses.map(({ address }) => [address, own] as const))),
+);
+
+/** Starts probing for the configured addresses that are not `known` from the host or from an earlier daemon. */
+export function probeForAbsentAddresses(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  known: readonly Address[],
+): void {
+  const { world, state, now } = context;
+  if (state.floating.firstClaims === undefined || onlyMonitors(world) || isRoutedNet(world.cluster, net.net)) return;
+  if (findNetConfig(world, net.net)?.probeBeforeClaim === false) return;
+  const addresses = own.addresses
+    .map(({ address }) => address)
+    .filter((address) => !known.some(({ local }) => local === address) && !isLeftToHost(context, net, address));
+  if (addresses.length > 0) net.probe = { addresses, sent: 0, dueAt: now };
+}
+
+/** Records a frame in which another host uses one of this node's configured addresses. */
+export function recordClaimOfOwnAddress(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
+  const { world, state, now } = context;
+  const claim = parseAddressClaim(bytes);
+  const own = claim && netsByOwnAddress(world.self).get(claim.address);
+  const net = own && state.nets[own.net];
+  if (!claim || !own || !net || !primaryAndStandbyNics(own).includes(nic) || isOwnMac(context, claim.mac)) return;
+  const { address, mac } = claim;
+  const known = net.claims?.[address];
+  if (net.probe?.addresses.includes(address)) (net.taken ??= {})[address] = mac;
+  if (context.peers.isCloned?.()) return;
+  const reportAt = known?.reportAt ?? now + CLAIM_GRACE_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
+  (net.claims ??= {})[address] = { mac, reportAt, lastAt: now };
+  if (known === undefined) net.dirty = true;
+}
+
+export function watchOwnAddresses(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  sendDueProbes(context, net);
+  const { world, state } = context;
+  const needsWatching = state.leased?.length || net.taken || net.claims || net.lackingSince !== undefined;
+  if (!needsWatching && !onlyMonitors(world)) return;
+  const present = addressesOfNet(context, own);
+  reportMissingAddresses(context, own, net, present);
+  reportConflicts(context, own, net, present);
+}
+
+function sendDueProbes({ world, now, out }: TakeoverContext, net: NetState): void {
+  const { probe } = net;
+  const active = world.host[net.active];
+  if (probe === undefined || now < probe.dueAt || !active?.carrier) return;
+  if (probe.sent++ === PROBES) {
+    delete net.probe;
+    net.dirty = true;
+    return;
+  }
+  probe.dueAt = now + PROBE_INTERVAL_MS;
+  for (const address of probe.addresses.filter((it) => net.taken?.[it] === undefined))
+    out.push({
+      kind: 'send-frame',
+      nic: active.nic,
+      bytes: buildAddressProbeFrame(active, ipFamily(address), address),
+    });
+}
+
+function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
+  const { world, now } = context;
+  const key = `address-missing ${net.net}`;
+  const problems = own.addresses.flatMap((prefix) => {
+    const found = present.find(({ local }) => local === prefix.address);
+    if (found) delete net.taken?.[prefix.address];
+    return describeProblem(context, own, net, prefix, found) ?? [];
+  });
+  // An interface without a link is reported as such, and its DHCP client can do nothing.
+  if (problems.length === 0 || !world.host[net.active]?.carrier) {
+    delete net.lackingSince;
+    return clearTakeoverAlarm(context, key);
+  }
+  net.lackingSince ??= now;
+  if (now >= net.lackingSince + MISSING_GRACE_MS)
+    raiseTakeoverAlarm(context, key, 'address-missing', problems.join('; '));
+}
+
+function describeProblem(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  prefix: IpPrefix,
+  found: Address | undefined,
+): string | null {
+  const { address } = prefix;
+  const isLeased = context.state.leased?.includes(address) === true;
+  if (found && !(isLeased && isSupplied(found))) return null;
+  const lease = leaseInSubnet(context, own, prefix);
+  const assigned = lease ? `, and DHCP has assigned ${lease.local}` : '';
+  if (found)
+    return `an earlier batond added ${address} to ${net.active}${assigned}. It may be another host's lease, so baton will not add it again`;
+  const mac = net.taken?.[address] ?? net.claims?.[address]?.mac;
+  const user = mac === undefined ? '' : `. The host with the MAC address ${mac} uses it`;
+  const missing = `${net.active} does not have this node's address ${address}${assigned}${user}`;
+  if (isLeased) return `${missing}. baton does not add a leased address`;
+  return net.taken?.[address] !== undefined || onlyMonitors(context.world) ? missing : null;
+}
+
+function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
+  const { now } = context;
+  if (net.claims === undefined) return;
+  const key = `own-conflict ${net.net}`;
+  const claims = Object.entries(net.claims).filter(
+    ([address, { mac, lastAt }]) =>
+      now < lastAt + CLAIM_DURATION_MS &&
+      !isOwnMac(context, mac) &&
+      !context.peers.isCloned?.() &&
+      netsByOwnAddress(context.world.self).get(address) === own,
+  );
+  if (claims.length > 0) net.claims = Object.fromEntries(claims);
+  else delete net.claims;
+  const texts = claims
+    .filter(([address, { reportAt }]) => now >= reportAt && present.some(({ local }) => local === address))
+    .map(
+      ([address, { mac }]) =>
+        `this node's address ${address} is also used by another host, with the MAC address ${mac}, on network ${net.net}`,
+    );
+  if (texts.length > 0) raiseTakeoverAlarm(context, key, 'address-conflict', texts.join('; '));
+  else clearTakeoverAlarm(context, key);
+}
+
+/** Returns the times at which `watchOwnAddresses` has work without new input. Some may be in the past. */
+export function ownAddressDeadlines({ probe, lackingSince, claims }: NetState): Ms[] {
+  return [
+    ...(probe ? [probe.dueAt] : []),
+    ...(lackingSince === undefined ? [] : [lackingSince + MISSING_GRACE_MS]),
+    ...Object.values(claims ?? {}).flatMap(({ reportAt, lastAt }) => [reportAt, lastAt + CLAIM_DURATION_MS]),
+  ];
+}
