@@ -153,7 +153,7 @@ export type Action =
   /**
    * Sends one Ethernet frame, without FCS, on one NIC. If the frame is still queued at `until`, when the node's lease
    * expires, it is dropped. Rule G7 requires this check right before sending, because packet sockets bypass the
-   * nftables rules that block virtual IPs. `timedAt` is the timestamp in a link probe.
+   * nftables rules that block virtual IPs. A probe of a ping target expires in the same way. `timedAt` is the timestamp in a link probe.
    */
   | { kind: 'send-frame'; nic: string; bytes: Uint8Array; until?: Ms; timedAt?: Ms }
   /** Delivers the path tests' frames of this IP family as `frame-received`, from now until `forMs` have passed. */

@@ -16,6 +16,7 @@ import { idleGrowthBench } from './idle-growth.js';
 import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
 import { footprintBench } from './footprint.js';
+import { framesBench } from './frames.js';
 import { whatIfBench } from './what-if-bench.js';
 import { gateBench } from './gate-bench.js';
 import { interfaceFailoverBench } from './local-switch.js';
@@ -50,6 +51,7 @@ const BENCHES: Record<string, Bench> = {
   connections: connectionsBench,
   change: configChangeBench,
   footprint: footprintBench,
+  frames: framesBench,
   'idle-growth': idleGrowthBench,
   console: webConsoleBench,
   programs: programsBench,

@@ -103,6 +103,7 @@ function migrateNic({ world, state }: HealthContext, known: NicState, { role, ne
 
 function restartNetEvaluation({ state, now }: HealthContext, net: NetState, known: NetState): void {
   net.probesPass = known.probesPass;
+  if (known.targetMacs) net.targetMacs = known.targetMacs;
   net.unsettled = known.unsettled;
   if (net.nics.includes(known.poller)) net.poller = known.poller;
   for (const nic of net.nics) Object.assign(state.nics[nic]!, { windowFrom: now, expects: {} });

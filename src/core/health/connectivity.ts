@@ -8,7 +8,7 @@ import type { PollFrame, ConnectivityRow, ConnectivityEntry } from '../wire/poll
 import type { Ms } from '../input.js';
 import { nicsWithCarrier, NEVER, nicKey, type HealthContextWithoutActions } from './state.js';
 import type { NetState, PeerNicReport, NicState, NicKey } from './nic-state.js';
-import { pingTargetState } from './target.js';
+import { reportedPingTargetState } from './target.js';
 import {
   updateLossEstimate,
   fullPollIntervalMs,
@@ -168,7 +168,7 @@ function buildRow(context: HealthContextWithoutActions, net: NetState, nic: NicS
   const loss = net.polling === 'full' ? worstNicFrameLossRate(context, nic) : worstRecordedFrameLossRate(nic);
   return {
     nic: nic.nic,
-    target: pingTargetState(context, net, nic),
+    target: reportedPingTargetState(context, net, nic),
     lossPermille: Math.min(1000, Math.round(1000 * loss)),
     heard: buildEntries(net, nic, now),
   };

@@ -70,7 +70,8 @@ import {
   type HealthContextWithoutActions,
 } from './state.js';
 import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
-import { recordTargetReply, pingTargetThatSentReply, capPingTargetMissCounts } from './target.js';
+import { followUpTargetReply } from './target-requests.js';
+import { recordTargetReply, readTargetReply, capPingTargetMissCounts } from './target.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
 import { batchIntervalMs } from '../batching.js';
 
@@ -291,7 +292,7 @@ function handleFrame(context: HealthContext, input: FrameInput): void {
   if (nic === undefined) return countDroppedInput(state, 'unknown-nic');
   if (readEtherType(bytes) !== ETHERTYPE_POLL) {
     if (!hasAny(nic.targets)) return;
-    const target = pingTargetThatSentReply(context, nic, bytes);
+    const target = readTargetReply(context, nic, bytes);
     if (target !== null) handleTargetReply(context, nic, target, 'probe');
     return;
   }
@@ -400,7 +401,9 @@ function mayChangeVerdict(state: HealthState, nic: NicState, ownSender: string |
 function handleTargetReply(context: HealthContext, nic: NicState, target: string, to: 'echo' | 'probe'): void {
   const { state } = context;
   const net = state.nets[nic.net]!;
-  if (!recordTargetReply(context, nic, target, to)) return;
+  const endsSilence = recordTargetReply(context, nic, target, to);
+  followUpTargetReply(context, nic, target);
+  if (!endsSilence) return;
   startFullPollingOnSuspicion(context, net, 'target-answers', { nic: nic.key, target });
   updatePollDeadlineForNet(state, net);
 }

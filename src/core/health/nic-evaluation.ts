@@ -14,7 +14,12 @@ import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachabili
 import { diagnoseRoutedNic } from './routed-diagnosis.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
-import { hasAnsweringPingTarget, isAwaitingFirstTargetReply, pingTargetEvidence } from './target.js';
+import {
+  hasAnsweringPingTarget,
+  isAwaitingFirstTargetReply,
+  isAwaitingTargetRequests,
+  pingTargetEvidence,
+} from './target.js';
 import { setNicVerdict } from './verdict.js';
 import { missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from './window.js';
 
@@ -70,7 +75,8 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       proven: nic.proven,
       wholeWindow: now - nic.windowFrom >= windowMs + LATE_POLL_TOLERANCE_FRACTION * fullPollIntervalMs(world),
     };
-    isUnsettled ||= evidence.target === 'undecided' && isAwaitingFirstTargetReply(nic, now);
+    isUnsettled ||=
+      evidence.target === 'undecided' && (isAwaitingFirstTargetReply(nic, now) || isAwaitingTargetRequests(nic, now));
     const reachability = summarizeReachability(evidence);
     const finding = deferUntilWindowComplete(net, nic, hearing, reachability, diagnoseNic(evidence, reachability));
     isUnsettled =

@@ -40,6 +40,15 @@ export interface PollReceptionFromSender extends LossEstimate {
   round: number;
 }
 
+/**
+ * How soon an ARP request or neighbor solicitation for a ping target is needed: once a second, with the polls, to decide
+ * a suspicion, or to correct the target's ARP cache.
+ */
+export type RequestPace = 'idle' | 'steady' | 'urgent' | 'repair';
+
+/** The sender address of such a request. `target-requests.ts` describes the choices. */
+export type RequestSender = 'own' | 'none' | 'borrowed' | 'unowned';
+
 export interface PingTargetTracker extends LossEstimate {
   /** The time of the first request to this ping target. */
   since: Ms;
@@ -61,8 +70,32 @@ export interface PingTargetTracker extends LossEstimate {
    * may be configured to ignore pings.
    */
   shunsEchoes: boolean;
-  /** The time from which ARP or NDP probes are within their rate limit, apart from a first burst. */
-  probeCreditAt?: Ms;
+  /** The time of the last request that was counted as missed. */
+  missedAt?: Ms;
+  /** The time and the sender address of the last ARP or NDP request. */
+  requestedAt?: Ms;
+  sender?: RequestSender;
+  /** Whether the target has answered a request from an address that no host has. */
+  answersUnowned?: true;
+  /** The last time at which a request was withheld although the target was answering. */
+  presumedAt?: Ms;
+  /** Whether the target has been silent for so long that it is asked only rarely. */
+  isDormant?: true;
+  /** Whether this NIC asks rarely, because the target answers a NIC that has an address. */
+  followsHolder?: true;
+  /** Whether the target has stopped answering that NIC since it last answered this one. */
+  isOutdated?: true;
+  /** The pace of the request that waits for the target's next reply to that NIC. */
+  waitingPace?: RequestPace;
+  /** Whether a ping has been answered, so that the kernel knows the target's MAC address, and since when it has asked. */
+  isResolved?: true;
+  resolvingSince?: Ms;
+  isPingPending?: true;
+  /** The recent number of pings that the target ignored while it answered ARP or NDP. */
+  ignoredPings?: number;
+  /** After too many ignored pings, the end of the pause, and the number that must be answered after it. */
+  pingsRestUntil?: Ms;
+  pingsOwed?: number;
   /** During a loss test, whether the latest request of each kind was answered, and when any last was. */
   witness?: Partial<Record<'echo' | 'probe', { isAnswered: boolean; answeredAt: Ms | null }>>;
 }
@@ -103,6 +136,8 @@ export interface NicState {
   /** The time at which each sender's next test frame is overdue, during normal, slow polling (light polling). */
   expects: Record<NicKey, Ms>;
   targets: Record<string, PingTargetTracker>;
+  /** The times of the latest rate-limited requests to the ping targets, and of the next one at the idle pace. */
+  targetRequests?: { sentAt: Ms[]; idleDueAt: Ms };
   rxPackets: number;
   txPackets: number;
   rxLinkLocal: number;
@@ -165,6 +200,8 @@ export interface NetState {
   unsettled: boolean;
   /** Whether a ping target has answered an ARP or NDP probe, which shows that the network lets such probes through. */
   probesPass: boolean;
+  /** The MAC address of each ping target. It is absent until one is known. */
+  targetMacs?: Record<string, string>;
   reports: Record<NicKey, PeerNicReport>;
   /**
    * The rate at which each peer was last seen sending test frames: `light` is the normal, slow rate, and `full` the

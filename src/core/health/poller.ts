@@ -21,7 +21,8 @@ import { keyForMulticast, buildKeyReport } from './keys.js';
 import { listPeerSessionsForPollFrame } from './session.js';
 import { nicsWithCarrier, NEVER, nicKey, type HealthState, type HealthContext } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
-import { probePingTargets, capPingTargetMissCounts } from './target.js';
+import { probePingTargets } from './target-requests.js';
+import { capPingTargetMissCounts } from './target.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
 
 /**
@@ -96,22 +97,18 @@ export function sendLightPolls(context: HealthContext, net: NetState): boolean {
   const { world, state, now } = context;
   const { pollMs } = world.cluster.timing;
   const pollerKey = nicKey(world.self.name, net.poller);
-  let missed = false;
   for (const nic of nicsWithCarrier(state, net)) {
     const hearsPoller = now - (nic.hears[pollerKey]?.at ?? NEVER) < 1.5 * pollMs;
     if (nic.nic === net.poller || !hearsPoller) sendPollFrame(context, net, nic, 'poll');
-    missed = probePingTargets(context, nic) || missed;
   }
-  return missed;
+  return probePingTargets(context, net);
 }
 
 /** Sends one round of test frames from every NIC with carrier, as is done while a fault is suspected (full polling). */
 export function sendFullPolls(context: HealthContext, net: NetState): void {
   const { state } = context;
-  for (const nic of nicsWithCarrier(state, net)) {
-    sendPollFrame(context, net, nic, 'full');
-    probePingTargets(context, nic);
-  }
+  for (const nic of nicsWithCarrier(state, net)) sendPollFrame(context, net, nic, 'full');
+  probePingTargets(context, net);
 }
 
 /**

@@ -5,7 +5,7 @@ import type { NodeContext } from '../world.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import { isMovableAddress } from '../movable-address.js';
 import type { NetState, NicState } from './nic-state.js';
-import { isLinkLocal } from './target.js';
+import { isLinkLocal } from './target-frames.js';
 import { verdictLabel, describeNicHealth } from './verdict.js';
 import type { HealthContext } from './state.js';
 

@@ -74,12 +74,13 @@ function recordLostPing(context: ReachabilityContext, name: string, probe: Probe
 }
 
 /** The controls go last, so that a router that limits its replies drops a control before it drops a probe. */
-function send({ world, now, out }: ReachabilityContext, pings: readonly DuePing[]): void {
+function send({ world, health, now, out }: ReachabilityContext, pings: readonly DuePing[]): void {
   const controls = new Map<string, { nic: string; source: string }>();
   for (const { ping, target, own, isVerified } of pings) {
     own.askedAt = now;
     const { nic, source } = ownAddressToward(world, ping, target);
-    if (nic === undefined) continue;
+    // A ping to a host that answers no ARP request would only make the kernel broadcast, so it counts as lost unsent.
+    if (nic === undefined || health.nics[nic]?.targets[target]?.isDormant) continue;
     out.push({ kind: 'ping-from', source: ping.address, target, nic });
     if (isVerified && own.misses > 0 && source !== undefined) controls.set(target, { nic, source });
   }

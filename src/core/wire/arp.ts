@@ -68,9 +68,9 @@ function buildArpFrame(destination: string, arp: ArpPacket): Uint8Array {
   return encodeEthernet({ destination, source: arp.sha, etherType: ETHERTYPE_ARP, payload: encodeArp(arp) });
 }
 
-/** Builds a broadcast Ethernet frame with an ARP request for `tpa`. */
-export function arpRequest(sha: string, spa: string, tpa: string): Uint8Array {
-  return buildArpFrame(BROADCAST_MAC, { op: 'request', sha, spa, tha: MAC_ZERO, tpa });
+/** Builds an Ethernet frame with an ARP request for `tpa`. A unicast polls a known host (RFC 1122 section 2.3.2.1). */
+export function arpRequest(sha: string, spa: string, tpa: string, destination = BROADCAST_MAC): Uint8Array {
+  return buildArpFrame(destination, { op: 'request', sha, spa, tha: MAC_ZERO, tpa });
 }
 
 /** Builds a unicast Ethernet frame with an ARP reply that maps `spa` to `sha`. */

@@ -64,6 +64,14 @@ export function multicastMacAddress(group: string): string {
   return mac.map((octet) => octet.toString(16).padStart(2, '0')).join(':');
 }
 
+/** Returns the IPv6 link-local address that a MAC address yields (RFC 4291 appendix A). */
+export function linkLocalAddressOfMac(mac: string): string {
+  const [first = 0, ...rest] = mac.split(':').map((octet) => parseInt(octet, 16));
+  return formatIp(
+    Uint8Array.of(0xfe, 0x80, 0, 0, 0, 0, 0, 0, first ^ 2, ...rest.slice(0, 2), 0xff, 0xfe, ...rest.slice(2)),
+  );
+}
+
 /**
  * Returns whether the first `prefixLength` bits of two addresses are equal. Addresses of different families never
  * match.

@@ -237,12 +237,17 @@ function buildNdpFrame(sourceMac: string, destinationMac: string, ndp: NdpMessag
 }
 
 /**
- * Builds an Ethernet frame with a solicitation for `target`, sent to its solicited-node group. `source` is an address
- * of the sending NIC.
+ * Builds an Ethernet frame with a solicitation for `target`, sent to its solicited-node group unless `targetMac` is
+ * given. `source` is an address of the sending NIC.
  */
-export function neighborSolicitationFrame(sourceMac: string, source: string, target: string): Uint8Array {
-  const destination = solicitedNodeAddress(target);
-  return buildNdpFrame(sourceMac, multicastMacAddress(destination), {
+export function neighborSolicitationFrame(
+  sourceMac: string,
+  source: string,
+  target: string,
+  targetMac?: string,
+): Uint8Array {
+  const destination = targetMac === undefined ? solicitedNodeAddress(target) : target;
+  return buildNdpFrame(sourceMac, targetMac ?? multicastMacAddress(destination), {
     type: 'neighbour-solicitation',
     source,
     destination,

@@ -403,10 +403,7 @@ export class Fabric {
     const ndp = decodeNdp(frame.payload);
     if (typeof ndp === 'string' || ndp.type !== 'neighbour-solicitation') return;
     if (!this.options.targets?.includes(ndp.target)) return;
-    const answer = neighborAdvertisementReply(mac, ndp, card.mac, false);
-    if (ndp.source !== '::') return this.deliver(card, answer, 'target');
-    for (const to of this.cards)
-      if (this.#joined(to.switch, this.options.side ?? 'A')) this.deliver(to, answer, 'target');
+    this.deliver(card, neighborAdvertisementReply(mac, ndp, card.mac, false), 'target');
   }
 
   /** Runs for `forMs` milliseconds, or until `stop` returns true. */

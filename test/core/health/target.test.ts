@@ -51,7 +51,7 @@ describe('ping targets', () => {
       }
       perform(host, action);
     };
-    fabric.run(1000);
+    fabric.run(2000);
     expect(new Set(asked)).toEqual(new Set(['eth0 echo', 'eth1 arp from 0.0.0.0']));
     expect(shown(fabric, 'eth0')['10.77.0.254']).toMatchObject({ answers: true });
     expect(shown(fabric, 'eth1')['10.77.0.254']).toMatchObject({ answers: true });
@@ -59,7 +59,7 @@ describe('ping targets', () => {
 
   it.each([
     ['from a link-local address', false],
-    ['from ::', true],
+    ['from the link-local address that its MAC address yields', true],
   ])(
     'a NIC without a global address probes an IPv6 ping target with a neighbor solicitation %s',
     (_, withoutLinkLocal) => {

@@ -162,6 +162,20 @@ describe('nothing moves', () => {
     expect([moves(), alarms()]).toEqual([[], []]);
   });
 
+  test('if the ping target is silent, and the pings to it pause until it returns', async () => {
+    const { inject, heal, wait, moves, state, probes } = await start(network({ checks: undefined }));
+    const before = await state();
+    await inject('client-off client');
+    await wait(5);
+    probes.length = 0;
+    await wait(3);
+    expect(probes).toEqual([]);
+    await heal('client-off client');
+    await wait(4);
+    expect(probes).not.toEqual([]);
+    expect([await state(), moves()]).toEqual([before, []]);
+  });
+
   test('if the probes are turned off, and none is sent', async () => {
     const { inject, wait, moves, state, probes } = await start(network({ reachability: false }));
     await inject('block-service alpha');

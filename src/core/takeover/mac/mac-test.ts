@@ -12,11 +12,12 @@
  * If no peer can be asked, the MAC is used, because clients expect it and there is no evidence against it.
  */
 import type { Cause } from '../../cause.js';
-import { arpProbe } from '../../wire/arp.js';
-import { ipFamily } from '../../wire/ip.js';
+import { isLinkLocal, ownSenderAddress, unownedSenderAddress } from '../../health/target-frames.js';
+import { arpProbe, arpRequest } from '../../wire/arp.js';
+import { ipFamily, linkLocalAddressOfMac } from '../../wire/ip.js';
 import { readMac } from '../../wire/mac.js';
 import { macvlanName } from '../../wire/macvlan.js';
-import { neighborProbeFrame } from '../../wire/ndp.js';
+import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
 import { decodeMacTest, encodeMacTest, type MacTestMessage as TestWords } from '../../wire/mac-test.js';
 import type { Input, Ms } from '../../input.js';
@@ -199,11 +200,29 @@ function advanceAttempt(context: TakeoverContext, name: string, test: MacReachab
 function sendTest(context: TakeoverContext, { of, nic, mac, net, address }: MacReachabilityTest): void {
   const { servingPermission, out } = context;
   if (of === 'follow') {
-    for (const one of probeTargets(context, net)) out.push({ kind: 'send-frame', nic, bytes: probeFor(mac, one) });
+    for (const bytes of followTestFrames(context, net, mac)) out.push({ kind: 'send-frame', nic, bytes });
     return;
   }
   const until = servingPermission.leaseEnd;
   out.push({ kind: 'send-frame', nic, bytes: probeFor(mac, address), ...(until !== null && { until }) });
+}
+
+/**
+ * Builds the test frames for a MAC address that follows the node's addresses. The neighbors get ordinary requests,
+ * because a probe would make one that is testing its address give it up. Their caches already map the node's address to
+ * this MAC address. The peers listen for a probe, which therefore names the node's own address.
+ */
+function followTestFrames(context: TakeoverContext, net: string, mac: string): Uint8Array[] {
+  const { world, state } = context;
+  const own = (state.nets[net]?.portfolio.addresses ?? []).filter(({ local }) => !isLinkLocal(local));
+  const requests = probeTargets(context, net).map((target) => {
+    if (ipFamily(target) === 6) return neighborSolicitationFrame(mac, linkLocalAddressOfMac(mac), target);
+    return arpRequest(mac, ownSenderAddress(world, own, target) ?? unownedSenderAddress(world, target), target);
+  });
+  return [
+    ...requests,
+    probeFor(mac, (own.find(({ family }) => family === 4) ?? own[0])?.local ?? linkLocalAddressOfMac(mac)),
+  ];
 }
 
 function probeFor(mac: string, address: string): Uint8Array {
@@ -229,10 +248,7 @@ function handleProbeReply(context: TakeoverContext, nic: string, bytes: Uint8Arr
   const claim = found && parseAddressClaim(bytes);
   if (!found || !claim?.answers || !probeTargets(context, found[1].net).includes(claim.address)) return;
   const [name, test] = found;
-  // A neighbor answers a solicitation from :: to all nodes, so an IPv6 reply is not addressed to the test MAC (RFC 4861
-  // section 7.2.4).
-  const isMine = readMac(bytes, 0) === test.mac || ipFamily(claim.address) === 6;
-  if (isMine) pass(context, name, test, { address: claim.address });
+  if (readMac(bytes, 0) === test.mac) pass(context, name, test, { address: claim.address });
 }
 
 function refuse(context: TakeoverContext, name: string, test: MacReachabilityTest, asking: Asking): void {
