@@ -65,6 +65,7 @@ const TO_TEST = {
   haproxy: 'haproxy',
   keepalived: 'keepalived',
   lldpd: 'lldpd',
+  dnsmasq: 'dnsmasq-base',
   bird: 'bird2',
   vtysh: 'frr',
   nginx: 'nginx-light',

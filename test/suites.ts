@@ -43,6 +43,7 @@ export const RELEASE_ONLY = [
   'test/core/takeover/floating/many-addresses-slow.test.ts',
   'test/core/wire/fuzz-slow.test.ts',
   'test/daemon/busy-device-kernel.test.ts',
+  'test/daemon/bystanders-kernel.test.ts',
   'test/daemon/container-kernel.test.ts',
   'test/daemon/control/roles-kernel.test.ts',
   'test/daemon/foreign-state-kernel.test.ts',
