@@ -1,6 +1,5 @@
 # Every cable loses 10% of its frames, and each frame crosses two cables. Frames are also duplicated and reordered.
 # There must be no interface failover, no election that moves a package, and no expiry of the active node's lease.
-# The alarms about the loss clear a few seconds after it ends.
 #
 #         client  arbiter
 #              │  │
@@ -57,11 +56,11 @@ steps:
   - at: 65s
     heal: reorder 20%
     expect:
-      within: 10s
+      within: 3s
       holder: { web: alpha }
       coordinator: any
       noAlarms: { alpha: [], beta: [] }
-until: 75s
+until: 68s
 always:
   still: true
   unmoved: true

@@ -44,9 +44,9 @@ cluster:
 steps:
   - at: 5s
     fault: drift beta 5000
-  - at: 60s
+  - at: 63s
     expect:
-      within: 18s
+      within: 15s
       alarms: { alpha: [clock-rate], beta: [clock-rate] }
       events: { alpha alarm-raised: 1, beta alarm-raised: 1 }
       holder: { web: alpha }

@@ -15,9 +15,9 @@ import { NEVER, type HealthState, type HealthContext } from './state.js';
 /** The interval between clock reports to a peer. */
 const REPORT_INTERVAL_MS: Ms = 2000;
 /** Within each span of this length, only the sample with the shortest round trip is kept. */
-const SPAN_MS: Ms = 10_000;
+const SPAN_MS: Ms = 8000;
 /** The minimum time between the two samples that are compared. */
-const MEASUREMENT_MS: Ms = 60_000;
+const MEASUREMENT_MS: Ms = 8 * SPAN_MS;
 const SPANS_KEPT = MEASUREMENT_MS / SPAN_MS + 2;
 /** A timestamp that the peer held for longer than this before echoing it is too imprecise to use. */
 const HELD_MAX_MS: Ms = 20_000;

@@ -17,7 +17,7 @@ import { recordBurst } from './reception.js';
 import type { NetQuality } from './state.js';
 
 /** The least and the greatest length of a test, and the bounds of the pause after one, in samples. */
-const TEST_SAMPLES = { min: 10, max: 120 };
+const TEST_SAMPLES = { min: 10, max: 130 };
 const PAUSE_SAMPLES = { min: 20, max: 320 };
 /** This many losses within the shortest test end a pause. */
 const LOSSES_ENDING_PAUSE = 4;

@@ -25,6 +25,8 @@ const EPISODE = { samples: 3, lostMin: 10, factor: 3 };
 /** A lossy path is clean again when it has carried as many probes as would have lost this many. */
 const EXPECTED_LOSSES_UNTIL_CLEAN = 10;
 const CLEAN_RUN = { min: 50, max: 1000, samples: 6 };
+/** Loss that has lasted this many samples without a pause is not intermittent, so fewer clean ones show that it has ended. */
+const STEADY_LOSS = { samples: 40, cleanSamples: 3 };
 /** Loss has ended if steady loss would produce the clean run that followed it with less than this probability. */
 const ENDED_LOSS_CHANCE = 1e-4;
 /** A round trip that exceeds the shortest by this much has met a queue. TCP over a lossy link builds a shorter one. */
@@ -132,6 +134,8 @@ export function closeSampleIfDue(path: Reception, isSaturated: boolean, now: Ms,
   const { pace } = limits;
   if (sample === null || now - sample.at < pace.sampleMs) return;
   path.open = null;
+  if (sample.lost > 0) path.losingSince ??= sample.at;
+  else delete path.losingSince;
   while (samples.length > 0 && now - samples[0]!.at > pace.windowMs) samples.shift();
   if (isSaturated || (sample.timed > 0 && 2 * sample.queued >= sample.timed)) {
     if (sample.lost > 0) path.congestedAt = now;
@@ -145,8 +149,9 @@ export function closeSampleIfDue(path: Reception, isSaturated: boolean, now: Ms,
   if (sample.lost === 0) return countCleanSample(path, sample, now, pace);
   const ratio = lossRatioSinceOnset(samples);
   const isBursty = sample.hasBurst && path.bursts.length > 1 && ratio > tolerated;
-  if (path.lossy !== null || path.score >= SCORE_LIMIT || isBursty)
-    path.lossy = { since: path.lossy?.since ?? now, ratio, lostAt: now, cleanRun: 0 };
+  if (path.lossy === null && path.score < SCORE_LIMIT && !isBursty) return;
+  path.lossy = { since: path.lossy?.since ?? now, ratio, lostAt: now, cleanRun: 0 };
+  if (now - path.losingSince! >= STEADY_LOSS.samples * pace.sampleMs) path.lossy.isSteady = true;
 }
 
 /** Heavy steady loss has bursts too, but it also has a high score. */
@@ -157,7 +162,8 @@ function countCleanSample(path: Reception, { sent }: Sample, now: Ms, { sampleMs
   if (lossy === null) return;
   lossy.cleanRun += sent;
   const needed = Math.max(CLEAN_RUN.min, Math.min(CLEAN_RUN.max, EXPECTED_LOSSES_UNTIL_CLEAN / lossy.ratio));
-  const quietMs = isPeriodic(path) ? 2 * windowMs : CLEAN_RUN.samples * sampleMs;
+  const quietSamples = lossy.isSteady ? STEADY_LOSS.cleanSamples : CLEAN_RUN.samples;
+  const quietMs = isPeriodic(path) ? 2 * windowMs : quietSamples * sampleMs;
   if ((lossy.cleanRun >= needed || path.score === 0) && now - lossy.lostAt >= quietMs) discardEvidence(path);
 }
 

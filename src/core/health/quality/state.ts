@@ -35,7 +35,9 @@ export interface Reception {
   /** The start times of the recent bursts of loss. */
   bursts: Ms[];
   /** It is null while the path is clean. `cleanRun` counts the probes since the last loss, at `lostAt`. */
-  lossy: { since: Ms; ratio: number; lostAt: Ms; cleanRun: number } | null;
+  lossy: { since: Ms; ratio: number; lostAt: Ms; cleanRun: number; isSteady?: true } | null;
+  /** The start of the current run of samples that all had losses, including congested ones. */
+  losingSince?: Ms;
   /** `slowSince` is the time since which every round trip has exceeded the limit. */
   latency: { meanMs: Ms; jitterMs: Ms; lastMs: Ms; leastMs: Ms; slowSince: Ms | null } | null;
 }

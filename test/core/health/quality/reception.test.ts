@@ -1,6 +1,11 @@
 /** Tests which samples of a path count as evidence. */
 import { expect, test } from 'vitest';
-import { countProbe, measurePath, newReception } from '../../../../src/core/health/quality/reception.js';
+import {
+  closeSampleIfDue,
+  countProbe,
+  measurePath,
+  newReception,
+} from '../../../../src/core/health/quality/reception.js';
 import type { LinkProbe } from '../../../../src/core/wire/link-probe.js';
 
 const PACE = { idleMs: 2000, testMs: 20, sampleMs: 500, windowMs: 30_000, outageMs: 5000 };
@@ -26,4 +31,20 @@ test.each([
   const path = newReception({ small: 1, large: 1, time: 1000 } as LinkProbe, 0);
   const probe = { small: 21, large: 21, isLarge: true, time: 1400 } as LinkProbe;
   expect(countProbe(path, probe, arrivesAt, { pace: PACE, lossRatio: 0.01, latencyMs: undefined })).toBe(lost);
+});
+
+test.each<[string, number[], number]>([
+  ['steady loss', Array<number>(50).fill(10), 3],
+  ['loss that has paused before', [...Array<number>(25).fill(10), 0, ...Array<number>(25).fill(10)], 6],
+  ['loss that has just begun', Array<number>(10).fill(10), 6],
+])('after %s, a path needs its number of clean samples', (_, losses, needed) => {
+  const path = newReception({} as LinkProbe, 0);
+  const limits = { pace: PACE, lossRatio: 0.01, latencyMs: undefined };
+  const isLossy = [...losses, ...Array<number>(needed).fill(0)].map((lost, i) => {
+    const at = i * PACE.sampleMs;
+    path.open = { at, sent: 50, lost, large: { sent: 25, lost: 0 }, timed: 0, queued: 0, hasBurst: false };
+    closeSampleIfDue(path, false, at + PACE.sampleMs, limits);
+    return path.lossy !== null;
+  });
+  expect(isLossy.slice(-2)).toEqual([true, false]);
 });
