@@ -16,7 +16,7 @@ import type {
   PackageResource,
   Timing,
 } from './cluster.js';
-import { buildHealthCheckFromConfig, withCrashDetection } from './schema/check-schema.js';
+import { buildHealthCheckFromConfig, withCrashDetection, withImpliedPreference } from './schema/check-schema.js';
 import { buildCopyJobFromConfig } from './schema/copy-schema.js';
 import { buildHookFromConfig } from './schema/hook-schema.js';
 import { buildNotificationFromConfig } from './schema/notify-schema.js';
@@ -207,10 +207,12 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
   const fenceAgents = content.fenceAgents.map((agent, i): FenceAgent => {
     return file.fenceAgents[i]!.timeout === undefined ? { ...agent, mayTakeLonger: true } : agent;
   });
-  // The same goes for `detectsCrash`, which release 0.3.0 does not know.
+  // The same goes for `detectsCrash` and an implied `preference`, which release 0.3.0 does not know.
   const packages = content.packages.map((one): Package => {
     const written = file.packages[one.name]!.checks;
-    const checks = one.checks?.map((check, i) => withCrashDetection(check, written[i]!, content.nodes));
+    const checks = one.checks?.map((check, i) =>
+      withCrashDetection(withImpliedPreference(check, written[i]!), written[i]!, content.nodes),
+    );
     return checks === undefined ? one : { ...one, checks };
   });
   return { ...content, fenceAgents, packages, digest: computeConfigDigest(content) };

@@ -263,6 +263,7 @@ export interface PackageStatus {
    * Each node's base and effective priority, and the weighted checks that fail there, numbered from 1 among all checks.
    * `effective` is null if the node is offline or has not run its checks yet. Absent without `nodePriorities`.
    * `serviceFails` names a weighted check if all checks of the service on that node are weighted, and all of them fail.
+   * `isServiceUnverified` replaces it if they are commands or processes that have never passed there.
    */
   priorities?: Record<
     string,
@@ -271,6 +272,7 @@ export interface PackageStatus {
       effective: number | null;
       failing: { check: string; number: number; weight: number; isPreference?: true }[];
       serviceFails?: string;
+      isServiceUnverified?: true;
     }
   >;
   /**

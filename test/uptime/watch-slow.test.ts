@@ -1,7 +1,7 @@
 /** Compares what each node reports about a simulated fault with what the client measured. */
 import { expect, test } from 'vitest';
 import type { Fault } from '../../drivers/scenario/scenario.js';
-import { serviceStates } from '../../src/core/alarm/service-state.js';
+import { isOutageOver, serviceStates } from '../../src/core/alarm/service-state.js';
 import { packageWithProgram, makeDrillScenario, NODES } from '../companion/drill/network.js';
 import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
 
@@ -154,6 +154,8 @@ test('unreachability counts as downtime from the first failed probe', async () =
 test.each([
   ['the only check of the service', { tcp: 80 }, 'degraded', 'down'],
   ['a check of a file', { file: '/lab/ready' }, 'degraded', 'degraded'],
+  ['a command that has passed before', { command: '/lab/check' }, 'degraded', 'down'],
+  ['an imported track_file', { command: ['/bin/sh', '-c', 'test -s "$1"', 'track_file', '/lab/prefer'] }, 'up', 'up'],
   ['a preference', { tcp: 80, preference: true }, 'up', 'up'],
 ])(
   'the verdict and the report agree about a failing weighted check that is %s',
@@ -173,6 +175,22 @@ test.each([
     }
   },
 );
+
+test('a weighted command that a restarted daemon has never seen passing neither shows an outage nor ends one', async () => {
+  const checks = [{ command: '/lab/check', weight: 2, fall: 1 }];
+  const cluster = await SimulatedCluster.start(
+    makeDrillScenario({ nodePriorities: { alpha: 150, beta: 100, gamma: 50 }, checks }),
+  );
+  await cluster.lab.injectFault(serviceOff('alpha'));
+  await cluster.pass(3000, false);
+  await cluster.lab.injectFault({ fault: 'restart', node: 'alpha' });
+  await cluster.pass(4000, false);
+  const restarted = (await cluster.lab.status('alpha'))!;
+  const [service] = serviceStates(restarted);
+  expect(service).toMatchObject({ node: 'alpha', state: 'degraded', severity: 'warning' });
+  expect(isOutageOver(service!, restarted.packages[0]!)).toBe(false);
+  expect(serviceStates((await cluster.lab.status('beta'))!)).toMatchObject([{ state: 'down' }]);
+});
 
 test.each([
   ['alpha', 1],

@@ -137,6 +137,21 @@ export function withCrashDetection(
   return every === undefined && fall === undefined && isLocal(check, nodes) ? { ...check, detectsCrash: true } : check;
 }
 
+/**
+ * `baton import` wraps a tracked file and a reversed script in a shell that has one of these names. Such a check only
+ * steers the package, and files from before the key `preference` cannot say so.
+ */
+const STEERING_SHELL_NAMES = ['track_file', 'reverse'];
+
+export function withImpliedPreference(
+  check: HealthCheck,
+  { command, weight, preference }: HealthCheckInput,
+): HealthCheck {
+  const [shell, option, , name = ''] = command ?? [];
+  const steers = shell === '/bin/sh' && option === '-c' && STEERING_SHELL_NAMES.includes(name);
+  return steers && weight !== undefined && preference === undefined ? { ...check, preference: true } : check;
+}
+
 /** Returns whether the check tests a process or listener of the node that runs it. */
 function isLocal({ target, nodes: only }: HealthCheck, nodes: Cluster['nodes']): boolean {
   const host = endpointOfCheck(target)?.host;

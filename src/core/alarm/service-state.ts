@@ -120,9 +120,13 @@ export function isPackagePossiblyDown({ state, severity }: ServiceState): boolea
  * Returns whether an outage of the package has ended, because it is served again or an operator has stopped it. An
  * unknown state does not end it, and neither does a restart of batond, which forgets the results of the health checks.
  */
-export function isOutageOver({ state, severity, cause }: ServiceState, { checks, node }: PackageStatus): boolean {
+export function isOutageOver(
+  { state, severity, cause }: ServiceState,
+  { checks, priorities, node }: PackageStatus,
+): boolean {
   if (state === 'unknown') return cause === 'address';
-  return state === 'stopped' || (severity !== 'critical' && checks?.[node ?? '']?.passes !== null);
+  const isUnverified = checks?.[node ?? '']?.passes === null || priorities?.[node ?? '']?.isServiceUnverified === true;
+  return state === 'stopped' || (severity !== 'critical' && !isUnverified);
 }
 
 /** Returns the package's alarm with that code, if it is raised. */

@@ -116,8 +116,10 @@ function migrateChecks({ world, state }: HealthContext, { checks }: HealthState,
     if (wanted === undefined || !isDeepEqual(wanted, findPackage(before, name)?.checks)) continue;
     checks.failures[name] = known.failures[name]!;
     if (name in checks.own && name in known.own) checks.own[name] = known.own[name]!;
-    for (const key of nodes.map((node) => nicKey(node, name)))
+    for (const key of nodes.map((node) => nicKey(node, name))) {
       if (key in known.told) checks.told[key] = known.told[key]!;
+      if (known.neverPassed?.[key] !== undefined) (checks.neverPassed ??= {})[key] = known.neverPassed[key];
+    }
   }
   state.checks = checks;
 }

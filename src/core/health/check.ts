@@ -271,7 +271,10 @@ function withWeightedResults(
 ): PackageCheckResult {
   const weighted = states.filter((_, i) => checks[i]!.weight !== undefined);
   if (weighted.length === 0 || weighted.some(({ passes }) => passes === null)) return result;
-  return { ...result, failingWeighted: weighted.reduce((bits, { passes }, i) => (passes ? bits : bits | (1 << i)), 0) };
+  const bitsOf = (isSet: (state: HealthCheckState) => boolean): number =>
+    weighted.reduce((bits, state, i) => (isSet(state) ? bits | (1 << i) : bits), 0);
+  const neverPassed = bitsOf(({ passes, passedId }) => !passes && passedId === undefined);
+  return { ...result, failingWeighted: bitsOf(({ passes }) => !passes), ...(neverPassed !== 0 && { neverPassed }) };
 }
 
 /** Returns whether a node with this verdict is known to pass all required checks of the package. */
@@ -334,7 +337,7 @@ export function handleCheckReport(
     const { name, checks } = packages[report.first + i]!;
     const key = nicKey(node, name);
     const before = state.checks.told[key];
-    state.checks.told[key] = verdict;
+    state.checks.told[key] = withWeightedHistory(state.checks, key, verdict);
     recordPeerFailure(state.checks, name, verdict.failure, before === undefined);
     // One crash fails several checks in turn, and a failover needs a pass that is newer than the reported failure.
     if (verdict.passes === false && (before?.passes !== false || verdict.failure > before.failure))
@@ -343,6 +346,15 @@ export function handleCheckReport(
     if (verdict.passes === true && before?.passes === false)
       runChecksNow(state.checks, name, now, ({ passes }, k) => passes === false && !checks[k]!.required);
   }
+}
+
+/** Remembers which weighted checks have passed on a peer, also across a restart of its daemon. */
+function withWeightedHistory(all: AllChecksState, key: string, verdict: PackageCheckResult): PackageCheckResult {
+  if (verdict.failingWeighted === undefined) return verdict;
+  const history = (all.neverPassed ??= {});
+  const neverPassed = verdict.failingWeighted & (history[key] ?? verdict.failingWeighted);
+  history[key] = neverPassed;
+  return neverPassed === 0 ? verdict : { ...verdict, neverPassed };
 }
 
 /**

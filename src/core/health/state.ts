@@ -67,6 +67,8 @@ export interface AllChecksState {
   own: Record<string, HealthCheckState[]>;
   /** The last result that each peer reported for each package, keyed like `beta/web`. */
   told: Record<string, PackageCheckResult>;
+  /** `PackageCheckResult.neverPassed` for each key of `told`. It outlasts a report that has no weighted results. */
+  neverPassed?: Record<string, number>;
   /** For each package, the highest sequence number that any node is known to have given to a failure of its checks. */
   failures: Record<string, number>;
   /** When the result of any check last changed on this node. */

@@ -70,6 +70,16 @@ function testsService({ target, preference, nodes }: HealthCheck, node: string):
   return !preference && target.kind !== 'file' && target.kind !== 'interface' && (nodes?.includes(node) ?? true);
 }
 
+/**
+ * A weighted command or process may be optional, or may mark the preferred node. Its failure says that the service is
+ * down only if it has passed on that node before.
+ */
+function showsOutage({ nodes }: Nodes, one: Package, node: string, check: HealthCheck): boolean {
+  if (check.target.kind === 'tcp' || check.target.kind === 'http') return true;
+  const neverPassed = nodes[node]?.checks[one.name]?.neverPassed ?? 0;
+  return ((neverPassed >> weightedChecks(one).indexOf(check)) & 1) === 0;
+}
+
 export function packagePrioritiesStatus(snapshot: Nodes, one: Package): PackageStatus['priorities'] {
   const { nodePriorities, checks = [] } = one;
   if (nodePriorities === undefined) return undefined;
@@ -79,6 +89,8 @@ export function packagePrioritiesStatus(snapshot: Nodes, one: Package): PackageS
     const isOnline = health === 'alive' || health === 'suspect';
     const failing = (isOnline && failingWeightedChecks(snapshot, one, node)) || [];
     const ofService = checks.filter((it) => testsService(it, node));
+    const allFail = ofService.length > 0 && ofService.every((it) => failing.includes(it));
+    const proof = allFail ? ofService.find((it) => showsOutage(snapshot, one, node, it)) : undefined;
     status[node] = {
       base: nodePriorities[node]!,
       effective: isOnline ? knownPriority(snapshot, one, node) : null,
@@ -88,8 +100,8 @@ export function packagePrioritiesStatus(snapshot: Nodes, one: Package): PackageS
         weight: it.weight!,
         ...(it.preference && { isPreference: true as const }),
       })),
-      ...(ofService.length > 0 &&
-        ofService.every((it) => failing.includes(it)) && { serviceFails: describeCheck(ofService[0]!.target) }),
+      ...(proof && { serviceFails: describeCheck(proof.target) }),
+      ...(allFail && !proof && { isServiceUnverified: true as const }),
     };
   }
   return status;

@@ -40,6 +40,11 @@ export interface PackageCheckResult {
    * package has none, or until each has a result.
    */
   failingWeighted?: number;
+  /**
+   * The bits of the weighted checks that this daemon has only ever seen failing on that node. It is absent if there are
+   * none, and is not part of the report.
+   */
+  neverPassed?: number;
 }
 
 export interface CheckReport {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Package } from '../../../src/config/cluster.js';
+import type { HealthCheck, Package } from '../../../src/config/cluster.js';
 import { effectivePriority } from '../../../src/core/health/priority.js';
 import { whyPrioritiesUndoMove } from '../../../src/core/placement/failback.js';
 import { packagePrioritiesStatus } from '../../../src/core/placement/priorities.js';
@@ -99,6 +99,18 @@ describe('placement by priority', () => {
     const why = (to: string) => whyPrioritiesUndoMove(snapshot, snapshot.document.orders, snapshot.packages[0]!, to);
     expect(why('beta')).toContain('alpha has a higher priority (110) than beta (80), where the weighted health check');
     expect(why('gamma')).toBeNull();
+  });
+
+  test.each<[string, HealthCheck['target'], number, boolean]>([
+    ['a command that has passed', { kind: 'command', command: ['/bin/check'] }, 0, true],
+    ['a command that has never passed', { kind: 'command', command: ['/bin/check'] }, 1, false],
+    ['a process that has never run', { kind: 'process', name: 'varnishd' }, 1, false],
+    ['a port that has never been open', TCP_CHECK.target, 1, true],
+  ])('the failure of %s shows an outage or not', (_, target, neverPassed, isOutage) => {
+    const one = makePackage('web', { nodePriorities: { alpha: 100 }, checks: [{ ...TCP_CHECK, target, weight: 2 }] });
+    const web = { passes: true, failing: null, failure: 0, failingWeighted: 1, neverPassed };
+    const { alpha } = packagePrioritiesStatus({ nodes: { alpha: { health: 'alive', checks: { web } } } }, one)!;
+    expect([alpha!.serviceFails !== undefined, alpha!.isServiceUnverified ?? false]).toEqual([isOutage, !isOutage]);
   });
 
   test('the status names the failing checks', () => {
