@@ -21,17 +21,18 @@ export function whyReleasesUnavailable(): string | null {
   return missing === undefined ? null : `(needs commit ${missing}: git fetch --unshallow)`;
 }
 
-/** Returns the text of each complete cluster file that a release shipped: its reference, its samples and its README's examples. */
+/** Returns the text of each complete cluster file that a release shipped: its reference, its samples and its manual's examples. */
 export function shippedClusterFiles(release: Release): Record<string, string> {
   const commit = COMMITS[release];
-  const read = (path: string): string => git('show', `${commit}:${path}`).toString();
-  const paths = git('ls-tree', '--name-only', commit, 'docs/samples/', 'src/config/').toString().split('\n');
-  const examples = [...read('README.md').matchAll(/^```yaml\n(.*?)^```/gms)];
-  const files: [string, string][] = [
-    ...paths.filter((path) => path.endsWith('.yaml')).map((path): [string, string] => [path, read(path)]),
-    ...examples.map((match, index): [string, string] => [`README.md, example ${index + 1}`, match[1]!]),
-  ];
-  return Object.fromEntries(files.filter(([, text]) => /^cluster: /m.test(text)));
+  const paths = git('grep', '-l', '^cluster: ', commit, '--', 'docs', 'src/config', 'README.md')
+    .toString()
+    .match(/(?<=:).*\.(?:yaml|md)$/gm)!;
+  const files = paths.flatMap((path): [string, string][] => {
+    const text = git('show', `${commit}:${path}`).toString();
+    if (path.endsWith('.yaml')) return [[path, text]];
+    return [...text.matchAll(/^```yaml\n(.*?)^```/gms)].map((match, i) => [`${path}, example ${i + 1}`, match[1]!]);
+  });
+  return Object.fromEntries(files.filter(([, text]) => /^cluster: /m.test(text) && /^nodes:/m.test(text)));
 }
 
 /** Maps the path of each scenario that a release shipped to a function that reads it. */

@@ -21,7 +21,7 @@ import { replaceFile, syncDirectory } from '../../src/config/replace-file.js';
 
 export type StateWriteCompletedInput = Extract<Input, { kind: 'persisted' }>;
 
-const FILE = 'state.record';
+export const STATE_FILE = 'state.record';
 /** The flags for opening the record file. O_NOFOLLOW ensures that the target of a symbolic link is never written. */
 const OVERWRITE_FLAGS = constants.O_RDWR | constants.O_DSYNC | constants.O_NOFOLLOW;
 
@@ -84,8 +84,8 @@ export class StateStore {
   async #openExisting(): Promise<void> {
     let file: FileHandle | undefined;
     try {
-      file = await open(join(this.#directory, FILE), OVERWRITE_FLAGS);
-      assertRegularFile(FILE, await file.stat());
+      file = await open(join(this.#directory, STATE_FILE), OVERWRITE_FLAGS);
+      assertRegularFile(STATE_FILE, await file.stat());
       const found = decodeSlotFile(await file.readFile());
       if ('wrong' in found) return await file.close();
       this.#opened = { file, slots: found.slots };
@@ -137,7 +137,7 @@ export class StateStore {
   }
 
   async #makeFile(text: Buffer): Promise<void> {
-    const path = join(this.#directory, FILE);
+    const path = join(this.#directory, STATE_FILE);
     const { bytes, slots } = encodeNewSlotFile(text, (this.#opened?.slots.write ?? 0) + 1);
     await replaceFile(path, bytes, { ignoreExisting: true });
     const file = await open(path, OVERWRITE_FLAGS);
@@ -178,7 +178,7 @@ export interface StateReadResult {
  * cache, and no message may depend on state that is not on disk (rule P1).
  */
 export function readDurableState(directory: string): StateReadResult {
-  const path = join(directory, FILE);
+  const path = join(directory, STATE_FILE);
   let file: number | undefined;
   try {
     file = openSync(path, READ_WITHOUT_WAITING);

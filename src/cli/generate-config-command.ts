@@ -6,7 +6,7 @@ import { Flags } from '@oclif/core';
 import { readFileSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { parseCluster } from '../config/parse.js';
+import { assertApplicable, parseClusterFile } from '../config/parse.js';
 import { ClusterFileError } from '../config/problem.js';
 import { makeFolder } from '../host/folder.js';
 import { listDefaultGateways, listHostNics } from '../host/host.js';
@@ -68,7 +68,7 @@ export abstract class GenerateConfigCommand extends BatonCommand {
   /** Throws `CommandFailure` if the generated configuration is invalid. */
   protected assertValid({ text }: ConfigDraft): void {
     try {
-      parseCluster(text, 'the new file');
+      assertApplicable(parseClusterFile(text, 'the new file'), 'the new file');
     } catch (error) {
       if (!(error instanceof ClusterFileError)) throw error;
       const lines = error.problems.map(({ at, text: why }) => `${at}: ${why}`);

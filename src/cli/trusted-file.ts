@@ -1,6 +1,6 @@
 /** Reads a configuration file whose commands are about to be run or applied. */
 import type { Cluster } from '../config/cluster.js';
-import { parseCluster, readClusterFile, type ClusterFile } from '../config/parse.js';
+import { assertApplicable, parseCluster, readClusterFile, type ClusterFile } from '../config/parse.js';
 import { newPrivilegedSettings } from '../config/privileged-settings.js';
 import { readAcceptedConfig } from '../daemon/revisions/accepted-config.js';
 import {
@@ -33,5 +33,12 @@ export async function requireTrustedCommands(path: string, cluster: Cluster, sta
 export async function readTrustedClusterFile(path: string, stateDir: string): Promise<ClusterFile> {
   const file = readClusterFile(path);
   await requireTrustedCommands(path, file.cluster, stateDir);
+  return file;
+}
+
+/** Also throws `ClusterFileError` if the file breaks a rule that batond only warns about. */
+export async function readClusterFileToApply(path: string, stateDir: string): Promise<ClusterFile> {
+  const file = await readTrustedClusterFile(path, stateDir);
+  assertApplicable(file, path);
   return file;
 }

@@ -1,7 +1,7 @@
 /** Edits the text of a configuration file while preserving its comments and the spelling of its values. */
 import { isMap, isScalar, isSeq, visit, type Document } from 'yaml';
 import { portableYamlText } from './portable-yaml.js';
-import { parseYamlDocument } from './reading/yaml-reader.js';
+import { parseConfigYaml } from './reading/yaml-reader.js';
 
 interface Layout {
   /**
@@ -16,7 +16,7 @@ export class ConfigEditor {
   readonly #document: Document;
 
   constructor(text: string) {
-    this.#document = parseYamlDocument(text, { asWritten: true }).document;
+    this.#document = parseConfigYaml(text).document;
   }
 
   /** Sets the value at a key path. Numbers and booleans must be passed as strings, which is how baton reads them. */

@@ -7,7 +7,7 @@ import type { z } from 'zod';
 import type { Cluster } from './cluster.js';
 import { buildClusterFromParsedFile } from './compose.js';
 import { findInconsistencies } from './rules/consistency.js';
-import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from './reading/yaml-reader.js';
+import { YamlDocumentError, parseConfigYaml, type ParsedYaml } from './reading/yaml-reader.js';
 import { findConfigWarnings } from './rules/warnings.js';
 import { detectOtherConfigFormat } from './reading/foreign-file.js';
 import { addLineAndColumnToFinding } from './reading/position.js';
@@ -16,6 +16,7 @@ import {
   closestMatch,
   describeConfigValue,
   createUnknownNameDescriber,
+  NEWER_RULE,
   SHOWN_MAX,
   TOO_MANY_ERRORS,
   unlessTooManyErrors,
@@ -34,7 +35,7 @@ import { findOversizedSections } from './rules/size-limits.js';
 export interface ClusterFile {
   cluster: Cluster;
   text: string;
-  /** The settings that are valid but probably unintended. `baton check` shows them. */
+  /** The problems that do not keep batond from running the file. `baton check` shows them, and refuses some. */
   warnings: LocatedConfigProblem[];
 }
 
@@ -91,7 +92,27 @@ function netsOf(value: unknown): string[] {
  * messages.
  */
 export function parseClusterFile(text: string, file: string): ClusterFile {
-  const { document, lines, value, doubts: yamlWarnings } = parseYamlOrThrow(text, file);
+  const yaml = parseYamlOrThrow(text, file);
+  try {
+    return { text, ...validate(yaml, file) };
+  } catch (error) {
+    // Misread YAML is the likely cause of the other errors, and their messages could quote a part of a password.
+    if (error instanceof ClusterFileError && yaml.misreadings.length > 0)
+      throw new ClusterFileError(file, yaml.misreadings);
+    throw error;
+  }
+}
+
+/** Throws `ClusterFileError` if the file breaks a rule that is enforced only for new configurations. */
+export function assertApplicable({ warnings }: ClusterFile, file: string): void {
+  const problems = warnings.filter(({ failsApply }) => failsApply);
+  if (problems.length > 0) throw new ClusterFileError(file, problems);
+}
+
+function validate(
+  { document, lines, value, doubts, misreadings }: ParsedYaml,
+  file: string,
+): Omit<ClusterFile, 'text'> {
   const place = (found: ConfigFinding[]): LocatedConfigProblem[] =>
     inOrder(found.map((finding) => addLineAndColumnToFinding(document, lines, finding)));
   if (value === null || value === undefined) {
@@ -112,8 +133,8 @@ export function parseClusterFile(text: string, file: string): ClusterFile {
   const cluster = buildClusterFromParsedFile(result.data);
   const wrong = findErrors(cluster);
   if (wrong.length > 0) throw new ClusterFileError(file, place(wrong));
-  const warnings = inOrder([...yamlWarnings, ...place(findConfigWarnings(cluster))]);
-  return { cluster, text, warnings };
+  const tolerated = misreadings.map((problem) => ({ ...problem, ...NEWER_RULE }));
+  return { cluster, warnings: inOrder([...tolerated, ...doubts, ...place(findConfigWarnings(cluster))]) };
 }
 
 function inOrder(problems: LocatedConfigProblem[]): LocatedConfigProblem[] {
@@ -129,7 +150,7 @@ function parseYamlOrThrow(text: string, file: string): ParsedYaml {
     throw new ClusterFileError(file, [{ ...place, at: '', text: foreign.text }]);
   }
   try {
-    return parseYamlDocument(text, { asWritten: true });
+    return parseConfigYaml(text);
   } catch (error) {
     if (error instanceof YamlDocumentError) throw new ClusterFileError(file, error.problems);
     throw error;

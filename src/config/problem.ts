@@ -22,7 +22,12 @@ export interface ConfigFinding {
    * cluster.
    */
   failsCheck?: true;
+  /** If set, `baton plan` and `baton apply` refuse the file too. */
+  failsApply?: true;
 }
+
+/** Marks a finding of a rule that is newer than a release, so that a cluster may already be running with such a file. */
+export const NEWER_RULE = { failsCheck: true, failsApply: true } as const;
 
 export interface LocatedConfigProblem {
   /** The line number, starting at 1. */
@@ -32,9 +37,14 @@ export interface LocatedConfigProblem {
   /** The key path, such as `nodes.alpha.public.standby[0]`. It is empty for a problem with the file as a whole. */
   at: string;
   text: string;
-  /** Whether the setting has no effect, and whether the warning makes `baton check` fail. See `ConfigFinding`. */
+  /** Whether the setting has no effect, and which commands treat the warning as an error. See `ConfigFinding`. */
   hasNoEffect?: true;
   failsCheck?: true;
+  failsApply?: true;
+}
+
+export function isErrorForCheck({ hasNoEffect, failsCheck }: LocatedConfigProblem): boolean {
+  return hasNoEffect ?? failsCheck ?? false;
 }
 
 export function formatKeyPath(path: ConfigKeyPath): string {
@@ -45,6 +55,12 @@ export function formatKeyPath(path: ConfigKeyPath): string {
 export function formatConfigProblem(file: string, problem: LocatedConfigProblem): string {
   const at = problem.at === '' ? '' : `${problem.at}: `;
   return `${file}:${problem.line}:${problem.column}: ${at}${problem.text}`;
+}
+
+/** Formats the first of the warnings that `baton check` treats as errors. */
+export function describeCheckErrors(file: string, warnings: readonly LocatedConfigProblem[]): string[] {
+  const errors = warnings.filter(isErrorForCheck).slice(0, SHOWN_MAX);
+  return errors.map((problem) => escapeControlCharacters(formatConfigProblem(file, problem)));
 }
 
 /** The maximum number of problems that are shown. If there are more, they usually share one cause. */

@@ -2,7 +2,7 @@
  * The configuration of two nodes with an etcd arbiter. The functions below return the problems reported for variations
  * of it.
  */
-import { parseClusterFile } from '../../src/config/parse.js';
+import { assertApplicable, parseClusterFile } from '../../src/config/parse.js';
 import { ClusterFileError, type LocatedConfigProblem } from '../../src/config/problem.js';
 
 export const TWO_NODE_CONFIG = `cluster: shop
@@ -38,7 +38,7 @@ function formatProblems(problems: readonly LocatedConfigProblem[]): string[] {
 
 export function configErrorsWith(changes: readonly TextReplacement[]): string[] {
   try {
-    parseClusterFile(twoNodeConfigWith(changes), 'c.yaml');
+    assertApplicable(parseClusterFile(twoNodeConfigWith(changes), 'c.yaml'), 'c.yaml');
     return [];
   } catch (error) {
     if (!(error instanceof ClusterFileError)) throw error;

@@ -7,7 +7,7 @@ import { EXIT, CommandFailure } from '../command.js';
 import { RevisionHistory } from '../history.js';
 import { throwIfRefused } from '../operator-request.js';
 import type { ConfigChangePlan } from '../plan.js';
-import { readTrustedClusterFile } from '../trusted-file.js';
+import { readClusterFileToApply } from '../trusted-file.js';
 
 type ApplyFlags = Interfaces.InferredFlags<typeof Apply.flags & typeof Apply.baseFlags>;
 
@@ -96,7 +96,7 @@ export default class Apply extends ApplyConfigCommand {
       throw new CommandFailure(`the file argument ${named} cannot be combined with --local`, EXIT.usage);
     return this.withDaemon(flags['run-dir'], async (control) => {
       const { path } = await control.clusterFile();
-      await readTrustedClusterFile(path, flags['state-dir']);
+      await readClusterFileToApply(path, flags['state-dir']);
       throwIfRefused(await control.file(flags['run-dir'], { does: 'restart' }));
       this.log(`batond is restarting with ${path}. To see the result, run: baton status`);
       return { file: path };
@@ -118,7 +118,7 @@ export default class Apply extends ApplyConfigCommand {
     if (flags.revision === undefined)
       return {
         name: named ?? flags.config,
-        file: await readTrustedClusterFile(named ?? flags.config, flags['state-dir']),
+        file: await readClusterFileToApply(named ?? flags.config, flags['state-dir']),
       };
     const history = new RevisionHistory(flags['state-dir']);
     const name = `revision ${flags.revision}`;
@@ -144,7 +144,7 @@ export default class Apply extends ApplyConfigCommand {
       return this.apply(
         control,
         { ...flags, rehearsal: false },
-        { name: path, file: await readTrustedClusterFile(path, flags['state-dir']) },
+        { name: path, file: await readClusterFileToApply(path, flags['state-dir']) },
       );
     if (!flags.wait) await this.save(flags['run-dir']);
     return { revision: number };

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { readClusterFile } from '../../config/parse.js';
-import { formatConfigProblem } from '../../config/problem.js';
+import { formatConfigProblem, isErrorForCheck } from '../../config/problem.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
 import { checkClusterPrerequisites } from '../cluster-check.js';
 import { BatonCommand, EXIT } from '../command.js';
@@ -54,7 +54,7 @@ export default class Check extends BatonCommand {
     const fileProblems = [
       ...warnings.map((it) => ({
         text: formatConfigProblem(file, it),
-        isError: it.hasNoEffect ?? it.failsCheck ?? false,
+        isError: isErrorForCheck(it),
       })),
       ...checkWorldReadableSecrets(file, cluster).map(({ text, fix }) => ({ text: `${text}; ${fix}`, isError: false })),
     ];

@@ -5,7 +5,7 @@ import { BatonCommand, EXIT } from '../command.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { changePlanText } from '../output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan as Planned } from '../plan.js';
-import { readTrustedClusterFile } from '../trusted-file.js';
+import { readClusterFileToApply } from '../trusted-file.js';
 import { SimulationProgress } from '../simulation-progress.js';
 
 export default class Plan extends BatonCommand {
@@ -26,7 +26,7 @@ export default class Plan extends BatonCommand {
   async run(): Promise<Planned> {
     const { args, flags } = await this.parse(Plan);
     const name = args.file ?? flags.config;
-    const file = await readTrustedClusterFile(name, flags['state-dir']);
+    const file = await readClusterFileToApply(name, flags['state-dir']);
     const paint = colorizerFor(process.stdout);
     const progress = new SimulationProgress(this.jsonEnabled());
     progress.show('Checking the configuration on every node');

@@ -2,7 +2,7 @@
  * Finds the secrets in a configuration file, so that they can be redacted wherever else they appear. A program may
  * print its password, and an error message may quote it.
  */
-import { YamlDocumentError, parseYamlDocument } from '../../config/reading/yaml-reader.js';
+import { YamlDocumentError, parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { parseCluster } from '../../config/parse.js';
 import { ClusterFileError, type LocatedConfigProblem } from '../../config/problem.js';
 import { findUrlTokens } from '../../config/redaction/secrets.js';
@@ -49,7 +49,7 @@ export function scanConfigForSecrets(text: string): ConfigSecretScan {
 
 function parseYamlOrNull(text: string): unknown {
   try {
-    return parseYamlDocument(text, { asWritten: true }).value;
+    return parseConfigYaml(text).value;
   } catch (error) {
     if (error instanceof YamlDocumentError) return null;
     throw error;

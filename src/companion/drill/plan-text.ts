@@ -2,7 +2,7 @@
  * Adds a drill schedule to the text of a configuration file, or removes it. Comments and the schedule's other keys are
  * preserved.
  */
-import { parseYamlDocument } from '../../config/reading/yaml-reader.js';
+import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { ConfigEditor } from '../../config/editor.js';
 
 /** Returns the text with these `keys` set under the package's `drill`. If `keys` is null, `drill` is removed. */
@@ -10,7 +10,7 @@ export function withDrillSchedule(text: string, name: string, keys: Record<strin
   const path = ['packages', name, 'drill'];
   const editor = new ConfigEditor(text);
   if (keys === null) editor.remove(path);
-  else if (!parseYamlDocument(text, { asWritten: true }).document.hasIn(path)) editor.set(path, keys, { isLine: true });
+  else if (!parseConfigYaml(text).document.hasIn(path)) editor.set(path, keys, { isLine: true });
   else for (const [key, value] of Object.entries(keys)) editor.set([...path, key], value);
   return editor.text();
 }

@@ -48,5 +48,6 @@ export function addLineAndColumnToFinding(
     text: finding.text,
     ...(finding.hasNoEffect && { hasNoEffect: true as const }),
     ...(finding.failsCheck && { failsCheck: true as const }),
+    ...(finding.failsApply && { failsApply: true as const }),
   };
 }

@@ -27,6 +27,8 @@ export interface ParsedYaml {
   value: unknown;
   /** Warnings about text that was accepted as written but is probably a mistake. */
   doubts: LocatedConfigProblem[];
+  /** With `tolerant`, the places where valid YAML is almost certainly misread, such as a password that begins with `!`. */
+  misreadings: LocatedConfigProblem[];
 }
 
 export interface YamlReadOptions {
@@ -37,6 +39,8 @@ export interface YamlReadOptions {
   asWritten?: boolean;
   /** The keys whose values are free text for people and may contain any character. */
   prose?: readonly string[];
+  /** Whether misread text is returned in `misreadings`. Otherwise it is an error. */
+  tolerant?: boolean;
 }
 
 /** Thrown for invalid YAML. The problems are listed in the order in which they appear in the file. */
@@ -72,6 +76,11 @@ export function parseYamlDocument(written: string, options: YamlReadOptions = {}
   }
 }
 
+/** Parses a configuration file. Version 0.1.0 accepted misread text, so a running cluster may have some. */
+export function parseConfigYaml(text: string): ParsedYaml {
+  return parseYamlDocument(text, { asWritten: true, tolerant: true });
+}
+
 /** Returns the first two documents. It skips empty ones, which result from a `---` line at the beginning or end of the text. */
 function firstDocuments(text: string, asWritten: boolean, lines: LineCounter): Document.Parsed[] {
   const composer = new Composer({ merge: true, uniqueKeys: false, ...(asWritten && AS_WRITTEN) });
@@ -92,19 +101,17 @@ function firstDocuments(text: string, asWritten: boolean, lines: LineCounter): D
 
 function parseWithinLimits(
   text: string,
-  { asWritten = false, prose = [] }: YamlReadOptions,
+  { asWritten = false, prose = [], tolerant = false }: YamlReadOptions,
   lines: LineCounter,
   at: At,
 ): ParsedYaml {
   const [document, second] = firstDocuments(text, asWritten, lines);
-  if (!document) return { document: parseAllDocuments('{}')[0]!, lines, value: null, doubts: [] };
+  if (!document) return { document: parseAllDocuments('{}')[0]!, lines, value: null, doubts: [], misreadings: [] };
   const unseen = findInvisibleCharacters(document, text, prose, at);
-  // Invisible characters also cause errors later in the text, so report them first and on their own.
-  if (unseen.refused.length > 0) throw new YamlDocumentError(unseen.refused);
+  const tags = misreadTags(document, text, at);
   const found = [
     ...[...document.errors, ...(second?.errors ?? [])].map((error) => at(error.pos[0], errorText(error))),
     ...findDuplicateKeys(document, at),
-    ...misreadTags(document, text, at),
     ...(text.includes('*') ? misreadAliases(document, at) : []),
   ];
   if (second)
@@ -114,12 +121,17 @@ function parseWithinLimits(
         'a second YAML document starts here, after ---; remove it or move it to a separate file',
       ),
     );
-  if (found.length > 0) throw new YamlDocumentError(found.sort((a, b) => a.line - b.line || a.column - b.column));
+  // Invisible characters also cause errors later in the text, so report them first and on their own.
+  const problems =
+    unseen.refused.length > 0
+      ? unseen.refused
+      : [...found, ...tags].sort((a, b) => a.line - b.line || a.column - b.column);
+  if ((tolerant ? found : problems).length > 0) throw new YamlDocumentError(problems);
   keepKeysAsWritten(document);
   assertExpansionWithinLimits(document);
   const value = expand(document, at);
   const cut = text.includes('#') ? findTruncatedPasswords(document, at) : [];
-  return { document, lines, value, doubts: [...unseen.doubted, ...cut] };
+  return { document, lines, value, doubts: [...unseen.doubted, ...cut], misreadings: problems };
 }
 
 function expand(document: Document, at: At): unknown {

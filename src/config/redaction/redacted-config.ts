@@ -1,5 +1,5 @@
 /** Produces the configuration text that the control socket shows, with its secrets redacted. */
-import { parseYamlDocument, stringifyYaml } from '../reading/yaml-reader.js';
+import { parseConfigYaml, parseYamlDocument, stringifyYaml } from '../reading/yaml-reader.js';
 import { CONFIG_FILE_SECRECY_RULES, NOTIFY_FIELDS } from '../secret-fields.js';
 import { REDACTED_PLACEHOLDER } from '../../core/secret.js';
 import { maskSecrets, redactCommands } from './secrets.js';
@@ -11,7 +11,7 @@ interface PackageOfFile {
 
 /** Hides the secrets in the text of a valid cluster file, and removes its comments. */
 export function textWithoutSecrets(text: string): string {
-  const file = parseYamlDocument(text, { asWritten: true }).value as { packages?: Record<string, PackageOfFile> };
+  const file = parseConfigYaml(text).value as { packages?: Record<string, PackageOfFile> };
   const packages = Object.entries(file.packages ?? {}).map(([name, one]) => [name, redactPackage(one)] as const);
   return stringifyYaml(
     maskSecrets(

@@ -1,7 +1,7 @@
 /** Checks that routed networks use none of the features that need a shared layer 2 segment. */
 import { isRoutedNet, routedNetOf } from '../../core/routed.js';
 import type { Cluster, ClusterNode, Net } from '../cluster.js';
-import type { ConfigFinding, ConfigKeyPath } from '../problem.js';
+import { NEWER_RULE, type ConfigFinding, type ConfigKeyPath } from '../problem.js';
 import { isHostPrefix } from '../values/address.js';
 
 const atKey = (path: ConfigKeyPath, text: string): ConfigFinding => ({ path, atKey: true, text });
@@ -39,14 +39,8 @@ export function checkRoutedNets(cluster: Cluster): ConfigFinding[] {
   }
   for (const one of cluster.packages) {
     const at = ['packages', one.name];
-    const isAdvertised = one.providerAddresses === undefined && one.probePort === undefined;
     for (const [i, resource] of one.resources.entries()) {
       if (resource.kind !== 'address' || !isRoutedNet(cluster, resource.net)) continue;
-      if (isAdvertised && !isHostPrefix(resource.address))
-        found.push({
-          path: [...at, 'resources', i, 'address'],
-          text: `network ${resource.net} is routed, and the nodes advertise only single addresses; remove the prefix length /${resource.address.prefixLength}`,
-        });
       if (resource.mac !== undefined)
         found.push(
           atKey(
@@ -65,6 +59,19 @@ export function checkRoutedNets(cluster: Cluster): ConfigFinding[] {
       );
   }
   return found;
+}
+
+export function checkAdvertisedPrefixLengths(cluster: Cluster): ConfigFinding[] {
+  return cluster.packages
+    .filter(({ providerAddresses, probePort }) => providerAddresses === undefined && probePort === undefined)
+    .flatMap(({ name, resources }) =>
+      resources.flatMap((resource, i): ConfigFinding[] => {
+        if (resource.kind !== 'address' || !isRoutedNet(cluster, resource.net) || isHostPrefix(resource.address))
+          return [];
+        const text = `network ${resource.net} is routed, and the nodes advertise only single addresses; remove the prefix length /${resource.address.prefixLength}`;
+        return [{ path: ['packages', name, 'resources', i, 'address'], text, ...NEWER_RULE }];
+      }),
+    );
 }
 
 /** Warns about the nodes of a routed network that have no ping target. The network itself must have none. */

@@ -7,7 +7,7 @@ import { warnArbiterOnClusterNode } from './arbiter-hosts.js';
 import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
 import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
-import { warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
+import { checkAdvertisedPrefixLengths, warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
 import { isRoutedNet } from '../../core/routed.js';
 import { findStorageWarnings } from './storage-rules.js';
 import { checkPackageCount } from './size-limits.js';
@@ -208,6 +208,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnArbiterOnClusterNode(cluster),
     ...floatingAddresses(cluster),
     ...announcements(cluster),
+    ...checkAdvertisedPrefixLengths(cluster),
     ...warnUnusedLayer2Settings(cluster),
     ...warnMacAging(cluster),
     ...warnMacFollowWithoutStandby(cluster),

@@ -13,7 +13,7 @@ const listen = field.listen.refine((text) => {
 }, 'a port from 1 to 65535');
 
 export const webConsoleSchema = unionSchemaByValueType(EXPECTED, {
-  text: z.enum(['off', 'false', 'no'], EXPECTED).transform(() => undefined),
+  text: z.enum(['off', 'false', 'False', 'FALSE', 'no'], EXPECTED).transform(() => undefined),
   mapping: mapping({
     listen: listen.default('127.0.0.1:7780'),
     control: booleanValue.default(false),

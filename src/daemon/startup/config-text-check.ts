@@ -5,7 +5,7 @@
 import { computeConfigChange, whyChangeIsRefused } from '../../config/change.js';
 import type { Cluster } from '../../config/cluster.js';
 import { parseClusterFile } from '../../config/parse.js';
-import { ClusterFileError } from '../../config/problem.js';
+import { ClusterFileError, describeCheckErrors } from '../../config/problem.js';
 import type { NodeConfigValidation } from '../../core/revision.js';
 import { checkHost } from '../../host/host-check.js';
 import { allHostFindings } from '../../host/host-check-result.js';
@@ -19,7 +19,7 @@ const NAME = 'the file';
 export async function checkConfigText(request: ConfigCheckRequest): Promise<ConfigCheckResult> {
   const { text, running, node, looksAtHost } = request;
   try {
-    const { cluster: parsed } = parseClusterFile(text, NAME);
+    const { cluster: parsed, warnings: fileWarnings } = parseClusterFile(text, NAME);
 
     // The key file's path is taken from the running configuration and not from the new text, because each node keeps
     // its own path.
@@ -28,11 +28,19 @@ export async function checkConfigText(request: ConfigCheckRequest): Promise<Conf
     const refusals = await whyConfigIsNotAdmitted(request, cluster);
     if (refusals.length > 0) return { problems: refusals, warnings: [], read: null };
     const isHere = looksAtHost && cluster.nodes.some(({ name }) => name === node);
-    const { problems, warnings } = isHere
+    const { problems, warnings }: NodeConfigValidation = isHere
       ? await newHostFindings(running, cluster, node)
       : { problems: [], warnings: [] };
-    const read = { cluster, shown: textWithoutSecrets(text), change: computeConfigChange(running, cluster) };
+    const tolerated = describeCheckErrors(NAME, fileWarnings);
+    const read = { cluster, shown: textWithoutSecrets(text), tolerated, change: computeConfigChange(running, cluster) };
     const liveOnly = whyChangeIsRefused(running, cluster);
+    // A node of an older version may propose such a file, and must be able to.
+    warnings.push(
+      ...describeCheckErrors(
+        NAME,
+        fileWarnings.filter(({ failsApply }) => failsApply),
+      ),
+    );
     return { problems: [...liveOnly, ...problems], warnings, read, ...(liveOnly.length > 0 && { liveOnly }) };
   } catch (error) {
     if (!(error instanceof ClusterFileError)) throw error;

@@ -3,7 +3,7 @@
  * daemon, and usable NICs. A missing NIC or an unhealthy standby does not prevent startup, and is shown in the status
  * instead. `startup-config.ts` chooses the configuration to which the checks are applied.
  */
-import { accessSync, constants, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import {
@@ -25,6 +25,8 @@ import { findOwnNode } from '../../host/own-node.js';
 import { checkProcessPrivileges } from '../../host/privileges.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
 import { anotherBatondError, StartupError, unusableDirectoryError } from '../../host/startup-error.js';
+import { STATE_FILE } from '../../../drivers/linux/state-store.js';
+import { readAcceptedConfig } from '../revisions/accepted-config.js';
 import { RevisionStore } from '../revisions/revision-store.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from './reader.js';
 import { selectTrustedConfig } from './trusted-config.js';
@@ -78,7 +80,8 @@ export async function checkStartup(
   await assertNoOtherDaemon(options.runDir);
   const arbiter = checkArbiterCertificates(cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const open = checkWorldReadableSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
-  const warnings = [...privileges, ...open, ...arbiter, ...checkNics(cluster, self, host)];
+  const nics = checkNics(cluster, self, host, await hasRunWith(options.stateDir, reading.text));
+  const warnings = [...(reading.tolerated ?? []), ...privileges, ...open, ...arbiter, ...nics];
   if (refusal !== null) warnings.push(`batond starts with its previous configuration, because ${refusal}`);
   const inherited = host instanceof Error ? [] : await findInheritedAddresses(cluster, host);
   const refused = refusal === null ? null : written.cluster;
@@ -142,22 +145,24 @@ async function assertNoOtherDaemon(runDir: string): Promise<void> {
  * These findings prevent startup, because an interface failover would fail or cut the host off. All other findings are
  * only warnings.
  */
-const FATAL: readonly NicFinding['what'][] = [
-  'wrong-node',
-  'port',
-  'dhcp',
-  'not-ethernet',
-  'link-type',
-  'only-address',
-];
+const FATAL: readonly NicFinding['what'][] = ['wrong-node', 'port', 'dhcp', 'not-ethernet', 'link-type'];
+/** These findings are newer than a release, so they refuse only a configuration that this node has not run before. */
+const FATAL_IF_NEW: readonly NicFinding['what'][] = ['only-address'];
 
-function checkNics(cluster: Cluster, self: ClusterNode, host: HostNic[] | Error): string[] {
+/** Versions before 0.3.0 stored the cluster state, but not the configuration that they ran. */
+async function hasRunWith(stateDir: string, text: string): Promise<boolean> {
+  const accepted = await readAcceptedConfig(stateDir);
+  return accepted === null ? existsSync(join(stateDir, STATE_FILE)) : accepted.text === text;
+}
+
+function checkNics(cluster: Cluster, self: ClusterNode, host: HostNic[] | Error, hasRun: boolean): string[] {
   if (host instanceof Error) return [`the network interfaces could not be checked: ${host.message}`];
   const found = checkHostInterfaces(cluster, self, host);
   // Primary NICs are singled out here because one that is configured by its altname would count as missing. Its
   // addresses would then be added to a standby NIC while also staying on the primary.
   const isPrimary = (name: string): boolean => self.nets.some(({ primary }) => primary === name);
-  const fatal = found.filter(({ what, nic }) => FATAL.includes(what) || (what === 'other-name' && isPrimary(nic)));
+  const refused = hasRun ? FATAL : [...FATAL, ...FATAL_IF_NEW];
+  const fatal = found.filter(({ what, nic }) => refused.includes(what) || (what === 'other-name' && isPrimary(nic)));
   if (fatal.length > 0) throw new StartupError(fatal.map(({ text, fix }) => `${text}; ${fix}`).join('\n'), 2, true);
   const names = self.nets.flatMap(({ primary, standby }) => [primary, ...standby]);
   const missing = found.filter(({ what }) => what === 'missing');
@@ -197,5 +202,5 @@ async function loadActiveConfig(
   // Use the file on disk only if its settings differ from the revision's. The digests are equal if only comments were
   // edited.
   if (running.id === diskId && read.cluster.digest !== onDisk.cluster.digest) return edited;
-  return { reading: { cluster: read.cluster, text, shown: read.shown }, record };
+  return { reading: { cluster: read.cluster, text, shown: read.shown, tolerated: read.tolerated }, record };
 }

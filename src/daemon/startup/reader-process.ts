@@ -4,7 +4,7 @@
  * the daemon's memory.
  */
 import { parseClusterFile, readClusterFile } from '../../config/parse.js';
-import { ClusterFileError } from '../../config/problem.js';
+import { ClusterFileError, describeCheckErrors } from '../../config/problem.js';
 import type { ConfigReaderResults, ConfigReaderRequest, ConfigReaderReply } from './reader.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
 
@@ -12,9 +12,10 @@ async function handleRequest(request: ConfigReaderRequest): Promise<ConfigReader
   if (request.ask === 'agents')
     return (await import('../../host/quorum/fence-readiness.js')).checkFenceAgents(request.cluster);
   if (request.ask === 'check') return (await import('./config-text-check.js')).checkConfigText(request);
-  const { cluster, text } =
-    request.ask === 'file' ? readClusterFile(request.path) : parseClusterFile(request.text, 'the stored configuration');
-  return { cluster, text, shown: textWithoutSecrets(text) };
+  const name = request.ask === 'file' ? request.path : 'the stored configuration';
+  const { cluster, text, warnings } =
+    request.ask === 'file' ? readClusterFile(name) : parseClusterFile(request.text, name);
+  return { cluster, text, shown: textWithoutSecrets(text), tolerated: describeCheckErrors(name, warnings) };
 }
 
 function errorReply(error: unknown): ConfigReaderReply {

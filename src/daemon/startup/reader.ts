@@ -11,6 +11,8 @@ export interface ParsedConfigFile {
   /** `text` is the configuration file as it was read, and `shown` is the same without its secrets. */
   text: string;
   shown: string;
+  /** The errors that `baton check` reports for the text, although batond can run it. */
+  tolerated?: string[];
 }
 
 /**
@@ -29,7 +31,7 @@ export type ConfigCheckRequest = {
 
 /** The result of validating a configuration text. `read` is null if the text is invalid, or if this node must not load it. */
 export type ConfigCheckResult = Pick<ConfigReadResult, 'problems' | 'warnings' | 'liveOnly'> & {
-  read: { cluster: Cluster; shown: string; change: ConfigChangeImpact } | null;
+  read: { cluster: Cluster; shown: string; tolerated: string[]; change: ConfigChangeImpact } | null;
 };
 
 export type ConfigReaderRequest =

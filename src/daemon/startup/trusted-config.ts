@@ -23,5 +23,7 @@ export async function selectTrustedConfig(
   const { read } = await runConfigReaderProcess({ ask: 'check', text, running, node, looksAtHost: false });
   if (read === null) return unchanged;
   const refusal = await whyNewSettingsAreRefused(config, newPrivilegedSettings(onDisk.cluster, [read.cluster], node));
-  return refusal === null ? unchanged : { reading: { cluster: read.cluster, text, shown: read.shown }, refusal };
+  return refusal === null
+    ? unchanged
+    : { reading: { cluster: read.cluster, text, shown: read.shown, tolerated: read.tolerated }, refusal };
 }

@@ -3,7 +3,7 @@
  * worker processes.
  */
 import type { Cluster, Package } from '../../config/cluster.js';
-import { parseYamlDocument } from '../../config/reading/yaml-reader.js';
+import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { describeCheck } from '../../core/health/check-text.js';
 import { findSharedSwitches, type SharedSwitch } from '../../core/shared-switch.js';
@@ -105,7 +105,7 @@ export function whatIfInputFromConfig(text: string, path: string): WhatIfCluster
   return {
     from: 'file',
     node: null,
-    file: parseYamlDocument(text, { asWritten: true }).value as Record<string, unknown>,
+    file: parseConfigYaml(text).value as Record<string, unknown>,
     cluster,
     wiring: inferWiring(cluster),
     standing: { ...HEALTHY_CONDITION, failingChecks: cluster.packages.flatMap(assumedReplicas) },
