@@ -28,8 +28,8 @@ function linkLocalOf(observed: NicObservation): string | undefined {
 }
 
 /**
- * Builds an ARP probe or neighbor solicitation for one of baton's virtual IPs. It reveals none of this node's addresses,
- * except the NIC's IPv6 link-local address. It must not be used for another host's address.
+ * Builds an ARP probe or neighbor solicitation for an address that the cluster has or is about to add. It reveals none of
+ * this node's addresses, except the NIC's IPv6 link-local address. It must not be used for a neighbor's address.
  */
 export function buildAddressProbeFrame(observed: NicObservation, family: 4 | 6, address: string): Uint8Array {
   if (family === 4) return arpProbe(observed.mac, address);

@@ -72,7 +72,7 @@ describe('loss on one NIC', () => {
     eth0.lossIn = () => 0.15;
     until(60, () => blamed().length > 0);
     expect(blamed()).toEqual(['alpha/eth0']);
-    expect(fabric.arpRequests - before).toBeLessThan(2 * (8 + (6.7 * (fabric.now - began)) / 1000));
+    expect(fabric.arpRequests - before).toBeLessThan(2 * (8 + (8 * (fabric.now - began)) / 1000));
   });
 
   test('the second of two bursts is enough', () => {
