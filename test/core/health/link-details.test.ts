@@ -85,12 +85,14 @@ describe('the alarm link-slow', () => {
     expect(texts()).toEqual([]);
   });
 
-  it('names the slower port of a bond', () => {
-    read({ isVirtual: true }, [{ speedMbps: 2500 }, { speedMbps: 100 }]);
-    expect(texts()).toEqual(['p1, which carries eth1, runs at 100 Mbit/s, but p0 runs at 2.5 Gbit/s']);
+  it('names the port of a bond that has become slower, but not one that always was', () => {
+    read({ isVirtual: true }, [{ speedMbps: 10_000 }, { speedMbps: 2500 }]);
+    expect(texts()).toEqual([]);
+    read({ isVirtual: true }, [{ speedMbps: 10_000 }, { speedMbps: 100 }]);
+    expect(texts()).toEqual(['p1, which carries eth1, runs at 100 Mbit/s, but ran at 2.5 Gbit/s before']);
   });
 
-  it('compares a NIC with its standby, but not with other networks, and ends when the NIC is removed', () => {
+  it('accepts a standby that is slower than its primary, and ends when the NIC is removed', () => {
     const cluster = structuredClone(wire.cluster);
     cluster.nodes[0]!.nets[1]!.standby = ['eth2'];
     alpha = wire.boot('alpha', cluster);
@@ -99,7 +101,10 @@ describe('the alarm link-slow', () => {
       device: { name: `eth${i}`, ifindex: 2 + i, speedMbps },
     }));
     alpha.handleInput({ kind: 'links-read', readAt: 0, links });
-    expect(texts()).toEqual(['eth2 runs at 1 Gbit/s, but eth1 runs at 10 Gbit/s']);
+    expect(texts()).toEqual([]);
+    const slower = { nic: 'eth2', device: { name: 'eth2', ifindex: 4, speedMbps: 100 } };
+    alpha.handleInput({ kind: 'links-read', readAt: 0, links: [...links.slice(0, 2), slower] });
+    expect(texts()).toEqual(['eth2 runs at 100 Mbit/s, but ran at 1 Gbit/s before']);
     const world = { ...alpha.world, cluster: wire.cluster, self: wire.cluster.nodes[0]! };
     health.applyConfig({ ...contextOf('alpha'), world }, cluster);
     expect(texts()).toEqual([]);

@@ -69,10 +69,10 @@ export const NETWORK_ALARMS = {
   'link-slow': {
     title: 'Reduced link speed',
     meaning:
-      'A physical interface runs at half duplex, or is slower than it was before, than another interface of this node on the same network, or than another port of its bond. This does not cause a failover.',
+      'A physical interface runs at half duplex, or is slower than it has been since batond started. This does not cause a failover.',
     effect: 'Clients can still connect, but traffic through this interface has less bandwidth.',
     action:
-      'Check the cable, the transceiver and the autonegotiation settings at both ends; `baton links` shows the speeds. If you lowered the speed of all these interfaces on purpose, restart batond.',
+      'Check the cable, the transceiver and the autonegotiation settings at both ends; `baton links` shows the speeds. If you lowered the speed on purpose, restart batond.',
     page: 'docs/configuring/networks.md',
   },
   'no-way-out': {

@@ -21,7 +21,7 @@ export function updateSpeedAlarms(context: HealthContext): void {
       return devices.filter(({ reading }) => !reading.isVirtual).map((device) => ({ nic, device }));
     });
     for (const { nic, device } of cables) {
-      const problem = describeProblem(device, cables);
+      const problem = describeProblem(device);
       const { name } = device.reading;
       const key = KEY_PREFIX + name;
       if (problem === null || raised.has(key)) continue;
@@ -34,15 +34,12 @@ export function updateSpeedAlarms(context: HealthContext): void {
     if (key.startsWith(KEY_PREFIX) && !raised.has(key)) clearAlarm(context, key);
 }
 
-function describeProblem({ reading, highestMbps }: DeviceState, siblings: readonly Cable[]): string | null {
+/** A device is compared only with its own past, because a standby or a bond's port may be slower on purpose. */
+function describeProblem({ reading, highestMbps }: DeviceState): string | null {
   const { speedMbps, duplex } = reading;
   if (speedMbps === undefined) return duplex === 'half' ? 'runs at half duplex' : null;
   const runs = `runs at ${formatSpeed(speedMbps)}${duplex === 'half' ? ' and half duplex' : ''}`;
   if (speedMbps < highestMbps) return `${runs}, but ran at ${formatSpeed(highestMbps)} before`;
-  for (const { device } of siblings) {
-    const { name, speedMbps: otherMbps = 0 } = device.reading;
-    if (otherMbps > speedMbps) return `${runs}, but ${name} runs at ${formatSpeed(otherMbps)}`;
-  }
   return duplex === 'half' ? runs : null;
 }
 
