@@ -157,6 +157,8 @@ export interface PeerStatus {
    * peer is not alive.
    */
   roundTripMs?: Ms;
+  /** The longest time between two heartbeats since this daemon started. Restarts of the peer and long outages do not count. */
+  longestGapMs?: Ms;
 }
 
 export interface ProgramStatus {

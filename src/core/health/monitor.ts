@@ -37,6 +37,7 @@ import { handlePollWithOwnName, recordClonedPeerDetected } from './cloned-node.j
 import { updateCounters } from './counter.js';
 import { setNextPollFrameDeadline, postponeExpectedPolls } from './expectation.js';
 import { bridgedNetName } from './bridged.js';
+import { recordPeerPresence } from './sign-of-life.js';
 import { runHeartbeatTimers, extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeat-schedule.js';
 import { updateHeartbeatPathInterfaces } from './path.js';
 import {
@@ -89,7 +90,7 @@ export { describeCheck } from './check-text.js';
 export { packagesWithChecks, checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
 export { effectivePriority, weightedChecks } from './priority.js';
 export type { PackageCheckResult } from '../wire/check-report.js';
-export { isAliveWithoutHeartbeats, peerReachesNoTarget } from './sign-of-life.js';
+export { isAliveWithoutHeartbeats, peerPresence, peerReachesNoTarget, setOwnPresence } from './sign-of-life.js';
 export { lossOnNet } from './quality/lossy-nets.js';
 export type { LossyNet } from './quality/state.js';
 export { isLaterClone } from './cloned-node.js';
@@ -313,6 +314,7 @@ function handleFrame(context: HealthContext, input: FrameInput): void {
   if (state.netOf[key] !== nic.net) return countDroppedInput(state, 'poll-unknown-sender');
   if (poll.node !== world.self.name) state.macs[key] = readMac(bytes, 6);
   if (poll.takesProbes) qualityOf(state).takers[poll.node] = poll.incarnation;
+  recordPeerPresence(state, poll);
   handlePoll(context, nic, key, poll);
 }
 

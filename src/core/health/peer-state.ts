@@ -1,6 +1,7 @@
 /** Defines the health stage's state for other nodes and the heartbeat paths to them, as plain data. */
 import type { Ms } from '../input.js';
 import type { KeyId } from '../wire/crypto.js';
+import type { NodePresence } from '../wire/poll-content.js';
 import type { PeerHealth } from '../status.js';
 
 /**
@@ -184,6 +185,12 @@ export interface PeerState {
    */
   sealedWith: KeyId;
   clock: ClockState;
+  /** The time of the last heartbeat of the peer's current daemon, unless that daemon is stopping. */
+  gapFrom?: Ms;
+  /** See `PeerStatus.longestGapMs`. */
+  longestGapMs?: Ms;
+  /** What the peer's latest poll frame said about it. */
+  presence?: NodePresence;
 }
 
 export interface ClusterKeyRotationState {

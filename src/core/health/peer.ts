@@ -9,7 +9,7 @@
  * not count against any peer.
  */
 import type { Cause } from '../cause.js';
-import type { ClusterNode } from '../../config/cluster.js';
+import type { ClusterNode, Timing } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth } from '../status.js';
 import type { NodeContext } from '../world.js';
@@ -76,6 +76,7 @@ export function resetPeerHeartbeatState(state: HealthState, node: string): void 
   const peer = state.peers[node];
   if (peer === undefined) return;
   peer.seen = emptyReplayWindow();
+  delete peer.gapFrom;
   peer.asksReroute = false;
   peer.nics = [];
   peer.targetAt = {};
@@ -87,9 +88,17 @@ export function resetPeerHeartbeatState(state: HealthState, node: string): void 
   }
 }
 
+/** Returns the longest silence that counts as a pause. A longer one is an outage, which no `nodeTimeout` should hide. */
+export function longestPauseMs({ nodeTimeoutMs }: Timing): Ms {
+  return Math.max(10_000, 2 * nodeTimeoutMs);
+}
+
 /** Records that a heartbeat from the peer was accepted. */
 export function recordPeerHeartbeat(context: HealthContext, peer: PeerState, left: boolean): void {
-  const { now } = context;
+  const { world, now } = context;
+  const gapMs = now - (peer.gapFrom ?? NEVER);
+  if (gapMs <= longestPauseMs(world.cluster.timing)) peer.longestGapMs = Math.max(peer.longestGapMs ?? 0, gapMs);
+  peer.gapFrom = left ? NEVER : now;
   peer.heardAt = now;
   peer.silentFrom = now;
   if (left) setPeerHealth(context, peer, 'left', 'said-so');

@@ -71,6 +71,7 @@ export function sendPollFrame(context: HealthContext, net: NetState, nic: NicSta
     asks: net.polling === 'full' && now < net.doubtUntil,
     poller: nic.nic === net.poller,
     takesProbes: true,
+    ...(state.presence && { presence: state.presence }),
     incarnation: world.incarnation,
     sequence: nic.sequence,
     round: nic.round,

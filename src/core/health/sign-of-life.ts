@@ -1,9 +1,10 @@
 /**
  * Detects a node whose poll frames arrive although its heartbeats do not, which shows that it is alive. Poll frames
- * travel below IP, so a UDP firewall does not block them. They prove only that the node is running, not what it is
- * doing.
+ * travel below IP, so a UDP firewall does not block them. They prove that the node is running, but say little about what
+ * it is doing.
  */
 import type { Ms } from '../input.js';
+import type { NodePresence, PollFrame } from '../wire/poll-content.js';
 import type { NodeContext } from '../world.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import { bridgedNetName } from './bridged.js';
@@ -62,6 +63,23 @@ export function isAliveWithoutHeartbeats(world: NodeContext, state: HealthState,
   // serve at once.
   const context = { world, state, now };
   return framesOutlastHeartbeats(context, lastFrameAt(state, node), peer, 2 * world.cluster.timing.heartbeatMs);
+}
+
+const NO_PRESENCE: NodePresence = { isNewcomer: false, isServing: false };
+
+/** Sets what this node's poll frames say about it from now on. */
+export function setOwnPresence(state: HealthState, presence: NodePresence): void {
+  state.presence = presence;
+}
+
+export function recordPeerPresence({ peers }: HealthState, { node, presence }: PollFrame): void {
+  const peer = peers[node];
+  if (peer !== undefined && (presence ?? peer.presence)) peer.presence = presence ?? NO_PRESENCE;
+}
+
+/** Returns what the node's latest poll frame said about it. */
+export function peerPresence({ peers }: HealthState, node: string): NodePresence {
+  return peers[node]?.presence ?? NO_PRESENCE;
 }
 
 /** Returns whether the node's poll frames report that no ping target answers it. */

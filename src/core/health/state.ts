@@ -7,6 +7,7 @@ import type { HealthInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
 import type { NodeContext } from '../world.js';
 import type { Ms } from '../input.js';
+import type { NodePresence } from '../wire/poll-content.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { PackageCheckResult } from '../wire/check-report.js';
 import type { ClusterKeyRotationState, HeartbeatPathState, PeerSession, PeerState, SerialState } from './peer-state.js';
@@ -144,6 +145,8 @@ export interface HealthState {
   /** The live clone that uses this node's name, or null if there is none. */
   double: { at: Ms; nic: string; mac: string; isSecond: boolean; defendedAt: Ms } | null;
   startedAt: Ms;
+  /** What this node's poll frames say about it. It is set only with `quorum: none`. */
+  presence?: NodePresence;
   /** The end of this daemon's latest stall. It is absent before the first. */
   resumedAt?: Ms;
   senders: Record<NicKey, PollSenderState>;

@@ -79,6 +79,7 @@ function peerStatus(
   });
   const { roundTripMs } = clock;
   const links = state.links.peers[node];
+  const longestGapMs = state.peers[node]?.longestGapMs;
   return {
     node,
     health,
@@ -86,6 +87,7 @@ function peerStatus(
     ...(reported.length > 0 && { nics: Object.fromEntries(reported) }),
     ...(links && { links }),
     ...(health === 'alive' && roundTripMs !== undefined && { roundTripMs }),
+    ...(longestGapMs !== undefined && { longestGapMs: Math.round(longestGapMs) }),
   };
 }
 

@@ -3,9 +3,9 @@
  * E11). While it was off, an operator may have forced the other nodes to run without it.
  *
  * A boot empties the run directory, and a restart of the daemon does not. The mark in that directory lets a restarted
- * daemon continue the wait of its predecessor.
+ * daemon continue the wait of its predecessor, and remain a newcomer (rule O9).
  */
-import type { Input } from '../input.js';
+import type { Input, Ms } from '../input.js';
 import { ARBITER_VOTER_NAME, isAfterForce, type ClusterState } from './cluster-state.js';
 import { currentLeaseEnd } from './lease.js';
 import { isQuorum } from './quorum.js';
@@ -18,17 +18,28 @@ interface BootMark {
   format: 1;
   /** Whether this node has had a lease, or an operator has forced it, since its host booted. */
   hasJoined: boolean;
+  /** While this node is a newcomer, the host's uptime when its first daemon started. */
+  newcomerSinceUptimeMs?: Ms;
 }
 
-function saveBootMark({ out }: MembershipContext, hasJoined: boolean): void {
-  out.push({ kind: 'persist', record: { boot: { format: 1, hasJoined } satisfies BootMark } });
+function saveBootMark({ state: { newcomer }, out }: MembershipContext, hasJoined: boolean): void {
+  const boot: BootMark = { format: 1, hasJoined, ...(newcomer && { newcomerSinceUptimeMs: newcomer.sinceUptimeMs }) };
+  out.push({ kind: 'persist', record: { boot } });
 }
 
-export function detectBoot(context: MembershipContext, { bootMark, run }: Extract<Input, { kind: 'started' }>): void {
+export function detectBoot(
+  context: MembershipContext,
+  { bootMark, run, hostUpMs }: Extract<Input, { kind: 'started' }>,
+): void {
+  const { state, now } = context;
   if (bootMark === undefined) return;
+  const sinceUptimeMs =
+    bootMark === null && run === null ? hostUpMs : (bootMark as Partial<BootMark> | null)?.newcomerSinceUptimeMs;
+  if (state.kind === 'solo' && typeof sinceUptimeMs === 'number')
+    state.newcomer = { since: now - Math.max(0, hostUpMs - sinceUptimeMs), sinceUptimeMs };
   // Versions before 0.5.0 leave no mark, but their other records show that they have run since the boot.
   if (bootMark === null ? run !== null : (bootMark as Partial<BootMark>).hasJoined === true) return;
-  context.state.hasBooted = true;
+  state.hasBooted = true;
   if (bootMark === null) saveBootMark(context, false);
 }
 
@@ -36,6 +47,12 @@ export function endBootWait(context: MembershipContext): void {
   if (!context.state.hasBooted) return;
   delete context.state.hasBooted;
   saveBootMark(context, true);
+}
+
+export function endNewcomerStatus(context: MembershipContext): void {
+  if (context.state.newcomer === undefined) return;
+  delete context.state.newcomer;
+  saveBootMark(context, !context.state.hasBooted);
 }
 
 export function endBootWaitIfLeased(context: MembershipContext): void {

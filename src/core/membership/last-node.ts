@@ -9,6 +9,7 @@ import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { isRoutedNet } from '../routed.js';
 import type { NodeContext } from '../world.js';
+import { isServingBesideNewcomer } from './newcomer.js';
 import { NEVER, otherNodeNames, type MembershipContextWithoutActions, type MembershipPeer } from './state.js';
 
 /** The silence after which a node may serve without a lease. An ordinary failover is over by then, and never probes. */
@@ -24,7 +25,8 @@ export function peerOf({ world, state }: MembershipContextWithoutActions): Membe
 export function updateLastNode(context: MembershipContextWithoutActions, health: HealthState): void {
   const { world, state, now } = context;
   const peer = peerOf(context);
-  if (state.isLastNode && isAliveWithoutHeartbeats(world, health, otherNodeNames(world)[0] ?? '', now))
+  const mayWait = state.isLastNode === true || isServingBesideNewcomer(context, health);
+  if (mayWait && isAliveWithoutHeartbeats(world, health, otherNodeNames(world)[0] ?? '', now))
     state.peerReturningSince ??= now;
   else delete state.peerReturningSince;
   if (peer?.health === 'alive' || peer?.health === 'suspect') return void delete state.isLastNode;
@@ -41,10 +43,14 @@ export function updateLastNode(context: MembershipContextWithoutActions, health:
 
 /**
  * Rule O1: returns whether the heartbeats of a returning peer may still follow its first poll frames. The wait ends
- * before a daemon that has just started could lead alone.
+ * before a daemon that has just started could lead alone. If a newcomer serves already, the wait also covers the second
+ * that address resolution can take, because only heartbeats show which node came first (rule O9).
  */
-export function isAwaitingReturningPeer({ world, state, now }: MembershipContextWithoutActions): boolean {
-  return now - (state.peerReturningSince ?? NEVER) < world.cluster.timing.nodeTimeoutMs / 2;
+export function isAwaitingReturningPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { world, state, now } = context;
+  if (state.peerReturningSince === undefined) return false;
+  const timeouts = isServingBesideNewcomer(context, health) ? 1.5 : 0.5;
+  return now - state.peerReturningSince < timeouts * world.cluster.timing.nodeTimeoutMs;
 }
 
 /** Rule O1: returns whether this node may lead although no ping target answers. Without a link, it serves nobody. */

@@ -77,9 +77,10 @@ import { mayGrantRestartGrace, extendLeaseForRestart } from './restart.js';
 import { handleRoleTransfer, isPassingRole, nextOfferAt, shouldSeekRole, transferRoleIfDue } from './role-transfer.js';
 import { decideWhetherToOutlastDisk } from './stalled-disk.js';
 import { bestClientReachInOwnPartition } from './arbiter-yield.js';
-import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum } from './solo.js';
+import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum, outbidNewcomer } from './solo.js';
 import { assumeUnleasedAtStartup, updateUnleasedServing } from './sole-voter.js';
 import { membershipKind } from './quorum-switch.js';
+import { updateNewcomerStatus } from './newcomer.js';
 import { flushOutbox } from './outbox.js';
 import {
   countDroppedInput,
@@ -292,6 +293,7 @@ function handleStall({ world, state, now }: MembershipContextWithoutActions, for
 function handleHeartbeat(context: MembershipContext, heartbeat: AcceptedHeartbeat): void {
   const { world, state } = context;
   handleHeartbeatHeader(context, heartbeat);
+  outbidNewcomer(context, heartbeat.node);
   for (const part of heartbeat.parts) {
     if (!isMembershipMessagePart(part)) continue;
     const message = decodeMembershipMessage(part, packageNames(world));
@@ -369,6 +371,7 @@ function reconcile(context: MembershipInputContext, input: Input): void {
   }
   if (state.unleased === 'on') updateUnleasedServing(context, health, mustNotLead);
   endBootWaitIfLeased(context);
+  if (state.kind === 'solo') updateNewcomerStatus(context, health);
   transferRoleIfDue(context, work);
   state.seeksRole = shouldSeekRole(context);
   if (state.restart && currentLeaseEnd(context) !== null && !isVoteStillNeeded(context))

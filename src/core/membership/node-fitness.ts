@@ -50,6 +50,7 @@ export function localHealthFlags(world: NodeContext, state: MembershipState): No
   if (state.election.role === 'coordinator' && state.election.needsDepartingVotes) flags.needsDepartingVotes = true;
   if (state.failedTests) flags.failedTests = state.failedTests;
   if (state.strandedNets) flags.strandedNets = state.strandedNets;
+  if (state.newcomer) flags.newcomerForS = Math.floor((state.now - state.newcomer.since) / 1000);
   return flags;
 }
 

@@ -17,6 +17,7 @@ import { updateDurableRecord, isRecordOnDisk } from './durable.js';
 import { fenceRaceDelayMs } from './fence.js';
 import { initialClusterState } from './formation.js';
 import { isAwaitingReturningPeer, mayLeadWithoutTarget, peerOf, updateLastNode } from './last-node.js';
+import { mustAwaitServingPeer, mustOutbidNewcomer, yieldingNewcomer } from './newcomer.js';
 import { becomeFollower, followHigherTerm } from './role.js';
 import {
   randomBetween,
@@ -68,9 +69,16 @@ export function electCoordinatorWithoutQuorum(
   if (isPeerOnline ? shouldLeadWithPeer(context) : shouldLeadAlone(context, health)) takeOverAsCoordinator(context);
 }
 
+/** Rule O9: keeps this node in office, in a term above the newcomer's. It must run before that node's messages are read. */
+export function outbidNewcomer(context: MembershipContext, node: string): void {
+  if (context.state.kind === 'solo' && mustOutbidNewcomer(context, node)) takeOverAsCoordinator(context);
+}
+
 /** Returns whether a coordinator that does not hear its peer must give up. */
 function shouldStepDownAlone(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  return !isAwaitingReturningPeer(context) && (mayBeCutOff(context, health) || shouldYieldToPeer(context, health));
+  return (
+    !isAwaitingReturningPeer(context, health) && (mayBeCutOff(context, health) || shouldYieldToPeer(context, health))
+  );
 }
 
 /** Returns whether this node may be the one that is isolated. With `now`, only a recent reply of a ping target counts. */
@@ -90,7 +98,7 @@ function shouldLeadWithPeer(context: MembershipContextWithoutActions): boolean {
   const isFirst = order > 0 || (order === 0 && world.self.name < otherNodeNames(world)[0]!);
   const waited = now - state.heardAt >= 5 * minElectionTimeoutMs(world);
   state.electAt = now + randomBetween(world, 0.6, 1.5) * minElectionTimeoutMs(world);
-  return isFirst || waited;
+  return (isFirst || waited) && !mustAwaitServingPeer(context);
 }
 
 /**
@@ -129,8 +137,9 @@ function shouldLeadAlone(context: MembershipContextWithoutActions, health: Healt
 
 /**
  * Returns whether this node should leave the lead to a peer whose poll frames arrive although its heartbeats are
- * blocked. Otherwise both would serve. The current coordinator continues if both nodes know which one that is, and
- * otherwise the first configured node leads. This node does not yield to a peer that cannot serve all of its packages.
+ * blocked. Otherwise both would serve. A newcomer yields to a node that serves (rule O9). The current coordinator
+ * continues if both nodes know which one that is, and otherwise the first configured node leads. This node does not
+ * yield to a peer that cannot serve all of its packages.
  */
 function shouldYieldToPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const { world, state, now } = context;
@@ -144,6 +153,8 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
   // If each node has a package that only it can run, one of those stays down, which is better than serving a shared
   // package twice. Without shared packages, both nodes may serve.
   if (mine && !packages.some((it) => it.nodes.length > 1)) return false;
+  const newcomer = yieldingNewcomer(context, health);
+  if (newcomer !== null) return newcomer === 'self';
   const { election } = state;
   const peer = peerOf(context);
   // Leave the lead to the peer if the last heartbeat from its current daemon run said that it is coordinator. Both
@@ -171,9 +182,10 @@ function takeOverAsCoordinator(context: MembershipContext): void {
   // the heartbeat before this node received it.
   const { heardAt, otherFileAt } = peerOf(context) ?? { heardAt: NEVER, otherFileAt: NEVER };
   const newest = Math.max(state.answeredAt, heardAt, otherFileAt);
-  becomeCoordinator(context, newest + maxLeaseExpiryMs(world, document), {
+  const election = becomeCoordinator(context, newest + maxLeaseExpiryMs(world, document), {
     ...document,
     voters: { next: [self] },
     alone: true,
   });
+  if (Object.values(world.jobs).some(({ held }) => held)) election.wasServingBefore = true;
 }

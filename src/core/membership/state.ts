@@ -120,6 +120,8 @@ export interface CoordinatorState {
   proposedAt?: Ms;
   /** The end of the lease that this node had when it took the role over (rule H3). It is absent after an election. */
   inheritedLeaseEnd?: Ms;
+  /** With `quorum: none`, set if a package was already on this node when it took office (rule O9). */
+  wasServingBefore?: true;
   /** While a write is pending, whether this coordinator stays in office however long it takes (rule D2). */
   outlastsDisk?: boolean;
   /** Whether voters that are about to stop are still needed for the majority (rule V5). */
@@ -354,6 +356,11 @@ export interface MembershipState extends FailedRelayPaths {
   patientUntil: Ms;
   /** Set from a boot of the host until this node has a lease, or an operator forces it (rule E11). */
   hasBooted?: true;
+  /**
+   * With `quorum: none`, set from a boot until this node has met its peer (rule O9). It gives the start of the first
+   * daemon, by this daemon's clock and as the host's uptime.
+   */
+  newcomer?: { since: Ms; sinceUptimeMs: Ms };
   /** It is absent until the cluster has an exclusive package. */
   doubleRuns?: DoubleRunState;
   /** The last sequence number used for appends, replies and voting rounds. */
@@ -384,7 +391,7 @@ export interface MembershipState extends FailedRelayPaths {
   yields: boolean;
   /** With `quorum: none`, set while this node knows that its peer is gone and that it is not cut off (rule O1). */
   isLastNode?: true;
-  /** The time since which the last node has received poll frames, but no heartbeats, from its peer (rule O1). */
+  /** The time since which this node has received poll frames, but no heartbeats, from a peer that returns (rules O1, O9). */
   peerReturningSince?: Ms;
   /**
    * It is `on` while this node, as the sole voter, keeps its gate open without a lease (rule O2), and `ending` until the

@@ -1,10 +1,12 @@
 /**
  * Encodes the conditions that make a node a poor place for packages, and its requests to the other nodes, as one byte of
  * flags. If a readiness test fails, a second byte has one bit for each test. If networks are stranded, a third byte
- * counts them, and their indexes follow. Later versions may add flags and append bytes.
+ * counts them, and their indexes follow. A newcomer sends all of that, and then its age in 4 bytes. Later versions may
+ * add flags and append bytes.
  * The part is sent alongside the heartbeat header while any flag is set, and a header without it
  * means that none is set.
  */
+import { numberAt, putNumber } from './octet.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
 
 const CANNOT_STORE = 1;
@@ -13,6 +15,8 @@ const OUTLASTS_LEASE = 4;
 const ASKS_FOR_TIME = 8;
 const SEEKS_ROLE = 16;
 const NEEDS_DEPARTING_VOTES = 32;
+const IS_NEWCOMER = 64;
+const AGE_LENGTH = 4;
 
 /** What each node tests regularly, because a takeover needs it. The order is that of the bits on the wire. */
 export const READINESS_TESTS = ['disk', 'arbiter', 'ipv4-route', 'ipv6-route', 'provider'] as const;
@@ -41,6 +45,8 @@ export interface NodeHealthFlags {
   failedTests?: ReadinessTest[];
   /** The node's networks, by index, that stay on a failed interface although another one works. Absent if none does. */
   strandedNets?: number[];
+  /** The whole seconds for which the node has run since its boot without meeting its peer (rule O9). */
+  newcomerForS?: number;
 }
 
 export const NO_HEALTH_FLAGS: NodeHealthFlags = { cannotStore: false, losesLease: false };
@@ -55,6 +61,7 @@ export function encodeHealthFlags({
   needsDepartingVotes,
   failedTests = [],
   strandedNets,
+  newcomerForS,
 }: NodeHealthFlags): HeartbeatPart[] {
   const flags =
     (cannotStore ? CANNOT_STORE : 0) |
@@ -64,6 +71,12 @@ export function encodeHealthFlags({
     (seeksRole ? SEEKS_ROLE : 0) |
     (needsDepartingVotes ? NEEDS_DEPARTING_VOTES : 0);
   const tests = failedTests.reduce((bits, test) => bits | (1 << READINESS_TESTS.indexOf(test)), 0);
+  if (newcomerForS !== undefined) {
+    const [nets, age] = [strandedNets ?? [], new Uint8Array(AGE_LENGTH)];
+    putNumber(age, 0, newcomerForS, AGE_LENGTH);
+    const bytes = Uint8Array.of(flags | IS_NEWCOMER, tests, nets.length, ...nets, ...age);
+    return [{ kind: PART_KIND.healthFlags, bytes }];
+  }
   if (strandedNets)
     return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests, strandedNets.length, ...strandedNets) }];
   if (tests !== 0) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests) }];
@@ -77,6 +90,7 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
   const stranded = bytes?.[2] ?? 0;
   if (flags === 0 && tests === 0 && stranded === 0) return NO_HEALTH_FLAGS;
   const failedTests = READINESS_TESTS.filter((_, bit) => (tests & (1 << bit)) !== 0);
+  const hasAge = (flags & IS_NEWCOMER) !== 0 && bytes!.length >= 3 + stranded + AGE_LENGTH;
   return {
     cannotStore: (flags & CANNOT_STORE) !== 0,
     losesLease: (flags & LOSES_LEASE) !== 0,
@@ -86,5 +100,6 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
     ...((flags & NEEDS_DEPARTING_VOTES) !== 0 && { needsDepartingVotes: true }),
     ...(failedTests.length > 0 && { failedTests }),
     ...(stranded > 0 && { strandedNets: [...bytes!.subarray(3, 3 + stranded)] }),
+    ...(hasAge && { newcomerForS: numberAt(bytes!, 3 + stranded, AGE_LENGTH) }),
   };
 }

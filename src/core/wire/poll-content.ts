@@ -43,6 +43,14 @@ export interface ConnectivityRow {
   heard: ConnectivityEntry[];
 }
 
+/** What a node with `quorum: none` tells a peer that its heartbeats may not reach (rule O9). */
+export interface NodePresence {
+  /** Whether the node has not met its peer since its host booted. */
+  isNewcomer: boolean;
+  /** Whether the node is the coordinator, and has started a package. */
+  isServing: boolean;
+}
+
 export interface PollFrame {
   /**
    * The kind of frame. `poll` is the routine frame, which a single NIC of each node sends, and `answer` is the unicast
@@ -58,6 +66,8 @@ export interface PollFrame {
   poller: boolean;
   /** Set if the sender understands link probes. A daemon before version 0.4.0 would report them as foreign frames. */
   takesProbes?: true;
+  /** Absent if neither fact holds, and in frames of versions before 0.5.0. */
+  presence?: NodePresence;
   node: string;
   nic: string;
   net: string;

@@ -4,6 +4,7 @@
  */
 import type { Action } from '../../../src/core/action.js';
 import type { HeartbeatPart } from '../../../src/core/wire/part.js';
+import type { NodePresence } from '../../../src/core/wire/poll-content.js';
 import type { ClientReachability } from '../../../src/core/health/reach.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { PeerHealth } from '../../../src/core/status.js';
@@ -26,6 +27,7 @@ export interface FakeHealth {
   targetRepliedAt?: Ms;
   /** Whether poll frames from the other nodes arrive. */
   frames?: boolean;
+  presence?: NodePresence;
   /** How well any node reaches the clients. The default is `'well'`. */
   reach?: ClientReachability;
   send(to: string, parts: readonly HeartbeatPart[]): void;
@@ -62,6 +64,15 @@ export function isAliveWithoutHeartbeats(_world: NodeContext, state: FakeHealth,
 
 export function peerReachesNoTarget(): boolean {
   return false;
+}
+
+/** The poll frames of these tests are those of a peer that reports nothing about itself. */
+export function peerPresence(): NodePresence {
+  return { isNewcomer: false, isServing: false };
+}
+
+export function setOwnPresence(state: FakeHealth, presence: NodePresence): void {
+  state.presence = presence;
 }
 
 export function clientReachability(_world: NodeContext, state: FakeHealth): ClientReachability {

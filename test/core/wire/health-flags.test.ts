@@ -25,3 +25,11 @@ it('stranded networks follow the readiness tests', () => {
   expect(encodeHealthFlags(flags)[0]!.bytes).toEqual(Uint8Array.of(0, 0, 2, 0, 9));
   expect(decodeHealthFlags(encodeHealthFlags(flags))).toEqual(flags);
 });
+
+it("a newcomer's age follows the stranded networks, and is ignored if it is cut short", () => {
+  const flags = { ...NO_HEALTH_FLAGS, strandedNets: [9], newcomerForS: 258 };
+  const [part] = encodeHealthFlags(flags);
+  expect(part!.bytes).toEqual(Uint8Array.of(64, 0, 1, 9, 0, 0, 1, 2));
+  expect(decodeHealthFlags([part!])).toEqual(flags);
+  expect(decodeHealthFlags([{ ...part!, bytes: part!.bytes.slice(0, -1) }]).newcomerForS).toBeUndefined();
+});
