@@ -9,6 +9,7 @@ import { BatonCommand, EXIT } from '../command.js';
 import type { Diagnosis } from '../doctor/diagnosis.js';
 import { collectHostFacts } from '../doctor/host-facts.js';
 import { diagnoseHost } from '../doctor/diagnose.js';
+import { GENEROUS_TIMEOUT } from '../doctor/node-timeout.js';
 import { diagnoseNodeVersion } from '../doctor/node-version.js';
 import { ProgressLine } from '../progress-line.js';
 import { colorizerFor } from '../../render/text/colors.js';
@@ -55,7 +56,7 @@ export default class Doctor extends BatonCommand {
     }
     this.report(found);
     const paint = colorizerFor(process.stdout);
-    const isSound = found.every(({ what }) => what === 'not-verified');
+    const isSound = found.every(({ what }) => what === 'not-verified' || what === GENEROUS_TIMEOUT);
     if (isSound) this.log(paint.good('No problems were found on this host.'));
     const served = daemon === null ? [] : serviceStates(daemon.status).filter(({ state }) => state === 'up');
     if (served.length > 0) this.log(servicesSummary(served));

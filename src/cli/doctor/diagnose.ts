@@ -8,6 +8,7 @@ import type { Diagnosis } from './diagnosis.js';
 import { REQUIRED_TOOLS, type HostFacts } from './host-facts.js';
 import { diagnoseSavedGateTables } from './firewall.js';
 import { diagnoseMasquerade } from './masquerade.js';
+import { diagnoseNodeTimeout } from './node-timeout.js';
 import { diagnosePackages } from './packages.js';
 import { diagnosePeers } from './peers.js';
 import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } from './competing-software.js';
@@ -318,6 +319,7 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     foreignFrames,
     diagnoseKeyRotation,
     fabric,
+    diagnoseNodeTimeout,
     diagnoseSharedSwitches,
     diagnosePeers,
     diagnoseVoters,

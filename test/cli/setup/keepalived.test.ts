@@ -161,9 +161,10 @@ test.each([
   ['virtual_ipaddress { 10.77.0.9 scope link }', 'k.conf:5: the address option scope link'],
   ['virtual_routes { 10.1.0.0/16 made_up 1 }', 'cannot translate the option made_up'],
   ['unicast_peer { 10.77.0.9 }', 'no node has this address'],
-  ['advert_int 5', 'about 15s of silence, which became timing.nodeTimeout'],
-  ['advert_int 0.1', 'use timing: fast'],
-  ['', 'with the default advert_int, keepalived fails over after about 3s'],
+  ['advert_int 5', 'about 15.7s of silence, which became timing.nodeTimeout'],
+  ['version 3\n advert_int 0.1', 'use timing: fast'],
+  ['advert_int 0.1', 'which VRRP version 2 rounds to whole seconds'],
+  ['', 'about 3.7s of silence, which became timing.nodeTimeout; without that key, baton fails over after 1s'],
   ['priority 99.5', 'k.conf:5: priority 99.5 was not imported'],
   ['priority 255\n track_interface { eth1 weight -5 }', 'weights do not change the priority 255'],
   ['virtual_ipaddress { fd00::5/64 }', 'k.conf:5: fd00::5/64 was not imported'],
@@ -304,9 +305,14 @@ test('the import warns of a script that baton would refuse to run, because other
 });
 
 test.each([
-  ['advert_int 5', 'advert_int 10', '', 15_000],
-  ['advert_int 2\n down_timer_adverts 4', 'advert_int 5', '', 8000],
-  ['advert_int 5', '', '', 1000],
+  ['', '', '', 3700],
+  ['priority 200', 'priority 250', '', 3300],
+  ['advert_int 5', 'advert_int 10', '', 30_700],
+  ['advert_int 2\n down_timer_adverts 4', '', '', 8700],
+  ['version 3\n advert_int 5', '', '', 18_100],
+  ['advert_int 0.2', 'advert_int 1.4', '', 3700],
+  ['version 3\n advert_int 0.5', 'version 3\n advert_int 0.1', '', 1900],
+  ['version 3\n advert_int 0.25', 'version 3\n advert_int 0.1', '', 1000],
   ['advert_int 5', 'advert_int 5', 'timing: default', 1000],
   [
     'advert_int 5',
@@ -319,6 +325,14 @@ test.each([
   const { timing, packages } = parseCluster(imported(conf, { base: BASE + more }).text);
   expect(timing.nodeTimeoutMs).toBe(ms);
   expect(packages.at(-1)!.failbackDelayMs).toBe(ms === 1000 ? undefined : ms);
+});
+
+test.each([
+  ['vrrp_version 3', `global_defs {\n vrrp_version 3\n}\n${instance('advert_int 0.5')}`],
+  ['an IPv6 address', instance('advert_int 0.5', 'web', 'fd77::100')],
+])('with %s, a fraction of a second is not rounded', (_, conf) => {
+  const base = BASE.replace(/10\.77\.0\.(\d)\/24/g, "[$&, 'fd77::$1/64']");
+  expect(parseCluster(imported(conf, { base }).text).timing.nodeTimeoutMs).toBe(1900);
 });
 
 const tracking = (line: string): string => script(`script "${line}"`) + instance('state MASTER\n track_script { ok }');

@@ -90,6 +90,7 @@ function translatePackage(file: NodeFile, head: KeepalivedStatement, members: Ke
     );
   const addressLists = members.map((it) => translateAddresses(file, it));
   const addresses = addressLists.flat();
+  const isIpv6 = addressLists.map((list) => list[0]?.address.includes(':') === true);
   return {
     ...elections[0]!,
     preempts: elections.every(({ preempts }) => preempts),
@@ -98,12 +99,12 @@ function translatePackage(file: NodeFile, head: KeepalivedStatement, members: Ke
     name: head.words[0]!,
     at: head.at,
     routers: members.map((it, i) => {
-      const family = addressLists[i]![0]?.address.includes(':') ? 6 : 4;
+      const family = isIpv6[i] ? 6 : 4;
       const id = file.value(it, 'virtual_router_id') ?? it.words[0];
       return `${file.netOf(file.value(it, 'interface'))?.net} ${family} ${id}`;
     }),
     peers: members.map((it) => readPeers(file, it))[0]!,
-    masterDownTimes: members.map((it) => readMasterDownTime(file, it)),
+    masterDownTimes: members.map((it, i) => readMasterDownTime(file, it, isIpv6[i]!)),
     addresses,
     routing: members.flatMap((it) => translateRouting(file, it)),
     checks: translateChecks(file, head, members, new Set(addresses.map(({ net }) => net))),

@@ -1,0 +1,64 @@
+/** Recommends a `nodeTimeout` from the scheduling delays and heartbeat gaps that batond has seen since it started. */
+import type { DaemonStatus } from '../../client/document.js';
+import type { Timing } from '../../config/cluster.js';
+import { findTimingViolations, TIMING_PROFILES } from '../../config/timing.js';
+import { DAY_MS, formatConfigDuration } from '../../config/values/duration.js';
+import { longestPauseMs } from '../../core/health/peer.js';
+import type { Ms } from '../../core/input.js';
+import type { Diagnosis } from './diagnosis.js';
+import type { HostFacts } from './host-facts.js';
+
+/** The code of the note that offers a faster failover. It is not a problem. */
+export const GENEROUS_TIMEOUT = 'node-timeout-generous';
+
+/** The next pause may be longer than any so far. */
+const RESERVE_FACTOR = 1.5;
+const STEP_MS: Ms = 100;
+/** A shorter observation could miss a weekly backup. */
+const OBSERVATION_MIN_MS: Ms = 7 * DAY_MS;
+
+interface Silence {
+  ms: Ms;
+  /** The node whose heartbeats were missing, or null if this daemon was delayed. */
+  peer: string | null;
+}
+
+function longestSilence({ lateness, status }: DaemonStatus, timing: Timing): Silence {
+  // A delay can begin just before a heartbeat is due.
+  const own: Silence = {
+    ms: lateness.maxMs <= longestPauseMs(timing) ? lateness.maxMs + timing.heartbeatMs : 0,
+    peer: null,
+  };
+  return status.peers.reduce(
+    (longest, { node, longestGapMs = 0 }) => (longestGapMs > longest.ms ? { ms: longestGapMs, peer: node } : longest),
+    own,
+  );
+}
+
+export function diagnoseNodeTimeout({ daemon, cluster }: HostFacts): Diagnosis[] {
+  if (daemon === null || daemon.shadow || cluster.packages.length === 0 || daemon.status.peers.length === 0) return [];
+  const { timing } = cluster;
+  const { ms, peer } = longestSilence(daemon, timing);
+  const neededMs = Math.ceil((RESERVE_FACTOR * ms) / STEP_MS) * STEP_MS;
+  const [longest, current] = [Math.round(ms), timing.nodeTimeoutMs].map(formatConfigDuration);
+  const advice = (nodeTimeoutMs: Ms): string =>
+    `set timing.nodeTimeout to ${formatConfigDuration(nodeTimeoutMs)} and run "baton apply"`;
+  if (neededMs > timing.nodeTimeoutMs) {
+    const fact =
+      peer === null
+        ? `a scheduling delay has kept this node silent for up to ${longest}`
+        : `the heartbeats of ${peer} have paused for up to ${longest}`;
+    const text = `${fact} since batond started, and a node counts as failed after ${current} (nodeTimeout)`;
+    const fix = `If such pauses are normal here, for example during snapshots, ${advice(neededMs)}. A failover then takes that long.`;
+    return [{ what: 'node-timeout', severity: 'note', text, fix }];
+  }
+  const fasterMs = Math.max(neededMs, TIMING_PROFILES.default.nodeTimeoutMs);
+  const isObserved =
+    daemon.uptimeMs >= OBSERVATION_MIN_MS && daemon.status.peers.every(({ health }) => health === 'alive');
+  if (!isObserved || 2 * fasterMs > timing.nodeTimeoutMs) return [];
+  if (findTimingViolations({ ...timing, nodeTimeoutMs: fasterMs }).length > 0) return [];
+  const days = Math.floor(daemon.uptimeMs / DAY_MS);
+  const text = `in ${days} days, this node has seen no pause longer than ${longest}, but a failover waits for ${current} (nodeTimeout)`;
+  const fix = `No action is needed. For a faster failover, ${advice(fasterMs)}.`;
+  return [{ what: GENEROUS_TIMEOUT, severity: 'note', text, fix }];
+}
