@@ -40,6 +40,7 @@ import { ConfigFileCoordinator } from './revisions/config-file-coordinator.js';
 import { REJECT_CONFIG_REQUESTS, createConfigRequestHandler } from './control/config-requests.js';
 import type { HookTransition } from './hooks/hook-observer.js';
 import { HookRecords } from './hooks/hook-records.js';
+import { endHandBack, isHandingBack, packagesUnderKeepalived } from './hooks/keepalived-handover.js';
 import { EARLIER_HOOKS_WAIT_MS, HookRunner, STOP_HOOKS_WAIT_MS } from './hooks/hook-runner.js';
 import { Journal } from './logging/journal.js';
 import { LeasedAddressFile } from './leased-file.js';
@@ -108,6 +109,7 @@ class Daemon {
   readonly #journal: Journal;
   readonly #runners: MainThreadActionRunner;
   readonly #hooks: HookRunner;
+  readonly #hookRecords: HookRecords;
   readonly #removedPackageHooks: readonly HookTransition[];
   readonly #engine: EngineHandle;
   readonly #recorder: FlightRecorder;
@@ -124,6 +126,7 @@ class Daemon {
   #ending: 'exit' | 'anew' | null = null;
   /** Whether a signal asked the daemon to stop, rather than to restart. */
   #isStopping = false;
+  #keepalivedPackagesAtStop: string[] | undefined;
   readonly #stopTimers: NodeJS.Timeout[] = [];
 
   constructor(options: DaemonOptions, ready: PreflightResult, threads: DaemonThreads) {
@@ -158,6 +161,10 @@ class Daemon {
       ? null
       : hookRecords.load(new Map(own.map((it) => [it.name, hooksOnNode(it, node).length > 0])));
     const hookStates = earlier?.states ?? new Map<string, never>();
+    const keepalivedPackages = packagesUnderKeepalived(own.filter((it) => hooksOnNode(it, node).length > 0));
+    // A cutover that was killed may have left its mark.
+    endHandBack(runDir);
+    this.#hookRecords = hookRecords;
     this.#removedPackageHooks = earlier?.removals ?? [];
     this.#hooks = new HookRunner(hookRecords, (entry) => this.#journal.add({ at: monotonicMs(), ...entry }));
     this.#leased = new LeasedAddressFile(stateDir, ({ message }) =>
@@ -165,7 +172,7 @@ class Daemon {
     );
     this.#engine = new EngineHandle(
       threads,
-      engineSettings(options, ready, { runs, hookStates, leased: this.#leased.read() }),
+      engineSettings(options, ready, { runs, hookStates, keepalivedPackages, leased: this.#leased.read() }),
       (entry) => this.#journal.add(entry),
       () => this.#log,
     );
@@ -236,6 +243,15 @@ class Daemon {
     await this.#hooks.finish();
   }
 
+  /** Returns whether batond stops while keepalived stays or becomes responsible for the package. */
+  #isLeftToKeepalived({ package: name, cause }: HookTransition): boolean {
+    if (cause !== 'stop') return false;
+    if (isHandingBack(this.#options.runDir)) return true;
+    if (this.#hookRecords.get(name)?.state === 'active') return false;
+    this.#keepalivedPackagesAtStop ??= packagesUnderKeepalived(this.#cluster.packages);
+    return this.#keepalivedPackagesAtStop.includes(name);
+  }
+
   #listenToEngine(): void {
     const engine = this.#engine;
     const pace = new V8OptimizerScheduler();
@@ -252,7 +268,8 @@ class Daemon {
     engine.onArbiter = (action) => void this.#services.askArbiter(action);
     engine.onAgent = (action) => this.#runners.perform(action);
     engine.onLeased = (addresses) => this.#leased.write(addresses);
-    engine.onHook = (transition) => this.#hooks.add(transition);
+    engine.onHook = (transition) =>
+      this.#hooks.add(this.#isLeftToKeepalived(transition) ? { ...transition, isAdopted: true } : transition);
     engine.onFile = (action) => this.#files.perform(action);
     engine.onRecorded = (lines) => this.#recorder.add(lines);
     engine.onRecording = (start) => {
@@ -383,7 +400,7 @@ class Daemon {
 function engineSettings(
   { runDir, stateDir, shadow }: DaemonOptions,
   ready: PreflightResult,
-  earlier: Pick<EngineSettings, 'runs' | 'hookStates' | 'leased'>,
+  earlier: Pick<EngineSettings, 'runs' | 'hookStates' | 'keepalivedPackages' | 'leased'>,
 ): EngineSettings {
   const { cluster, node, keys, record, inherited, draft } = ready;
   const random = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };

@@ -10,7 +10,7 @@ export interface KeepalivedProcess {
 }
 
 export const KEEPALIVED_CONFIG = '/etc/keepalived/keepalived.conf';
-const INCLUDE_DEPTH_MAX = 8;
+export const INCLUDE_DEPTH_MAX = 8;
 
 function readLinkOrNull(path: string): string | null {
   try {
@@ -44,7 +44,7 @@ export function keepalivedConfigPath({ pid, args }: KeepalivedProcess): string {
 }
 
 /** Expands `*` and `?` in an absolute path. Brace and bracket expressions match anything. */
-function expandPattern(pattern: string): string[] {
+export function expandPattern(pattern: string): string[] {
   const expand = (folders: string[], part: string): string[] => {
     if (!/[*?[{]/.test(part)) return folders.map((folder) => `${folder}/${part}`);
     const source = part.replace(/[.+^$()|\\]/g, '\\$&').replace(/\[.*?\]|\{.*?\}|[*?[{]/g, '.*');
@@ -56,7 +56,7 @@ function expandPattern(pattern: string): string[] {
 }
 
 /** Returns the file and those that it includes, without comments. Returns null if the file cannot be read. */
-function readKeepalivedConfig(path: string, depth = 0): string | null {
+export function readKeepalivedConfig(path: string, depth = 0): string | null {
   const text = readFileOrNull(path)?.replace(/[#!].*/g, '');
   if (text === undefined) return null;
   const patterns = depth < INCLUDE_DEPTH_MAX ? [...text.matchAll(/(?:^|\s)include[a-z]?\s+"?([^\s"]+)/g)] : [];

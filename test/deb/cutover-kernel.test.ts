@@ -1,7 +1,7 @@
 /** Tests `baton cutover` under a real systemd, with Debian's own units for keepalived and HAProxy. */
 import { existsSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { hasSystemd } from '../daemon/systemd.js';
+import { hasSystemd, waitUpToAMinute } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { bootKeepalivedPair, cutOver, underClients } from './cutover-rounds.js';
 import { LoadBalancerPair } from './load-balancers.js';
@@ -9,7 +9,13 @@ import { LoadBalancerPair } from './load-balancers.js';
 const hasServers = ['/usr/sbin/haproxy', '/usr/sbin/keepalived', '/sbin/ifup'].every(existsSync);
 const UNITS =
   'for unit in keepalived batond; do systemctl is-active $unit || :; systemctl is-enabled $unit || :; done | xargs';
-const DEMOTING_HOOK = '    hooks: [{ on: [standby, fault, stop], command: [/usr/bin/touch, /root/demoted] }]';
+/** Gives both programs a script that records every state. keepalived's is in an included file. */
+const ADD_NOTIFY_SCRIPT = `printf '#!/bin/sh\\necho $3 >> /root/states\\n' > /root/notify; chmod 755 /root/notify
+echo 'notify /root/notify' > /etc/keepalived/scripts.inc
+sed -i 's/nopreempt/&\\n  include *.inc/' /etc/keepalived/keepalived.conf
+systemctl reload keepalived; sleep 1; : > /root/states
+echo '    hooks: [{ on: [active, standby, fault, stop], command: [/root/notify], keepalivedArguments: [INSTANCE, web] }]' >> /etc/baton/cluster.yaml`;
+const STATES = 'xargs < /root/states';
 
 test.skipIf(!asRoot || !hasSystemd || !hasServers)(
   'a keepalived pair is cut over and back without a lost packet (needs root, systemd, keepalived and haproxy)',
@@ -18,7 +24,7 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
     const pair = new LoadBalancerPair('keepalived');
     onTestFinished(() => pair.remove());
     const [master, backup] = await bootKeepalivedPair(pair);
-    for (const node of pair.nodes) await node.runAsync(`echo '${DEMOTING_HOOK}' >> /etc/baton/cluster.yaml`);
+    for (const node of pair.nodes) await node.runAsync(ADD_NOTIFY_SCRIPT);
     const clients = await underClients(pair, async () => {
       expect(await cutOver(pair, master, '--dry-run', master)).toContain('Let batond adopt 10.77.0.100, fd77::100');
       expect(await master.runAsync('baton doctor || :')).not.toContain('ip address del');
@@ -33,15 +39,19 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
       expect(await cutOver(pair, master, '', master)).toContain('has already been cut over');
       expect((await backup.tryAsync('baton cutover --back')).text).toContain(`on ${master.name} first`);
 
+      for (const node of pair.nodes) expect(await node.runAsync(STATES)).toBe('');
+
       for (const node of [master, backup]) await cutOver(pair, node, '--back', master);
       for (const node of pair.nodes) {
         expect(await node.runAsync(UNITS)).toBe('active enabled inactive disabled');
         expect(await node.runAsync('nft list tables')).not.toContain('baton');
       }
     });
-    expect(await backup.runAsync('ls')).toContain('demoted');
-    expect(await master.runAsync('ls')).not.toContain('demoted');
+    expect(await master.runAsync(STATES)).toBe('');
+    await waitUpToAMinute('keepalived has started as backup', async () => (await backup.runAsync(STATES)) === 'BACKUP');
     for (const client of clients) expect(client).toMatchObject({ lost: 0, isConnectionAlive: true });
+    await master.runAsync('systemctl stop keepalived');
+    await waitUpToAMinute('keepalived runs its script again', async () => (await master.runAsync(STATES)) === 'STOP');
   },
 );
 

@@ -5,8 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readGatedAddresses, removeGateTables } from '../../host/network/host-gate.js';
 import type { NodeStatus } from '../../core/status.js';
-import { findFloatingAddress } from '../../core/takeover/floating-address.js';
+import { findFloatingAddress, floatingAddresses } from '../../core/takeover/floating-address.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
+import { whileHandingBack } from '../../daemon/hooks/keepalived-handover.js';
 import { type HostNic, listHostNics } from '../../host/host.js';
 import { keepalivedConfigHas, longestTimeToMasterMs } from '../../host/keepalived-processes.js';
 import { formatHostAddress } from '../../host/network/address-removal.js';
@@ -25,6 +26,7 @@ import {
 } from './context.js';
 import { inspectKeepalived, killKeepalived, retireKeepalived, startKeepalived } from './keepalived.js';
 import { handBackLock } from './locks.js';
+import { startKeepalivedQuietly } from './quiet-start.js';
 import { run, succeeds, waitUntilClear, writeDropIn } from './system.js';
 
 /** The time that keepalived gets to start and run its scripts, in addition to its own wait for a master. */
@@ -73,14 +75,19 @@ export async function giveAddressesToKeepalived(
         await succeeds('ip', 'address', 'del', formatHostAddress(address), 'dev', nic);
       }
       for (const { nic } of macvlans) await run('ip', 'link', 'delete', nic);
-      await startKeepalived();
       const obstacle = async (): Promise<string | null> => {
         const added = places(await listHostNics()).map(({ address }) => address.address);
         const missing = addresses.find(({ address }) => !added.includes(address));
         return missing ? `keepalived has not added ${missing.address}` : null;
       };
-      const waitMs = START_WAIT_MS + longestTimeToMasterMs((await inspectKeepalived()).config);
-      await waitUntilClear(obstacle, { withinMs: Math.min(context.timeoutMs, waitMs), log: context.log });
+      const { config } = await inspectKeepalived();
+      const withinMs = Math.min(context.timeoutMs, START_WAIT_MS + longestTimeToMasterMs(config));
+      const untilMaster = (): Promise<void> => waitUntilClear(obstacle, { withinMs, log: context.log });
+      // If a package is not active here, keepalived may really promote it, and must then run its scripts.
+      const servesAll = floatingAddresses(context.cluster).every(({ prefix }) =>
+        addresses.some(({ address }) => address === prefix.address),
+      );
+      await (servesAll ? startKeepalivedQuietly(untilMaster) : startKeepalived().then(untilMaster));
     } catch (error) {
       const keepalived = await inspectKeepalived();
       await killKeepalived(keepalived);
@@ -136,7 +143,7 @@ export async function stopBatond(context: CutoverContext, keepsAddresses: boolea
     throw new CommandFailure('batond was not started by systemd. Stop it yourself, and repeat this command.');
   try {
     if (keepsAddresses) await writeDropIn(KEEP_ADDRESSES_FILE, 'KillSignal=SIGHUP');
-    await run('systemctl', 'stop', 'batond.service');
+    await whileHandingBack(context.runDir, () => run('systemctl', 'stop', 'batond.service'));
     const outcome = await removeGateTables();
     if (!outcome.ok)
       throw new CommandFailure(`the gate cannot be deleted: ${'text' in outcome ? outcome.text : outcome.why}`);
@@ -182,7 +189,8 @@ export async function planHandBack(context: CutoverContext): Promise<CutoverPlan
     );
   else {
     if (status !== null || hasGate) addStep('Stop batond, and delete the gate.', stop);
-    if (!keepalived.isRunning || !keepalived.isEnabled) addStep('Start and enable keepalived.', startKeepalived);
+    if (!keepalived.isRunning || !keepalived.isEnabled)
+      addStep('Start and enable keepalived.', () => startKeepalived());
   }
   if (isEnabled)
     addStep('Disable batond and its gate, so that they do not start at boot.', async () => {

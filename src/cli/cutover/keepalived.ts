@@ -10,7 +10,7 @@ import {
 } from '../../host/keepalived-processes.js';
 import { hasSystemd, run, succeeds, waitUntilClear, writeDropIn } from './system.js';
 
-const UNIT = 'keepalived.service';
+export const UNIT = 'keepalived.service';
 const IPVS_ONLY_FILE = `/etc/systemd/system/${UNIT}.d/baton-ipvs-only.conf`;
 const NO_RESTART_FILE = `/run/systemd/system/${UNIT}.d/baton-no-restart.conf`;
 
@@ -78,13 +78,18 @@ export async function retireKeepalived({ hasUnit, managesIpvs }: KeepalivedState
   await succeeds('systemctl', 'reset-failed', UNIT);
   await writeDropIn(NO_RESTART_FILE, null);
   if (!managesIpvs) return void (await run('systemctl', 'disable', UNIT));
-  const command = /argv\[\]=(.*?) ;/.exec(await run('systemctl', 'show', '--value', '--property=ExecStart', UNIT))![1]!;
+  const command = await keepalivedCommand();
   if (!existsSync(IPVS_ONLY_FILE)) await writeDropIn(IPVS_ONLY_FILE, `ExecStart=\nExecStart=${command} --check`);
   await run('systemctl', 'start', UNIT);
 }
 
-/** Starts keepalived with its VRRP instances, now and at every boot. */
-export async function startKeepalived(): Promise<void> {
+/** Returns the command line of keepalived's unit. */
+export async function keepalivedCommand(): Promise<string> {
+  return /argv\[\]=(.*?) ;/.exec(await run('systemctl', 'show', '--value', '--property=ExecStart', UNIT))![1]!;
+}
+
+/** Starts keepalived with its VRRP instances, now and at every boot. `prepare` runs once its unit is restored. */
+export async function startKeepalived(prepare?: () => Promise<void>): Promise<void> {
   await writeDropIn(NO_RESTART_FILE, null);
   await writeDropIn(IPVS_ONLY_FILE, null);
   await run('systemctl', 'enable', UNIT);
@@ -94,5 +99,6 @@ export async function startKeepalived(): Promise<void> {
   await killProcesses(() =>
     listKeepalivedProcesses().filter(({ pid, parentPid }) => unitPid > 0 && [pid, parentPid].includes(unitPid)),
   );
+  await prepare?.();
   await run('systemctl', 'restart', UNIT);
 }

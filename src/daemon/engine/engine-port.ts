@@ -42,6 +42,8 @@ export interface EngineSettings {
   leased?: string[];
   /** The states that earlier daemon processes last told the packages' hooks. */
   hookStates: ReadonlyMap<string, HookState>;
+  /** The packages with hooks that keepalived is running on this host, as master or as backup. */
+  keepalivedPackages: string[];
   version: string;
   /** The kernel's boot ID, which is stored in recordings. */
   boot?: string;

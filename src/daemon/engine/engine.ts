@@ -104,7 +104,12 @@ class Engine {
     });
     this.#hooks = settings.shadow
       ? null
-      : new HookObserver(this.#node, settings.hookStates, (transition) => say({ say: 'hook', transition }));
+      : new HookObserver(
+          this.#node,
+          settings.hookStates,
+          (transition) => say({ say: 'hook', transition }),
+          settings.keepalivedPackages,
+        );
     this.#probes = settings.shadow
       ? null
       : new ProbePorts(this.#node, (problem) => say({ say: 'probe-port', problem }));

@@ -15,6 +15,8 @@ export interface HookTransition extends CausedState {
   priority: number | null;
   /** The environment variables that describe the cluster, the node and the package. */
   environment: Record<string, string>;
+  /** Set if the state has only passed between keepalived and batond. It is recorded, and runs no hook. */
+  isAdopted?: true;
 }
 
 /** An active package that loses its lease has this many node timeouts to resume before its hooks run. */
@@ -29,6 +31,8 @@ interface Watched {
   /** Whether the state has been reported since the daemon started or the configuration changed. */
   isReported: boolean;
   outOfServiceSince: Ms | null;
+  /** Until the first report, the state in which keepalived's notify scripts have left the service. */
+  underKeepalived?: 'master' | 'unknown';
 }
 
 export class HookObserver {
@@ -36,18 +40,24 @@ export class HookObserver {
   readonly #report: (transition: HookTransition) => void;
   readonly #watched = new Map<string, Watched>();
   #earlierStates: ReadonlyMap<string, HookState>;
+  #keepalivedPackages: readonly string[];
   #cluster: Cluster | null = null;
   #reviewAt: Ms = 0;
 
-  /** `earlierStates` are the states that the previous daemon delivered last, by package. */
+  /**
+   * `earlierStates` are the states that the previous daemon delivered last, by package. `keepalivedPackages` are the
+   * packages that keepalived was running on this host when the daemon started.
+   */
   constructor(
     node: ObservedNode,
     earlierStates: ReadonlyMap<string, HookState>,
     report: (transition: HookTransition) => void,
+    keepalivedPackages: readonly string[] = [],
   ) {
     this.#node = node;
     this.#earlierStates = earlierStates;
     this.#report = report;
+    this.#keepalivedPackages = keepalivedPackages;
   }
 
   /** Must be called after each step of the state machine. */
@@ -88,10 +98,12 @@ export class HookObserver {
       const known = this.#watched.get(one.name) ?? {
         state: this.#earlierStates.get(one.name),
         outOfServiceSince: null,
+        ...(this.#keepalivedPackages.includes(one.name) && { underKeepalived: 'unknown' as const }),
       };
       this.#watched.set(one.name, { ...known, one, isReported: false });
     }
     this.#earlierStates = new Map();
+    this.#keepalivedPackages = [];
     this.#reviewAt = 0;
   }
 
@@ -102,7 +114,13 @@ export class HookObserver {
     // The service is live under keepalived, so a standby hook must not demote it.
     if (state.jobs[one.name]?.servedByOther === 'here') {
       watched.state = 'active';
+      watched.underKeepalived = 'master';
       return;
+    }
+    // keepalived has removed the addresses and demoted the service, so a start of the package must promote it.
+    if (watched.underKeepalived === 'master' && !isPresentOnHost(this.#node, one)) {
+      watched.state = 'stop';
+      watched.underKeepalived = 'unknown';
     }
     watched.state ??= isPresentOnHost(this.#node, one) ? 'active' : 'stop';
     const since = state.jobs[one.name]?.state === 'running' ? null : (watched.outOfServiceSince ?? now);
@@ -119,11 +137,15 @@ export class HookObserver {
   #enter(watched: Watched, next: CausedState): void {
     const { cluster, options } = this.#node;
     const { one } = watched;
+    const staysInRole = (next.state === 'active') === (watched.state === 'active');
+    const isAdopted = watched.underKeepalived !== undefined && (staysInRole || next.cause === 'removed');
+    delete watched.underKeepalived;
     watched.state = next.state;
     watched.isReported = true;
     const addresses = one.resources.flatMap((it) => (it.kind === 'address' ? it.address.address : []));
     this.#report({
       ...next,
+      ...(isAdopted && { isAdopted }),
       package: one.name,
       hooks: hooksOnNode(one, options.node),
       priority: this.#node.healthFor(one).priority,

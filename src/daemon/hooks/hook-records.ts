@@ -16,6 +16,8 @@ export interface HookRecord {
   removal?: Pick<HookTransition, 'hooks' | 'priority' | 'environment'>;
 }
 
+export const HOOK_RECORDS_FOLDER = 'hooks';
+
 export class HookRecords {
   readonly #folder: string;
   readonly #owner: string;
@@ -24,7 +26,7 @@ export class HookRecords {
 
   /** `owner` identifies the cluster, the node and the boot. A record of another owner, or a damaged one, is ignored. */
   constructor(runDir: string, owner: string, onError: (error: Error) => void) {
-    this.#folder = join(runDir, 'hooks');
+    this.#folder = join(runDir, HOOK_RECORDS_FOLDER);
     this.#owner = owner;
     this.#onError = onError;
   }

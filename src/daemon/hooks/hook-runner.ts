@@ -98,6 +98,7 @@ export class HookRunner {
       last?.state === state
         ? { ...last, finished: last.finished.filter((digest) => digests.includes(digest)) }
         : { state, previous: last?.state ?? null, finished: [] };
+    if (transition.isAdopted) record.finished = digests;
     record.removal = { hooks: transition.hooks.filter(({ on }) => on.includes('stop')), priority, environment };
     const finishedEarlier = new Set(record.finished);
     this.#records.set(name, record);

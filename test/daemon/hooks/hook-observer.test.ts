@@ -3,6 +3,9 @@ import { expect, test } from 'vitest';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { HookState } from '../../../src/config/model/hook.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import type { LocalPackageState } from '../../../src/core/world.js';
+import type { ObservedNode } from '../../../src/daemon/hooks/hook-state.js';
 import type { Node } from '../../../src/core/node.js';
 import { HookObserver } from '../../../src/daemon/hooks/hook-observer.js';
 import { plainNetwork } from '../../bench/network.js';
@@ -15,15 +18,20 @@ const web = {
 };
 
 /** Starts a cluster in which alpha is active. `told` returns the states of each node since the last call. */
-async function startCluster() {
+async function startCluster(keepalivedPackages: string[] = []) {
   const states = new Map<string, HookState[]>(NODES.map((name) => [name, []]));
   const last = new Map<string, HookState>();
   const observers = new WeakMap<Node, HookObserver>();
   const observe = (name: string, node: Node): HookObserver =>
-    new HookObserver(node, new Map(last.has(name) ? [['web', last.get(name)!]] : []), ({ state }) => {
-      if (state !== last.get(name)) states.get(name)!.push(state);
-      last.set(name, state);
-    });
+    new HookObserver(
+      node,
+      new Map(last.has(name) ? [['web', last.get(name)!]] : []),
+      ({ state, isAdopted }) => {
+        if (state !== last.get(name) && !isAdopted) states.get(name)!.push(state);
+        last.set(name, state);
+      },
+      keepalivedPackages,
+    );
   const lab: SimulatorLab = new SimulatorLab({
     stepped: (name, _, actions, node) => {
       if (!observers.has(node)) observers.set(node, observe(name, node));
@@ -38,7 +46,8 @@ async function startCluster() {
     await lab.runUntil(lab.now() + afterMs);
     return NODES.map((name) => states.get(name)!.splice(0).join(' '));
   };
-  expect(await told()).toEqual(['standby active', 'standby', 'standby']);
+  const first = keepalivedPackages.length === 0 ? ['standby active', 'standby', 'standby'] : ['active', '', ''];
+  expect(await told()).toEqual(first);
   return { lab, told };
 }
 
@@ -58,6 +67,43 @@ test.each<[string, Fault, string[], string[]]>([
   expect(await told()).toEqual(during);
   await lab.clearFault(fault);
   expect(await told()).toEqual(after);
+});
+
+test("keepalived's backups adopt their state, but a promotion and every later change are reported", async () => {
+  const { lab, told } = await startCluster(['web']);
+  await lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
+  expect(await told()).toEqual(['fault', 'active', '']);
+});
+
+test("keepalived's master adopts `active` only if the address has stayed on the host", () => {
+  const reportsAfter = (hasAddress: boolean): string[] => {
+    const cluster = parseCluster(`cluster: shop
+key: /key
+nets: { public: {} }
+nodes: { alpha: { public: { primary: eth0, address: 10.77.0.1/24 } } }
+packages: { web: ${JSON.stringify({ ...web, nodes: ['alpha'] })} }`);
+    const job: Partial<LocalPackageState> = { state: 'halted', servedByOther: 'here' };
+    const state = {
+      jobs: { web: job },
+      host: { eth0: { addresses: hasAddress ? [{ local: '10.77.0.100' }] : [] } },
+      takeover: { ready: true, stopping: null, floating: { adopting: [] } },
+      membership: { record: { document: null } },
+    };
+    const node = { cluster, state, options: { node: 'alpha' }, healthFor: () => ({ areRequiredChecksKnown: true }) };
+    const reports: string[] = [];
+    const observer = new HookObserver(node as unknown as ObservedNode, new Map(), ({ state, isAdopted }) =>
+      reports.push(isAdopted ? `adopted ${state}` : state),
+    );
+    observer.observeStep(0, []);
+    delete job.servedByOther;
+    for (const [i, next] of (['starting', 'running'] as const).entries()) {
+      job.state = next;
+      observer.observeStep(100 * (i + 1), []);
+    }
+    return reports;
+  };
+  expect(reportsAfter(true)).toEqual(['adopted active']);
+  expect(reportsAfter(false)).toEqual(['adopted standby', 'active']);
 });
 
 test('a restart of the active node tells nothing', async () => {

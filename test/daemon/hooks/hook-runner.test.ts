@@ -51,6 +51,26 @@ test('hooks run in order, also after one has failed, and get the arguments of ke
   expect(events[0]).toMatchObject({ cause: 'failed', evidence: { text: 'exited with code 1: no way' } });
 });
 
+test('an adopted state runs no hook, not even under the next daemon, and the next change does', async () => {
+  const hooks = [hook('echo $BATON_PREVIOUS_STATE $BATON_STATE >> told')];
+  const { runner: first } = startRunner();
+  first.add({
+    package: 'web',
+    state: 'active',
+    cause: 'serving',
+    hooks,
+    priority: 81,
+    environment: {},
+    isAdopted: true,
+  });
+  await first.settle(PATIENCE_MS);
+  const { runner, enter } = startRunner();
+  enter('active', hooks);
+  enter('standby', hooks);
+  await runner.settle(PATIENCE_MS);
+  expect(told()).toEqual(['active standby']);
+});
+
 test('a timeout kills the process group, and the next hook runs', async () => {
   const { runner, enter } = startRunner();
   enter('active', [hook('(sleep 0.4; echo survived >> told) & wait', { timeoutMs: 20 }), hook(`sleep 0.5; ${TELL}`)]);
