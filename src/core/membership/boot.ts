@@ -33,14 +33,14 @@ export function detectBoot(
 ): void {
   const { state, now } = context;
   if (bootMark === undefined) return;
-  const sinceUptimeMs =
-    bootMark === null && run === null ? hostUpMs : (bootMark as Partial<BootMark> | null)?.newcomerSinceUptimeMs;
+  const mark: Partial<BootMark> | null = bootMark;
+  const sinceUptimeMs = mark === null && run === null ? hostUpMs : mark?.newcomerSinceUptimeMs;
   if (state.kind === 'solo' && typeof sinceUptimeMs === 'number')
     state.newcomer = { since: now - Math.max(0, hostUpMs - sinceUptimeMs), sinceUptimeMs };
   // Versions before 0.5.0 leave no mark, but their other records show that they have run since the boot.
-  if (bootMark === null ? run !== null : (bootMark as Partial<BootMark>).hasJoined === true) return;
+  if (mark === null ? run !== null : mark.hasJoined === true) return;
   state.hasBooted = true;
-  if (bootMark === null) saveBootMark(context, false);
+  if (mark === null) saveBootMark(context, false);
 }
 
 export function endBootWait(context: MembershipContext): void {
