@@ -178,8 +178,14 @@ function addV6(host: AddressesHost, nic: Nic, address: Address): Errno | null {
 function deleteV6(host: AddressesHost, nic: Nic, held: Address): void {
   nic.addresses.splice(nic.addresses.indexOf(held), 1);
   const route = host.routes.prefixRoute(nic, 6, held.local, held.prefixLength, held.metric);
-  const shared = nic.addresses.some((one) => one.family === 6 && sameSubnet(one, held));
-  if (!shared && (held.flags & IFA_F.noprefixroute) === 0) host.routes.delete(route);
+  const deleteRoute = (): void => {
+    const shared = nic.addresses.some((other) => other.family === 6 && sameSubnet(other, held));
+    if (!shared && (held.flags & IFA_F.noprefixroute) === 0) host.routes.delete(route);
+  };
+  // The route of a subnet lasts as long as the address would have.
+  const end = held.prefixLength < 128 ? expiries.get(held) : undefined;
+  if (end !== undefined && end > host.clock.now) host.world.clock.at(host.clock.toWorldTime(end), deleteRoute);
+  else deleteRoute();
   host.routes.forgetSource(nic.name, held.local);
   host.notifyChanged(nic.name);
 }

@@ -96,7 +96,7 @@ export function suppressActionsInShadowMode(
         );
         // Do not log a suppressed address deletion, because the state machine tries every second to remove keepalived's
         // floating address, and has already reported that address.
-        if (action.steps.every((step) => step.do === 'delete-address')) return [];
+        if (action.steps.every((step) => step.do === 'delete-address' || step.do === 'delete-route')) return [];
         return [
           {
             kind: 'journal',

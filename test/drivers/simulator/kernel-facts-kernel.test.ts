@@ -52,7 +52,7 @@ function operate(host: Host, operation: string): Errno | null {
         local,
         prefixLength: Number(length),
         scope: 0,
-        flags: words.includes('nodad') ? 2 : 0,
+        flags: (words.includes('nodad') ? 2 : 0) | (words.includes('noprefixroute') ? 0x200 : 0),
       } as const;
       return (verb === 'add' ? addAddress : deleteAddress)(host, nicOf(words[2]!), address);
     }

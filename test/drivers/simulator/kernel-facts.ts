@@ -300,6 +300,16 @@ export const KERNEL_BEHAVIORS: KernelBehavior[] = [
     leaves: ['eth0 fd77::2/64', PREFIX6('eth0')],
   },
   {
+    name: 'an IPv6 address with noprefixroute keeps the prefix route, and does not remove it later',
+    does: [
+      'address add fd77::1/64 dev eth0 nodad',
+      'address add fd77::2/64 dev eth0 nodad noprefixroute',
+      'address delete fd77::1/64 dev eth0',
+      'address delete fd77::2/64 dev eth0',
+    ],
+    leaves: [PREFIX6('eth0')],
+  },
+  {
     name: 'IPv6: two NICs can have the same address, each with its own prefix route',
     does: ['address add fd77::1/64 dev eth0 nodad', 'address add fd77::1/64 dev eth1 nodad'],
     leaves: ['eth0 fd77::1/64', 'eth1 fd77::1/64', PREFIX6('eth0'), PREFIX6('eth1')],

@@ -13,6 +13,7 @@ import { labelOnInterface } from '../../address-label.js';
 import type { ErrorCode } from '../../cause.js';
 import type { KernelNetworkChange } from '../../action.js';
 import { memoizeByObject } from '../../computed-once.js';
+import { configuredNicNames } from '../../health/nic-index.js';
 import { isRoutedNet } from '../../routed.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input.js';
@@ -35,6 +36,7 @@ import { hasFailedDad } from '../identity.js';
 import { targetInterfaceFor } from '../mac/target-interface.js';
 import { joinInterfaceFailover, requestKernelChange } from '../pending-changes.js';
 import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { orphanedPrefixRoutes } from '../prefix-routes.js';
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import { metricField, withHostRoutes } from './host-route.js';
@@ -134,7 +136,30 @@ export function reconcileAddresses(
     if (step !== null) adds.push(step);
   }
   detachRoutesFromLeavingSources(context, leaving);
-  requestSteps(context, withHostRoutes(context, [...first, ...macvlanUpSteps(context, used), ...adds, ...deletes]));
+  const steps = [...first, ...macvlanUpSteps(context, used), ...adds, ...deletes];
+  if (deletes.length > 0) steps.push(...prefixRouteDeletions(context, [...there.values()].flat(), adds, deletes));
+  requestSteps(context, withHostRoutes(context, steps));
+}
+
+/** Returns the steps that remove the prefix routes of the deleted addresses. A macvlan loses them when it is set down. */
+function prefixRouteDeletions(
+  { world }: TakeoverContext,
+  expected: readonly AddressLocation[],
+  adds: readonly KernelNetworkChange[],
+  deletes: readonly KernelNetworkChange[],
+): KernelNetworkChange[] {
+  return configuredNicNames(world.self).flatMap((nic) => {
+    const addressesHere = (items: readonly (KernelNetworkChange | AddressLocation)[]): Address[] =>
+      items.flatMap((item) => ('address' in item && item.nic === nic ? item.address : []));
+    const observed = world.host[nic];
+    const leaving = new Set(addressesHere(deletes));
+    if (observed === undefined || leaving.size === 0) return [];
+    const staying = [
+      ...observed.addresses.filter(({ local }) => !findFloatingAddress(world.cluster, local)),
+      ...addressesHere([...expected, ...adds]).filter((address) => !leaving.has(address)),
+    ];
+    return orphanedPrefixRoutes(observed, [...leaving], staying).map((route) => ({ do: 'delete-route', route }));
+  });
 }
 
 /**
@@ -292,7 +317,8 @@ function requestSteps(context: TakeoverContext, steps: KernelNetworkChange[]): v
   if (steps.length === 0) return;
   const { state, now } = context;
   const { floating } = state;
-  const isQuick = steps.length <= STEPS_WITH_FAILOVER_MAX && steps.every((step) => 'address' in step);
+  const isQuick =
+    steps.length <= STEPS_WITH_FAILOVER_MAX && steps.every((step) => 'address' in step || step.do === 'delete-route');
   if (isQuick && steps.some((step) => step.do === 'add-address')) joinInterfaceFailover(context);
   const id = requestKernelChange(
     context,

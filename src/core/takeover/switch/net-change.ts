@@ -15,6 +15,7 @@ import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announc
 import { backOffDelayMs } from '../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { enablePromoteSecondaries } from '../dependent-addresses.js';
+import { floatingAddresses } from '../floating-address.js';
 import { neighborKey } from '../identity.js';
 import { onlyMonitors } from '../involvement.js';
 import { ownedResourcesAfterSteps, type OwnedResources } from '../owned-resources.js';
@@ -81,6 +82,9 @@ export function planNetChange(
     gone: active === undefined || active in world.host || active === to.nic ? [] : [active],
     beside: Object.values(world.host).filter((observed) => !mine.includes(observed.nic)),
     ledger: ownedResourcesForNet(context, own),
+    virtualIps: floatingAddresses(world.cluster).flatMap((floating) =>
+      floating.net === own.net ? floating.prefix : [],
+    ),
     asksAgain: isDadRetryDue(context, net),
     expectsIfup: net?.expectsIfup === true,
   });

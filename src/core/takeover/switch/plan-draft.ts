@@ -2,6 +2,7 @@
  * Defines the input for planning an address move, and the plan under construction: its steps so far, each with the step
  * that undoes it.
  */
+import type { IpPrefix } from '../../../config/cluster.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { NicObservation } from '../../input.js';
 import type { OwnedResources } from '../owned-resources.js';
@@ -23,6 +24,8 @@ export interface AddressMovePlanInput {
   /** All other observed interfaces, of any network. The plan must not affect their routes. */
   beside: readonly NicObservation[];
   ledger: OwnedResources;
+  /** The network's virtual IPs, which follow in a change of their own. */
+  virtualIps?: readonly IpPrefix[];
   /** Whether the kernel should repeat duplicate address detection for IPv6 addresses that another host also used. */
   asksAgain: boolean;
   /**

@@ -20,6 +20,7 @@ import {
   IFA_F_NODAD,
   NUD_PERMANENT,
 } from '../identity.js';
+import { isInSamePrefix, orphanedPrefixRoutes } from '../prefix-routes.js';
 import { findDuplicateAddresses } from './duplicate.js';
 import { KernelChangePlan, type AddressMovePlanInput } from './plan-draft.js';
 import { planAdvertisedRouteCopies, planIpv4RouteMoves, planIpv6RouteMoves } from './plan-routes.js';
@@ -36,6 +37,7 @@ export function planAddressMove(input: AddressMovePlanInput): KernelChangePlan {
   deleteOldIpv6Routes();
   deleteOldCopies();
   removeOldAddresses(plan, input);
+  removeOldPrefixRoutes(plan, input);
   removeFromMissingNics(plan, input);
   removeOldNeighbors(plan, input);
   leaveGroups(plan, input);
@@ -113,6 +115,31 @@ function removeOldAddresses(plan: KernelChangePlan, { portfolio, others }: Addre
     // The neighbor table is flushed. Otherwise the interface could keep sending a pending request from an address that
     // it no longer has, which would tell the whole network the wrong MAC address once a second.
     if (toRemove.length > 0) plan.push({ do: 'flush-neighbours', nic }, { do: 'flush-neighbours', nic });
+  }
+}
+
+/** Adds the steps that remove the IPv6 prefix routes that the kernel may have kept on the other interfaces. */
+function removeOldPrefixRoutes(
+  plan: KernelChangePlan,
+  { portfolio, others, virtualIps = [] }: AddressMovePlanInput,
+): void {
+  const sharesPrefix = (own: Address): boolean =>
+    virtualIps.some(
+      ({ family, address: local, prefixLength }) => family === 6 && isInSamePrefix(own, { local, prefixLength }),
+    );
+  const leaving = portfolio.addresses.filter(
+    (own) => own.family === 6 && (own.validS !== undefined || sharesPrefix(own)),
+  );
+  if (leaving.length === 0) return;
+  const moving = new Set([
+    ...portfolio.addresses.map(({ local }) => local),
+    ...virtualIps.map(({ address }) => address),
+  ]);
+  for (const observed of others) {
+    const staying = observed.addresses.filter(({ local }) => !moving.has(local));
+    // The step needs no undo, because the route returns with its address.
+    for (const route of orphanedPrefixRoutes(observed, leaving, staying))
+      plan.push({ do: 'delete-route', route }, { do: 'delete-route', route });
   }
 }
 
