@@ -88,6 +88,9 @@ const COUNTER_SLACK_FRACTION = 1 / 8;
  */
 const TX_COUNTER_INTERVAL = 10;
 
+/** The time for which a wake-up reads ARP and neighbor discovery frames, as a fraction of the shortest stall. */
+const FLOOD_SHARE = 1 / 4;
+
 /** How long the driver waits at exit for the serial line to send its pending data. */
 const SERIAL_FLUSH_TIMEOUT_MS: Ms = 50;
 
@@ -249,7 +252,8 @@ export class LinuxDriver implements Driver {
     this.#inBatch = true;
     const now = monotonicMs();
     const drained = this.#deadline <= now;
-    if (drained && isAnyDescriptorReady()) this.#wire.drain();
+    // Without a limit, a flood would count as a stall in every wake-up. `woke` would never come, and nor would a heartbeat.
+    if (drained && isAnyDescriptorReady()) this.#wire.drain(now + this.#wake.stallMs * FLOOD_SHARE);
     if (this.#nextCounters <= now) {
       this.#nextCounters = now + this.#options.timing.pollMs * (1 - COUNTER_SLACK_FRACTION / 2);
       this.#readCounters();

@@ -145,8 +145,9 @@ export class FrameReceiver {
     for (const socket of [...this.#frames, ...this.#linkLocal]) socket.start(enter, leave);
   }
 
-  drain(): void {
-    for (const socket of this.#frames) socket.drain();
+  /** Delivers the waiting frames. Any host can send ARP and neighbor discovery, so those get only the time until `until`. */
+  drain(until = Infinity): void {
+    for (const socket of this.#frames) socket.drain(undefined, socket === this.#poll ? Infinity : until);
   }
 
   /** Drains the sockets whose frames `linkLocalCount` counts. */

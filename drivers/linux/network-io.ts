@@ -80,8 +80,9 @@ export class NetworkIo {
     this.carrier.start(this.wiring.carrierPollMs, beat, enter, leave);
   }
 
-  drain(): void {
-    this.packets.drain();
+  /** Delivers the waiting inputs. `until` limits the time for the frames that other hosts can flood this node with. */
+  drain(until = Infinity): void {
+    this.packets.drain(until);
     this.echo.drain();
     this.datagrams.drain();
   }

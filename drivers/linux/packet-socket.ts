@@ -76,9 +76,9 @@ export class PacketSocket {
     });
   }
 
-  /** Delivers the frames that are waiting in the socket. */
-  drain(batchesMax = DRAIN_BATCHES_MAX): void {
-    for (let i = 0; i < batchesMax; i++) {
+  /** Delivers the frames that are waiting in the socket. After the time `until`, only one batch is delivered. */
+  drain(batchesMax = DRAIN_BATCHES_MAX, until = Infinity): void {
+    for (let i = 0; i < batchesMax && (i === 0 || monotonicMs() < until); i++) {
       const result = this.#socket.receive();
       if (result === -ERRNO.EAGAIN) return;
       this.#deliver(result);

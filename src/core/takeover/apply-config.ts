@@ -180,6 +180,7 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
   for (const byAddress of [floating.tampering, floating.rivals]) retainEntries<unknown>(byAddress, isFloating);
   floating.verification.unconfirmed = { ...floating.verification.unconfirmed };
   retainEntries(floating.verification.unconfirmed, isOwned);
+  delete floating.verification.askAt;
   for (const byNet of [floating.refresh, floating.seeking ?? {}]) retainEntries(byNet, (net) => net in state.nets);
   retainEntries(floating.macvlans, (name) => places.includes(name));
   const follows = (net: string): boolean =>

@@ -67,6 +67,8 @@ export interface PeerLookupAndMessaging {
   mayServeUnleased: () => boolean;
   /** Returns whether another machine is running as this node. */
   isCloned?: () => boolean;
+  /** Returns the time at which the peer's last heartbeat arrived. */
+  heardAt: (node: string) => Ms;
   /** Returns whether the peer is online and reports that it has nothing of the package. */
   reportsHalted: (node: string, name: string) => boolean;
 }

@@ -63,6 +63,21 @@ export function floatingAddressesOfPackage(cluster: Cluster, name: string): read
   return floatingIndex(cluster).byPackage.get(name) ?? [];
 }
 
+const groupedByNet = memoizeByObject(
+  (addresses: readonly FloatingAddress[]) =>
+    new Map(
+      [...new Set(addresses.map(({ net }) => net))].map((net) => [net, addresses.filter((it) => it.net === net)]),
+    ),
+);
+
+export function floatingAddressesOfPackageOnNet(
+  cluster: Cluster,
+  name: string,
+  net: string,
+): readonly FloatingAddress[] {
+  return groupedByNet(floatingAddressesOfPackage(cluster, name)).get(net) ?? [];
+}
+
 /**
  * Returns a floating address as it is added to the kernel. Duplicate address detection is off, because it would leave
  * the address unreachable for a second or two. The address is deprecated immediately if it must not be chosen as a

@@ -301,6 +301,7 @@ function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageC
     mayShareAny: () => member.mayHaveSplitBrain(world, membership),
     isCloned: () => health.double !== null,
     mayServeUnleased: () => mayPeerServeUnleased({ world, state: membership, now }),
+    heardAt: (node) => health.peers[node]?.heardAt ?? NEVER,
     reportsHalted: (node, name) => {
       const peer = membership.peers[node];
       const job = peer?.standing?.jobs[name];

@@ -275,6 +275,7 @@ export class TakeoverBench {
           tell: () => undefined,
           nodeOf: () => null,
           mayShare: () => false,
+          heardAt: () => 0,
           reportsHalted: () => false,
           mayShareAny: () => false,
           mayServeUnleased: () => false,

@@ -69,6 +69,10 @@ describe.skipIf(!asRoot)('the Linux driver in a namespace (needs root)', () => {
     expect(await call('stallWithinTurn')).toEqual(['stalled', 'woke']);
   });
 
+  it('a flood of ARP frames does not withhold `woke`, on which the heartbeats depend', async () => {
+    expect(await call('flood')).toBeLessThan(50_000);
+  }, 30_000);
+
   it('the driver delivers inputs one at a time, and performs `exit` last, after the netlink worker has finished', async () => {
     const got = await call('performing');
     expect(got.nested).toBe(0);

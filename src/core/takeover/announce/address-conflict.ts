@@ -29,6 +29,8 @@ const LOOP_ECHO_MS: Ms = 2000;
  * by themselves.
  */
 const REPEAT_MIN: Ms = 1000;
+/** Deadlines are rounded up to a multiple of this, so that one evaluation serves the conflicts of many addresses. */
+const DEADLINE_STEP_MS: Ms = 100;
 
 /**
  * Checks whether an address claim received on the NIC conflicts with an address that this node serves, and defends the
@@ -78,8 +80,11 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
   const earliest = lastWordAt === null ? 0 : lastWordAt + DEFEND_INTERVAL;
   const lastWordDue = peer === null ? Math.max(now + FINAL_ANNOUNCEMENT_DELAY_MS, earliest) : null;
   const toldAt = isDue ? now : known.toldAt;
-  state.floating.rivals[address] = { mac, lastAt: now, toldAt, lastWordDue, lastWordAt };
-  state.floating.lookAt = Math.min(state.floating.lookAt ?? Infinity, lastWordDue ?? now + REPAIR_BACK_OFF_RESET_MS);
+  const conflict: AddressConflict = { mac, lastAt: now, toldAt, lastWordDue, lastWordAt };
+  state.floating.rivals[address] = conflict;
+  const dueAt = deadlineOf(conflict);
+  state.floating.conflictsDueAt = Math.min(state.floating.conflictsDueAt ?? Infinity, dueAt);
+  state.floating.lookAt = Math.min(state.floating.lookAt ?? Infinity, dueAt);
   const about = { net, nic, address, package: floating.package, evidence: { mac } };
   if (peer === null)
     raiseTakeoverAlarm(context, `conflict ${address}`, 'address-conflict', conflictText(context, address, mac, net));
@@ -112,12 +117,16 @@ export function nodeOfMac({ state, peers }: TakeoverContext, mac: string): strin
 export function reannounceAfterConflictEnds(context: TakeoverContext): void {
   const { rivals } = context.state.floating;
   for (const [address, conflict] of Object.entries(rivals)) {
+    if (context.now < deadlineOf(conflict)) continue;
     if (conflict.lastWordDue !== null && context.now >= conflict.lastWordDue)
       sendFinalAnnouncement(context, address, conflict);
     if (context.now < conflict.lastAt + REPAIR_BACK_OFF_RESET_MS) continue;
     delete rivals[address];
     clearTakeoverAlarm(context, `conflict ${address}`);
   }
+  const deadlines = Object.values(rivals).map(deadlineOf);
+  if (deadlines.length > 0) context.state.floating.conflictsDueAt = Math.min(...deadlines);
+  else if ('conflictsDueAt' in context.state.floating) delete context.state.floating.conflictsDueAt;
 }
 
 function sendFinalAnnouncement(context: TakeoverContext, address: string, conflict: AddressConflict): void {
@@ -149,9 +158,7 @@ export function reannounceAfterSplitBrain(context: TakeoverContext): void {
   }
 }
 
-export function addressConflictDeadline({ state }: TakeoverContext): Ms {
-  const times = Object.values(state.floating.rivals).map((x) =>
-    Math.min(x.lastAt + REPAIR_BACK_OFF_RESET_MS, x.lastWordDue ?? Infinity),
-  );
-  return Math.min(Infinity, ...times);
+function deadlineOf({ lastAt, lastWordDue }: AddressConflict): Ms {
+  const at = Math.min(lastAt + REPAIR_BACK_OFF_RESET_MS, lastWordDue ?? Infinity);
+  return Math.ceil(at / DEADLINE_STEP_MS) * DEADLINE_STEP_MS;
 }

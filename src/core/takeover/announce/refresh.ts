@@ -7,15 +7,18 @@ import type { Ms } from '../../input.js';
 import { NEVER } from '../../health/state.js';
 import type { ReachabilityState } from '../../reachability/state.js';
 import type { TakeoverContext } from '../context.js';
-import { type FloatingAddress, floatingAddresses } from '../floating-address.js';
+import { type FloatingAddress, floatingAddressesOfPackageOnNet, floatingNets } from '../floating-address.js';
 import { activeNicForNet, findNetConfig } from '../own-nets.js';
 import { announceOnce, startAnnouncementBurst } from './announce.js';
 import type { PeriodicAnnouncementSchedule } from './state.js';
 
 /** Returns the addresses to announce and probe for periodically. A routed network has none. */
 export function runningAddressesOnNet({ world }: TakeoverContext, net: string): FloatingAddress[] {
-  if (isRoutedNet(world.cluster, net)) return [];
-  return floatingAddresses(world.cluster).filter((x) => x.net === net && world.jobs[x.package]?.state === 'running');
+  const { cluster, jobs } = world;
+  if (isRoutedNet(cluster, net) || !floatingNets(cluster).includes(net)) return [];
+  return cluster.packages
+    .filter(({ name }) => jobs[name]?.state === 'running')
+    .flatMap(({ name }) => floatingAddressesOfPackageOnNet(cluster, name, net));
 }
 
 export function refreshAnnouncements(context: TakeoverContext): void {
@@ -24,8 +27,8 @@ export function refreshAnnouncements(context: TakeoverContext): void {
   for (const { net } of world.self.nets) {
     const known = refresh[net];
     if (known !== undefined && known.dueAt > now) continue;
-    const running = runningAddressesOnNet(context, net);
     const everyMs = findNetConfig(world, net)?.announceEveryMs;
+    const running = everyMs === undefined ? [] : runningAddressesOnNet(context, net);
     if (running.length === 0 || everyMs === undefined) {
       delete refresh[net];
       continue;

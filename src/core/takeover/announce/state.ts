@@ -77,6 +77,8 @@ export interface AnnouncementVerificationState {
   unconfirmed: Record<string, UnconfirmedAddress>;
   /** The verification round in progress on each network. */
   rounds: Record<string, AnnouncementVerificationRound>;
+  /** When the next request is due, or null if none is. It is stored so that an input need not look at every address. */
+  askAt?: Ms | null;
   token: number;
 }
 

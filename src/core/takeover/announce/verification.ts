@@ -12,6 +12,7 @@ import { memoizeByObject } from '../../computed-once.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeProbeRequest, PROBE_ADDRESSES_MAX, type AddressProbeResult } from '../../wire/address-probe.js';
 import type { Ms } from '../../input.js';
+import type { NodeContext } from '../../world.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../back-off.js';
 import { isOtherOwnMac, isOwnMac, ownMacs } from '../claim.js';
@@ -45,6 +46,7 @@ export function startAddressVerification({ world, state, now }: TakeoverContext,
     if (isRoutedNet(world.cluster, net)) continue;
     if (!(prefix.address in unconfirmed)) counts.set(name, (counts.get(name) ?? 0) + 1);
     unconfirmed[prefix.address] = { package: name, since: now, tries: 0, askAt: now, others: [] };
+    state.floating.verification.askAt = now;
   }
 }
 
@@ -59,14 +61,16 @@ const countsOf = memoizeByObject((unconfirmed: Readonly<Record<string, Unconfirm
 });
 
 export function advanceAddressVerification(context: TakeoverContext): void {
-  const { world, state } = context;
-  const { unconfirmed } = state.floating.verification;
+  const { world, state, now } = context;
+  const { verification } = state.floating;
+  const { unconfirmed } = verification;
   const isOver = (name: string): boolean => world.jobs[name]?.state !== 'running';
   if ([...countsOf(unconfirmed).keys()].some(isOver)) {
     for (const [address, { package: name }] of Object.entries(unconfirmed))
       if (isOver(name)) stopVerifying(context, address);
-  }
+  } else if (verification.askAt !== undefined && now < verificationDeadline(verification, world)) return;
   for (const { net } of world.self.nets) requestProbes(context, net);
+  verification.askAt = firstRequestAt(verification, world);
 }
 
 /**
@@ -194,18 +198,20 @@ function stopVerifying(context: TakeoverContext, address: string): void {
   clearTakeoverAlarm(context, `unconfirmed ${address}`);
 }
 
-export function verificationDeadline(
-  { rounds, unconfirmed }: AnnouncementVerificationState,
-  world: TakeoverContext['world'],
-): Ms {
-  let at = Infinity;
-  for (const { until } of Object.values(rounds)) at = Math.min(at, until);
-  // Return early if every network has a round of probes in progress, because an unconfirmed address has no deadline of
-  // its own during a round. This is the usual case while addresses are unconfirmed.
-  if (floatingNets(world.cluster).every((net) => net in rounds)) return at;
+/** Returns when the next request is due on a network that has no round in progress, or null if none is. */
+function firstRequestAt({ rounds, unconfirmed }: AnnouncementVerificationState, world: NodeContext): Ms | null {
+  if (floatingNets(world.cluster).every((net) => net in rounds)) return null;
+  let at: Ms | null = null;
   for (const address in unconfirmed) {
     const net = findFloatingAddress(world.cluster, address)?.net ?? '';
-    if (!(net in rounds)) at = Math.min(at, unconfirmed[address]!.askAt);
+    if (!(net in rounds)) at = Math.min(at ?? Infinity, unconfirmed[address]!.askAt);
   }
+  return at;
+}
+
+export function verificationDeadline(verification: AnnouncementVerificationState, world: NodeContext): Ms {
+  const { rounds, askAt = firstRequestAt(verification, world) } = verification;
+  let at = askAt ?? Infinity;
+  for (const { until } of Object.values(rounds)) at = Math.min(at, until);
   return at;
 }

@@ -43,6 +43,8 @@ const SILENT_ROUNDS_AFTER_ANSWER = 4;
 export const ANSWERED_ROUNDS_UNTIL_ALARM = 2;
 /** The other nodes learn of that start only from a heartbeat, so they wait this many intervals longer. */
 const HEARTBEATS_UNTIL_STANDBY_ALARM = 3;
+/** They must also hear from that node in this many rounds, because the first heartbeats may be older than the answer. */
+const HEARD_ROUNDS_UNTIL_STANDBY_ALARM = 2;
 
 const HUNG_NODE_ADVICE =
   '. If it is a node whose batond hangs or has died, restart batond there or power that node off';
@@ -85,7 +87,10 @@ function isContested({ world, state, peers }: TakeoverContext, name: string): bo
   return peers.mayServeUnleased() && findPackage(world.cluster, name)!.nodes.length > 1;
 }
 
-/** Records an address claim if it comes from another host and concerns a package that is being probed. */
+/**
+ * Records an address claim if it comes from another host and concerns a package that is being probed. The next round
+ * draws the conclusion, because a package that starts elsewhere causes several frames for each of its addresses.
+ */
 export function recordFirstClaimAnswer({ world, state, now }: TakeoverContext, { address, mac }: AddressClaim): void {
   const floating = findFloatingAddress(world.cluster, address);
   const probe = floating && state.floating.firstClaims?.probes[floating.package];
@@ -99,12 +104,6 @@ export function recordFirstClaimAnswer({ world, state, now }: TakeoverContext, {
   if (!probe.answer || probe.silentRounds > 0) probe.answeredRounds++;
   probe.answer = { address, mac };
   probe.silentRounds = 0;
-  // The answer may raise the alarm.
-  state.floating.lookAt = now;
-}
-
-export function isProbingFirstClaims(claims: FirstClaimsState | undefined): boolean {
-  return claims !== undefined && Object.keys(claims.probes).length > 0;
 }
 
 /** Returns the virtual IPs that the gate must not block yet. */
@@ -226,6 +225,7 @@ function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: 
   const probe = (claims.probes[name] ??= { dueAt, silentRounds: 0, answeredRounds: 0, next: 0 });
   if (probe.dueAt > now) return;
   probe.silentRounds++;
+  judgeAnswers(context, name, probe);
   probe.dueAt = now + (probe.answer || isSilent(probe) ? WATCH_INTERVAL_MS : PROBE_INTERVAL_MS);
   const all = addressesToProbe(context, claims, name);
   // While one address answers, the others need no probe. A rate limit may cut a round short, so rounds rotate.
@@ -256,25 +256,39 @@ export function isFirstClaimPending(context: TakeoverContext, name: string): boo
   return addressesToProbe(context, claims, name).length > 0 && (probe === undefined || !isSilent(probe));
 }
 
-function isAnsweredByOther(context: TakeoverContext, name: string, probe: FirstClaimProbe): boolean {
-  if (probe.answeredRounds < ANSWERED_ROUNDS_UNTIL_ALARM || isSilent(probe)) return false;
-  const waitMs = HEARTBEATS_UNTIL_STANDBY_ALARM * context.world.cluster.timing.heartbeatMs;
-  return isPlacedHere(context, name) || context.now >= (probe.firstAnsweredAt ?? -Infinity) + waitMs;
+/** Decides at the start of a round whether the answers so far prove that other software serves the package's addresses. */
+function judgeAnswers(context: TakeoverContext, name: string, probe: FirstClaimProbe): void {
+  const { world, now, peers, servingPermission } = context;
+  delete probe.owner;
+  if (isSilent(probe)) {
+    // The next answer may come from the package's own node, so the wait for its heartbeats begins again.
+    delete probe.firstAnsweredAt;
+    delete probe.heard;
+  }
+  if (probe.answer === undefined || isSilent(probe)) return;
+  const heardAt = peers.heardAt(servingPermission.document!.placements[name]!.node!);
+  if (heardAt > (probe.heard?.at ?? probe.firstAnsweredAt ?? now))
+    probe.heard = { at: heardAt, rounds: (probe.heard?.rounds ?? 0) + 1 };
+  if (probe.answeredRounds < ANSWERED_ROUNDS_UNTIL_ALARM) return;
+  const waitMs = HEARTBEATS_UNTIL_STANDBY_ALARM * world.cluster.timing.heartbeatMs;
+  const hasPeerNotStarted =
+    now >= (probe.firstAnsweredAt ?? -Infinity) + waitMs &&
+    (probe.heard?.rounds ?? 0) >= HEARD_ROUNDS_UNTIL_STANDBY_ALARM;
+  if (isPlacedHere(context, name) || hasPeerNotStarted) probe.owner = probe.answer;
 }
 
 function reportOtherOwner(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
   const job = context.world.jobs[name]!;
   const [inherited, probe] = [claims.inherited[name], claims.probes[name]];
-  const isAnswered = probe !== undefined && isAnsweredByOther(context, name, probe);
   const raise = (text: string): void => raiseTakeoverAlarm(context, alarmKey(name), 'address-in-use', text);
   if (inherited !== undefined && job.state === 'halted') {
     job.servedByOther = 'here';
     raise(
       `${inherited.addresses[0]} is served by other software on this host, so baton leaves it alone and does not start ${name}. To take it over, run: baton cutover`,
     );
-  } else if (isAnswered) {
+  } else if (probe?.owner !== undefined) {
     job.servedByOther = 'elsewhere';
-    const { address, mac } = probe.answer!;
+    const { address, mac } = probe.owner;
     const hint = context.world.cluster.nodes.length > 1 ? HUNG_NODE_ADVICE : '';
     raise(
       `${address} is served by another host (MAC address ${mac}), so baton does not start ${name} until that host stops answering. If it runs keepalived, run "baton cutover" there${hint}`,

@@ -27,7 +27,6 @@ import { nextPeriodicAnnouncementAt, refreshAnnouncements } from '../announce/re
 import {
   reannounceAfterSplitBrain,
   reannounceAfterConflictEnds,
-  addressConflictDeadline,
   checkForAddressConflict,
 } from '../announce/address-conflict.js';
 import { probeForConflicts } from '../announce/conflict-probe.js';
@@ -60,7 +59,6 @@ import {
   addFirstClaimInputs,
   advanceFirstClaims,
   hasAdoptedAddresses,
-  isProbingFirstClaims,
   nextFirstClaimProbeAt,
   probeAgainIfForced,
   recordFirstClaimAnswer,
@@ -91,7 +89,7 @@ import {
   reannounceWhenNicsUp,
 } from './job.js';
 import { markPackagesStoppingAtLeaseEnd } from './leased.js';
-import { isUnleasedExpiry, observedAddressExpiresAt, nextAddressRenewalAt } from './lifetime.js';
+import { firstAddressExpiryAt, isUnleasedExpiry, observedAddressExpiresAt, nextAddressRenewalAt } from './lifetime.js';
 import {
   isAddressOnNic,
   kernelAddressLookup,
@@ -144,22 +142,16 @@ export function applyInputToFloatingAddresses(context: TakeoverContext, input: I
   }
 }
 
-/**
- * Handles an address claim in a frame. Frames are frequent, so they are parsed only while a package runs or a probe is
- * open.
- */
+/** Handles an address claim in a frame. Frames are frequent, so nothing here may look at other addresses or packages. */
 function handleFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
-  const { world, state } = context;
-  const isServing = hasMatchingPackageJob(world, (job) => job.state === 'running');
-  if (!isServing && state.floating.peerProbes.open.length === 0 && !isProbingFirstClaims(state.floating.firstClaims))
-    return;
+  const { cluster } = context.world;
   const claim = parseAddressClaim(bytes);
-  if (claim === null) return;
+  const floating = claim && findFloatingAddress(cluster, claim.address);
   // On a routed network, the gateway may answer ARP for any address.
-  if (isRoutedNet(world.cluster, findFloatingAddress(world.cluster, claim.address)?.net ?? '')) return;
+  if (!floating || isRoutedNet(cluster, floating.net)) return;
   recordProbeReply(context, claim);
   recordFirstClaimAnswer(context, claim);
-  if (isServing && !yieldToUnleasedPeer(context, nic, claim)) checkForAddressConflict(context, nic, claim);
+  if (!yieldToUnleasedPeer(context, nic, claim)) checkForAddressConflict(context, nic, claim);
 }
 
 /**
@@ -382,6 +374,7 @@ function reconcileAll(context: TakeoverContext): void {
   floating.lastEvaluation = {
     held: addressesForGate(context, servedPackages(world)),
     programsDueAt: nextProgramDeadline(context),
+    firstExpiryAt: firstAddressExpiryAt(context),
   };
   floating.lookAt = hasPackageAwaitingStart(context) || hasAdoptedAddresses(context) ? now : nextEvaluationAt(context);
 }
@@ -454,7 +447,7 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   wait(nextAddressRenewalAt(context, now));
   wait(addressRepairBackOffDeadline(context));
   wait(nextReplyRouteAlarmAt(context));
-  wait(addressConflictDeadline(context));
+  wait(state.floating.conflictsDueAt ?? Infinity);
   wait(gateDeadline(gate, now));
   wait(gateBlocksPackagesAt(context));
   wait(nextRelayStepAt(context));

@@ -69,8 +69,17 @@ export function nextAddressRenewalAt(context: TakeoverContext, after: Ms = -Infi
   // Because lifetimes are rounded down, a renewal can become worthwhile even if the lease is not extended.
   const aheadMs = world.cluster.fence === 'lifetime' ? addressLifetimeS(context) * 1000 - GAIN_MIN : RENEW_BELOW;
   if (aheadMs <= 0) return Infinity;
+  const known = state.floating.lastEvaluation?.firstExpiryAt;
+  if (known === null) return Infinity;
+  if (known !== undefined && known - aheadMs > after) return known - aheadMs;
   let at = Infinity;
   for (const until of Object.values(state.floating.until))
     if (until !== NO_END && until - aheadMs > after) at = Math.min(at, until - aheadMs);
   return at;
+}
+
+/** Returns the time at which the first address expires, or null if none does. */
+export function firstAddressExpiryAt({ state }: TakeoverContext): Ms | null {
+  const times = Object.values(state.floating.until).filter((until) => until !== NO_END);
+  return times.length === 0 ? null : Math.min(...times);
 }

@@ -79,6 +79,10 @@ export interface FirstClaimProbe {
   next: number;
   /** The latest answer from another host. */
   answer?: { address: string; mac: string };
+  /** The last heartbeat from the package's node, and the number of rounds since the first answer that have had one. */
+  heard?: { at: Ms; rounds: number };
+  /** The answer that proved, at the start of this round, that other software serves the addresses. */
+  owner?: { address: string; mac: string };
 }
 
 /** This daemon's record of other software that may be serving the packages' addresses. All keys are packages. */
@@ -139,6 +143,8 @@ export interface FloatingAddressesState {
   peerProbes: AddressProbesForPeersState;
   /** The current address conflicts, keyed by address. */
   rivals: Record<string, AddressConflict>;
+  /** The earliest time at which a conflict may need work. It is absent if there is no conflict. */
+  conflictsDueAt?: Ms;
   /** The packages that run on this node and that another node may have been serving at the same time (split brain). */
   shared: string[];
   /** The MAC addresses that each node has reported for its NICs. */
@@ -159,10 +165,10 @@ export interface FloatingAddressesState {
    */
   lastPermission: PermissionToServeSnapshot | null;
   /**
-   * The addresses for the gate and the programs' next deadline, as the last evaluation found them. With them, a lease
-   * renewal need not look at every program. It is null during an evaluation.
+   * The addresses for the gate, the programs' next deadline and the first expiry of an address, as the last evaluation
+   * found them. With them, a lease renewal need not look at every program or address. It is null during an evaluation.
    */
-  lastEvaluation?: { held: string[]; programsDueAt: Ms | null } | null;
+  lastEvaluation?: { held: string[]; programsDueAt: Ms | null; firstExpiryAt?: Ms | null } | null;
   /** The time at which the next evaluation is due without any input, or null if none is. */
   lookAt: Ms | null;
 }

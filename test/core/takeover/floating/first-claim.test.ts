@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { makeTypicalKernel } from '../bench.js';
 import { FloatingBench, FLOATING_V4, type GateOrder, packageWithAddresses } from './floating-bench.js';
 
@@ -38,3 +39,21 @@ test.each([
     expect(bench.job().state).toBe('running');
   },
 );
+
+test.each<[string, number[], string[]]>([
+  ['has not been heard since the first answer', [], []],
+  ['was heard only once, by a heartbeat that may have waited in the socket', [12], []],
+  ['keeps reporting that it has not started the package', [2, 4, 6, 8], ['address-in-use']],
+])('a standby node gets answers to its probes, and the active node %s', (_, heartbeats, alarms) => {
+  const bench = new FloatingBench({ packages }).start([]);
+  bench.haltedReportAt = bench.now;
+  bench.grant({});
+  for (let turn = 0; turn < 20; turn++) {
+    bench.pass(100);
+    if (heartbeats.includes(turn)) bench.haltedReportAt = bench.now;
+    const bytes = gratuitousArpRequest('02:00:00:00:00:bb', FLOATING_V4);
+    bench.handleInput({ kind: 'frame-received', nic: 'eth0', bytes });
+  }
+  expect(bench.probes.length).toBeGreaterThan(3);
+  expect(Object.values(bench.state.alarms).map(({ what }) => what)).toEqual(alarms);
+});

@@ -83,6 +83,8 @@ export class FloatingBench {
   readonly probes: { nic: string; at: Ms; address: string }[] = [];
   readonly sentToPeers: { node: string; part: HeartbeatPart }[] = [];
   peers: string[] = [];
+  /** When the peer last reported that it has not started the packages, or null if it has not. */
+  haltedReportAt: Ms | null = null;
   /** The packages that another node may also be serving. */
   alsoServed: string[] = [];
   /** Every host change and gate write that was requested, in order. */
@@ -239,7 +241,8 @@ export class FloatingBench {
       askable: () => this.peers,
       tell: (node: string, part: HeartbeatPart) => void this.sentToPeers.push({ node, part }),
       nodeOf: (mac: string) => (mac.endsWith(':bb') ? 'beta' : null),
-      reportsHalted: () => false,
+      heardAt: () => this.haltedReportAt ?? 0,
+      reportsHalted: () => this.haltedReportAt !== null,
       mayShareAny: () => world.cluster.quorum === 'none',
       mayServeUnleased: () => false,
       mayShare: ({ name }: Package) => this.alsoServed.includes(name),

@@ -5,50 +5,13 @@
  */
 import { expect, test, vi } from 'vitest';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
-import type { Action } from '../../../../src/core/action.js';
-import type { Input, Ms } from '../../../../src/core/input.js';
 import type * as NodeFile from '../../../../src/core/node.js';
-import type { NodeOptions } from '../../../../src/core/node.js';
 import { floatingAddresses, takeoverNetwork } from '../../../bench/network.js';
-
-const watch = vi.hoisted(() => ({ looks: 0, byKind: new Map<string, { inputs: number; looks: number }>() }));
+import { steps } from '../../counted-node.js';
 
 vi.mock('../../../../src/core/node.js', async (original) => {
-  const { Node } = await original<typeof NodeFile>();
-  const views = new WeakMap<object, object>();
-
-  /** Wraps the data in a proxy that counts every property read. */
-  const counted = <T>(data: T): T => {
-    if (typeof data !== 'object' || data === null || ArrayBuffer.isView(data)) return data;
-    const known = views.get(data);
-    if (known !== undefined) return known as T;
-    const view: object = new Proxy(data, {
-      get(from, key, self) {
-        watch.looks++;
-        return counted(Reflect.get(from, key, self) as unknown);
-      },
-    });
-    views.set(data, view);
-    views.set(view, view);
-    return view as T;
-  };
-
-  class Counted extends Node {
-    constructor(options: NodeOptions, now: Ms) {
-      super(options, now, counted(new Node(options, now).state));
-    }
-
-    override step(now: Ms, input: Input): Action[] {
-      const before = watch.looks;
-      const actions = super.step(now, input);
-      super.deadline();
-      const of = watch.byKind.get(input.kind) ?? { inputs: 0, looks: 0 };
-      watch.byKind.set(input.kind, { inputs: of.inputs + 1, looks: of.looks + watch.looks - before });
-      return actions;
-    }
-  }
-
-  return { Node: Counted };
+  const { countingReads } = await import('../../counted-node.js');
+  return { Node: countingReads((await original<typeof NodeFile>()).Node) };
 });
 
 /**
@@ -71,13 +34,17 @@ async function costOf(addresses: number): Promise<Map<string, { inputs: number; 
     await lab.runUntil(6000);
     const last = floatingAddresses(addresses).at(-1)!;
     expect(lab.currentOwner(last)).toBe('alpha');
-    watch.byKind = new Map();
+    steps.length = 0;
     await lab.injectFault({ fault: 'power-off', node: 'alpha' });
     await lab.runUntil(12_000);
     expect(lab.currentOwner(last)).toBe('beta');
-    return watch.byKind;
+    const byKind = new Map<string, { inputs: number; looks: number }>();
+    for (const { kind, reads } of steps) {
+      const { inputs = 0, looks = 0 } = byKind.get(kind) ?? {};
+      byKind.set(kind, { inputs: inputs + 1, looks: looks + reads });
+    }
+    return byKind;
   } finally {
-    watch.byKind = new Map();
     await lab.destroy();
   }
 }

@@ -2,6 +2,7 @@
  * Test cases that driver.test.ts runs inside a network namespace. The driver uses the veth pair eth0 ── eth1 and an in-memory netlink worker.
  */
 import type { Action } from '../../../../src/core/action.js';
+import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
 import type { Input, NicObservation } from '../../../../src/core/input.js';
 import type { ArbiterAction, ArbiterInput } from '../../../../drivers/arbiter/arbiter-port.js';
@@ -152,6 +153,31 @@ export async function stallWithinTurn() {
   await until(() => slept && kinds(inputs).includes('woke'));
   await driver.close();
   return kinds(inputs).filter((kind) => kind === 'stalled' || kind === 'woke');
+}
+
+/** Returns how many ARP frames were delivered before the next `woke`, in a flood that sends another for each one. */
+export async function flood() {
+  const { driver, start, during } = open(100, { realTime: false });
+  await start();
+  const frame: Action = {
+    kind: 'send-frame',
+    nic: 'eth0',
+    bytes: gratuitousArpRequest('02:00:00:00:00:01', '10.7.0.9'),
+  };
+  let frames = 0;
+  let hasWoken = false;
+  during(({ kind }) => {
+    hasWoken ||= kind === 'woke';
+    if (kind !== 'frame-received' || hasWoken || ++frames > 50_000) return;
+    for (const end = driver.now() + 0.1; driver.now() < end;);
+    driver.perform([frame]);
+  });
+  driver.perform(Array.from({ length: 200 }, () => frame));
+  await until(() => frames > 0);
+  driver.wakeAt(driver.now());
+  await until(() => hasWoken, 20_000);
+  await driver.close();
+  return frames;
 }
 
 /** Records where each action is dispatched, to show that `exit` waits for the netlink worker and is performed last. */
