@@ -12,6 +12,7 @@ import { decodeLink, encodeLinkDump, RTM_DELLINK, RTM_GETLINK, RTM_NEWLINK, type
 import { attributeMap, readU32Attribute, type NetlinkMessage, NLM_F_REPLACE } from './netlink/message.js';
 import { decodeNeighbour, RTM_DELNEIGH, RTM_NEWNEIGH } from './netlink/neighbour.js';
 import { decodeRoute, RTM_DELROUTE, RTM_NEWROUTE } from './netlink/route.js';
+import { mayHaveDefaultRoute } from './netlink/route-lookup.js';
 import type { RtnetlinkSession } from './netlink/session.js';
 import { LinkTable } from './link-table.js';
 import { readMulticastGroups } from './multicast.js';
@@ -58,6 +59,7 @@ export interface NicChanges {
   nics: NicObservation[];
   missing: string[];
   otherMacs?: string[];
+  otherDefaultRoutes?: (4 | 6)[];
 }
 
 export class KernelStateCache {
@@ -76,6 +78,7 @@ export class KernelStateCache {
   /** The last reported MAC addresses of the links that are not monitored, and whether they may have changed since. */
   #otherMacs: string[] = [];
   #areOtherMacsStale = true;
+  #otherDefaultRoutes: (4 | 6)[] = [];
 
   constructor(session: RtnetlinkSession, options: KernelStateCacheOptions) {
     this.#session = session;
@@ -279,9 +282,22 @@ export class KernelStateCache {
     if (this.#routesChanged) this.#wantGateways(present);
     this.#refreshNeighbours(present);
     this.#refreshFiles(present);
+    const otherDefaultRoutes = this.#findOtherDefaultRoutes(present);
     this.#touched = false;
     this.#hasLostCarrier = false;
-    return this.#collectChanges(new Set(again));
+    const changes = this.#collectChanges(new Set(again));
+    if (otherDefaultRoutes.join() === this.#otherDefaultRoutes.join()) return changes;
+    this.#otherDefaultRoutes = otherDefaultRoutes;
+    return { nics: [], missing: [], ...changes, otherDefaultRoutes };
+  }
+
+  /** Returns the address families whose default route uses no monitored NIC. */
+  #findOtherDefaultRoutes(present: MonitoredNic[]): (4 | 6)[] {
+    return ([4, 6] as const).filter(
+      (family) =>
+        !present.some((nic) => nic[`routes${family}`].some(({ destination }) => destination.endsWith('/0'))) &&
+        mayHaveDefaultRoute(this.#session, family),
+    );
   }
 
   #readLinks(): void {

@@ -31,7 +31,7 @@ import { SimulatedGateWorker } from './gate-worker.js';
 import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
 import { runLocalCheck } from './local-check.js';
 import type { Host } from './host.js';
-import { observeSimulatedNic } from './observation.js';
+import { observeOtherDefaultRoutes, observeSimulatedNic } from './observation.js';
 import { outsideEndpoint, performProbeAction, runOutsideCheck } from './probes.js';
 import type { Random } from './random.js';
 import type { Errno } from './routes.js';
@@ -453,7 +453,8 @@ export class SimulatorDriver implements Driver {
     const { host } = this.#options;
     const nics = names.flatMap((name) => host.nics.get(name) ?? []).map((nic) => observeSimulatedNic(host, nic));
     const missing = names.filter((name) => !host.nics.has(name));
-    if (names.length > 0) this.#deliver({ kind: 'host-observed', nics, missing });
+    const others = observeOtherDefaultRoutes(host, this.#watched);
+    if (names.length > 0) this.#deliver({ kind: 'host-observed', nics, missing, ...others });
   }
 
   /** Schedules a carrier poll for the next tick of the `carrierPoll` interval. */

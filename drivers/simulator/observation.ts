@@ -35,6 +35,16 @@ export function observeSimulatedNic(host: Host, nic: Nic): NicObservation {
   };
 }
 
+/** Returns the field `otherDefaultRoutes` of an observation, unless the daemon watches all NICs of the host. */
+export function observeOtherDefaultRoutes(host: Host, watched: readonly string[]): { otherDefaultRoutes?: (4 | 6)[] } {
+  if ([...host.nics.keys()].every((nic) => watched.includes(nic))) return {};
+  const otherDefaultRoutes = ([4, 6] as const).filter((family) => {
+    const routes = host.routes.list.filter((route) => route.family === family && route.destination.endsWith('/0'));
+    return routes.length > 0 && !routes.some((route) => watched.some((nic) => leavesBy(route, nic)));
+  });
+  return { otherDefaultRoutes };
+}
+
 function kindOf(nic: Nic): { kind?: string; below?: string } {
   if (nic instanceof Macvlan) return { kind: 'macvlan', below: nic.below.name };
   if (nic.lag !== undefined) return { kind: 'bond' };

@@ -326,9 +326,16 @@ export type Input =
   /**
    * Reports the current kernel state of the listed NICs, including the macvlans of floating addresses. Configured NICs
    * that do not exist are listed in `missing`. It is sent at startup and within milliseconds of any change.
-   * `otherMacs` lists the MAC addresses of the host's other interfaces, and is absent while they are unchanged.
+   * `otherMacs` lists the MAC addresses of the host's other interfaces, and `otherDefaultRoutes` the address families
+   * that have a default route only through those. Each is absent while it is unchanged.
    */
-  | { kind: 'host-observed'; nics: NicObservation[]; missing: string[]; otherMacs?: string[] }
+  | {
+      kind: 'host-observed';
+      nics: NicObservation[];
+      missing: string[];
+      otherMacs?: string[];
+      otherDefaultRoutes?: (4 | 6)[];
+    }
   /**
    * Reports a carrier change found by the lock-free poll, which runs every `carrierPoll`. It is sent only if the state
    * differs from the last one sent. `blinked` means that carrier was lost and regained between two polls.

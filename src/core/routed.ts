@@ -12,6 +12,11 @@ export function routedNetOf(cluster: Pick<Cluster, 'nets'>, { resources }: Packa
   )?.name;
 }
 
+/** Returns whether a route or a provider leads clients to the package. */
+export function isRoutedPackage(cluster: Pick<Cluster, 'nets'>, candidate: Package): boolean {
+  return candidate.providerAddresses !== undefined || routedNetOf(cluster, candidate) !== undefined;
+}
+
 /** Returns all ping targets of a node on a configured network: its own first, and then those of the network. */
 export function pingTargetsOf(cluster: Pick<Cluster, 'nets' | 'nodes'>, node: string, net: string): PingTarget[] {
   const shared = cluster.nets.find(({ name }) => name === net)?.targets ?? [];

@@ -1,8 +1,17 @@
-/** Asks the kernel's routing tables where addresses are, without blocking the calling thread. */
+/** Asks the kernel's routing tables where addresses are. */
 import { ipBytes } from '../../../src/core/wire/ip.js';
 import { AF } from '../socket.js';
-import { attribute, attributeMap, decodeMessages, encodeMessage, NLM_F_REQUEST, readU32Attribute } from './message.js';
+import {
+  attribute,
+  attributeMap,
+  decodeMessages,
+  encodeMessage,
+  NetlinkError,
+  NLM_F_REQUEST,
+  readU32Attribute,
+} from './message.js';
 import { RTM_GETROUTE, RTM_NEWROUTE } from './route.js';
+import type { RtnetlinkSession } from './session.js';
 import { withThreadedSession } from './threaded-session.js';
 
 const NETLINK_ROUTE = 0;
@@ -15,6 +24,7 @@ const LOOKUPS_PER_REQUEST = 32;
 /**
  * Returns those of the addresses that belong to this host, or to a container or guest behind it. Their routes have no
  * gateway, and do not use any of the interfaces in `uplinks`, which are indexes. Rejects with a `NetlinkError`.
+ * It does not block the calling thread.
  */
 export async function findAddressesOnHost(
   addresses: Iterable<string>,
@@ -38,9 +48,31 @@ export async function findAddressesOnHost(
   return found;
 }
 
+/** These addresses are reserved, so only a default route, or routes that stand in for one, lead to them. */
+const UNASSIGNED = { 4: '240.0.0.1', 6: '3fff:fff::1' };
+/** The errors for a missing route, and for the route types unreachable, blackhole and prohibit. */
+const NO_ROUTE = ['ENETUNREACH', 'EHOSTUNREACH', 'EINVAL', 'EACCES'];
+
+/**
+ * Returns false if the kernel says that it has no default route on any interface. It blocks the thread for one request,
+ * where a dump would read a router's whole table. No packet is sent.
+ */
+export function mayHaveDefaultRoute(session: RtnetlinkSession, family: 4 | 6): boolean {
+  try {
+    return session.get(RTM_GETROUTE, lookupParts(UNASSIGNED[family]), () => true);
+  } catch (error) {
+    if (!(error instanceof NetlinkError)) throw error;
+    return !NO_ROUTE.includes(error.code);
+  }
+}
+
 function encodeLookup(address: string, sequence: number): Buffer {
+  return encodeMessage(RTM_GETROUTE, NLM_F_REQUEST, sequence, lookupParts(address));
+}
+
+function lookupParts(address: string): Uint8Array[] {
   const ip = ipBytes(address);
   const fixed = new Uint8Array(FIXED_BYTES);
   fixed.set([ip.length === 4 ? AF.inet : AF.inet6, 8 * ip.length]);
-  return encodeMessage(RTM_GETROUTE, NLM_F_REQUEST, sequence, [fixed, attribute(RTA.destination, ip)]);
+  return [fixed, attribute(RTA.destination, ip)];
 }

@@ -7,6 +7,7 @@
 import type { Ms, NicObservation, Route } from '../input.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import { targetsOnBridgedNet } from './bridged.js';
+import { findMissingRoutes } from './client-routes.js';
 import { memoizeByObject } from '../computed-once.js';
 import { isTargetAnswering } from './target.js';
 import type { HealthContext, HealthContextWithoutActions, HealthState } from './state.js';
@@ -45,6 +46,14 @@ export function updateDefaultRouteAlarms(context: HealthContext): void {
     for (const route of defaultRoutesOver(world.host[nic]!)) (found[route.key] ??= []).push(route);
   for (const key in found) state.waysOut[key] ??= { via: [], since: null };
   for (const key in state.waysOut) review(context, key, found[key] ?? []);
+  const missing = findMissingRoutes(
+    context,
+    (family) =>
+      state.otherDefaultRoutes?.includes(family) === true ||
+      Object.keys(found).some((key) => key.startsWith(`${family} `)),
+  );
+  if (missing.length > 0) state.missingRoutes = missing;
+  else if (state.missingRoutes) delete state.missingRoutes;
 }
 
 const MAIN_TABLE_ALARMS = { 4: `no-way-out 4 ${MAIN_TABLE}`, 6: `no-way-out 6 ${MAIN_TABLE}` };
@@ -57,6 +66,7 @@ function review(context: HealthContext, key: string, routes: readonly DefaultRou
   const { state, now } = context;
   const known = state.waysOut[key]!;
   if (routes.length > 0) known.via = [...new Set(routes.flatMap(({ gateway }) => gateway ?? []))].sort();
+  if (routes.length > 0) known.nics = routes.map(({ nic }) => nic);
   const isLost = routes.length === 0;
   const mayWork = !isLost && !routes.every((route) => isGatewaySilent(context, route));
   known.since = mayWork ? null : (known.since ?? now);

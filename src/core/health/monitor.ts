@@ -163,6 +163,7 @@ export function handleInput(context: HealthContext, input: Input): void {
       pathsChanged(context);
       return;
     case 'host-observed':
+      if (input.otherDefaultRoutes) state.otherDefaultRoutes = input.otherDefaultRoutes;
       for (const nic of [...input.nics.map((it) => it.nic), ...input.missing]) handleObservation(context, nic);
       pathsChanged(context);
       return;

@@ -3,6 +3,7 @@
  * `nic-state.ts`, and those about peers and heartbeat paths in `peer-state.ts`. It includes the state of the package
  * health checks.
  */
+import type { MissingRoute } from '../wire/health-flags.js';
 import type { HealthInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
 import type { NodeContext } from '../world.js';
@@ -161,6 +162,10 @@ export interface HealthState {
    * seen.
    */
   waysOut: Record<string, DefaultRouteState>;
+  /** The address families that have a default route only through interfaces that baton does not manage. */
+  otherDefaultRoutes?: (4 | 6)[];
+  /** Absent if no routed package lacks a route on this node. */
+  missingRoutes?: MissingRoute[];
   alarms: Record<string, Alarm>;
   /** The most recent decisions, newest last. */
   decisions: DecisionExplanation[];
@@ -211,6 +216,8 @@ export function nicsWithCarrier(state: HealthState, net: NetState): NicState[] {
 export interface DefaultRouteState {
   /** The gateways of the default routes, as last observed. */
   via: string[];
+  /** The NICs of the default routes, as last observed. */
+  nics?: string[];
   /** The time since which the default routes have been missing or dead. It is null while they may work. */
   since: Ms | null;
 }

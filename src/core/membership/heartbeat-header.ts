@@ -44,6 +44,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   if (healthFlags.failedTests) facts.push(...healthFlags.failedTests);
   if (healthFlags.strandedNets) facts.push(...healthFlags.strandedNets);
   if (healthFlags.newcomerForS !== undefined) facts.push('newcomer', healthFlags.newcomerForS);
+  if (healthFlags.missingRoutes) facts.push(healthFlags.missingRoutes);
   if (state.relayError !== undefined) facts.push('no relay');
   for (const name in world.jobs) {
     const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null, provider } = world.jobs[name]!;

@@ -51,10 +51,13 @@ export function localHealthFlags(world: NodeContext, state: MembershipState): No
   if (state.failedTests) flags.failedTests = state.failedTests;
   if (state.strandedNets) flags.strandedNets = state.strandedNets;
   if (state.newcomer) flags.newcomerForS = Math.floor((state.now - state.newcomer.since) / 1000);
+  if (state.missingRoutes) flags.missingRoutes = state.missingRoutes;
   return flags;
 }
 
 export function collectFailedTests({ world, state }: MembershipContextWithoutActions, health: HealthState): void {
+  if (health.missingRoutes) state.missingRoutes = health.missingRoutes;
+  else if (state.missingRoutes) delete state.missingRoutes;
   if (state.diskTest === undefined) return;
   const failed: ReadinessTest[] = [];
   if ('disk-test-failed' in state.alarms) failed.push('disk');

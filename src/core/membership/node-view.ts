@@ -1,6 +1,6 @@
 /** Provides the later stages with the membership stage's view of each node. */
 import type { Package } from '../../config/cluster.js';
-import { NO_HEALTH_FLAGS, type ReadinessTest } from '../wire/health-flags.js';
+import { NO_HEALTH_FLAGS, type MissingRoute, type ReadinessTest } from '../wire/health-flags.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
@@ -15,6 +15,8 @@ import { mayServeAfterLeaseExpires } from './maintenance.js';
 import { hasStoredCommittedState, isPackageFreeToMove, lostWithLeasesExpiredAt, nodeLostAt } from './proposal.js';
 import { isRelayed } from './relayed-move.js';
 import { otherNodeNames, type MembershipState } from './state.js';
+
+export type NamedMissingRoute = Omit<MissingRoute, 'net'> & { net: string };
 
 /** The coordinator's view of a node, which may be the coordinator itself. */
 export interface CoordinatorViewOfNode {
@@ -32,6 +34,8 @@ export interface CoordinatorViewOfNode {
   /** Whether the node reports that it is not repeatedly losing its lease. */
   keepsLease: boolean;
   failedTests?: readonly ReadinessTest[] | undefined;
+  /** The default routes that routed packages need and the node lacks. It is absent if there are none. */
+  missingRoutes?: readonly NamedMissingRoute[];
   /**
    * Whether the node still replies to the coordinator, which only the coordinator can know. A node that sends
    * heartbeats but does not reply gets no lease.
@@ -58,7 +62,7 @@ export function buildCoordinatorViewOfNode(
   const restart = state.record.document?.restarts?.[node] !== undefined && { isRestarting: true as const };
   if (node === world.self.name) {
     const { incarnation, jobs } = world;
-    const { cannotStore, losesLease, failedTests } = localHealthFlags(world, state);
+    const { cannotStore, losesLease, failedTests, missingRoutes } = localHealthFlags(world, state);
     const stores = !cannotStore || (state.election.role === 'coordinator' && state.election.outlastsDisk === true);
     const own = { stores, keepsLease: !losesLease, answers: true, hasStored: true };
     return {
@@ -69,6 +73,7 @@ export function buildCoordinatorViewOfNode(
       ...own,
       ...restart,
       failedTests,
+      ...(missingRoutes && { missingRoutes: withNetNames(world, node, missingRoutes) }),
       jobs,
     };
   }
@@ -96,11 +101,17 @@ export function buildCoordinatorViewOfNode(
     isBeingShut,
     ...reported,
     failedTests: healthFlags.failedTests,
+    ...(healthFlags.missingRoutes && { missingRoutes: withNetNames(world, node, healthFlags.missingRoutes) }),
     ...known,
     ...(health === 'suspect' && leaseEndOfSuspect(world, state, node)),
     ...(!isOff && restart),
     jobs,
   };
+}
+
+function withNetNames({ cluster }: NodeContext, node: string, routes: readonly MissingRoute[]): NamedMissingRoute[] {
+  const nets = cluster.nodes.find(({ name }) => name === node)?.nets;
+  return routes.map((route) => ({ ...route, net: nets?.[route.net]?.net ?? '' }));
 }
 
 function leaseEndOfSuspect(world: NodeContext, state: MembershipState, node: string): { leaseEndsAt: Ms } | null {

@@ -5,7 +5,7 @@
 import type { Cause, MembershipInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
 import type { NodeCapabilities } from '../wire/capabilities.js';
-import type { NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
+import type { MissingRoute, NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
 import type { AnsweredMessageId, MembershipMessage, RoleTransferMessage } from '../wire/membership-message.js';
 import type { HeartbeatHeader } from '../wire/heartbeat-header.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
@@ -331,6 +331,7 @@ export interface MembershipState extends FailedRelayPaths {
   writeTookMs?: Ms;
   /** See `NodeHealthFlags.strandedNets`. The takeover stage sets it. */
   strandedNets?: number[];
+  missingRoutes?: MissingRoute[];
   /** The time at which a failed disk write is retried. */
   retryAt: Ms;
   /** Whether the disk had no valid record when the daemon started. */

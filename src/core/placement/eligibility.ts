@@ -6,7 +6,7 @@ import type { MoveSource, OperatorOverrides, PackageOverride, Placement } from '
 import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { bannedNodeText, isBannedOnNode } from './failed-programs.js';
 import { describeLock } from './locks.js';
-import { describeFailedTest, describeWeightedFault, failedTestText } from './readiness-tests.js';
+import { describeFailedTest, describeWeightedFault, failedTestText, missingRoutesOf } from './readiness-tests.js';
 import type { ClusterSnapshot } from './state.js';
 import { nodeHealthText } from './wording.js';
 
@@ -139,8 +139,11 @@ function whyTestsForbidMove(
 ): string | null {
   const from = snapshot.document.placements[candidate.name]?.node ?? null;
   if (from === null || from === node || snapshot.nodes[from]?.leaving) return null;
-  // The active node may notice an outage of the provider's API long before the standby's next test.
-  const isApiFailing = snapshot.nodes[from]?.jobs[candidate.name]?.provider === 'unverified';
+  // The active node may notice an outage of the provider's API long before the standby's next test. If it has lost
+  // a route that the standby has, its failing requests say nothing about the API.
+  const isApiFailing =
+    snapshot.nodes[from]?.jobs[candidate.name]?.provider === 'unverified' &&
+    missingRoutesOf(snapshot, candidate, from).length <= missingRoutesOf(snapshot, candidate, node).length;
   const why =
     describeFailedTest(snapshot, candidate, node) ??
     (isApiFailing ? failedTestText('provider', from) : null) ??

@@ -39,6 +39,7 @@ import { moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './volun
 import { decidePackageMoveOffNode } from './leaving.js';
 import { describeLock } from './locks.js';
 import { moveOffLossyLink } from './lossy-link.js';
+import { moveIfRouteIsMissing } from './missing-route.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
 import { mayRelay, nextPlacementDuringRelay } from './relayed-move.js';
 import type { ClusterSnapshot } from './state.js';
@@ -270,6 +271,7 @@ function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdi
   if (failing !== null) return leaveFailing(one, node, failing);
   const together =
     moveIfDependentLacksNetwork(one, node) ??
+    moveIfRouteIsMissing(one, node) ??
     leaveUnstableLease(one, node) ??
     moveIfUnreachable(one, node) ??
     moveOffLossyLink(one, node);

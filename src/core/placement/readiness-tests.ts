@@ -2,6 +2,7 @@
 import type { Package } from '../../config/cluster.js';
 import type { ReadinessTest } from '../wire/health-flags.js';
 import { describeCheck } from '../health/monitor.js';
+import type { NamedMissingRoute } from '../membership/node-view.js';
 import { failingWeightedChecks } from './priorities.js';
 import type { ClusterSnapshot } from './state.js';
 
@@ -24,10 +25,38 @@ export function failedTestText(test: ReadinessTest, node: string): string {
 export function describeFailedTest(snapshot: ClusterSnapshot, one: Package, node: string): string | null {
   const failed = snapshot.nodes[node]?.failedTests?.find((test) => matters(snapshot, one, test));
   if (failed !== undefined) return failedTestText(failed, node);
+  const unrouted = findMissingRouteOnStandby(snapshot, one, node);
+  if (unrouted !== undefined) return describeMissingRoute(unrouted, node);
   const prerequisites = snapshot.memory.prerequisites?.of[one.name]?.[node];
   for (const thing in prerequisites)
     if (prerequisites[thing] === null) return `${thing} is missing or unusable on ${node}`;
   return null;
+}
+
+/** Returns the routes that the package needs and the node lacks. */
+export function missingRoutesOf(snapshot: ClusterSnapshot, { name }: Package, node: string): NamedMissingRoute[] {
+  const paths = snapshot.clientPaths?.get(name) ?? [];
+  return (snapshot.nodes[node]?.missingRoutes ?? []).filter((route) =>
+    paths.some(({ net, family }) => net === route.net && family === route.family),
+  );
+}
+
+export function describeMissingRoute({ family }: NamedMissingRoute, node: string): string {
+  return `${node} has no IPv${family} route to the clients`;
+}
+
+/** A route that the active node lacks too does not count, because a move loses nothing. */
+function findMissingRouteOnStandby(
+  snapshot: ClusterSnapshot,
+  candidate: Package,
+  node: string,
+): NamedMissingRoute | undefined {
+  if (snapshot.nodes[node]?.missingRoutes === undefined) return undefined;
+  const active = snapshot.document.placements[candidate.name]?.node ?? '';
+  const shared = snapshot.nodes[active]?.health === 'alive' ? missingRoutesOf(snapshot, candidate, active) : [];
+  return missingRoutesOf(snapshot, candidate, node).find(
+    ({ family, isCutOff }) => isCutOff && !shared.some((route) => route.family === family && route.isCutOff),
+  );
 }
 
 /** Describes a weighted check that fails on `node` but not on `other`, and is not a mere preference. */

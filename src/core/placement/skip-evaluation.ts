@@ -161,6 +161,7 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
     facts.push(view.stores, view.keepsLease, view.answers, view.hasStored, view.leaseEndsAt ?? null);
     noteNets(facts, world, health, name);
     if (view.failedTests) facts.push(...view.failedTests);
+    if (view.missingRoutes) facts.push(view.missingRoutes);
     noteJobs(facts, view.jobs);
   }
   noteChecks(facts, context);

@@ -6,7 +6,8 @@ import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/cluster-state.js';
 import { exclusivePackages, describeNodeStillUsingStorage, needsManualFencing } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
-import { routedNetOf } from '../routed.js';
+import { clientPathsByPackage } from '../health/client-routes.js';
+import { isRoutedPackage } from '../routed.js';
 import { clientNetsByPackage } from '../client-nets.js';
 import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
 
@@ -73,7 +74,8 @@ export function buildClusterSnapshot(
       ]),
     ),
     reachability: context.reachability.packages,
-    isRouted: (one) => one.providerAddresses !== undefined || routedNetOf(cluster, one) !== undefined,
+    isRouted: (one) => isRoutedPackage(cluster, one),
+    clientPaths: clientPathsByPackage(cluster),
     needsManualFencing: (name, node) => needsManualFencing(cluster, name, node),
     memory: state,
     lasts,

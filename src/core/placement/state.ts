@@ -5,6 +5,7 @@ import type { Package } from '../../config/cluster.js';
 import type { DecisionInputs } from '../equality.js';
 import type { PackageCheckResult } from '../health/monitor.js';
 import type { PlacementInputDropReason } from '../cause.js';
+import type { ClientPath } from '../health/client-routes.js';
 import type { HealthState } from '../health/state.js';
 import type { PackagePrerequisites, Ms } from '../input.js';
 import type { ClusterState, OperatorOverrides } from '../membership/cluster-state.js';
@@ -284,6 +285,8 @@ export interface ClusterSnapshot {
   reachability?: ReachabilityState['packages'];
   /** Returns whether a route or a provider leads clients to the package. */
   isRouted?: (one: Package) => boolean;
+  /** The networks and address families through which a router leads clients to each package. */
+  clientPaths?: ReadonlyMap<string, readonly ClientPath[]>;
   /** Returns whether only an operator can release the package from that node once the node is offline. */
   needsManualFencing?: (name: string, node: string) => boolean;
   memory: Pick<PackagesState, 'requestedNodes' | 'moves' | 'failed' | 'failovers' | 'prerequisites'> &

@@ -1,8 +1,8 @@
 /**
  * Encodes the conditions that make a node a poor place for packages, and its requests to the other nodes, as one byte of
  * flags. If a readiness test fails, a second byte has one bit for each test. If networks are stranded, a third byte
- * counts them, and their indexes follow. A newcomer sends all of that, and then its age in 4 bytes. Later versions may
- * add flags and append bytes.
+ * counts them, and their indexes follow. A newcomer sends all of that, and then its age in 4 bytes. Missing routes come
+ * last, as a count and then a network index and a byte of flags for each. Later versions may add flags and append bytes.
  * The part is sent alongside the heartbeat header while any flag is set, and a header without it
  * means that none is set.
  */
@@ -17,6 +17,18 @@ const SEEKS_ROLE = 16;
 const NEEDS_DEPARTING_VOTES = 32;
 const IS_NEWCOMER = 64;
 const AGE_LENGTH = 4;
+
+const ROUTE_IPV6 = 1;
+const ROUTE_CUT_OFF = 2;
+
+/** A default route that a routed package needs and the node lacks. */
+export interface MissingRoute {
+  /** The index of the package's network among the node's networks. */
+  net: number;
+  family: 4 | 6;
+  /** Whether the clients are known to be behind a router, and no other route may lead to them. */
+  isCutOff: boolean;
+}
 
 /** What each node tests regularly, because a takeover needs it. The order is that of the bits on the wire. */
 export const READINESS_TESTS = ['disk', 'arbiter', 'ipv4-route', 'ipv6-route', 'provider'] as const;
@@ -47,6 +59,8 @@ export interface NodeHealthFlags {
   strandedNets?: number[];
   /** The whole seconds for which the node has run since its boot without meeting its peer (rule O9). */
   newcomerForS?: number;
+  /** Absent if no route is missing. */
+  missingRoutes?: MissingRoute[];
 }
 
 export const NO_HEALTH_FLAGS: NodeHealthFlags = { cannotStore: false, losesLease: false };
@@ -60,8 +74,9 @@ export function encodeHealthFlags({
   seeksRole,
   needsDepartingVotes,
   failedTests = [],
-  strandedNets,
+  strandedNets = [],
   newcomerForS,
+  missingRoutes = [],
 }: NodeHealthFlags): HeartbeatPart[] {
   const flags =
     (cannotStore ? CANNOT_STORE : 0) |
@@ -69,16 +84,22 @@ export function encodeHealthFlags({
     (outlastsLease ? OUTLASTS_LEASE : 0) |
     (asksForTime ? ASKS_FOR_TIME : 0) |
     (seeksRole ? SEEKS_ROLE : 0) |
-    (needsDepartingVotes ? NEEDS_DEPARTING_VOTES : 0);
+    (needsDepartingVotes ? NEEDS_DEPARTING_VOTES : 0) |
+    (newcomerForS === undefined ? 0 : IS_NEWCOMER);
   const tests = failedTests.reduce((bits, test) => bits | (1 << READINESS_TESTS.indexOf(test)), 0);
-  if (newcomerForS !== undefined) {
-    const [nets, age] = [strandedNets ?? [], new Uint8Array(AGE_LENGTH)];
-    putNumber(age, 0, newcomerForS, AGE_LENGTH);
-    const bytes = Uint8Array.of(flags | IS_NEWCOMER, tests, nets.length, ...nets, ...age);
-    return [{ kind: PART_KIND.healthFlags, bytes }];
-  }
-  if (strandedNets)
-    return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests, strandedNets.length, ...strandedNets) }];
+  const age = new Uint8Array(newcomerForS === undefined ? 0 : AGE_LENGTH);
+  if (newcomerForS !== undefined) putNumber(age, 0, newcomerForS, AGE_LENGTH);
+  const routes = missingRoutes.flatMap(({ net, family, isCutOff }) => [
+    net,
+    (family === 6 ? ROUTE_IPV6 : 0) | (isCutOff ? ROUTE_CUT_OFF : 0),
+  ]);
+  const rest = [
+    strandedNets.length,
+    ...strandedNets,
+    ...age,
+    ...(routes.length > 0 ? [missingRoutes.length, ...routes] : []),
+  ];
+  if (rest.length > 1) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests, ...rest) }];
   if (tests !== 0) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests) }];
   return flags === 0 ? [] : [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags) }];
 }
@@ -88,7 +109,9 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
   const flags = bytes?.[0] ?? 0;
   const tests = bytes?.[1] ?? 0;
   const stranded = bytes?.[2] ?? 0;
-  if (flags === 0 && tests === 0 && stranded === 0) return NO_HEALTH_FLAGS;
+  const routesAt = 3 + stranded + (flags & IS_NEWCOMER ? AGE_LENGTH : 0);
+  const missingRoutes = bytes === undefined ? [] : decodeMissingRoutes(bytes.subarray(routesAt));
+  if (flags === 0 && tests === 0 && stranded === 0 && missingRoutes.length === 0) return NO_HEALTH_FLAGS;
   const failedTests = READINESS_TESTS.filter((_, bit) => (tests & (1 << bit)) !== 0);
   const hasAge = (flags & IS_NEWCOMER) !== 0 && bytes!.length >= 3 + stranded + AGE_LENGTH;
   return {
@@ -101,5 +124,15 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
     ...(failedTests.length > 0 && { failedTests }),
     ...(stranded > 0 && { strandedNets: [...bytes!.subarray(3, 3 + stranded)] }),
     ...(hasAge && { newcomerForS: numberAt(bytes!, 3 + stranded, AGE_LENGTH) }),
+    ...(missingRoutes.length > 0 && { missingRoutes }),
   };
+}
+
+function decodeMissingRoutes(bytes: Uint8Array): MissingRoute[] {
+  const routes: MissingRoute[] = [];
+  for (let at = 1; routes.length < (bytes[0] ?? 0) && at + 1 < bytes.length; at += 2) {
+    const flags = bytes[at + 1]!;
+    routes.push({ net: bytes[at]!, family: flags & ROUTE_IPV6 ? 6 : 4, isCutOff: (flags & ROUTE_CUT_OFF) !== 0 });
+  }
+  return routes;
 }

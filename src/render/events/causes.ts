@@ -9,7 +9,7 @@ const PLACEMENT: Readonly<Record<PlacementCause, string>> = {
   'node-leaving': 'batond is stopping on the active node',
   'node-halted': 'an operator took the active node out of service',
   'node-removed': 'an operator removed the active node from the cluster',
-  'net-down': "the active node has no working interface on the package's network",
+  'net-down': "the active node has no working interface or route on the package's network",
   'check-failed': 'a health check failed',
   'program-failed': 'a program of the package failed',
   unclean: 'a program or storage of the package could not be confirmed as stopped',

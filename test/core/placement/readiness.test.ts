@@ -1,5 +1,6 @@
 /** Tests that failed readiness tests prevent voluntary moves, and never a failover. */
 import { describe, expect, test } from 'vitest';
+import { decidePlacements } from '../../../src/core/placement/placement.js';
 import { planRequest } from '../../../src/core/placement/request-planning.js';
 import type { NodeSnapshot } from '../../../src/core/placement/state.js';
 import type { ClusterRequest } from '../../../src/core/request.js';
@@ -105,4 +106,18 @@ test.each([
     { ...web, nodePriorities: { alpha: 101, beta: 100 }, checks: [{ ...TCP_CHECK, weight: 2, ...more }] },
   ];
   expect(plan({ ...pair(result(1), result(onAlpha)), packages }, halt)).toHaveProperty(outcome);
+});
+
+test.each<[string, Fault, string]>([
+  ['can reach the API', {}, 'beta'],
+  ['cannot reach the API either', { failedTests: ['provider'] }, 'gamma'],
+])('the active node has no route to the clients or the provider, and the first standby %s', (_, beta, expected) => {
+  const cloud = makePackage('web', { providerAddresses: [] });
+  const setup = { packages: [cloud], placements: ['web@alpha'], nodes: { beta } };
+  const snapshot = { ...makeSnapshot(setup), lasts: () => true };
+  snapshot.clientPaths = new Map([['web', [{ net: 'public', family: 4, addresses: [] }]]]);
+  const alpha = snapshot.nodes['alpha']!;
+  alpha.missingRoutes = [{ net: 'public', family: 4, isCutOff: true }];
+  alpha.jobs['web']!.provider = 'unverified';
+  expect(decidePlacements(snapshot, snapshot.document.orders).verdicts['web']).toMatchObject({ node: expected });
 });

@@ -20,6 +20,17 @@ it('unknown health flags and extra bytes from a later version are ignored', () =
   expect(decodeHealthFlags([{ ...said, bytes: new Uint8Array() }])).toBe(NO_HEALTH_FLAGS);
 });
 
+it('missing routes follow the stranded networks, where earlier versions ignore them', () => {
+  const missingRoutes = [
+    { net: 1, family: 4, isCutOff: true } as const,
+    { net: 0, family: 6, isCutOff: false } as const,
+  ];
+  const flags = { ...NO_HEALTH_FLAGS, missingRoutes };
+  expect(encodeHealthFlags(flags)[0]!.bytes).toEqual(Uint8Array.of(0, 0, 0, 2, 1, 2, 0, 1));
+  for (const each of [flags, { ...flags, strandedNets: [3] }, { ...flags, newcomerForS: 7 }])
+    expect(decodeHealthFlags(encodeHealthFlags(each))).toEqual(each);
+});
+
 it('stranded networks follow the readiness tests', () => {
   const flags = { ...NO_HEALTH_FLAGS, strandedNets: [0, 9] };
   expect(encodeHealthFlags(flags)[0]!.bytes).toEqual(Uint8Array.of(0, 0, 2, 0, 9));

@@ -138,6 +138,10 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
     expect(await call('sysctls')).toEqual({ rpFilter: '2', arpIgnore: '2' });
   });
 
+  it("the netlink worker reports default routes through the host's other interfaces", async () => {
+    expect(await call('otherDefaultRoutes')).toEqual([[4], [4, 6], []]);
+  });
+
   it("the netlink worker follows the MAC addresses of the host's other interfaces, except bridge ports and VRRP's", async () => {
     expect(await call('otherMacs')).toEqual([['02:aa:00:00:00:01'], ['02:aa:00:00:00:02'], []]);
   });

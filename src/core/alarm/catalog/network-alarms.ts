@@ -78,7 +78,7 @@ export const NETWORK_ALARMS = {
   'no-way-out': {
     title: 'Default route lost',
     meaning:
-      'A default route that this node had has disappeared, or its router does not answer. This does not cause a failover.',
+      'A default route that this node had has disappeared, or its router does not answer. A missing route causes a failover only on a routed network, and a silent router never does by itself.',
     effect:
       'Clients in other subnets cannot reach this node or its packages. Clients in the same subnet are not affected.',
     action:

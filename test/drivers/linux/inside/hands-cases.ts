@@ -349,6 +349,30 @@ export async function quiet() {
   return { said };
 }
 
+/** Adds and removes default routes on an interface that is not monitored, and returns the report after each step. */
+export async function otherDefaultRoutes() {
+  buildNics();
+  ip('route flush exact 0.0.0.0/0');
+  ip('-6 route flush exact ::/0');
+  ip('link add other0 type veth peer name other1');
+  for (const nic of ['other0', 'other1']) ip(`link set ${nic} up`);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
+  await bench.until((said) => said.kind === 'host-observed' && said);
+  const reports = (): number[][] =>
+    bench.said.flatMap((said) =>
+      said.kind === 'host-observed' && said.otherDefaultRoutes ? [said.otherDefaultRoutes] : [],
+    );
+  for (const command of ['route add default dev other0', '-6 route add default dev other0', 'link set other0 down']) {
+    const before = reports().length;
+    ip(command);
+    // A change of a monitored NIC saves the wait for the next periodic reading.
+    ip(`link set eth1 mtu ${1400 + before}`);
+    await until(() => reports().length > before);
+  }
+  await bench.end();
+  return reports();
+}
+
 /** Adds, changes and removes interfaces that are not monitored, and returns the MAC addresses reported after each step. */
 export async function otherMacs() {
   buildNics();

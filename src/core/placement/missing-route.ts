@@ -1,0 +1,38 @@
+/**
+ * Moves a routed package away from a node that has no route to its clients. baton does not restore the route, which
+ * belongs to the host's network configuration.
+ */
+import type { Ms } from '../input.js';
+import type { NamedMissingRoute } from '../membership/node-view.js';
+import { dependencyGroup, shouldRunAutomatically, whyRunningGroupCannotMoveToNode } from './group.js';
+import { decidePackageMoveOffNode } from './leaving.js';
+import { describeMissingRoute, missingRoutesOf } from './readiness-tests.js';
+import type { PackagePlacementInputs, PlacementVerdict } from './verdict.js';
+
+/** The time that a DHCP client, a network manager or a routing daemon gets to put the route back. */
+const RESTORE_WAIT_MS: Ms = 5000;
+
+/** Returns null unless the package, or one that depends on it, is cut off on `node` and another node is better off. */
+export function moveIfRouteIsMissing(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate, allowed } = inputs;
+  if (picture.nodes[node]?.missingRoutes === undefined || candidate.dependsOn.length > 0) return null;
+  const group = dependencyGroup(picture.packages, candidate).filter(
+    (member) => member === candidate || shouldRunAutomatically(picture, orders, member),
+  );
+  const missingOn = (other: string): NamedMissingRoute[] =>
+    group.flatMap((member) => missingRoutesOf(picture, member, other));
+  const missing = missingOn(node);
+  const lost = missing.find(({ isCutOff }) => isCutOff);
+  if (lost === undefined) return null;
+  const isAlsoMissingHere = ({ net, family }: NamedMissingRoute): boolean =>
+    missing.some((route) => route.net === net && route.family === family);
+  const better = allowed.filter(
+    (other) =>
+      missingOn(other).every((route) => route.family !== lost.family && isAlsoMissingHere(route)) &&
+      whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, other, false) === null,
+  );
+  if (better.length === 0 || !picture.lasts(`no-route ${candidate.name}@${node}`, RESTORE_WAIT_MS)) return null;
+  const why = [describeMissingRoute(lost, node)];
+  const verdict = decidePackageMoveOffNode({ ...inputs, allowed: better }, node, 'net-down', why);
+  return verdict.to === 'node' && verdict.node !== node ? verdict : null;
+}
