@@ -39,7 +39,7 @@ async function failuresOf(scenario: Scenario): Promise<string[]> {
   const lab = await openScenarioBackend(scenario.labs.includes('simulator') ? 'simulator' : 'kernel', scenario);
   if (typeof lab === 'string') throw new Error(lab);
   const { failures, broken } = await runScenario(scenario, lab);
-  // A listed scenario may miss its expectations, but must not break an invariant.
+  // A listed scenario may miss its expectations, but must run to its end.
   expect(broken).toBeUndefined();
   return failures;
 }
