@@ -1,6 +1,7 @@
 import { isConfiguredRoute, formatRoute } from '../../../drivers/route-text.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms, Route } from '../../core/input.js';
+import { onlyMonitors } from '../../core/takeover/involvement.js';
 import { isSubstituteRoute, originalRoute } from '../../core/takeover/switch/substitute-routes.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { maxKernelChangeMs } from './bounds.js';
@@ -240,7 +241,7 @@ function without(from: readonly string[], there: readonly string[]): string[] {
 /**
  * Rule S7 at the end of a run: in the steady state, each node has its boot-time routes, apart from their device,
  * however its NICs went down and came back. An interface failover may preserve every route that it finds, and the host
- * may still have lost its default route.
+ * may still have lost its default route. A node that only monitors its links must not restore routes.
  */
 export class BootRoutesIntactAtEndInvariant implements Invariant {
   readonly name = 'S7';
@@ -253,9 +254,11 @@ export class BootRoutesIntactAtEndInvariant implements Invariant {
   }
 
   ended(): void {
+    const { cluster } = this.#facts;
     for (const node of this.#facts.nodes) {
       const host = this.#facts.host(node);
       if (!host.powered || host.awakeSince === Infinity) continue;
+      if (cluster.nodes.some((self) => self.name === node && onlyMonitors({ cluster, self }))) continue;
       const there = new Set(host.routes().flatMap((route) => routesToPreserve([route])));
       for (const text of this.#lab.routesAtBoot(node).flatMap((route) => routesToPreserve([route])))
         if (!there.has(text))
