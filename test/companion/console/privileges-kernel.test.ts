@@ -72,7 +72,9 @@ describe.skipIf(!asRoot)('the HTTP process (needs root)', { timeout: 120_000 }, 
   ])('it does not start if %s', (_, wrapper) => {
     const { status, channel } = confine(wrapper, 7780);
     expect(status).toBe('');
-    expect(JSON.parse(channel)).toEqual({ type: 'failed', reason: expect.stringContaining('must not run as root') });
+    const { type, reason } = JSON.parse(channel) as Record<string, string>;
+    expect(type).toBe('failed');
+    expect(reason).toContain('must not run as root');
   });
 
   test.skipIf(!hasSystemd)(
