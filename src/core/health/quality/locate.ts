@@ -55,7 +55,7 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
   const rate = lossRatio(sumTallies(own));
   if (own.some((path) => path.lost < 2 || isGood(path, rate))) return null;
   const others = measuredPaths(matrix).filter((path) => !touches(path, nic));
-  const good = others.filter((path) => isGood(path, rate));
+  const good = others.filter((path) => isGood(path, rate) && !omitsComparableLoss(path, rate));
   const isConfirmedByPeers = isOutvoted(own, good, way) && (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
   // A request to a target makes a round trip, so it says nothing about a direction whose loss the other one dwarfs.
   const isWitnessed =
@@ -64,6 +64,14 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
     own.some((path) => reachesTargetsWorse(matrix, nic, farEnd(path, way)));
   if (!isConfirmedByPeers && !isWitnessed) return null;
   return own.filter(isLossy).map((path) => farEnd(path, way));
+}
+
+/**
+ * Returns whether the path's evidence leaves out a burst that is significant beside this rate. The suspected paths may
+ * still count the same burst, and a stalled daemon may have seen only a part of it.
+ */
+function omitsComparableLoss(path: MeasuredPath, rate: number): boolean {
+  return path.lossRatio - lossRatio(path) > rate / CLEAR_FACTOR ** 2;
 }
 
 /** Returns whether the far ends of one NIC's paths lose clearly less on their `good` paths with other NICs. */

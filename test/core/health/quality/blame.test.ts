@@ -10,7 +10,7 @@ const SENT = 1000;
 function blamedSenders(
   lossOf: (from: string, to: string) => number | null,
   witnesses: LossMatrix['witnesses'] = {},
-  sentTo: (to: string) => number = () => SENT,
+  { sentTo = (_: string): number => SENT, omittedPercent = 0 } = {},
 ): string[] {
   const measure = (from: string, to: string): MeasuredPath => {
     const percent = lossOf(from, to);
@@ -18,7 +18,7 @@ function blamedSenders(
     const tally = { sent, lost: ((percent ?? 0) * sent) / 100 };
     const state = percent === null ? 'congested' : percent > 2 ? 'lossy' : 'clean';
     const large = { sent: tally.sent / 2, lost: tally.lost / 2 };
-    const lossRatio = (percent ?? 0) / 100;
+    const lossRatio = ((percent ?? 0) + omittedPercent) / 100;
     return { from, to, state, ...tally, large, total: tally, lossRatio, roundTripMs: null, jitterMs: null };
   };
   const paths = NICS.flatMap((from) => NICS.filter((to) => to !== from).map((to) => measure(from, to)));
@@ -54,7 +54,7 @@ test('requests to the target that a trunk loses on their way back do not make ba
 
 test('a lossy trunk blames no NIC, although the path on its own side has too few probes to look better', () => {
   const lossOf = (from: string, to: string): number => (crossesTrunk(from, to) ? 8 : from.endsWith('eth0') ? 4 : 2);
-  expect(blamedSenders(lossOf, {}, (to) => (to.endsWith('eth0') ? 50 : SENT))).toEqual([]);
+  expect(blamedSenders(lossOf, {}, { sentTo: (to) => (to.endsWith('eth0') ? 50 : SENT) })).toEqual([]);
 });
 
 test('a NIC is not blamed for a path whose receiver loses as much from every sender', () => {
@@ -67,4 +67,11 @@ test('the ping targets blame no NIC if every path between the other NICs loses a
   const witness = (lost: number) => ({ echo: { sent: 0, lost: 0 }, probe: { sent: 150, lost } });
   const lostBy: Record<string, number> = { 'alpha/eth0': 12, 'beta/eth0': 8, 'alpha/eth1': 23, 'beta/eth1': 35 };
   expect(blamedSenders(lossOf, Object.fromEntries(NICS.map((nic) => [nic, witness(lostBy[nic]!)])))).toEqual([]);
+});
+
+test.each([
+  ['is not blamed for a burst that the other paths have left out of their evidence', 2, []],
+  ['is blamed although the other paths have had a much smaller burst', 0.5, ['alpha/eth0']],
+])('a NIC %s', (_, omittedPercent, blamed) => {
+  expect(blamedSenders((from) => (from === 'alpha/eth0' ? 9 : 0), {}, { omittedPercent })).toEqual(blamed);
 });
