@@ -39,9 +39,6 @@ const ADDRESSES = ['10.77.0.1', 'fd77::1', ...RESOURCES.map(({ address }) => add
 const inEverySubnet = (host: number): string[] =>
   [77, 80, 81, 89].flatMap((subnet) => [`10.${subnet}.0.${host}/24`, `fd${subnet}::${host}/64`]);
 
-/** Silent failures in quick succession would count as packet loss, and delay the failbacks. */
-const quality = { reportOnly: true };
-
 const network = (options: object): Scenario =>
   parseScenario(
     JSON.stringify({
@@ -59,7 +56,7 @@ const network = (options: object): Scenario =>
       cluster: {
         quorum: 'none',
         nets: {
-          public: { heartbeat: 'public', targets: ['10.77.0.254'], upDelay: '200ms', flapMax: 10, quality, ...options },
+          public: { heartbeat: 'public', targets: ['10.77.0.254'], upDelay: '200ms', flapMax: 10, ...options },
         },
         nodes: {
           alpha: { public: { primary: 'eth0', standby: ['eth1'], address: ['10.77.0.1/24', 'fd77::1/64'] } },
@@ -73,23 +70,32 @@ const network = (options: object): Scenario =>
     'interface-failovers.yaml',
   );
 
-/** Each row has a fault, the end of a fault or a command, and the interface that is active afterward. */
-const STEPS = [
-  ['command', 'link switch alpha --net public --to eth1', 'eth1'],
-  ['command', 'link switch alpha --net public --to eth0', 'eth0'],
-  ['fault', 'cut alpha.eth0', 'eth1'],
-  ['heal', 'cut alpha.eth0', 'eth0'],
-  // The failback must have left nothing on the standby.
-  ['fault', 'drop both alpha.eth1', 'eth0'],
-  ['heal', 'drop both alpha.eth1', 'eth0'],
-  ['fault', 'drop both alpha.eth0', 'eth1'],
-  ['heal', 'drop both alpha.eth0', 'eth0'],
-  ['fault', 'drop out alpha.eth0', 'eth1'],
-  ['heal', 'drop out alpha.eth0', 'eth0'],
-  ['fault', 'admin-down alpha.eth0', 'eth1'],
-  ['heal', 'admin-down alpha.eth0', 'eth0'],
-  ['fault', 'delete alpha.eth0', 'eth1'],
-] as const;
+/** A fault, the end of a fault or a command, and the interface that is active afterward. */
+type Step = ['fault' | 'heal' | 'command', string, string];
+
+const failoverAndBack = (fault: string): Step[] => [
+  ['fault', fault, 'eth1'],
+  ['heal', fault, 'eth0'],
+];
+
+/** Each silent failure has its own cluster, because two within a minute count as packet loss and delay the failback. */
+const SEQUENCES: Record<string, Step[]> = {
+  'commands and failures that the kernel reports': [
+    ['command', 'link switch alpha --net public --to eth1', 'eth1'],
+    ['command', 'link switch alpha --net public --to eth0', 'eth0'],
+    ...failoverAndBack('admin-down alpha.eth0'),
+    ...failoverAndBack('cut alpha.eth0'),
+    // The failback must have left nothing on the standby.
+    ['fault', 'drop both alpha.eth1', 'eth0'],
+    ['heal', 'drop both alpha.eth1', 'eth0'],
+    ['fault', 'delete alpha.eth0', 'eth1'],
+  ],
+  'a silent failure': failoverAndBack('drop both alpha.eth0'),
+  'a one-way failure': failoverAndBack('drop out alpha.eth0'),
+};
+const CASES = Object.keys(SEQUENCES).flatMap((name) =>
+  [{}, { mac: 'follow' }].map((options) => [name, options] as const),
+);
 
 const SERVER = `net.createServer((socket) => socket.on('error', () => {}).end('served')).listen(80)`;
 /** Prints each address from which a new connection receives nothing. */
@@ -117,10 +123,10 @@ function connectRemoteClient(lab: NamespacesLab): void {
 
 const reason = kernelLabUnavailableReason(network({}));
 
-it.skipIf(reason !== null).for([{}, { mac: 'follow' }])(
-  `every virtual IP accepts connections after every kind of interface failover, on a network with %j ${reason ?? ''}`,
+it.skipIf(reason !== null).for(CASES)(
+  `every virtual IP accepts connections after %s, on a network with %j ${reason ?? ''}`,
   { timeout: 240_000, tags: 'release' },
-  async (options) => {
+  async ([name, options]) => {
     const lab = new NamespacesLab();
     onTestFinished(() => lab.destroy());
     printJournalOnFailure(lab);
@@ -149,7 +155,7 @@ it.skipIf(reason !== null).for([{}, { mac: 'follow' }])(
 
     await Promise.all(['alpha', 'beta'].map((node) => lab.startDaemon(node)));
     await expect.poll(unserved, PATIENTLY).toEqual([]);
-    for (const [kind, text, active] of STEPS) {
+    for (const [kind, text, active] of SEQUENCES[name]!) {
       const message = `after the ${kind} "${text}"`;
       if (kind === 'fault') await lab.injectFault(parseFault(text));
       else if (kind === 'heal') await lab.clearFault(parseFault(text));
