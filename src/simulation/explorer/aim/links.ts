@@ -12,7 +12,16 @@ import {
   buildClusterFromSpec,
   buildSchedule,
   type GeneratedClusterAndSchedule,
+  type StrategyClusterSpec,
 } from './fixture.js';
+
+/** A node that only monitors its links repairs nothing, so nodes without a standby get the default package and a third voter. */
+function specWithRoutes({ standby }: { standby: boolean }): StrategyClusterSpec {
+  const nodes = standby ? 2 : 3;
+  const spec: StrategyClusterSpec = { ...clusterSpecWithRoutes(nodes), nodes, standby };
+  if (!standby) delete spec.packages;
+  return spec;
+}
 
 /**
  * Boots a node whose host configures its addresses only when the primary NIC gets a carrier. That happens before the
@@ -21,9 +30,7 @@ import {
 function bootsInAnyOrder(random: Random): GeneratedClusterAndSchedule {
   const net = { upDelay: pick(random, ['500ms', '4s']) };
   const drawn = buildClusterFromSpec('boots-in-any-order', {
-    ...clusterSpecWithRoutes(2),
-    nodes: 2,
-    standby: chance(random, 0.8),
+    ...specWithRoutes({ standby: chance(random, 0.8) }),
     net,
   });
   const offMs = Math.round(random.between(20, 400));
@@ -40,9 +47,7 @@ function bootsInAnyOrder(random: Random): GeneratedClusterAndSchedule {
 
 function setDownAndUp(random: Random): GeneratedClusterAndSchedule {
   const drawn = buildClusterFromSpec('set-down-and-up', {
-    ...clusterSpecWithRoutes(2),
-    nodes: 2,
-    standby: chance(random, 0.4),
+    ...specWithRoutes({ standby: chance(random, 0.4) }),
   });
   const injections = Array.from({ length: pick(random, [1, 1, 2, 3]) }, (_, n) =>
     faultAt(
@@ -57,9 +62,7 @@ function setDownAndUp(random: Random): GeneratedClusterAndSchedule {
 function networkRestart(random: Random): GeneratedClusterAndSchedule {
   const net = { upDelay: pick(random, ['500ms', '4s']) };
   const drawn = buildClusterFromSpec('network-restart', {
-    ...clusterSpecWithRoutes(2),
-    nodes: 2,
-    standby: chance(random, 0.5),
+    ...specWithRoutes({ standby: chance(random, 0.5) }),
     net,
   });
   const downMs = Math.round(random.between(20, pick(random, [100, 800, 4000])));
