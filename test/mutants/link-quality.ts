@@ -14,7 +14,7 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['S26'],
     aim: 'lossy-links',
-    seed: 29,
+    seed: 54,
   },
   {
     name: 'blamed-without-comparison',
