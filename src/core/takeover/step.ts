@@ -114,7 +114,7 @@ function evaluateNets(context: TakeoverContext, input: Input): boolean {
   let looked = false;
   for (const own of netsAffectedByInput(world.self, input)) {
     const net = state.nets[own.net];
-    if (!net || canSkipNetEvaluation(context.now, own, net, context.verdict(net.active))) continue;
+    if (!net || canSkipNetEvaluation(context.now, own, net, context.verdict(net.active), input)) continue;
     failOverOrRepairNetIfNeeded(context, own, net);
     looked = true;
   }

@@ -213,7 +213,7 @@ function hasNothingDue({ world, state, now, health }: TakeoverStageContext, inpu
     return false;
   for (const own of netsAffectedByInput(world.self, input)) {
     const net = state.nets[own.net];
-    if (net && !canSkipNetEvaluation(now, own, net, nicVerdict(health, net.active))) return false;
+    if (net && !canSkipNetEvaluation(now, own, net, nicVerdict(health, net.active), input)) return false;
   }
   return true;
 }

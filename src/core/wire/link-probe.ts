@@ -22,6 +22,11 @@ import type { HeartbeatPart } from './part.js';
 import { authenticateFrame, beginFrame, POLL_HMAC_LENGTH, sealFrame, type PollDropReason } from './poll.js';
 
 export const LINK_PROBE_VERSION = 2;
+
+/** Returns whether the frame has the header of a link probe. It is not authenticated. */
+export function isLinkProbeFrame(frame: Uint8Array): boolean {
+  return frame[ETHERNET_HEADER_LENGTH] === LINK_PROBE_VERSION && readEtherType(frame) === ETHERTYPE_POLL;
+}
 export const LINK_PROBE_PART_KIND = 14;
 /** With this many entries, a report still leaves the probe small. */
 export const REPORT_ENTRIES_MAX = 12;
@@ -218,7 +223,7 @@ export function writeHostDelay(frame: Uint8Array, delayMs: Ms): void {
 
 /** Returns the sender's delay and clears it in the frame. Returns null for any frame but a link probe. */
 export function takeHostDelay(frame: Uint8Array): Ms | null {
-  if (frame[14] !== LINK_PROBE_VERSION || readEtherType(frame) !== ETHERTYPE_POLL) return null;
+  if (!isLinkProbeFrame(frame)) return null;
   const at = hostDelayOffset(frame);
   if (at + HOST_DELAY_LENGTH > frame.length) return null;
   const delayMs = numberAt(frame, at, HOST_DELAY_LENGTH) / 1000;

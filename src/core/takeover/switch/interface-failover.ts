@@ -14,7 +14,8 @@
 import type { Cause } from '../../cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/nic-state.js';
-import type { Ms } from '../../input.js';
+import type { Input, Ms } from '../../input.js';
+import { isLinkProbeFrame } from '../../wire/link-probe.js';
 import { isRoutedNet } from '../../routed.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
@@ -64,11 +65,14 @@ export function canSkipNetEvaluation(
   own: NodeNet,
   net: NetState,
   { health, reason, loss }: NicHealthVerdict,
+  input: Input,
 ): boolean {
-  if (net.dirty || net.change !== null || net.following !== null || net.unseen.length > 0 || net.active !== own.primary)
-    return false;
-  if ((net.lookAt !== null && net.lookAt <= now) || net.manual || (loss?.cleaner.length ?? 0) > 0) return false;
-  return health !== 'down' && health === net.health && (reason ?? '') === net.reason;
+  if (net.dirty || net.change !== null || net.following !== null || net.unseen.length > 0) return false;
+  if (net.lookAt !== null && net.lookAt <= now) return false;
+  if (health === 'down' || health !== net.health || (reason ?? '') !== net.reason) return false;
+  const dependsOnOtherVerdicts = net.active !== own.primary || net.manual || (loss?.cleaner.length ?? 0) > 0;
+  // A loss test brings a thousand probes a second, and none changes a verdict. Evaluating each would delay the heartbeats.
+  return !dependsOnOtherVerdicts || (input.kind === 'frame-received' && isLinkProbeFrame(input.bytes));
 }
 
 export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeNet, net: NetState): void {
