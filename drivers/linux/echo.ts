@@ -232,8 +232,8 @@ function blockAllTypesExcept(length: number, type: number): Uint8Array {
   return new Uint8Array(words.buffer);
 }
 
-const bytesEqual = (one: Uint8Array, other: Uint8Array): boolean =>
-  one.length === other.length && one.every((byte, i) => byte === other[i]);
+const bytesEqual = (first: Uint8Array, second: Uint8Array): boolean =>
+  first.length === second.length && first.every((byte, i) => byte === second[i]);
 
 /** Builds a struct sockaddr_in or sockaddr_in6. For a link-local target, the scope ID selects the link. */
 function socketAddress(ip: Uint8Array, ifindex: number): Uint8Array {

@@ -137,7 +137,7 @@ function deleteV4(host: AddressesHost, nic: Nic, held: Address): void {
   const primary = (held.flags & IFA_F.secondary) === 0;
   const secondaries = primary ? nic.addresses.filter((one) => one !== held && sameSubnet(one, held)) : [];
   const promotes = host.effectiveSysctl('ipv4/conf', nic.name, 'promote_secondaries') > 0;
-  if (!promotes) for (const one of secondaries) drop(host, nic, one);
+  if (!promotes) for (const address of secondaries) drop(host, nic, address);
   drop(host, nic, held);
   if (primary) {
     host.routes.delete(host.routes.prefixRoute(nic, 4, held.local, held.prefixLength, held.metric));
@@ -209,10 +209,10 @@ function detectDuplicates(host: AddressesHost, nic: Nic, held: Address): void {
   });
 }
 
-function sameSubnet(one: Address, other: Address): boolean {
+function sameSubnet(first: Address, second: Address): boolean {
   return (
-    one.family === other.family &&
-    one.prefixLength === other.prefixLength &&
-    samePrefix(one.local, other.local, one.prefixLength)
+    first.family === second.family &&
+    first.prefixLength === second.prefixLength &&
+    samePrefix(first.local, second.local, first.prefixLength)
   );
 }

@@ -142,10 +142,10 @@ export class Port implements CableEnd {
 
 /** Connects two bridges with a trunk cable. */
 export function connectBridgesWithTrunk(world: SimulationEnvironment, left: Bridge, right: Bridge): Cable {
-  const one = left.port();
+  const leftPort = left.port();
   const other = right.port();
-  const cable = new Cable(world, `${left.name}-${right.name}`, one, other);
-  one.cable = cable;
+  const cable = new Cable(world, `${left.name}-${right.name}`, leftPort, other);
+  leftPort.cable = cable;
   other.cable = cable;
   cable.updateCarrier();
   return cable;

@@ -76,12 +76,12 @@ export class Cable {
   #closed = false;
   #carrier = false;
 
-  constructor(world: SimulationEnvironment, name: string, one: CableEnd, other: CableEnd) {
+  constructor(world: SimulationEnvironment, name: string, first: CableEnd, second: CableEnd) {
     this.#world = world;
     this.#random = world.random.stream(`cable ${name}`);
     this.#randomOfLong = world.random.stream(`cable ${name} long`);
     this.#randomOfProbes = world.random.stream(`cable ${name} probes`);
-    this.ends = [one, other];
+    this.ends = [first, second];
   }
 
   get carrier(): boolean {

@@ -552,10 +552,10 @@ export class SimulatorDriver implements Driver {
   #check(action: RunHealthCheckAction): void {
     const { package: name, check } = action;
     const { host, packages } = this.#options;
-    const one = packages?.find((it) => it.name === name);
-    const endpoint = one && outsideEndpoint(one, action);
-    if (endpoint) return runOutsideCheck(host, { ...action, ...endpoint, one }, (input) => this.#results.add(input));
-    const nth = (one?.checks ?? []).findIndex(({ target }) => target === check) + 1;
+    const pkg = packages?.find((it) => it.name === name);
+    const endpoint = pkg && outsideEndpoint(pkg, action);
+    if (endpoint) return runOutsideCheck(host, { ...action, ...endpoint, pkg }, (input) => this.#results.add(input));
+    const nth = (pkg?.checks ?? []).findIndex(({ target }) => target === check) + 1;
     runLocalCheck(host, action, nth, (input) => this.#results.add(input));
   }
 

@@ -464,19 +464,19 @@ export class SimulatorLab implements ScenarioTestEnvironment {
 
   ownershipIntervals(): OwnershipInterval[] {
     const holds = this.#watcher?.holds() ?? [];
-    return holds.map((one) => ({
-      ...one,
-      fromMs: this.toScenarioTime(one.fromMs),
-      toMs: this.toScenarioTime(one.toMs),
+    return holds.map((hold) => ({
+      ...hold,
+      fromMs: this.toScenarioTime(hold.fromMs),
+      toMs: this.toScenarioTime(hold.toMs),
     }));
   }
 
   overlaps(): SplitBrainInterval[] {
     const overlaps = this.#watcher?.overlaps() ?? [];
-    return overlaps.map((one) => ({
-      ...one,
-      fromMs: this.toScenarioTime(one.fromMs),
-      toMs: this.toScenarioTime(one.toMs),
+    return overlaps.map((overlap) => ({
+      ...overlap,
+      fromMs: this.toScenarioTime(overlap.fromMs),
+      toMs: this.toScenarioTime(overlap.toMs),
     }));
   }
 

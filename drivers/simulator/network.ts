@@ -189,8 +189,8 @@ function addBootAddress(host: Host, nic: string, text: string): void {
 
 function addBootAddresses(host: Host, cluster: Cluster): void {
   for (const net of cluster.nodes.find((node) => node.name === host.name)?.nets ?? [])
-    for (const one of net.addresses)
-      if (host.nics.has(net.primary)) addBootAddress(host, net.primary, `${one.address}/${one.prefixLength}`);
+    for (const prefix of net.addresses)
+      if (host.nics.has(net.primary)) addBootAddress(host, net.primary, `${prefix.address}/${prefix.prefixLength}`);
 }
 
 /** Adds a permanent neighbor in the syntax of `ip neigh add`, such as `10.77.0.9 lladdr 02:00:00:00:00:09 dev eth0`. */

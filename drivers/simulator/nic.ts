@@ -126,7 +126,8 @@ export class Nic implements CableEnd {
 
   /** Returns whether the NIC has the address and it is not tentative. */
   has(address: string): boolean {
-    for (const one of this.addresses) if (one.local === address && (one.flags & IFA_F.tentative) === 0) return true;
+    for (const assigned of this.addresses)
+      if (assigned.local === address && (assigned.flags & IFA_F.tentative) === 0) return true;
     return false;
   }
 

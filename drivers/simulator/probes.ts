@@ -61,9 +61,9 @@ function watchHandshakes(
  * Returns where an outside check connects, or null for one of the package's health checks. The simulator resolves no
  * names and runs no commands, so such a check goes to the package's first address.
  */
-export function outsideEndpoint(one: Package, { id, check }: RunHealthCheckAction): Endpoint | null {
-  if (id >= 0 || one.checks?.some(({ target }) => target === check)) return null;
-  const [named, addresses] = [endpointOfCheck(check), clientAddressesOf(one)];
+export function outsideEndpoint(pkg: Package, { id, check }: RunHealthCheckAction): Endpoint | null {
+  if (id >= 0 || pkg.checks?.some(({ target }) => target === check)) return null;
+  const [named, addresses] = [endpointOfCheck(check), clientAddressesOf(pkg)];
   const address = addresses.find((it) => it === named?.host) ?? addresses[0];
   return address === undefined ? null : { address, port: named?.port ?? 0 };
 }
@@ -71,11 +71,11 @@ export function outsideEndpoint(one: Package, { id, check }: RunHealthCheckActio
 /** Runs an outside check. It tests the same service as the package's first health check of that port. */
 export function runOutsideCheck(
   host: Host,
-  { id, withinMs, one, address, port }: RunHealthCheckAction & Endpoint & { one: Package },
+  { id, withinMs, pkg, address, port }: RunHealthCheckAction & Endpoint & { pkg: Package },
   deliver: (input: HealthCheckResultInput) => void,
 ): void {
   const { clock } = host.world;
-  const nth = (one.checks ?? []).findIndex(({ target }) => endpointOfCheck(target)?.port === port) + 1;
+  const nth = (pkg.checks ?? []).findIndex(({ target }) => endpointOfCheck(target)?.port === port) + 1;
   let isDone = false;
   const finish = (text: string): void => {
     if (!isDone) deliver({ kind: 'check-answered', id, result: text === '' ? 'passes' : 'fails', text });
@@ -87,7 +87,7 @@ export function runOutsideCheck(
     if (isDone) return;
     clock.after(retransmitMs, () => connect(2 * retransmitMs));
     if (host.owns(address)) {
-      if (host.gate.acceptsNewTraffic(address)) onAnswer(host.services.stateForCheck(one.name, nth).isOn);
+      if (host.gate.acceptsNewTraffic(address)) onAnswer(host.services.stateForCheck(pkg.name, nth).isOn);
       return;
     }
     const route = host.routes.lookup(address);
@@ -100,7 +100,7 @@ export function runOutsideCheck(
       what: 'segment',
       segment: { connection: `${host.name}:${id}`, flag: 'syn', isFromServer: false },
       isProbe: true,
-      check: { package: one.name, nth, port, onAnswer },
+      check: { package: pkg.name, nth, port, onAnswer },
       trace: { answered: () => {}, chance: null, counted: [] },
     });
   };

@@ -10,7 +10,7 @@ import { SimulatedProvider } from './provider.js';
 
 /** Adds the provider if any of the scenario's configurations has provider addresses. */
 export function connectProvider(network: Network, { topology }: Scenario, clusters: readonly Cluster[]): void {
-  const entries = clusters.flatMap(({ packages }) => packages.flatMap((one) => one.providerAddresses ?? []));
+  const entries = clusters.flatMap(({ packages }) => packages.flatMap((pkg) => pkg.providerAddresses ?? []));
   if (entries.length === 0) return;
   const ids = new Map(entries.map((entry) => [entry.label, entry.ids]));
   const provider = new SimulatedProvider(network.world, topology.provider ?? providerSchema.parse({}), ids);

@@ -85,7 +85,7 @@ export class Routes {
   }
 
   rename(from: string, to: string): void {
-    const renamed = <T extends { nic: string }>(one: T): T => (one.nic === from ? { ...one, nic: to } : one);
+    const renamed = <T extends { nic: string }>(item: T): T => (item.nic === from ? { ...item, nic: to } : item);
     for (const [at, route] of this.list.entries()) {
       const { nextHops } = route;
       this.list[at] = renamed(nextHops === undefined ? route : { ...route, nextHops: nextHops.map(renamed) });

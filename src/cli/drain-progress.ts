@@ -42,7 +42,7 @@ export async function withDrains(
   const all = (await control.status().catch(() => null))?.status.packages ?? [];
   const withinMs = performance.now() - startedAt;
   const packages = all.filter(
-    (one) => (!('package' in request) || one.name === request.package) && drainNotes([one], withinMs).length > 0,
+    (pkg) => (!('package' in request) || pkg.name === request.package) && drainNotes([pkg], withinMs).length > 0,
   );
   if (packages.length === 0) return result;
   const drains = Object.fromEntries(packages.map(({ name, drain, lastDrain }) => [name, lastDrain ?? drain]));

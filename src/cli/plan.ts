@@ -97,8 +97,8 @@ export async function planConfigChange(
     !hasMajority &&
     (changes.length === 0 || status.membership?.quorum === false);
   const { cold, halts } = computeConfigChange(base.cluster, next.cluster);
-  const isRunning = (one: string): boolean =>
-    status.packages.some((it) => it.name === one && it.state !== 'halted' && it.node !== null);
+  const isRunning = (name: string): boolean =>
+    status.packages.some((it) => it.name === name && it.state !== 'halted' && it.node !== null);
   const plan: ConfigChangePlan = {
     file: name,
     revision: status.file?.number ?? 1,
@@ -111,15 +111,15 @@ export async function planConfigChange(
     moves: movesBeforeChange(status, now.cluster, next.cluster, away),
     restarted: now.cluster.packages
       .filter(
-        (one) =>
-          isRunning(one.name) &&
-          one.exclusive !== undefined &&
+        (pkg) =>
+          isRunning(pkg.name) &&
+          pkg.exclusive !== undefined &&
           haveProgramsChanged(
-            one,
-            next.cluster.packages.find((it) => it.name === one.name),
+            pkg,
+            next.cluster.packages.find((it) => it.name === pkg.name),
           ),
       )
-      .map((one) => one.name),
+      .map((pkg) => pkg.name),
     toHalt: halts.filter(isRunning),
     addresses: null,
     ...(differing.length > 0 && { differing }),
@@ -183,7 +183,7 @@ function movesBeforeChange(
   away: readonly string[],
 ): ConfigChangePlan['moves'] {
   return packages.flatMap(({ name, node, state }) => {
-    const [was, is] = [now, next].map((cluster) => cluster.packages.find((one) => one.name === name));
+    const [was, is] = [now, next].map((cluster) => cluster.packages.find((pkg) => pkg.name === name));
     if (node === null || state === 'halted' || away.includes(node) || !was || !is || is.nodes.includes(node)) return [];
     const to = is.nodes.find((other) => was.nodes.includes(other) && !away.includes(other)) ?? null;
     return to === null && hasNode(next, node) ? [] : { package: name, from: node, to };

@@ -16,7 +16,7 @@ const BLOCKED_ADDRESSES_MAX = 200;
 
 type Floating = PackageResource & { kind: 'address'; package: string };
 
-const isJsonEqual = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
+const isJsonEqual = (first: unknown, second: unknown): boolean => JSON.stringify(first) === JSON.stringify(second);
 
 export function computeConfigChange(before: Cluster, after: Cluster): ConfigChangeImpact {
   const hasPackages = [before, after].map(({ packages }) => packages.length > 0);
@@ -24,7 +24,7 @@ export function computeConfigChange(before: Cluster, after: Cluster): ConfigChan
   // The settings that need a daemon restart disrupt clients only if both the old and the new configuration have
   // packages.
   const cold = hasPackages.every(Boolean) ? restartKeys : [];
-  const exclusive = before.packages.filter((one) => one.exclusive === true || packageIn(after, one.name)?.exclusive);
+  const exclusive = before.packages.filter((pkg) => pkg.exclusive === true || packageIn(after, pkg.name)?.exclusive);
   const restarts = restartKeys.length > 0 || hasPackages[0] !== hasPackages[1];
   return {
     from: before.digest,
@@ -35,7 +35,7 @@ export function computeConfigChange(before: Cluster, after: Cluster): ConfigChan
     goneNics: removedNics(before, after),
     barred: reassignedAddresses(before, after),
     halts: exclusive
-      .filter((one) => restarts || haveProgramsChanged(one, packageIn(after, one.name)))
+      .filter((pkg) => restarts || haveProgramsChanged(pkg, packageIn(after, pkg.name)))
       .map(({ name }) => name),
     cold,
     restarts,
@@ -66,7 +66,7 @@ export function whyChangeIsRefused(before: Cluster, after: Cluster): string[] {
     refusals.push(
       `one change can move at most ${BLOCKED_ADDRESSES_MAX} virtual IPs to other packages; first apply a configuration without them, then add them back`,
     );
-  for (const one of before.packages) refusals.push(...whyProgramsWouldBeConfused(one, packageIn(after, one.name)));
+  for (const pkg of before.packages) refusals.push(...whyProgramsWouldBeConfused(pkg, packageIn(after, pkg.name)));
   if (before.quorum !== 'none' || before.packages.length === 0 || after.packages.length === 0) return refusals;
   if (after.quorum !== 'none') refusals.push(...whyQuorumCannotBegin(before, after));
   else if (before.nodes.some(({ name }, i) => after.nodes.some((node, k) => node.name === name && k !== i)))
@@ -78,7 +78,7 @@ export function whyChangeIsRefused(before: Cluster, after: Cluster): string[] {
 
 /** Programs with the same start command have IDs that differ only in a number, which follows from their order. */
 function whyProgramsWouldBeConfused(before: Package, after: Package | undefined): string[] {
-  const [old, current] = [before, after].map((one) => one?.resources.filter((it) => it.kind !== 'address') ?? []);
+  const [old, current] = [before, after].map((pkg) => pkg?.resources.filter((it) => it.kind !== 'address') ?? []);
   const digestOf = (id: string): string => id.split('#')[0]!;
   const renumbered = old!.find(({ name, id }) =>
     current!.some((it) => it.name === name && it.id !== id && digestOf(it.id) === digestOf(id)),
@@ -134,7 +134,7 @@ function removedNics(before: Cluster, after: Cluster): string[] {
 }
 
 function packageIn({ packages }: Cluster, name: string): Package | undefined {
-  return packages.find((one) => one.name === name);
+  return packages.find((pkg) => pkg.name === name);
 }
 
 /**

@@ -208,12 +208,12 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
     return file.fenceAgents[i]!.timeout === undefined ? { ...agent, mayTakeLonger: true } : agent;
   });
   // The same goes for `detectsCrash` and an implied `preference`, which release 0.3.0 does not know.
-  const packages = content.packages.map((one): Package => {
-    const written = file.packages[one.name]!.checks;
-    const checks = one.checks?.map((check, i) =>
+  const packages = content.packages.map((pkg): Package => {
+    const written = file.packages[pkg.name]!.checks;
+    const checks = pkg.checks?.map((check, i) =>
       withCrashDetection(withImpliedPreference(check, written[i]!), written[i]!, content.nodes),
     );
-    return checks === undefined ? one : { ...one, checks };
+    return checks === undefined ? pkg : { ...pkg, checks };
   });
   return { ...content, fenceAgents, packages, digest: computeConfigDigest(content) };
 }

@@ -44,7 +44,7 @@ export function privilegedSettings(cluster: Cluster, node: string): PrivilegedSe
     [`nodes.${node}.serial`]: cluster.nodes.find(({ name }) => name === node)?.serial?.device,
   };
   return [
-    ...cluster.packages.flatMap((one) => packageSettings(one, node)),
+    ...cluster.packages.flatMap((pkg) => packageSettings(pkg, node)),
     ...cluster.fenceAgents.map(({ run, nodes, action }) => ({
       label: 'a fence agent',
       value: [run, nodes, action],
@@ -61,28 +61,28 @@ export function privilegedSettings(cluster: Cluster, node: string): PrivilegedSe
   ];
 }
 
-function packageSettings(one: Package, node: string): PrivilegedSetting[] {
+function packageSettings(pkg: Package, node: string): PrivilegedSetting[] {
   const settings: PrivilegedSetting[] = [];
-  const add = (what: string, written: object, commands: CommandLine[], user?: string, nodes = one.nodes): void => {
-    const label = `${what} of package ${one.name}`;
+  const add = (what: string, written: object, commands: CommandLine[], user?: string, nodes = pkg.nodes): void => {
+    const label = `${what} of package ${pkg.name}`;
     const value = omitKeys(written, isSchedulingKey);
     settings.push({ label, value });
     // Adding this node to a package makes the package's commands new on this node.
     if (nodes.includes(node)) settings.push({ label, value: [node, value], commands, user });
   };
-  for (const resource of one.resources)
+  for (const resource of pkg.resources)
     if (resource.kind !== 'address') add('a program', resource, Object.values(resource.commands), resource.user);
-  for (const { target, nodes } of configuredChecks(one)) {
+  for (const { target, nodes } of configuredChecks(pkg)) {
     if (target.kind === 'command') add('a health check', target, [target.command], target.user, nodes);
     else if (target.kind === 'http' || target.kind === 'file') add('a health check', target, [], undefined, nodes);
   }
-  if (one.onDrain) add('the onDrain command', { command: one.onDrain }, [one.onDrain]);
-  for (const { nodes, ...hook } of one.hooks ?? [])
+  if (pkg.onDrain) add('the onDrain command', { command: pkg.onDrain }, [pkg.onDrain]);
+  for (const { nodes, ...hook } of pkg.hooks ?? [])
     if (nodes?.includes(node) ?? true) add('a hook', hook, [hook.command], hook.user);
-    else settings.push({ label: `a hook of package ${one.name}`, value: omitKeys(hook, isSchedulingKey) });
-  for (const entry of one.providerAddresses ?? [])
+    else settings.push({ label: `a hook of package ${pkg.name}`, value: omitKeys(hook, isSchedulingKey) });
+  for (const entry of pkg.providerAddresses ?? [])
     add('a provider address', entry, entry.provider ? [] : Object.values(entry.commands));
-  for (const job of one.copy ?? []) add('a copy job', job, job.when ? [job.ssh, job.when] : [job.ssh]);
+  for (const job of pkg.copy ?? []) add('a copy job', job, job.when ? [job.ssh, job.when] : [job.ssh]);
   return settings;
 }
 

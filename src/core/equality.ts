@@ -11,18 +11,19 @@
 export type DecisionInputs = unknown[];
 
 /** Compares plain data to any depth. A property that is undefined equals one that is absent. */
-export function isDeepEqual(one: unknown, other: unknown): boolean {
-  if (one === other) return true;
-  if (!isObject(one) || !isObject(other)) return false;
-  if (Array.isArray(one) || Array.isArray(other)) return isDeepEqualArray(one, other);
-  for (const key in one) if (!isDeepEqual(one[key], other[key])) return false;
-  for (const key in other) if (one[key] === undefined && other[key] !== undefined) return false;
+export function isDeepEqual(first: unknown, second: unknown): boolean {
+  if (first === second) return true;
+  if (!isObject(first) || !isObject(second)) return false;
+  if (Array.isArray(first) || Array.isArray(second)) return isDeepEqualArray(first, second);
+  for (const key in first) if (!isDeepEqual(first[key], second[key])) return false;
+  for (const key in second) if (first[key] === undefined && second[key] !== undefined) return false;
   return true;
 }
 
-function isDeepEqualArray(one: unknown, other: unknown): boolean {
-  if (!Array.isArray(one) || !Array.isArray(other) || one.length !== other.length) return false;
-  for (let at = 0; at < one.length; at++) if (one[at] !== other[at] && !isDeepEqual(one[at], other[at])) return false;
+function isDeepEqualArray(first: unknown, second: unknown): boolean {
+  if (!Array.isArray(first) || !Array.isArray(second) || first.length !== second.length) return false;
+  for (let at = 0; at < first.length; at++)
+    if (first[at] !== second[at] && !isDeepEqual(first[at], second[at])) return false;
   return true;
 }
 

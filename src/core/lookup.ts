@@ -3,7 +3,7 @@ import type { Package } from '../config/cluster.js';
 import { memoizeByObject } from './computed-once.js';
 
 const packagesByName = memoizeByObject(
-  (packages: readonly Package[]) => new Map(packages.map((one) => [one.name, one])),
+  (packages: readonly Package[]) => new Map(packages.map((pkg) => [pkg.name, pkg])),
 );
 
 export function findPackage({ packages }: { packages: readonly Package[] }, name: string): Package | undefined {

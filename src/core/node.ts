@@ -131,32 +131,32 @@ export class Node {
   }
 
   /** Returns this node's health as it concerns the package. */
-  healthFor(one: Package): OwnPackageHealth {
-    return ownPackageHealth(this.#world, this.state.health, one);
+  healthFor(pkg: Package): OwnPackageHealth {
+    return ownPackageHealth(this.#world, this.state.health, pkg);
   }
 
   /** Returns the part of the status that decides whether clients are served, for one package that runs on `node`. */
-  serviceFacts(now: Ms, one: Package, node: string): ServiceFacts {
+  serviceFacts(now: Ms, pkg: Package, node: string): ServiceFacts {
     const { state } = this;
     const world = this.#world;
     const isHere = node === world.self.name;
-    const result = health.checkResultOnNode(world, state.health, node, one.name);
+    const result = health.checkResultOnNode(world, state.health, node, pkg.name);
     const hasFailure = result !== null && (result.passes === false || Boolean(result.failingWeighted));
     const failures = hasFailure
-      ? { nodes: { [node]: { health: 'alive' as const, checks: { [one.name]: result } } } }
+      ? { nodes: { [node]: { health: 'alive' as const, checks: { [pkg.name]: result } } } }
       : undefined;
     return {
       node,
-      netsDown: (clientNetsByPackage(world.cluster)[one.name] ?? []).filter(
+      netsDown: (clientNetsByPackage(world.cluster)[pkg.name] ?? []).filter(
         (net) =>
           health.isNetUp(world, state.health, node, net) === false || isNetStranded(world, state.membership, node, net),
       ),
-      checks: failures && packageChecksStatus(failures, one),
-      priorities: failures && packagePrioritiesStatus(failures, one),
-      provider: (isHere ? state.jobs : state.membership.peers[node]?.standing?.jobs)?.[one.name]?.provider,
-      reachability: state.reachability.packages[one.name]?.finding,
-      hasAlarm: (what) => `${what} ${one.name}` in state.packages.alarms,
-      local: isHere ? takeover.localServiceFacts(world, state.takeover, now, one) : null,
+      checks: failures && packageChecksStatus(failures, pkg),
+      priorities: failures && packagePrioritiesStatus(failures, pkg),
+      provider: (isHere ? state.jobs : state.membership.peers[node]?.standing?.jobs)?.[pkg.name]?.provider,
+      reachability: state.reachability.packages[pkg.name]?.finding,
+      hasAlarm: (what) => `${what} ${pkg.name}` in state.packages.alarms,
+      local: isHere ? takeover.localServiceFacts(world, state.takeover, now, pkg) : null,
     };
   }
 
@@ -339,13 +339,13 @@ export class Node {
       paths: healthStatus.paths,
       membership: membershipStatus.membership,
       gate: moved.gate,
-      packages: run.packages.map((one) => {
-        const programs = moved.programs[one.name];
-        const drain = moved.drains[one.name];
-        const lastDrain = moved.lastDrains[one.name];
-        const provider = takeover.providerStatus(this.#world, state.takeover.provider, state.membership, now, one);
+      packages: run.packages.map((pkg) => {
+        const programs = moved.programs[pkg.name];
+        const drain = moved.drains[pkg.name];
+        const lastDrain = moved.lastDrains[pkg.name];
+        const provider = takeover.providerStatus(this.#world, state.takeover.provider, state.membership, now, pkg);
         return {
-          ...one,
+          ...pkg,
           ...(programs && { programs }),
           ...(drain && { drain }),
           ...(lastDrain && { lastDrain }),

@@ -60,8 +60,8 @@ export class MainThreadServices {
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
     const drained = cluster.packages.filter(({ drainMs, nodes }) => drainMs !== undefined && nodes.includes(node));
     if (!shadow && (cluster.fenceAgents.length > 0 || drained.some(({ onDrain }) => onDrain))) runners.openLauncher();
-    if (!shadow && cluster.packages.some((one) => hooksOnNode(one, node).length > 0)) runners.openLauncher();
-    if (!shadow && cluster.packages.some((one) => one.providerAddresses && one.nodes.includes(node)))
+    if (!shadow && cluster.packages.some((pkg) => hooksOnNode(pkg, node).length > 0)) runners.openLauncher();
+    if (!shadow && cluster.packages.some((pkg) => pkg.providerAddresses && pkg.nodes.includes(node)))
       runners.openLauncher();
     if (!shadow && drained.length > 0 && isSystemdService()) this.#orderShutdown();
     if (!isDeepEqual(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);

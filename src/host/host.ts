@@ -95,14 +95,14 @@ export function parseHostNics(json: unknown): HostNic[] {
     const kind = it.linkinfo?.info_kind;
     const masterKind = it.linkinfo?.info_slave_kind;
     const bond = parseBondSettings(it.linkinfo);
-    const addresses = shownAddresses.flatMap((one): HostAddress[] => {
-      if (one.local === undefined || one.prefixlen === undefined) return [];
-      const family = one.family === 'inet' ? 4 : 6;
-      const ending = one.preferred_life_time === 0 ? ({ isEnding: true } as const) : {};
-      const { valid_life_time: validS = FOREVER } = one;
+    const addresses = shownAddresses.flatMap((shown): HostAddress[] => {
+      if (shown.local === undefined || shown.prefixlen === undefined) return [];
+      const family = shown.family === 'inet' ? 4 : 6;
+      const ending = shown.preferred_life_time === 0 ? ({ isEnding: true } as const) : {};
+      const { valid_life_time: validS = FOREVER } = shown;
       const lifetime = validS === FOREVER ? {} : { validS, ...ending };
-      const linkLocal = family === 6 && one.scope === 'link';
-      return [{ family, address: one.local, prefixLength: one.prefixlen, linkLocal, ...lifetime }];
+      const linkLocal = family === 6 && shown.scope === 'link';
+      return [{ family, address: shown.local, prefixLength: shown.prefixlen, linkLocal, ...lifetime }];
     });
     return [
       {

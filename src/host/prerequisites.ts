@@ -44,8 +44,8 @@ export interface Prerequisite {
  * Returns a package's prerequisites without duplicates. Files on the package's own storage are left out, because they
  * move with it.
  */
-export function packagePrerequisites(one: Package): Prerequisite[] {
-  const programs = programsInStartOrder(one);
+export function packagePrerequisites(pkg: Package): Prerequisite[] {
+  const programs = programsInStartOrder(pkg);
   const own = programs.flatMap(({ mountPoint }) => (mountPoint === undefined ? [] : join(mountPoint, '/')));
   const all = programs
     .flatMap(programPrerequisites)
@@ -128,9 +128,9 @@ export function watchPrerequisites(
   let isStopped = mine.length === 0;
   const check = async (): Promise<void> => {
     const packages: Record<string, PackagePrerequisites> = {};
-    for (const one of mine)
-      for (const need of packagePrerequisites(one))
-        if (!isStopped) (packages[one.name] ??= {})[describePrerequisite(need)] = await prerequisiteDigest(need);
+    for (const pkg of mine)
+      for (const need of packagePrerequisites(pkg))
+        if (!isStopped) (packages[pkg.name] ??= {})[describePrerequisite(need)] = await prerequisiteDigest(need);
     if (isStopped) return;
     if (JSON.stringify(packages) !== lastReported) handleInput({ kind: 'equipment-seen', packages });
     lastReported = JSON.stringify(packages);

@@ -199,7 +199,7 @@ async function checkRelayStatus(
   const wrong: string[] = [];
   const statusOf = async (where: string): Promise<PackageStatus | undefined> => {
     const [node = '', name] = where.split('.');
-    return (await lab.status(node))?.packages.find((one) => one.name === name);
+    return (await lab.status(node))?.packages.find((pkg) => pkg.name === name);
   };
   for (const [where, wanted] of Object.entries(draining ?? {})) {
     const found = (await statusOf(where))?.drain?.connections ?? null;
@@ -347,8 +347,8 @@ export async function checkAlwaysConditions(lab: ScenarioTestEnvironment, scenar
     }
   }
   if (scenario.always.tcp) {
-    for (const one of lab.connections())
-      if (!one.alive) wrong.push(`the TCP connection of ${one.client} to ${one.address} broke`);
+    for (const connection of lab.connections())
+      if (!connection.alive) wrong.push(`the TCP connection of ${connection.client} to ${connection.address} broke`);
   }
   if (scenario.always.still) {
     const moves = lab.journal().filter((entry) => entry.event === 'switch-started');

@@ -376,8 +376,8 @@ class ScenarioRun {
     this.failures.push(text);
     this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
     this.#line({ at, what: 'unmet', text });
-    for (const one of pending.expected.peace ? wrong : []) {
-      const [, invariant, reported] = /^(L\d+): (.*)$/.exec(one) ?? [];
+    for (const mismatch of pending.expected.peace ? wrong : []) {
+      const [, invariant, reported] = /^(L\d+): (.*)$/.exec(mismatch) ?? [];
       if (invariant !== undefined) this.#options.onViolated?.({ invariant, at, text: reported! });
     }
   }

@@ -106,11 +106,11 @@ export function runningNode(node: Node, name: string): ServingNode | null {
  */
 export function phaseOfUnservedPackage(
   node: Node,
-  one: Package,
+  pkg: Package,
   former: ServingNode | null,
   fault: ServiceFault | null,
 ): PackageAvailabilityPhase {
-  const { name, enabled } = one;
+  const { name, enabled } = pkg;
   const orders = node.state.membership.record.document?.orders;
   const order = orders?.packages[name];
   const placement = currentPlacement(node, name);

@@ -34,18 +34,18 @@ h2 { break-after: avoid; }
 
 export function renderReportPage(report: AvailabilityReport): string {
   const { cluster = 'the cluster', node, packages } = report;
-  const sum = (of: (one: PackageReport) => number): number => packages.reduce((all, one) => all + of(one), 0);
-  const drills = (verdict: string): number => sum((one) => one.drills.filter((it) => it.verdict === verdict).length);
+  const sum = (of: (pkg: PackageReport) => number): number => packages.reduce((all, pkg) => all + of(pkg), 0);
+  const drills = (verdict: string): number => sum((pkg) => pkg.drills.filter((it) => it.verdict === verdict).length);
   const summary = summaryTable(report);
   return renderPage({
     title: `Availability of ${cluster}`,
     lead: `Recorded by node ${node} from ${formatReportTime(report.from)} to ${formatReportTime(report.to)} UTC.`,
     facts: [
       { name: 'packages', value: String(packages.length) },
-      { name: 'outages', value: String(sum((one) => one.outages.length)) },
-      { name: 'total downtime', value: formatReportDuration(sum((one) => one.outMs)) },
-      { name: 'moves', value: String(sum((one) => one.moves.length)) },
-      { name: 'repairs without failover', value: String(sum((one) => one.avoided.length)) },
+      { name: 'outages', value: String(sum((pkg) => pkg.outages.length)) },
+      { name: 'total downtime', value: formatReportDuration(sum((pkg) => pkg.outMs)) },
+      { name: 'moves', value: String(sum((pkg) => pkg.moves.length)) },
+      { name: 'repairs without failover', value: String(sum((pkg) => pkg.avoided.length)) },
       { name: 'drills passed', value: String(drills('passed')) },
       { name: 'drills failed', value: String(drills('failed')), ...(drills('failed') > 0 && { tone: 'bad' as const }) },
     ],

@@ -46,12 +46,12 @@ function tableWith(title: string, columns: string[], rows: string[][], numbers: 
 
 export function summaryTable({ packages }: AvailabilityReport): ReportTable {
   const numbers = ['uptime', 'downtime', 'stopped', 'unknown', 'outages', 'moves', 'repairs'];
-  const rows = packages.map((one) => [
-    one.name,
-    uptimeText(one),
-    ...[one.outMs, one.haltedMs, one.unknownMs].map((ms) => (ms === 0 ? '-' : formatReportDuration(ms))),
-    ...[one.outages, one.moves, one.avoided].map(({ length }) => String(length)),
-    drillsText(one),
+  const rows = packages.map((pkg) => [
+    pkg.name,
+    uptimeText(pkg),
+    ...[pkg.outMs, pkg.haltedMs, pkg.unknownMs].map((ms) => (ms === 0 ? '-' : formatReportDuration(ms))),
+    ...[pkg.outages, pkg.moves, pkg.avoided].map(({ length }) => String(length)),
+    drillsText(pkg),
   ]);
   return tableWith('Packages', ['package', ...numbers, 'drills'], rows, numbers);
 }
@@ -67,19 +67,19 @@ function drillsText({ drills }: PackageReport): string {
 /** Returns the detail tables, each sorted by the time in its first column. Empty tables are omitted. */
 export function detailTables({ packages, switches, node }: AvailabilityReport): ReportTable[] {
   const rowsOf = <Entry extends { time: string }>(
-    entries: (one: PackageReport) => Entry[],
+    entries: (pkg: PackageReport) => Entry[],
     cells: (entry: Entry) => string[],
   ): string[][] =>
     packages
-      .flatMap((one) => entries(one).map((entry) => ({ entry, name: one.name })))
+      .flatMap((pkg) => entries(pkg).map((entry) => ({ entry, name: pkg.name })))
       .sort((a, b) => a.entry.time.localeCompare(b.entry.time))
       .map(({ entry, name }) => [formatReportTime(entry.time), name, ...cells(entry)]);
   const outages = rowsOf(
-    (one) => one.outages,
+    (pkg) => pkg.outages,
     (it) => [outageLength(it), it.cause, it.lasts ? `still down${it.text && ': '}${it.text}` : it.text],
   );
   const moves = rowsOf(
-    (one) => one.moves,
+    (pkg) => pkg.moves,
     ({ from, to, cause, after }) => [
       ...[from, to],
       after === undefined
@@ -88,15 +88,15 @@ export function detailTables({ packages, switches, node }: AvailabilityReport): 
     ],
   );
   const avoided = rowsOf(
-    (one) => one.avoided,
+    (pkg) => pkg.avoided,
     ({ cause, text }) => [cause, text],
   );
   const drills = rowsOf(
-    (one) => one.drills,
+    (pkg) => pkg.drills,
     ({ verdict, text }) => [verdict, text.replace(/^drill of \S+ \w+: /, '')],
   );
   const unknown = rowsOf(
-    (one) => one.unknown,
+    (pkg) => pkg.unknown,
     ({ ms, cause }) => [formatReportDuration(ms), WHY_UNKNOWN[cause] ?? cause],
   );
   const switched = switches.map(({ time, net, from, to, cause }) => [formatReportTime(time), net, from, to, cause]);
@@ -112,7 +112,7 @@ export function detailTables({ packages, switches, node }: AvailabilityReport): 
 
 /** Returns the notes that explain the limits of the report's figures. */
 export function reportCaveats({ packages, unreadLines, node }: AvailabilityReport): string[] {
-  const has = (bound: Outage['bound']): boolean => packages.some((one) => one.outages.some((it) => it.bound === bound));
+  const has = (bound: Outage['bound']): boolean => packages.some((pkg) => pkg.outages.some((it) => it.bound === bound));
   return [
     packages.length > 0 &&
       'Uptime excludes periods without data and periods in which an operator had stopped the package.',

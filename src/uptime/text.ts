@@ -15,10 +15,10 @@ export function formatReport(given: AvailabilityReport, paint: Colorizer, rowsMa
       paint.dim,
     );
   const summary = summaryTable(report);
-  const details = detailTables(report).map((one) => {
-    const earlier = one.rows.length - rowsMax;
-    const title = paint.bold(one.title) + (earlier > 0 ? paint.dim(` (--all shows ${earlier} more)`) : '');
-    return [title, ...lines(one, one.rows.slice(Math.max(0, earlier)))];
+  const details = detailTables(report).map((detail) => {
+    const earlier = detail.rows.length - rowsMax;
+    const title = paint.bold(detail.title) + (earlier > 0 ? paint.dim(` (--all shows ${earlier} more)`) : '');
+    return [title, ...lines(detail, detail.rows.slice(Math.max(0, earlier)))];
   });
   const { cluster = 'the cluster', node, from, to } = report;
   return [

@@ -37,7 +37,7 @@ const LOGGED_CAUSES = {
 } as const satisfies Record<ServiceFault['cause'], string>;
 
 interface PackageTrack {
-  one: Package;
+  pkg: Package;
   /** The package's position in the configuration, which orders the entries of one step. */
   index: number;
   phase: PackageAvailabilityPhase;
@@ -112,7 +112,7 @@ export class PackageAvailabilityLogger {
       this.#followCoordinator();
       for (const track of this.#selectTracks(this.#changed.take(now, input, this.#isCutOff()))) {
         this.#updateTrack(track);
-        const { name } = track.one;
+        const { name } = track.pkg;
         const placement = sight.currentPlacement(this.#node, name);
         for (const place of [placement, placement?.giver, track.server]) this.#changed.dependOn(name, place?.node);
       }
@@ -166,16 +166,16 @@ export class PackageAvailabilityLogger {
     this.#packages = packages;
     this.#tracks = new Map();
     this.#tracksByAddress.clear();
-    for (const [index, one] of packages.entries()) {
+    for (const [index, pkg] of packages.entries()) {
       const track: PackageTrack = {
-        ...(before.get(one.name) ?? { ...blank, phase: 'unknown', since: this.#now }),
-        one,
+        ...(before.get(pkg.name) ?? { ...blank, phase: 'unknown', since: this.#now }),
+        pkg,
         index,
       };
-      this.#tracks.set(one.name, track);
+      this.#tracks.set(pkg.name, track);
       // An announcement does not end the outage of a package whose clients follow the provider.
-      if (one.providerAddresses !== undefined) continue;
-      for (const it of one.resources) if (it.kind === 'address') this.#tracksByAddress.set(it.address.address, track);
+      if (pkg.providerAddresses !== undefined) continue;
+      for (const it of pkg.resources) if (it.kind === 'address') this.#tracksByAddress.set(it.address.address, track);
     }
     for (const { name } of packages) before.delete(name);
     for (const gone of before.values()) this.#logPhase(gone, 'halted', 'new-file', this.#now);
@@ -194,9 +194,9 @@ export class PackageAvailabilityLogger {
   }
 
   #updateTrack(track: PackageTrack): void {
-    const runner = sight.runningNode(this.#node, track.one.name);
+    const runner = sight.runningNode(this.#node, track.pkg.name);
     const earlierFault = track.fault;
-    track.fault = runner && findServiceFault(this.#node.serviceFacts(this.#now, track.one, runner.node));
+    track.fault = runner && findServiceFault(this.#node.serviceFacts(this.#now, track.pkg, runner.node));
     const server = track.fault === null ? runner : null;
     // An announcement brings no client back while the package has a fault on the node that sent it.
     if (server === null && track.announced?.node === runner?.node) track.announced = null;
@@ -207,7 +207,7 @@ export class PackageAvailabilityLogger {
     if (server === null) return this.#updateUnserved(track);
     if (track.phase !== 'served' || !sight.isSameEpoch(server.epoch, track.server?.epoch))
       this.#beginService(track, server, earlierFault);
-    const placement = sight.currentPlacement(this.#node, track.one.name);
+    const placement = sight.currentPlacement(this.#node, track.pkg.name);
     const isLeaving = placement?.node !== server.node || placement.state === 'halt';
     const heard = this.#node.state.health.peers[server.node];
     if (heard === undefined || (isLeaving && !track.isLeaving && heard.health === 'alive')) track.sureAt = this.#now;
@@ -220,18 +220,18 @@ export class PackageAvailabilityLogger {
    * Returns whether a relayed move covers the time since the source node last served the package. The destination node
    * answers forwarded packets before it reports that it runs the package. If that report is late, the relay has failed.
    */
-  #isServedThroughRelay({ one, relayEpoch, sureAt, fault }: PackageTrack): boolean {
-    const placement = sight.currentPlacement(this.#node, one.name);
-    if (one.providerAddresses !== undefined || fault !== null) return false;
+  #isServedThroughRelay({ pkg, relayEpoch, sureAt, fault }: PackageTrack): boolean {
+    const placement = sight.currentPlacement(this.#node, pkg.name);
+    if (pkg.providerAddresses !== undefined || fault !== null) return false;
     if (placement?.state !== 'run' || this.#now - sureAt > this.#node.cluster.timing.nodeTimeoutMs / 2) return false;
     return placement.giver?.relay === 'run' || sight.isSameEpoch(placement.epoch, relayEpoch);
   }
 
   /** Returns whether the package is placed again on the node that never stopped it, which has yet to report the new epoch. */
-  #isMoveCalledOff({ one, server, fault }: PackageTrack): boolean {
-    const placement = sight.currentPlacement(this.#node, one.name);
+  #isMoveCalledOff({ pkg, server, fault }: PackageTrack): boolean {
+    const placement = sight.currentPlacement(this.#node, pkg.name);
     if (fault !== null || placement?.state !== 'run' || placement.node !== server!.node) return false;
-    const job = sight.packageStateOnNode(this.#node, server!.node, one.name);
+    const job = sight.packageStateOnNode(this.#node, server!.node, pkg.name);
     return job?.state === 'running' && sight.isSameEpoch(job.epoch, server!.epoch);
   }
 
@@ -250,8 +250,8 @@ export class PackageAvailabilityLogger {
   }
 
   /** Returns the first sign that the fault had ended, if that preceded the verdict. */
-  #recoveredAt({ one, since }: PackageTrack, where: string, { cause }: ServiceFault): Ms | null {
-    const at = cause === 'check' ? findCheckOnset(this.#node, one, where, true, this.#now) : null;
+  #recoveredAt({ pkg, since }: PackageTrack, where: string, { cause }: ServiceFault): Ms | null {
+    const at = cause === 'check' ? findCheckOnset(this.#node, pkg, where, true, this.#now) : null;
     return at === null ? null : Math.max(since, at);
   }
 
@@ -259,26 +259,26 @@ export class PackageAvailabilityLogger {
    * Returns the first sign of the fault that has just ended the service, or null if this node saw none. Except for
    * checks and probes, only the active node sees one, and the reports of the other nodes take the time from its entries.
    */
-  #findOnset({ one, since }: PackageTrack, facts: ServiceFacts, fault: ServiceFault | null): Ms | null {
+  #findOnset({ pkg, since }: PackageTrack, facts: ServiceFacts, fault: ServiceFault | null): Ms | null {
     if (fault?.cause === 'unreachable') return facts.reachability!.since;
-    if (fault?.cause === 'check') return findCheckOnset(this.#node, one, facts.node, false, this.#now);
+    if (fault?.cause === 'check') return findCheckOnset(this.#node, pkg, facts.node, false, this.#now);
     if (facts.local === null) return null;
     // A network was usable until the last of its interfaces failed.
     const signs = [
       ...facts.netsDown.map((net) =>
         Math.max(...sight.ownNics(this.#node, net).map((nic) => this.#repairs.nicFailedAt(nic) ?? this.#now)),
       ),
-      ...this.#repairs.programsFailedAt(one.name).filter((at) => at >= since),
+      ...this.#repairs.programsFailedAt(pkg.name).filter((at) => at >= since),
     ];
     return signs.length > 0 ? Math.min(...signs) : null;
   }
 
   #endService(track: PackageTrack): void {
-    const { name } = track.one;
+    const { name } = track.pkg;
     const { node } = track.server!;
     const jobState = sight.packageStateOnNode(this.#node, node, name)?.state;
     const peer = this.#node.state.membership.peers[node];
-    const facts = this.#node.serviceFacts(this.#now, track.one, node);
+    const facts = this.#node.serviceFacts(this.#now, track.pkg, node);
     const fault = findServiceFault(facts);
     const hasReportedStop = jobState === 'halting' || jobState === 'suspended' || fault !== null;
     const isAsked = track.isLeaving || sight.currentPlacement(this.#node, name)?.node !== node;
@@ -286,7 +286,7 @@ export class PackageAvailabilityLogger {
     const answeredAt = this.#node.state.reachability.silentNodes[node]?.answeredAt ?? track.sureAt;
     const at =
       peer !== undefined && (track.isUnheard || track.isLeaving) ? Math.max(track.sureAt, answeredAt) : this.#now;
-    const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server, track.fault);
+    const phase = sight.phaseOfUnservedPackage(this.#node, track.pkg, track.server, track.fault);
     const onset = isOutagePhase(phase) && !track.isUnheard ? this.#findOnset(track, facts, fault) : null;
     const evidence: AvailabilityChangeEvidence = onset !== null ? { fromOnset: true } : {};
     const beganAt = onset === null ? at : Math.min(at, Math.max(track.since, onset));
@@ -294,13 +294,13 @@ export class PackageAvailabilityLogger {
   }
 
   #updateUnserved(track: PackageTrack): void {
-    const { name } = track.one;
+    const { name } = track.pkg;
     if (this.#isCutOff()) {
       if (track.phase !== 'unknown')
         this.#logPhase(track, 'unknown', 'no-quorum', Math.max(this.#aloneSince!, track.since));
       return;
     }
-    const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server, track.fault);
+    const phase = sight.phaseOfUnservedPackage(this.#node, track.pkg, track.server, track.fault);
     const placement = sight.currentPlacement(this.#node, name);
     const isRestarting = this.#node.state.membership.record.document?.restarts?.[placement?.node ?? ''] !== undefined;
     const isReported = sight.findPackageDownAlarm(this.#node, name) !== undefined || track.fault !== null;
@@ -339,10 +339,10 @@ export class PackageAvailabilityLogger {
 
   #whyUnserved(track: PackageTrack, phase: PackageAvailabilityPhase): { cause: string; text?: string } {
     if (phase === 'unknown')
-      return { cause: sight.isServedByOther(this.#node, track.one.name) ? 'address-in-use' : 'kept' };
+      return { cause: sight.isServedByOther(this.#node, track.pkg.name) ? 'address-in-use' : 'kept' };
     if (phase === 'halted') return { cause: 'operator' };
     if (track.isUnheard) return { cause: 'unheard', text: `no heartbeats arrived from ${track.server?.node}` };
-    const { name } = track.one;
+    const { name } = track.pkg;
     const alarm = sight.findPackageDownAlarm(this.#node, name);
     if (alarm !== undefined) return { cause: alarm.what, text: alarm.text };
     if (track.fault !== null) return { cause: LOGGED_CAUSES[track.fault.cause], text: track.fault.reason };
@@ -357,9 +357,9 @@ export class PackageAvailabilityLogger {
    * Returns the reason for the coordinator's newest decision about the package or, with `hasMoved`, the reason why the
    * package moved to its current node.
    */
-  #reason({ one }: PackageTrack, hasMoved: boolean): { cause: string; text?: string } {
+  #reason({ pkg }: PackageTrack, hasMoved: boolean): { cause: string; text?: string } {
     const { document } = this.#node.state.membership.record;
-    return (document && placementReasons(document, one.name).at(hasMoved ? -1 : 0)) ?? { cause: 'placed' };
+    return (document && placementReasons(document, pkg.name).at(hasMoved ? -1 : 0)) ?? { cause: 'placed' };
   }
 
   #logRepair(repair: RecoveryWithoutFailover): void {
@@ -368,7 +368,7 @@ export class PackageAvailabilityLogger {
       const { phase, server } = track;
       if (cause === 'restart' && track.fault?.cause === 'program') track.repair = repair;
       if (phase !== 'served' || server?.node !== this.#node.options.node) continue;
-      if (name === undefined && !track.one.resources.some((it) => it.kind === 'address' && it.net === net)) continue;
+      if (name === undefined && !track.pkg.resources.some((it) => it.kind === 'address' && it.net === net)) continue;
       // A fault that occurred before the package arrived, or that was repaired during its start, did not interrupt
       // service.
       if (since < track.since) continue;
@@ -386,12 +386,12 @@ export class PackageAvailabilityLogger {
   ): void {
     const agoMs = Math.round((this.#now - since) * 1000) / 1000;
     this.#pendingEntries.push({
-      ...{ at: this.#now, event: 'service', package: track.one.name, from: track.phase, to, cause },
+      ...{ at: this.#now, event: 'service', package: track.pkg.name, from: track.phase, to, cause },
       ...(to === 'served' && { peer: track.server!.node }),
       evidence: { ...evidence, ...(agoMs > 0 && { agoMs }) },
     });
     // The next phase depends on this one, so the package must be examined again.
-    this.#changed.add(track.one.name);
+    this.#changed.add(track.pkg.name);
     track.phase = to;
     track.since = since;
     if (!isOutagePhase(to)) track.announced = null;

@@ -15,7 +15,7 @@ const lab = new SimulatorLab({
 async function runningAfter(ms: number, node: string): Promise<string[]> {
   await lab.runUntil(lab.now() + ms);
   const { packages } = (await lab.status('gamma'))!;
-  return packages.filter((one) => one.state === 'running' && one.node === node).map(({ name }) => name);
+  return packages.filter((pkg) => pkg.state === 'running' && pkg.node === node).map(({ name }) => name);
 }
 
 beforeAll(async () => {

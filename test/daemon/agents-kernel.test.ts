@@ -91,11 +91,11 @@ test('a file system that is mounted at boot is detected by directory or device, 
 });
 
 test("a package's prerequisites list its commands, mount points and users, but not files on its own disk", async () => {
-  const one = packageOf(
+  const pkg = packageOf(
     '{ script: /usr/bin/ldd, mountPoint: /no }, { script: /no/run }, { service: [/sbin/runuser, -u, root, x] }',
   );
   const found = await Promise.all(
-    packagePrerequisites(one).map(async (need) => `${describePrerequisite(need)} ${await prerequisiteDigest(need)}`),
+    packagePrerequisites(pkg).map(async (need) => `${describePrerequisite(need)} ${await prerequisiteDigest(need)}`),
   );
   expect(found.join()).toMatch(
     /^the command \S+ldd [\da-f]{12},the mount point \/no null,the command \S+ there,the user root 0:0$/,

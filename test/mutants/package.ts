@@ -145,9 +145,9 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/placement/leaving.ts',
-        find: '  const mayMove = canMoveAutomatically(one);',
+        find: '  const mayMove = canMoveAutomatically(inputs);',
         replace:
-          '  const mayMove = canMoveAutomatically(one) && (picture.memory.moves[candidate.name] ?? []).length < candidate.movesMax;',
+          '  const mayMove = canMoveAutomatically(inputs) && (picture.memory.moves[candidate.name] ?? []).length < candidate.movesMax;',
       },
     ],
     caughtBy: ['L1'],

@@ -121,7 +121,7 @@ async function differences(
 }
 
 /** Returns the items of `wanted` that were not found, or null if anything unexpected was found. */
-function findMissing<T>(wanted: readonly T[], found: readonly object[], formOf: (one: T) => object): T[] | null {
+function findMissing<T>(wanted: readonly T[], found: readonly object[], formOf: (item: T) => object): T[] | null {
   const lines = found.map(asLine);
   const missing = wanted.filter((one) => !lines.includes(asLine(formOf(one))));
   return found.length + missing.length === wanted.length ? missing : null;

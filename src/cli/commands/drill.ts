@@ -98,12 +98,12 @@ export default class Drill extends BatonCommand {
       const { text, path } = await control.clusterFile();
       const { cluster } = parseClusterFile(text, path);
       const { packages } = cluster;
-      const one = packages.find(({ name }) => name === args.name);
+      const pkg = packages.find(({ name }) => name === args.name);
       const known = packages.map(({ name }) => name);
-      if (one === undefined) throw new CommandFailure(unknownNameMessage('package', args.name, known), EXIT.usage);
+      if (pkg === undefined) throw new CommandFailure(unknownNameMessage('package', args.name, known), EXIT.usage);
       return flags.every === undefined
-        ? this.drill(control, cluster, one, flags)
-        : this.schedule(control, one, path, flags);
+        ? this.drill(control, cluster, pkg, flags)
+        : this.schedule(control, pkg, path, flags);
     }).finally(() => this.#progress.end());
     for (const line of 'legs' in result ? formatDrillResult(result, colorizerFor(process.stdout)) : [result.text])
       this.log(line);
@@ -111,16 +111,16 @@ export default class Drill extends BatonCommand {
     return result;
   }
 
-  private async drill(control: Control, cluster: Cluster, one: Package, flags: DrillFlags): Promise<DrillResult> {
+  private async drill(control: Control, cluster: Cluster, pkg: Package, flags: DrillFlags): Promise<DrillResult> {
     const given = (flag: keyof typeof drillDurationSchemas): number | undefined =>
       drillDurationSchemas[flag].optional().parse(flags[flag]);
     const order = {
-      package: one.name,
+      package: pkg.name,
       ...(flags.to !== undefined && { to: flags.to }),
       by: (flags.by ?? currentUserName()).slice(0, 100),
-      withinMs: given('within') ?? drillDowntimeLimit(one),
+      withinMs: given('within') ?? drillDowntimeLimit(pkg),
       noticeMs: given('notice') ?? 0,
-      stayMs: given('stay') ?? one.drill?.stayMs ?? DRILL_STAY_DEFAULT_MS,
+      stayMs: given('stay') ?? pkg.drill?.stayMs ?? DRILL_STAY_DEFAULT_MS,
     };
     const { node } = (await control.status()).status;
     const copy = createPreDrillCopier(cluster, node, resolve(flags['run-dir']), () => activeCopyTasks(control, flags));
@@ -132,7 +132,7 @@ export default class Drill extends BatonCommand {
     if (flags['dry-run']) return drill.dryRun();
     return runInterruptible((signal) => drill.run(signal)).catch((error: unknown) => {
       if (error instanceof NoDaemon)
-        error.message += `\nThe drill was interrupted, and the cluster handles ${one.name} as it does after any failure of batond. To see where the package is running, run: baton status`;
+        error.message += `\nThe drill was interrupted, and the cluster handles ${pkg.name} as it does after any failure of batond. To see where the package is running, run: baton status`;
       throw error;
     });
   }

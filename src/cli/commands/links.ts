@@ -67,9 +67,9 @@ export default class Links extends BatonCommand {
       }
       const cluster = await this.clusterFile(flags.config, flags['run-dir']);
       const { daemon, matrices: matrix } = await measureConnectivity(control, cluster);
-      for (const [i, one] of matrix.entries()) {
+      for (const [i, connectivity] of matrix.entries()) {
         if (i > 0) this.log('');
-        for (const line of connectivityMatrixText(one, paint)) this.log(line);
+        for (const line of connectivityMatrixText(connectivity, paint)) this.log(line);
       }
       if (matrix.some(hasFault)) process.exitCode = EXIT.degraded;
       return { ...linksToJson(daemon), matrix };

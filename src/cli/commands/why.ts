@@ -64,7 +64,7 @@ export default class Why extends BatonCommand {
     const decisions = status.decisions
       .filter((it) => it.subject === subject || it.subject === nic?.net)
       .sort((a, b) => a.at - b.at);
-    const one = status.packages.find(({ name }) => name === subject);
+    const pkg = status.packages.find(({ name }) => name === subject);
     const known = [status.nics, status.nets, status.packages].flatMap((them) => them.map(({ name }) => name));
     known.push(status.node, ...status.peers.map(({ node }) => node));
     if (status.membership?.arbiter !== undefined) known.push('arbiter');
@@ -80,12 +80,12 @@ export default class Why extends BatonCommand {
       throw new CommandFailure(unknownNameMessage('package, node, interface or network', subject, known), EXIT.usage);
     }
     if (nic !== undefined) for (const line of nicDetailText(nic, status, paint)) this.log(line);
-    if (one !== undefined) for (const line of packageDetailText(one, status, paint)) this.log(line);
+    if (pkg !== undefined) for (const line of packageDetailText(pkg, status, paint)) this.log(line);
     if (peer !== undefined) for (const line of peerDetailText(peer, status, paint)) this.log(line);
     if (subject === 'arbiter') for (const line of arbiterText(status, paint)) this.log(line);
     if (subject === status.node)
       this.log(`${paint.bold(subject)}  this node; batond has been running for ${formatTimeSpan(daemon.uptimeMs)}`);
-    if (nic !== undefined || one !== undefined) this.log();
+    if (nic !== undefined || pkg !== undefined) this.log();
     if (decisions.length === 0 && !hasNoDecisions)
       this.log(`No decisions about ${subject} have been recorded since batond started on ${status.node}.`);
     if (decisions.length > MAX_LINES_SHOWN)
@@ -101,9 +101,9 @@ export default class Why extends BatonCommand {
     for (const line of earlier) this.log(eventText(line, paint));
     return {
       subject,
-      ...(one?.reasons !== undefined && { reasons: one.reasons }),
-      ...(one?.priorities && { priorities: one.priorities }),
-      ...(one?.failback && { failback: one.failback }),
+      ...(pkg?.reasons !== undefined && { reasons: pkg.reasons }),
+      ...(pkg?.priorities && { priorities: pkg.priorities }),
+      ...(pkg?.failback && { failback: pkg.failback }),
       decisions: decisions.map((it) => ({ ...it, at: moment(it.at) })),
       earlier,
     };

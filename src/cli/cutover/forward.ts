@@ -52,7 +52,7 @@ function findLiveAddresses({ cluster, self }: CutoverContext, host: readonly Hos
     return { address, package: floating.package, on, nic };
   });
   for (const name of new Set(live.map((one) => one.package))) {
-    if (!cluster.packages.find((one) => one.name === name)!.nodes.includes(self.name))
+    if (!cluster.packages.find((pkg) => pkg.name === name)!.nodes.includes(self.name))
       throw new CommandFailure(`this node serves ${name}, but is not one of its nodes in the configuration file.`);
   }
   for (const { on, nic } of live) {
@@ -70,7 +70,7 @@ function whyClusterIsNotReady(status: NodeStatus | null, mine: readonly string[]
   if (offline.length > 0) return `batond is not online on ${offline.join(', ')}. Run "baton cutover" there first.`;
   if (status.maintenance) return 'the cluster is in maintenance mode. To end it, run: baton cluster run';
   if (status.membership?.quorum !== true) return 'the cluster has no quorum';
-  for (const { name, checks, enabled, isStopped } of status.packages.filter((one) => mine.includes(one.name))) {
+  for (const { name, checks, enabled, isStopped } of status.packages.filter((pkg) => mine.includes(pkg.name))) {
     const check = checks?.[status.node];
     if (!enabled || isStopped) return `package ${name} is stopped or disabled`;
     if (check && check.passes !== true)
@@ -115,7 +115,7 @@ async function adoptPackages(context: CutoverContext, live: readonly LiveAddress
     await releaseAddresses(live);
     for (const name of new Set(live.map((one) => one.package))) {
       const placed = async (): Promise<NodeStatus['packages'][number] | undefined> =>
-        (await readStatus(context))?.packages.find((one) => one.name === name);
+        (await readStatus(context))?.packages.find((pkg) => pkg.name === name);
       if ((await placed())?.node !== self.name)
         await ask(context, { ask: 'package-move', package: name, to: self.name });
       const obstacle = async (): Promise<string | null> =>

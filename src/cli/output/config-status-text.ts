@@ -50,7 +50,7 @@ function diskText({ diskFile }: DaemonStatus): string[] {
 function versionsText({ version, status }: DaemonStatus): string[] {
   const own = version.replace(/[-+].*/, '');
   const packagesNote = (node: string): string =>
-    status.packages.some((one) => one.node === node) ? ', and its packages stay there meanwhile' : '';
+    status.packages.some((pkg) => pkg.node === node) ? ', and its packages stay there meanwhile' : '';
   return status.peers.flatMap(({ node, version: its = own, isRestarting }) => [
     ...(isRestarting ? [`batond is restarting on ${node}${packagesNote(node)}.`] : []),
     ...(its === own ? [] : [`${node} runs baton ${its}, but this node runs ${version}.`]),

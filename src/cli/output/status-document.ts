@@ -181,7 +181,7 @@ export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): Statu
     gate: status.gate,
     lateness: { p99Ms: roundToTenths(daemon.lateness.p99Ms), maxMs: roundToTenths(daemon.lateness.maxMs) },
     nodes: nodesToJson(daemon, wallMs),
-    packages: status.packages.map((one, i) => packageToJson(one, services[i]!, toIsoTime)),
+    packages: status.packages.map((pkg, i) => packageToJson(pkg, services[i]!, toIsoTime)),
     ...(status.locks && {
       locks: status.locks.map((it) => ({ ...it, until: it.until === undefined ? null : toIsoTime(it.until) })),
     }),
@@ -221,19 +221,19 @@ function diagnosisToJson(problem: Problem): DiagnosisJson {
 }
 
 function packageToJson(
-  { reachability, ...one }: PackageStatus,
+  { reachability, ...pkg }: PackageStatus,
   { state, evidence }: ServiceState,
   toIsoTime: (at: number) => string,
 ): PackageJson {
   // The obstacle's commands lack their conditions, so they are published only through `diagnosis`.
-  delete one.obstacle;
+  delete pkg.obstacle;
   return {
-    ...one,
+    ...pkg,
     availability: state,
     evidence,
-    since: toIsoTime(one.since),
-    ready: one.ready ?? null,
-    checks: one.checks ?? null,
+    since: toIsoTime(pkg.since),
+    ready: pkg.ready ?? null,
+    checks: pkg.checks ?? null,
     ...(reachability && { reachability: { ...reachability, since: toIsoTime(reachability.since) } }),
   };
 }

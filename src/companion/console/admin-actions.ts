@@ -79,7 +79,7 @@ export class AdminActions {
    */
   async #drill({ name, by }: AdminActionRequest, requester: Requester, dryRun: boolean): Promise<ActionResult> {
     const { cluster, runDir, stateDir, config } = this.#context;
-    if (!cluster.packages.some((one) => one.name === name))
+    if (!cluster.packages.some((pkg) => pkg.name === name))
       return { ok: false, text: `Package "${name}" does not exist.` };
     const pathArgs = ['--run-dir', runDir, '--state-dir', stateDir, '--config', config];
     const requesterArgs = [`--by=${by}`, `--on-behalf-of=${describeRequester(requester)}`];

@@ -67,8 +67,9 @@ export class EventHistory {
     // its events before the start.
     if (line.event === 'node-started') {
       const startMs = Date.parse(line.time);
-      for (const one of this.#own)
-        if (one.time !== undefined) one.at = line.at - Math.max(0, startMs - Date.parse(one.time) || 0);
+      for (const historyEvent of this.#own)
+        if (historyEvent.time !== undefined)
+          historyEvent.at = line.at - Math.max(0, startMs - Date.parse(historyEvent.time) || 0);
     }
     this.#add(line);
   }
@@ -85,8 +86,8 @@ export class EventHistory {
 
   #add(entry: NodeLogEntry & { time?: string }): void {
     // Event log lines keep their order relative to each other, regardless of their timestamps.
-    const isBefore = (one: HistoryEvent): boolean =>
-      one.at <= entry.at || (one.time !== undefined && entry.time !== undefined);
+    const isBefore = (historyEvent: HistoryEvent): boolean =>
+      historyEvent.at <= entry.at || (historyEvent.time !== undefined && entry.time !== undefined);
     const place = this.#own.findLastIndex(isBefore) + 1;
     this.#own.splice(place, 0, { ...entry, id: ++this.#count });
     this.#merged = null;

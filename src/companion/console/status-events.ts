@@ -26,25 +26,25 @@ function nicEvents(before: NodeStatus | null, after: NodeStatus): NodeLogEntry[]
 }
 
 function packageEvents(before: NodeStatus | null, after: NodeStatus): NodeLogEntry[] {
-  return after.packages.flatMap((one): NodeLogEntry[] => {
-    const previous = before?.packages.find(({ name }) => name === one.name);
+  return after.packages.flatMap((pkg): NodeLogEntry[] => {
+    const previous = before?.packages.find(({ name }) => name === pkg.name);
     const from = before && previous ? packageDisplayState(before, previous).text : UNKNOWN_STATE;
-    const to = packageDisplayState(after, one).text;
-    if (one.node === after.node || (from === to && previous?.node === one.node)) return [];
-    const [reason] = one.reasons ?? [];
+    const to = packageDisplayState(after, pkg).text;
+    if (pkg.node === after.node || (from === to && previous?.node === pkg.node)) return [];
+    const [reason] = pkg.reasons ?? [];
     return [
       {
-        at: one.since > (before?.now ?? -Infinity) ? one.since : after.now,
-        node: one.node ?? previous?.node ?? after.node,
+        at: pkg.since > (before?.now ?? -Infinity) ? pkg.since : after.now,
+        node: pkg.node ?? previous?.node ?? after.node,
         event: 'package',
-        package: one.name,
+        package: pkg.name,
         from,
         to,
         cause: to === UNKNOWN_STATE ? 'node-lost' : (reason?.cause ?? 'document'),
         evidence: {
           ...(reason?.text && { text: reason.text }),
           ...(reason?.from && { 'previous node': reason.from }),
-          epoch: one.epoch,
+          epoch: pkg.epoch,
         },
       },
     ];

@@ -142,6 +142,6 @@ export function compareReplicaWithSource(
   return contains(mark, source) ? 'current' : 'behind';
 }
 
-function contains(one: StoredReplicationState, other: StoredReplicationState): boolean {
-  return Object.entries(other.descent).every(([writer, count]) => (one.descent[writer] ?? 0) >= count);
+function contains(first: StoredReplicationState, second: StoredReplicationState): boolean {
+  return Object.entries(second.descent).every(([writer, count]) => (first.descent[writer] ?? 0) >= count);
 }

@@ -24,12 +24,12 @@ export function localPackageOwnershipPeriod(
   name: string,
 ): { tenure: string } | { tenure: null; why: string; hasLeft: boolean } {
   const none = (why: string, hasLeft = true) => ({ tenure: null, why, hasLeft });
-  const one = status.packages.find((it) => it.name === name);
-  if (one?.state !== 'running') return none(`${name} is not running`);
-  if (one.node !== status.node)
-    return none(`${name} is running on ${one.node}, and only the active node can copy the package's files`);
+  const pkg = status.packages.find((it) => it.name === name);
+  if (pkg?.state !== 'running') return none(`${name} is not running`);
+  if (pkg.node !== status.node)
+    return none(`${name} is running on ${pkg.node}, and only the active node can copy the package's files`);
   if ((status.membership?.leaseLeftMs ?? 0) <= 0) return none(`${status.node} has no lease`, false);
-  return { tenure: `${status.node} ${one.epoch}` };
+  return { tenure: `${status.node} ${pkg.epoch}` };
 }
 
 /**
@@ -37,9 +37,9 @@ export function localPackageOwnershipPeriod(
  * This is a guess, because only the node that runs a drill knows about it.
  */
 export function wasRecentlyMovedHere({ packages, now }: NodeStatus, name: string, visitMs: number): boolean {
-  const one = packages.find((it) => it.name === name);
-  const cause = one?.reasons?.at(-1)?.cause;
-  return (cause === 'operator' || cause === 'follows') && now - one!.since < visitMs;
+  const pkg = packages.find((it) => it.name === name);
+  const cause = pkg?.reasons?.at(-1)?.cause;
+  return (cause === 'operator' || cause === 'follows') && now - pkg!.since < visitMs;
 }
 
 /** Polls batond to check that this node still owns the package in the same epoch. */

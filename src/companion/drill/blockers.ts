@@ -6,13 +6,13 @@ import type { NodeStatus, PackageStatus } from '../../core/status.js';
 
 /** Returns the package's status, or undefined if it is no longer configured. */
 export function findPackageStatus({ packages }: NodeStatus, name: string): PackageStatus | undefined {
-  return packages.find((one) => one.name === name);
+  return packages.find((pkg) => pkg.name === name);
 }
 
 /** Returns the node that runs the package, or null if it is not running. */
 export function nodeRunningPackage(status: NodeStatus, name: string): string | null {
-  const one = findPackageStatus(status, name);
-  return one?.state === 'running' ? one.node : null;
+  const pkg = findPackageStatus(status, name);
+  return pkg?.state === 'running' ? pkg.node : null;
 }
 
 export function describePackageLocation(status: NodeStatus, name: string): string {
@@ -33,8 +33,8 @@ export function alarmsBlockingDrill({ alarms }: NodeStatus): string[] {
 
 /** Returns descriptions of everything that blocks a drill of the package. An empty list means that it may run. */
 export function drillBlockers(status: NodeStatus, name: string): string[] {
-  const one = findPackageStatus(status, name);
-  if (one?.state !== 'running') return [`${name} is not running`];
+  const pkg = findPackageStatus(status, name);
+  if (pkg?.state !== 'running') return [`${name} is not running`];
   const { membership, maintenance, file, locks = [], nics, peers, packages, halted } = status;
   return [
     !membership?.quorum && 'the cluster has no quorum',
@@ -42,9 +42,9 @@ export function drillBlockers(status: NodeStatus, name: string): string[] {
     file !== undefined &&
       file.state !== 'settled' &&
       `revision ${file.number} of the configuration is still being applied`,
-    one.provider?.state === 'waiting' && `the provider has not verified the address of ${name}`,
-    !one.enabled && `failover is disabled for ${name}`,
-    one.ready !== undefined && one.ready.why.length > 0 && `no standby is ready: ${one.ready.why.join(', ')}`,
+    pkg.provider?.state === 'waiting' && `the provider has not verified the address of ${name}`,
+    !pkg.enabled && `failover is disabled for ${name}`,
+    pkg.ready !== undefined && pkg.ready.why.length > 0 && `no standby is ready: ${pkg.ready.why.join(', ')}`,
     ...locks.map((lock) => `${lock.what} ${lock.name} is locked by ${lock.owner}`),
     ...nics.map((nic) => nic.locked !== undefined && `interface ${nic.name} is locked by ${nic.locked.owner}`),
     ...alarmsBlockingDrill(status),

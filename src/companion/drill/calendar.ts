@@ -33,7 +33,7 @@ export class DrillCalendar {
   /** Returns the package's calendar, or null if it has no drill schedule. */
   static forPackage({ packages }: Cluster, name: string): DrillCalendar | null {
     const planned = packages.filter(({ drill }) => drill !== undefined);
-    const index = planned.findIndex((one) => one.name === name);
+    const index = planned.findIndex((pkg) => pkg.name === name);
     return index === -1 ? null : new DrillCalendar(planned[index]!.drill!, index);
   }
 

@@ -55,9 +55,9 @@ const TEXT_MAX = 1500;
  * Returns the downtime limit for each move. Unless it is configured, it is one second plus the start timeout of each
  * program that must start before the package serves.
  */
-export function drillDowntimeLimit(one: Package): Ms {
-  const awaited = programsInStartOrder(one).filter(({ warm, deferred }) => !warm && !deferred);
-  return one.drill?.withinMs ?? awaited.reduce((sum, program) => sum + programTimeoutMs(program, 'start'), 1000);
+export function drillDowntimeLimit(pkg: Package): Ms {
+  const awaited = programsInStartOrder(pkg).filter(({ warm, deferred }) => !warm && !deferred);
+  return pkg.drill?.withinMs ?? awaited.reduce((sum, program) => sum + programTimeoutMs(program, 'start'), 1000);
 }
 
 export class LiveFailoverDrill {

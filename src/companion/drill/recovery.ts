@@ -18,8 +18,8 @@ const STARTS_MAX = 2;
 const ON_PURPOSE: readonly string[] = ['package-halted', 'cluster-halted', 'locked', 'kept'] satisfies PlacementCause[];
 
 /** Returns whether the package is running, or is stopped because an operator wants that. */
-const isSettled = (one: PackageStatus): boolean =>
-  one.state === 'running' || (one.reasons ?? []).some(({ cause }) => ON_PURPOSE.includes(cause));
+const isSettled = (pkg: PackageStatus): boolean =>
+  pkg.state === 'running' || (pkg.reasons ?? []).some(({ cause }) => ON_PURPOSE.includes(cause));
 
 const hasDisabledItself = ({ state, enabled }: PackageStatus): boolean => state === 'failed' && !enabled;
 
@@ -34,13 +34,13 @@ export async function ensurePackageRunning(
   withinMs: Ms,
 ): Promise<string | null> {
   const isManual = environment.cluster.packages.some((it) => it.name === name && it.failover === 'manual');
-  const isStranded = (one: PackageStatus): boolean =>
-    hasDisabledItself(one) || (isManual && (one.state === 'failed' || one.state === 'halted'));
-  let one = await waitFor(environment, name, withinMs + RECOVERY_MS, (it) => isSettled(it) || isStranded(it));
+  const isStranded = (pkg: PackageStatus): boolean =>
+    hasDisabledItself(pkg) || (isManual && (pkg.state === 'failed' || pkg.state === 'halted'));
+  let pkg = await waitFor(environment, name, withinMs + RECOVERY_MS, (it) => isSettled(it) || isStranded(it));
   let done: string | null = null;
-  for (let starts = 0; starts < STARTS_MAX && one !== undefined && !isSettled(one); starts++) {
-    done = await startOnFirstAvailable(environment, one, nodes);
-    one = await waitFor(environment, name, RECOVERY_MS, isSettled);
+  for (let starts = 0; starts < STARTS_MAX && pkg !== undefined && !isSettled(pkg); starts++) {
+    done = await startOnFirstAvailable(environment, pkg, nodes);
+    pkg = await waitFor(environment, name, RECOVERY_MS, isSettled);
   }
   return done;
 }
@@ -53,11 +53,11 @@ async function waitFor(
   environment: DrillEnvironment,
   name: string,
   ms: Ms,
-  condition: (one: PackageStatus) => boolean,
+  condition: (pkg: PackageStatus) => boolean,
 ): Promise<PackageStatus | undefined> {
   for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
-    const one = findPackageStatus(await environment.status(), name);
-    if (one === undefined || condition(one) || waitedMs >= ms) return one;
+    const pkg = findPackageStatus(await environment.status(), name);
+    if (pkg === undefined || condition(pkg) || waitedMs >= ms) return pkg;
     await environment.sleep(POLL_INTERVAL_MS);
   }
 }

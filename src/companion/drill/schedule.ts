@@ -38,7 +38,7 @@ export async function runDrillSchedule(
 ): Promise<void> {
   const mine = cluster.packages.filter(({ drill, nodes }) => drill !== undefined && nodes.includes(node));
   const schedules = mine.map(
-    (one) => new PackageSchedule(environment, one, DrillCalendar.forPackage(cluster, one.name)!),
+    (pkg) => new PackageSchedule(environment, pkg, DrillCalendar.forPackage(cluster, pkg.name)!),
   );
   for (let waitedMs = 0; waitedMs < STARTUP_WAIT_MS && !signal.aborted; waitedMs += 200) {
     const status = await environment.status();
@@ -67,9 +67,9 @@ class PackageSchedule {
   /** Whether the drill was due, but could not be run at the last attempt. */
   #isTried = false;
 
-  constructor(environment: DrillEnvironment, one: Package, calendar: DrillCalendar) {
+  constructor(environment: DrillEnvironment, pkg: Package, calendar: DrillCalendar) {
     this.#environment = environment;
-    this.#package = one;
+    this.#package = pkg;
     this.#calendar = calendar;
     this.#scheduleNext(environment.now() - calendar.lateMs);
   }
@@ -129,8 +129,8 @@ class PackageSchedule {
 
   async #isResponsible(): Promise<boolean> {
     const status = await this.#environment.status();
-    const one = findPackageStatus(status, this.#package.name);
-    if (one?.node !== status.node) return false;
+    const pkg = findPackageStatus(status, this.#package.name);
+    if (pkg?.node !== status.node) return false;
     const past = await this.#history();
     const due = new Date(this.#due).toISOString();
     // Check the log for a result of this drill, because a drill whose move was rejected leaves the package in place and
@@ -139,8 +139,8 @@ class PackageSchedule {
     // Find out from the log since when this node has served the package, because the status goes back only to the
     // daemon's start.
     const logged =
-      past.find((line) => isAvailabilityChangeEntry(line) && line.evidence.epoch === one.epoch)?.at ?? Infinity;
-    const since = Math.min(logged, this.#environment.now() - (status.now - one.since));
+      past.find((line) => isAvailabilityChangeEntry(line) && line.evidence.epoch === pkg.epoch)?.at ?? Infinity;
+    const since = Math.min(logged, this.#environment.now() - (status.now - pkg.since));
     return !isDone && since < this.#due - Math.min(SKEW_MS, this.#calendar.plan.everyMs / 4);
   }
 

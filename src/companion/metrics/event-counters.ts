@@ -55,7 +55,7 @@ export class EventCounters {
   });
 
   constructor({ nodes, packages }: Cluster, node: string) {
-    for (const { name } of packages.filter((one) => one.nodes.includes(node)))
+    for (const { name } of packages.filter((pkg) => pkg.nodes.includes(node)))
       for (const cause of MOVE_CAUSES) this.#moves.inc({ package: name, cause }, 0);
     for (const { net, primary, standby } of nodes.find(({ name }) => name === node)?.nets ?? []) {
       for (const outcome of ['done', 'failed']) this.#switches.inc({ net, outcome }, 0);

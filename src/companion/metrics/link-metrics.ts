@@ -40,7 +40,7 @@ function samplesPerLink(
 ): StatusMetric['samples'] {
   return ({ status }) =>
     status.nics.flatMap(({ net, name: nic, link = {} }) =>
-      Object.entries({ '': link, ...link.ports }).flatMap(([port, one]) => getSamples(one, { net, nic, port })),
+      Object.entries({ '': link, ...link.ports }).flatMap(([port, details]) => getSamples(details, { net, nic, port })),
     );
 }
 

@@ -75,7 +75,7 @@ async function countEvents({ control, signal }: CompanionContext, counters: Even
   const starting = new Set<string>();
   const countStarts = async (): Promise<void> => {
     const daemon = await control.status().catch(() => null);
-    for (const one of daemon?.status.packages ?? []) if (starting.has(one.name)) counters.countStart(one);
+    for (const pkg of daemon?.status.packages ?? []) if (starting.has(pkg.name)) counters.countStart(pkg);
     starting.clear();
   };
   for await (const line of control.events({ follow: true, last: 0 })) {

@@ -21,9 +21,9 @@ const DELIBERATE_STOP_CAUSES: readonly string[] = [
 ] satisfies PlacementCause[];
 
 function samplesPerPackage(
-  getSamples: (one: PackageStatus, labels: MetricLabels) => MetricSample[],
+  getSamples: (pkg: PackageStatus, labels: MetricLabels) => MetricSample[],
 ): StatusMetric['samples'] {
-  return ({ status }) => status.packages.flatMap((one) => getSamples(one, { package: one.name }));
+  return ({ status }) => status.packages.flatMap((pkg) => getSamples(pkg, { package: pkg.name }));
 }
 
 function samplesPerProgram(
@@ -46,8 +46,8 @@ function isWanted({ state, enabled, reasons }: PackageStatus): boolean {
 /** The status makes no prediction for an exclusive package that fails over only after an operator has confirmed the failure. */
 function isReady({ name, state, node, ready }: PackageStatus, cluster: Cluster): boolean | undefined {
   if (ready !== undefined || state !== 'running' || node === null) return ready?.ok;
-  const one = cluster.packages.find((it) => it.name === name);
-  const hasStandby = one !== undefined && one.nodes.length > 1 && one.enabled && one.failover !== 'never';
+  const pkg = cluster.packages.find((it) => it.name === name);
+  const hasStandby = pkg !== undefined && pkg.nodes.length > 1 && pkg.enabled && pkg.failover !== 'never';
   return hasStandby && needsManualFencing(cluster, name, node) ? false : undefined;
 }
 
@@ -95,7 +95,7 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
   {
     name: 'baton_package_wanted',
     help: '1 if the package should be running, and 0 if an operator stopped or disabled it.',
-    samples: samplesPerPackage((one, labels) => [[labels, isWanted(one)]]),
+    samples: samplesPerPackage((pkg, labels) => [[labels, isWanted(pkg)]]),
   },
   {
     name: 'baton_package_locked',
@@ -105,16 +105,16 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
   {
     name: 'baton_package_ready',
     help: '1 if the package could fail over to a standby node now.',
-    samples: ({ status }, cluster) => status.packages.map((one) => [{ package: one.name }, isReady(one, cluster)]),
+    samples: ({ status }, cluster) => status.packages.map((pkg) => [{ package: pkg.name }, isReady(pkg, cluster)]),
   },
   {
     name: 'baton_package_checks_pass',
     help: '1 if all health checks of the package pass on this node.',
     samples: ({ status }) =>
-      status.packages.map((one) => {
-        const own = one.checks?.[status.node];
-        if (failingWeightedCheck(one, status.node) !== undefined) return [{ package: one.name }, false];
-        return [{ package: one.name }, own?.isReplica ? undefined : own?.passes];
+      status.packages.map((pkg) => {
+        const own = pkg.checks?.[status.node];
+        if (failingWeightedCheck(pkg, status.node) !== undefined) return [{ package: pkg.name }, false];
+        return [{ package: pkg.name }, own?.isReplica ? undefined : own?.passes];
       }),
   },
   {

@@ -152,12 +152,12 @@ export function downNicCondition(
 }
 
 export function failedCheckConditions(status: NodeStatus, services: ServiceState[], node: string): FaultCondition[] {
-  return status.packages.flatMap((one, i): FaultCondition | [] => {
-    const { name } = one;
-    const result = one.checks?.[node];
-    const check = result?.passes === false && !result.isReplica ? result.fails : failingWeightedCheck(one, node);
+  return status.packages.flatMap((pkg, i): FaultCondition | [] => {
+    const { name } = pkg;
+    const result = pkg.checks?.[node];
+    const check = result?.passes === false && !result.isReplica ? result.fails : failingWeightedCheck(pkg, node);
     if (check === undefined) return [];
-    const isOutage = one.node === node && services[i]!.cause === 'check' && !isAboutToBeOutranked(one);
+    const isOutage = pkg.node === node && services[i]!.cause === 'check' && !isAboutToBeOutranked(pkg);
     return {
       ...{ key: `check ${name}`, isShared: false, since: status.now, node, package: name },
       event: 'check-failed',

@@ -35,10 +35,10 @@ export function isAboutToBeOutranked({ node, priorities = {} }: PackageStatus): 
 
 export function outageCondition({ packages, now }: NodeStatus, service: ServiceState): FaultCondition {
   const { name, cause, node } = service;
-  const one = packages.find((it) => it.name === name)!;
-  const isPlanned = moveKindOf(one.reasons?.[0]?.cause ?? 'operator') === 'planned';
+  const pkg = packages.find((it) => it.name === name)!;
+  const isPlanned = moveKindOf(pkg.reasons?.[0]?.cause ?? 'operator') === 'planned';
   // Only the active node knows the state of the programs, addresses and routes of a running package.
-  const isShared = one.state !== 'running' || (cause !== 'program' && cause !== 'address' && cause !== 'route');
+  const isShared = pkg.state !== 'running' || (cause !== 'program' && cause !== 'address' && cause !== 'route');
   const isStarting = cause === 'changing' || (cause === 'program' && !isShared);
   return {
     ...{ key: `package-down ${name}`, event: 'package-down', severity: 'critical', isShared, since: now },
@@ -49,7 +49,7 @@ export function outageCondition({ packages, now }: NodeStatus, service: ServiceS
     past: `${serviceLabel(service)} was ${service.state === 'degraded' ? 'degraded' : 'down'}`,
     action: catalogEntry('package-down').action.replaceAll('PACKAGE', name),
     // The provider's delay is part of every move, including planned ones.
-    ...((cause === 'provider' || isAboutToBeOutranked(one)) && { countsAfterMs: FAILOVER_TAKES_MS }),
+    ...((cause === 'provider' || isAboutToBeOutranked(pkg)) && { countsAfterMs: FAILOVER_TAKES_MS }),
     ...(isStarting && { countsAfterMs: isPlanned && isShared ? PLANNED_TAKES_MS : FAILOVER_TAKES_MS }),
   };
 }

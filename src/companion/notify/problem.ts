@@ -75,8 +75,9 @@ export function currentProblems(status: NodeStatus, open: readonly string[]): Pr
   const reminders = raised
     .filter(({ event }) => event.startsWith('arbiter-') && reporter !== status.node)
     .map((it) => ({ ...toProblem(it, false, `own ${it.key}`), countsAfterMs: ARBITER_PROBLEM_SELF_REPORT_MS }));
-  const isOutage = (one: ServiceState, i: number): boolean =>
-    one.severity === 'critical' || (!isOutageOver(one, status.packages[i]!) && open.includes(`down ${one.name}`));
+  const isOutage = (service: ServiceState, i: number): boolean =>
+    service.severity === 'critical' ||
+    (!isOutageOver(service, status.packages[i]!) && open.includes(`down ${service.name}`));
   return [
     ...absentNodeConditions(status, services, open).map(toProblemUnchanged),
     ...own,

@@ -12,7 +12,7 @@ interface PackageOfFile {
 /** Hides the secrets in the text of a valid cluster file, and removes its comments. */
 export function textWithoutSecrets(text: string): string {
   const file = parseConfigYaml(text).value as { packages?: Record<string, PackageOfFile> };
-  const packages = Object.entries(file.packages ?? {}).map(([name, one]) => [name, redactPackage(one)] as const);
+  const packages = Object.entries(file.packages ?? {}).map(([name, pkg]) => [name, redactPackage(pkg)] as const);
   return stringifyYaml(
     maskSecrets(
       { ...file, ...(file.packages && { packages: Object.fromEntries(packages) }) },
@@ -25,16 +25,16 @@ export function textWithoutSecrets(text: string): string {
  * Redacts a package's secrets. Every list in a resource or check is masked as if it were a command line, because `baton
  * file diff` also shows files with misspelled keys.
  */
-function redactPackage(one: PackageOfFile): PackageOfFile {
-  const resources = one.resources?.map((written) => {
+function redactPackage(pkg: PackageOfFile): PackageOfFile {
+  const resources = pkg.resources?.map((written) => {
     const resource = redactCommands(written);
     for (const [kind, form] of Object.entries(resource))
       if (typeof form === 'object' && form !== null && !Array.isArray(form)) resource[kind] = redactCommands(form);
     return resource;
   });
   return {
-    ...one,
-    ...(Array.isArray(one.checks) && { checks: one.checks.map(redactCommands) }),
+    ...pkg,
+    ...(Array.isArray(pkg.checks) && { checks: pkg.checks.map(redactCommands) }),
     ...(resources && { resources }),
   };
 }

@@ -39,15 +39,15 @@ import { shellWord } from '../shell-quote.js';
  * decision depends on what is passed to an agent.
  */
 export function withoutSecrets(cluster: Cluster): Cluster {
-  const packages = cluster.packages.map((one) => ({
-    ...redactChecks(one),
-    ...(one.copy && { copy: maskSecrets(one.copy, [COPY_FIELDS]) }),
-    ...(one.hooks && { hooks: maskSecrets(one.hooks, [HOOK_FIELDS]) }),
-    ...(one.onDrain && redactCommands({ onDrain: one.onDrain })),
-    ...(one.providerAddresses && {
-      providerAddresses: one.providerAddresses.map((it) => ({ ...it, commands: redactCommands(it.commands) })),
+  const packages = cluster.packages.map((pkg) => ({
+    ...redactChecks(pkg),
+    ...(pkg.copy && { copy: maskSecrets(pkg.copy, [COPY_FIELDS]) }),
+    ...(pkg.hooks && { hooks: maskSecrets(pkg.hooks, [HOOK_FIELDS]) }),
+    ...(pkg.onDrain && redactCommands({ onDrain: pkg.onDrain })),
+    ...(pkg.providerAddresses && {
+      providerAddresses: pkg.providerAddresses.map((it) => ({ ...it, commands: redactCommands(it.commands) })),
     }),
-    resources: one.resources.map(redactResource),
+    resources: pkg.resources.map(redactResource),
   }));
   return {
     ...cluster,
@@ -64,15 +64,15 @@ function redactFenceAgent(agent: FenceAgent): FenceAgent {
   return { ...agent, run: maskSecrets(agent.run, FENCE_AGENT_FIELDS) };
 }
 
-function redactChecks(one: Package): Package {
-  const { checks, reachability } = one;
+function redactChecks(pkg: Package): Package {
+  const { checks, reachability } = pkg;
   const rules = { ...CHECK_FIELDS, url: CHECK_FIELDS.http };
   const redact = <Check extends Pick<HealthCheck, 'target'>>(check: Check): Check => ({
     ...check,
     target: maskSecrets(check.target, rules),
   });
   return {
-    ...one,
+    ...pkg,
     ...(checks && { checks: checks.map(redact) }),
     ...(reachability?.checks && { reachability: { ...reachability, checks: reachability.checks.map(redact) } }),
   };
@@ -226,18 +226,18 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
   const inCommand = (command: string[] = []): string[] =>
     command.map((word) => (/^-\w$/.test(word) ? '' : word)).flatMap(secretsInArgument);
   for (const agent of cluster.fenceAgents) add(fenceAgentName(agent), fenceAgentSecrets(agent));
-  for (const one of cluster.packages) {
-    for (const { name, ocf, commands } of programsInStartOrder(one))
+  for (const pkg of cluster.packages) {
+    for (const { name, ocf, commands } of programsInStartOrder(pkg))
       add(name, ocf ? secretValues(ocf.parameters) : Object.values(commands).flatMap(inCommand));
-    for (const { target } of configuredChecks(one)) {
-      if (target.kind === 'http') add(`a health check of ${one.name}`, secretsInUrls(target.url));
-      if (target.kind === 'command') add(`a health check of ${one.name}`, inCommand(target.command));
+    for (const { target } of configuredChecks(pkg)) {
+      if (target.kind === 'http') add(`a health check of ${pkg.name}`, secretsInUrls(target.url));
+      if (target.kind === 'command') add(`a health check of ${pkg.name}`, inCommand(target.command));
     }
-    add(`the onDrain command of ${one.name}`, inCommand(one.onDrain));
-    for (const { command } of one.hooks ?? []) add(`a hook of ${one.name}`, inCommand(command));
-    for (const { commands } of one.providerAddresses ?? [])
-      add(`a provider command of ${one.name}`, Object.values(commands).flatMap(inCommand));
-    for (const { ssh, when } of one.copy ?? []) add(`a copy job of ${one.name}`, [ssh, when].flatMap(inCommand));
+    add(`the onDrain command of ${pkg.name}`, inCommand(pkg.onDrain));
+    for (const { command } of pkg.hooks ?? []) add(`a hook of ${pkg.name}`, inCommand(command));
+    for (const { commands } of pkg.providerAddresses ?? [])
+      add(`a provider command of ${pkg.name}`, Object.values(commands).flatMap(inCommand));
+    for (const { ssh, when } of pkg.copy ?? []) add(`a copy job of ${pkg.name}`, [ssh, when].flatMap(inCommand));
   }
   for (const to of cluster.notify) add(`${to.kind} notifications`, receiverPasswords(to));
   const arbiter = configuredArbiter(cluster);

@@ -91,14 +91,14 @@ function checkSharedStandbys(cluster: Cluster): ConfigFinding[] {
   const found: ConfigFinding[] = [];
   const reported = new Set<string>();
   for (const node of cluster.nodes) {
-    for (const [i, one] of node.nets.entries()) {
+    for (const [i, nodeNet] of node.nets.entries()) {
       for (const other of node.nets.slice(i + 1)) {
-        const at = other.standby.findIndex((nic) => one.standby.includes(nic));
-        if (at < 0 || reported.has(`${one.net} ${other.net}`)) continue;
-        reported.add(`${one.net} ${other.net}`);
+        const at = other.standby.findIndex((nic) => nodeNet.standby.includes(nic));
+        if (at < 0 || reported.has(`${nodeNet.net} ${other.net}`)) continue;
+        reported.add(`${nodeNet.net} ${other.net}`);
         const path: ConfigKeyPath = ['nodes', node.name, other.net, 'standby', at];
         found.push(
-          ...checkSharedSettings(cluster, `${other.standby[at]!} of ${node.name}`, [one.net, other.net], path),
+          ...checkSharedSettings(cluster, `${other.standby[at]!} of ${node.name}`, [nodeNet.net, other.net], path),
         );
       }
     }
@@ -112,19 +112,19 @@ function checkSharedSettings(
   names: readonly [string, string],
   path: ConfigKeyPath,
 ): ConfigFinding[] {
-  const [one, other] = names.map((name) => cluster.nets.find((net) => net.name === name));
-  if (!one || !other) return [];
+  const [first, second] = names.map((name) => cluster.nets.find((net) => net.name === name));
+  if (!first || !second) return [];
   const found: ConfigFinding[] = PER_NIC_SETTINGS.filter(
-    (key) => JSON.stringify(one[key]) !== JSON.stringify(other[key]),
+    (key) => JSON.stringify(first[key]) !== JSON.stringify(second[key]),
   ).map((key) => ({
     path,
-    text: `${nic} is a standby for the networks ${one.name} and ${other.name}, which have different values for ${CONFIG_KEYS[key]}; use the same value in both`,
+    text: `${nic} is a standby for the networks ${first.name} and ${second.name}, which have different values for ${CONFIG_KEYS[key]}; use the same value in both`,
   }));
-  const following = [one, other].find((net) => net.mac === 'follow');
+  const following = [first, second].find((net) => net.mac === 'follow');
   if (following)
     found.push({
       path,
-      text: `${nic} is a standby for the networks ${one.name} and ${other.name}, but the setting mac: follow on network ${following.name} needs a standby that is not shared; remove mac: follow, or give each network its own standby`,
+      text: `${nic} is a standby for the networks ${first.name} and ${second.name}, but the setting mac: follow on network ${following.name} needs a standby that is not shared; remove mac: follow, or give each network its own standby`,
     });
   return found;
 }

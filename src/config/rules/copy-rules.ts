@@ -13,24 +13,24 @@ export function nodeAddressOnNet({ nodes }: Cluster, node: string, net: string):
 }
 
 export function checkCopyJobs(cluster: Cluster): ConfigFinding[] {
-  const jobs = cluster.packages.flatMap((one) => (one.copy ?? []).map((job, i) => ({ one, job, i })));
-  return jobs.flatMap(({ one, job, i }, k) => {
+  const jobs = cluster.packages.flatMap((pkg) => (pkg.copy ?? []).map((job, i) => ({ pkg, job, i })));
+  return jobs.flatMap(({ pkg, job, i }, k) => {
     const found: ConfigFinding[] = [];
     const add = (key: string, text: string | null): void => {
-      if (text !== null) found.push({ path: ['packages', one.name, 'copy', i, key], text });
+      if (text !== null) found.push({ path: ['packages', pkg.name, 'copy', i, key], text });
     };
     // Two jobs must not overlap, because they would not wait for each other and might copy in opposite directions.
     const overlapping = jobs
       .slice(0, k)
-      .filter((other) => other.one.nodes.some((node) => one.nodes.includes(node)))
+      .filter((other) => other.pkg.nodes.some((node) => pkg.nodes.includes(node)))
       .find((other) => isPathWithin(job.path, other.job.path) || isPathWithin(other.job.path, job.path));
     if (overlapping)
       add(
         'path',
-        `package ${overlapping.one.name} already copies ${overlapping.job.path}, which overlaps ${job.path}; choose directories that do not contain each other`,
+        `package ${overlapping.pkg.name} already copies ${overlapping.job.path}, which overlaps ${job.path}; choose directories that do not contain each other`,
       );
     add('path', onSharedStorage(cluster, job.path));
-    if (job.net !== undefined) add('net', checkCopyNet(cluster, one, job.net));
+    if (job.net !== undefined) add('net', checkCopyNet(cluster, pkg, job.net));
     return found;
   });
 }
@@ -43,10 +43,10 @@ function onSharedStorage({ packages }: Cluster, path: string): string | null {
   return null;
 }
 
-function checkCopyNet(cluster: Cluster, one: Package, net: string): string | null {
+function checkCopyNet(cluster: Cluster, pkg: Package, net: string): string | null {
   const nets = cluster.nets.map(({ name }) => name);
   if (!nets.includes(net)) return unknownNameMessage('network', net, nets);
-  const without = one.nodes.filter((node) => nodeAddressOnNet(cluster, node, net) === undefined);
+  const without = pkg.nodes.filter((node) => nodeAddressOnNet(cluster, node, net) === undefined);
   return without.length === 0
     ? null
     : `files cannot be copied over network ${net}, because no address on it is configured for ${without.join(', ')}; add the address under nodes, or choose another network`;

@@ -21,11 +21,11 @@ export function checkDrainSettings({ packages }: Cluster): ConfigFinding[] {
 
 /** Warns about settings with which a planned move falls back to stopping the package before starting it elsewhere. */
 export function warnUnusableDrains(cluster: Cluster): ConfigFinding[] {
-  return cluster.packages.flatMap((one): ConfigFinding[] => {
-    const reason = one.drainMs === undefined ? null : whyDrainIsUnusable(cluster, one);
+  return cluster.packages.flatMap((pkg): ConfigFinding[] => {
+    const reason = pkg.drainMs === undefined ? null : whyDrainIsUnusable(cluster, pkg);
     if (reason === null) return [];
     const text = `drain has no effect, because ${reason}`;
-    return [{ path: ['packages', one.name, 'drain'], atKey: true, text, hasNoEffect: true }];
+    return [{ path: ['packages', pkg.name, 'drain'], atKey: true, text, hasNoEffect: true }];
   });
 }
 

@@ -6,7 +6,7 @@ import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 type PackageIndex = ReadonlyMap<string, Package & { position: number }>;
 
 export function indexPackages(packages: readonly Package[]): PackageIndex {
-  return new Map(packages.map((one, position) => [one.name, { ...one, position }]));
+  return new Map(packages.map((pkg, position) => [pkg.name, { ...pkg, position }]));
 }
 
 export function checkPackageConstraints(
@@ -50,9 +50,9 @@ function withDependencies(candidate: Package, all: PackageIndex): Package[] {
 
 function checkWeight(group: readonly Package[], { nodes }: Pick<Cluster, 'nodes'>, at: ConfigKeyPath): ConfigFinding[] {
   if (nodes.every(({ capacity }) => capacity === undefined)) return [];
-  const suiting = nodes.filter(({ name }) => group.every((one) => one.nodes.includes(name)));
+  const suiting = nodes.filter(({ name }) => group.every((pkg) => pkg.nodes.includes(name)));
   const most = Math.max(...suiting.map(({ capacity }) => capacity ?? Infinity));
-  const weight = group.reduce((sum, one) => sum + one.weight, 0);
+  const weight = group.reduce((sum, pkg) => sum + pkg.weight, 0);
   if (suiting.length === 0 || weight <= most) return [];
   const names = group.map(({ name }) => name).join(', ');
   const what =

@@ -6,7 +6,7 @@ import type { ConfigFinding } from '../problem.js';
 const WEIGHTED_CHECKS_MAX = 23;
 
 export function checkNodePriorities({ packages }: Cluster): ConfigFinding[] {
-  return packages.flatMap((one) => (one.nodePriorities ? checkPriorityList(one) : checkWeightsHavePriorities(one)));
+  return packages.flatMap((pkg) => (pkg.nodePriorities ? checkPriorityList(pkg) : checkWeightsHavePriorities(pkg)));
 }
 
 /** There is no default, because the gaps between the base priorities decide whether a weight moves the package. */

@@ -3,9 +3,9 @@ import type { Cluster, Package } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';
 
 export function checkProbePorts(cluster: Cluster): ConfigFinding[] {
-  return cluster.packages.flatMap((one): ConfigFinding[] => {
-    const text = one.probePort === undefined ? null : describeProblem(cluster, one);
-    return text === null ? [] : [{ path: ['packages', one.name, 'probePort'], text }];
+  return cluster.packages.flatMap((pkg): ConfigFinding[] => {
+    const text = pkg.probePort === undefined ? null : describeProblem(cluster, pkg);
+    return text === null ? [] : [{ path: ['packages', pkg.name, 'probePort'], text }];
   });
 }
 

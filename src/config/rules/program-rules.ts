@@ -12,18 +12,18 @@ export function checkPackagePrograms({ packages }: Cluster): ConfigFinding[] {
   ];
 }
 
-function checkProgramKeys(one: Package): ConfigFinding[] {
-  const at = ['packages', one.name];
-  if (one.resources.every(({ kind }) => kind === 'address'))
+function checkProgramKeys(pkg: Package): ConfigFinding[] {
+  const at = ['packages', pkg.name];
+  if (pkg.resources.every(({ kind }) => kind === 'address'))
     return (['exclusive', 'answers', 'onFailure'] as const)
-      .filter((key) => one[key] !== undefined)
+      .filter((key) => pkg[key] !== undefined)
       .map((key) => ({
         path: [...at, key],
         atKey: true,
-        text: `${key} applies only to programs, and package ${one.name} has none; remove the key`,
+        text: `${key} applies only to programs, and package ${pkg.name} has none; remove the key`,
       }));
-  if (one.exclusive !== undefined) return [];
-  const text = `package ${one.name} has programs, so it needs the exclusive key; set exclusive: false if they can safely run on two nodes for a moment (a web server), or exclusive: true if they cannot (a database, a shared disk)`;
+  if (pkg.exclusive !== undefined) return [];
+  const text = `package ${pkg.name} has programs, so it needs the exclusive key; set exclusive: false if they can safely run on two nodes for a moment (a web server), or exclusive: true if they cannot (a database, a shared disk)`;
   return [{ path: at, atKey: true, text }];
 }
 
@@ -75,9 +75,9 @@ function checkHostnames(packages: readonly Package[]): ConfigFinding[] {
   const naming = packages.filter(({ resources }) => resources.some((it) => 'hostname' in it));
   const mayMeet = (a: Package, b: Package): boolean =>
     a.nodes.some((node) => b.nodes.includes(node)) && !a.excludes.includes(b.name) && !b.excludes.includes(a.name);
-  return naming.flatMap((one, i): ConfigFinding[] => {
-    const other = naming.slice(0, i).find((it) => mayMeet(one, it))?.name;
-    const text = `packages ${one.name} and ${other} both set the host name and could run on the same node; add excludes: [${other}]`;
-    return other === undefined ? [] : [{ path: ['packages', one.name], atKey: true, text }];
+  return naming.flatMap((pkg, i): ConfigFinding[] => {
+    const other = naming.slice(0, i).find((it) => mayMeet(pkg, it))?.name;
+    const text = `packages ${pkg.name} and ${other} both set the host name and could run on the same node; add excludes: [${other}]`;
+    return other === undefined ? [] : [{ path: ['packages', pkg.name], atKey: true, text }];
   });
 }

@@ -15,12 +15,12 @@ const ID_FORMATS: Readonly<Record<ShippedProvider, { pattern: RegExp; expected: 
 export function checkProviderAddresses({ packages }: Cluster): ConfigFinding[] {
   const owners = new Map<string, string>();
   const elasticIps = new Map<string, string>();
-  return packages.flatMap((one) =>
-    (one.providerAddresses ?? []).flatMap((entry, i) => {
+  return packages.flatMap((pkg) =>
+    (pkg.providerAddresses ?? []).flatMap((entry, i) => {
       const { label } = entry;
       const owner = owners.get(label);
-      owners.set(label, owner ?? one.name);
-      const problems = idProblems(one, entry);
+      owners.set(label, owner ?? pkg.name);
+      const problems = idProblems(pkg, entry);
       if (owner !== undefined)
         problems.push({ path: ['address'], text: `${label} is already a provider address of package ${owner}` });
       if (entry.provider === 'hetzner-floating-ip' && !/^[\d.]+$|::\/64$/.test(entry.address))
@@ -35,7 +35,7 @@ export function checkProviderAddresses({ packages }: Cluster): ConfigFinding[] {
         });
       if (entry.provider === 'aws-elastic-ip') problems.push(...elasticIpProblems(entry, elasticIps));
       return problems.map(({ path, text }) => ({
-        path: ['packages', one.name, 'providerAddresses', i, ...path],
+        path: ['packages', pkg.name, 'providerAddresses', i, ...path],
         text,
       }));
     }),

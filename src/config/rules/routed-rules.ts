@@ -37,9 +37,9 @@ export function checkRoutedNets(cluster: Cluster): ConfigFinding[] {
         );
     }
   }
-  for (const one of cluster.packages) {
-    const at = ['packages', one.name];
-    for (const [i, resource] of one.resources.entries()) {
+  for (const pkg of cluster.packages) {
+    const at = ['packages', pkg.name];
+    for (const [i, resource] of pkg.resources.entries()) {
       if (resource.kind !== 'address' || !isRoutedNet(cluster, resource.net)) continue;
       if (resource.mac !== undefined)
         found.push(
@@ -49,7 +49,7 @@ export function checkRoutedNets(cluster: Cluster): ConfigFinding[] {
           ),
         );
     }
-    const routedNet = one.drainMs === undefined ? undefined : routedNetOf(cluster, one);
+    const routedNet = pkg.drainMs === undefined ? undefined : routedNetOf(cluster, pkg);
     if (routedNet !== undefined)
       found.push(
         atKey(

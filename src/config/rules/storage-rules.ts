@@ -13,7 +13,7 @@ const DISK = /^(?:\/dev\/|-[LU]|LABEL=|UUID=)/;
 
 export function checkStorageSettings(cluster: Cluster): ConfigFinding[] {
   const { packages, fenceAgents, watchdog } = cluster;
-  const found = packages.flatMap((one) => packageFindings(cluster, one));
+  const found = packages.flatMap((pkg) => packageFindings(cluster, pkg));
   found.push(...sharedDisks(packages));
   if (packages.some(({ exclusive }) => exclusive)) found.push(...fenceAgents.flatMap(agentFindings));
   if (watchdog && packages.every(({ onLeaseLoss }) => onLeaseLoss !== 'reboot'))
@@ -54,18 +54,18 @@ function packageFindings({ quorum, watchdog }: Cluster, { name, exclusive, onLea
  * Packages without a common node may each have their own /dev/sdb.
  */
 function sharedDisks(packages: readonly Package[]): ConfigFinding[] {
-  const uses = packages.flatMap((one) =>
-    one.resources.flatMap((it, i) => {
+  const uses = packages.flatMap((pkg) =>
+    pkg.resources.flatMap((it, i) => {
       const device = it.kind === 'ocf' && it.ocf!.type === 'Filesystem' ? it.ocf!.parameters['device'] : undefined;
-      return device !== undefined && DISK.test(device) ? { one, device, i } : [];
+      return device !== undefined && DISK.test(device) ? { pkg, device, i } : [];
     }),
   );
   const collide = (a: Package, b: Package): boolean =>
     a !== b && (a.exclusive === true || b.exclusive === true) && a.nodes.some((node) => b.nodes.includes(node));
-  return uses.flatMap(({ one, device, i }, n): ConfigFinding[] => {
-    const owner = uses.slice(0, n).find((use) => use.device === device && collide(use.one, one))?.one.name;
+  return uses.flatMap(({ pkg, device, i }, n): ConfigFinding[] => {
+    const owner = uses.slice(0, n).find((use) => use.device === device && collide(use.pkg, pkg))?.pkg.name;
     const text = `the disk ${device} already belongs to package ${owner}, so two nodes could mount it at once; replace this resource with dependsOn: [${owner}]`;
-    return owner === undefined ? [] : [{ path: ['packages', one.name, 'resources', i, 'ocf'], text }];
+    return owner === undefined ? [] : [{ path: ['packages', pkg.name, 'resources', i, 'ocf'], text }];
   });
 }
 
@@ -85,8 +85,8 @@ function agentFindings({ run, cuts, action }: FenceAgent, i: number): ConfigFind
 }
 
 export function findStorageWarnings(cluster: Cluster): ConfigFinding[] {
-  const found = cluster.packages.flatMap((one) =>
-    one.exclusive ? [...warnWithoutFencing(cluster, one), ...warnWithoutMonitor(one)] : warnNonExclusiveStorage(one),
+  const found = cluster.packages.flatMap((pkg) =>
+    pkg.exclusive ? [...warnWithoutFencing(cluster, pkg), ...warnWithoutMonitor(pkg)] : warnNonExclusiveStorage(pkg),
   );
   if ((cluster.watchdog?.timeoutMs ?? Infinity) < WATCHDOG_MIN_MS)
     found.push({

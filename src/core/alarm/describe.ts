@@ -110,8 +110,8 @@ function endsWithCommand(text: string): boolean {
 function actionForPlacement(code: string, name: string | undefined, status: NodeStatus): string | undefined {
   if (code !== 'package-down' && !code.endsWith('-nowhere-to-go')) return undefined;
   if (findPeerKeyOrConfigMismatchAlarm(status.alarms) !== undefined) return undefined;
-  const one = status.packages.find((it) => it.name === name);
-  const fix = one && placementFix(status, one);
+  const pkg = status.packages.find((it) => it.name === name);
+  const fix = pkg && placementFix(status, pkg);
   return fix && `${fixSentence({ ...fix, command: `\`${fix.command}\`` })}.`;
 }
 

@@ -46,14 +46,14 @@ export function withReplicaCondition({ packages }: NodeStatus, fix: Fix): Fix {
 }
 
 /** Returns the commands that let the cluster place the package again, if there are any. */
-export function placementFix(status: NodeStatus, one: PackageStatus): Fix | undefined {
-  const fix = obstacleFix(status, one);
+export function placementFix(status: NodeStatus, pkg: PackageStatus): Fix | undefined {
+  const fix = obstacleFix(status, pkg);
   return fix && withReplicaCondition(status, fix);
 }
 
-function obstacleFix(status: NodeStatus, one: PackageStatus): Fix | undefined {
-  const { obstacle } = one;
-  if (obstacle === undefined || status.membership?.quorum === false || one.state === 'unclean') return undefined;
+function obstacleFix(status: NodeStatus, pkg: PackageStatus): Fix | undefined {
+  const { obstacle } = pkg;
+  if (obstacle === undefined || status.membership?.quorum === false || pkg.state === 'unclean') return undefined;
   const { commands, nodes } = obstacle;
   if (commands === null)
     return startDaemonFix(
@@ -61,7 +61,7 @@ function obstacleFix(status: NodeStatus, one: PackageStatus): Fix | undefined {
       nodes.filter((node) => !status.halted.includes(node)),
     );
   const failedFences = (status.membership?.fences ?? []).filter(
-    ({ node, state }) => node === one.node && state === 'failed',
+    ({ node, state }) => node === pkg.node && state === 'failed',
   );
   const unconfirmed = [...new Set([...obstacle.unconfirmed, ...failedFences.map(({ node }) => node)])];
   if (unconfirmed.length > 0) {
@@ -70,12 +70,12 @@ function obstacleFix(status: NodeStatus, one: PackageStatus): Fix | undefined {
     return startDaemonFix(status, unconfirmed) ?? { command, condition: poweredOffCondition(unconfirmed) };
   }
   const command = commands.join(' && ');
-  if (hasFailingPrograms(one) && !one.isStopped)
+  if (hasFailingPrograms(pkg) && !pkg.isStopped)
     return {
-      command: command || `baton package reset-failed ${one.name}`,
+      command: command || `baton package reset-failed ${pkg.name}`,
       condition: 'When you have fixed the program',
     };
   if (commands.length === 0) return undefined;
-  const undoesOrder = command.includes(' unlock ') || (/ run\b/.test(command) && !one.isStopped);
+  const undoesOrder = command.includes(' unlock ') || (/ run\b/.test(command) && !pkg.isStopped);
   return { command, ...(undoesOrder && { condition: 'If the maintenance work allows it' }) };
 }

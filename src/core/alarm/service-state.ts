@@ -84,15 +84,15 @@ export function serviceStates(status: NodeStatus): ServiceState[] {
     const name = packageNamedInAlarm(alarm, status);
     alarms.set(name, [...(alarms.get(name) ?? []), alarm]);
   }
-  return status.packages.map((one) => {
-    const finding = assessPackage(status, one, (what) => alarms.get(one.name)?.find((alarm) => alarm.what === what));
+  return status.packages.map((pkg) => {
+    const finding = assessPackage(status, pkg, (what) => alarms.get(pkg.name)?.find((alarm) => alarm.what === what));
     return {
-      name: one.name,
-      node: one.node,
-      addresses: clientAddresses(one),
-      programs: one.programs?.map(({ name }) => name) ?? [],
+      name: pkg.name,
+      node: pkg.node,
+      addresses: clientAddresses(pkg),
+      programs: pkg.programs?.map(({ name }) => name) ?? [],
       ...finding,
-      evidence: finding.state === 'up' ? evidenceOfService(one) : finding.reason,
+      evidence: finding.state === 'up' ? evidenceOfService(pkg) : finding.reason,
     };
   });
 }
@@ -132,13 +132,13 @@ export function isOutageOver(
 /** Returns the package's alarm with that code, if it is raised. */
 type AlarmLookup = (what: AlarmName) => Alarm | undefined;
 
-function assessPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLookup): Finding {
-  const { state, node } = one;
+function assessPackage(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Finding {
+  const { state, node } = pkg;
   const isOnline = node !== null && isNodeOnline(status, node);
   if (hasNodeAlarm(status, 'node-removed')) return outsideCluster(`${status.node} has been removed from the cluster`);
-  if (state === 'running' && isOnline) return assessRunningPackage(status, one, alarm);
-  if (isStoppedByOperator(status, one, alarm)) {
-    const reason = one.enabled ? 'an operator stopped it' : 'it is disabled';
+  if (state === 'running' && isOnline) return assessRunningPackage(status, pkg, alarm);
+  if (isStoppedByOperator(status, pkg, alarm)) {
+    const reason = pkg.enabled ? 'an operator stopped it' : 'it is disabled';
     return { state: 'stopped', severity: null, cause: 'operator', reason };
   }
   if (node !== null && !isOnline && status.maintenance) {
@@ -149,7 +149,7 @@ function assessPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLooku
     const reason = `batond on ${node} is restarting, which normally does not interrupt the service`;
     return { state: 'unknown', severity: null, cause: 'maintenance', reason };
   }
-  if (one.isServedByOther || alarm('address-in-use')) {
+  if (pkg.isServedByOther || alarm('address-in-use')) {
     const reason = 'other software is serving its virtual IP, so baton has not started it';
     return { state: 'unknown', severity: 'warning', cause: 'address', reason };
   }
@@ -165,8 +165,8 @@ function assessPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLooku
   return down('other', 'it has not been started on any node');
 }
 
-function isStoppedByOperator(status: NodeStatus, one: PackageStatus, alarm: AlarmLookup): boolean {
-  const { state, node, enabled, isStopped, reasons } = one;
+function isStoppedByOperator(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): boolean {
+  const { state, node, enabled, isStopped, reasons } = pkg;
   if (state === 'failed' || state === 'unclean') return false;
   if (isStopped) return true;
   if (state === 'starting' || alarm('package-down')) return false;
@@ -210,17 +210,17 @@ function assessWithoutQuorum(status: NodeStatus): Finding {
   return { state: 'unknown', severity: 'critical', cause: 'quorum', reason };
 }
 
-function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLookup): Finding {
-  const node = one.node!;
+function assessRunningPackage(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Finding {
+  const node = pkg.node!;
   const isHere = node === status.node;
-  const { netsDown = [], checks, priorities, reachability } = one;
+  const { netsDown = [], checks, priorities, reachability } = pkg;
   // The status contains only this node's program states, so use them only if the package is on this node.
-  const programs = isHere ? (one.programs ?? []) : [];
-  const hasAddresses = one.addresses.length > 0;
+  const programs = isHere ? (pkg.programs ?? []) : [];
+  const hasAddresses = pkg.addresses.length > 0;
   const isGateBlocked = hasAddresses && status.gate === 'closed' && hasNodeAlarm(status, 'gate-refused');
   const fault = findServiceFault({
     ...{ node, netsDown, checks, priorities, reachability },
-    provider: one.provider?.state,
+    provider: pkg.provider?.state,
     hasAlarm: (what) => alarm(what) !== undefined,
     local: isHere ? { isGateBlocked, cannotAnswer: hasAddresses && alarm('unsuitable') !== undefined, programs } : null,
   });
@@ -229,7 +229,7 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
     const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
     return { state: 'degraded', severity: 'critical', cause: 'address', reason };
   }
-  if (isHere && lacksDefaultRoute(status, one)) {
+  if (isHere && lacksDefaultRoute(status, pkg)) {
     const reason = 'only clients in the same subnet can reach it, because the default route does not work';
     return { state: 'degraded', severity: 'critical', cause: 'route', reason };
   }
@@ -237,8 +237,8 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
     return { state: 'degraded', severity: 'critical', cause: 'unreachable', reason: reachability.text };
   if (reachability?.state === 'doubtful')
     return { state: 'unknown', severity: 'warning', cause: 'unreachable', reason: reachability.text };
-  if (one.netsLossy !== undefined) {
-    const reason = `${node} loses frames on network ${one.netsLossy.join(', ')}`;
+  if (pkg.netsLossy !== undefined) {
+    const reason = `${node} loses frames on network ${pkg.netsLossy.join(', ')}`;
     return { state: 'degraded', severity: 'warning', cause: 'network', reason };
   }
   const degraded = programs.find(({ state }) => state === 'degraded');
@@ -246,7 +246,7 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
     const reason = `its program ${degraded.name} is degraded`;
     return { state: 'degraded', severity: 'warning', cause: 'program', reason };
   }
-  if (one.provider?.state === 'unverified') {
+  if (pkg.provider?.state === 'unverified') {
     const reason = "the provider's API fails, so baton cannot verify that the address still leads there";
     return { state: 'degraded', severity: 'warning', cause: 'provider', reason };
   }
@@ -255,7 +255,7 @@ function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: Ala
     return { state: 'degraded', severity: 'warning', cause: 'address', reason };
   }
   for (const where of [node, ...Object.keys(priorities ?? {})]) {
-    const check = failingWeightedCheck(one, where);
+    const check = failingWeightedCheck(pkg, where);
     if (check === undefined) continue;
     const reason = `its weighted health check (${check}) fails on ${where}`;
     return { state: 'degraded', severity: 'warning', cause: 'check', reason };

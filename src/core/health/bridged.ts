@@ -26,8 +26,8 @@ interface BridgedNets {
 const computeBridgedNets = memoizeByObject((cluster: Cluster): BridgedNets => {
   const nameOf = new Map(cluster.nets.map(({ name }) => [name, name]));
   const order = cluster.nets.map(({ name }) => name);
-  const join = (one: string, other: string): void => {
-    const [a, b] = [nameOf.get(one) ?? one, nameOf.get(other) ?? other];
+  const join = (left: string, right: string): void => {
+    const [a, b] = [nameOf.get(left) ?? left, nameOf.get(right) ?? right];
     const [first, last] = order.indexOf(a) <= order.indexOf(b) ? [a, b] : [b, a];
     for (const [net, name] of nameOf) if (name === last) nameOf.set(net, first);
   };

@@ -74,8 +74,8 @@ function describeFinding(finding: CablingFinding): string {
     case 'joined':
       return `the networks ${finding.nets.join(' and ')} should be separate, but a cable or a switch port connects them`;
     case 'swapped': {
-      const [one, other] = [...finding.cards].sort(byNic);
-      return `the cables of two interfaces of ${one!.node} are swapped: ${describeNic(one!)} and ${describeNic(other!)}`;
+      const [first, second] = [...finding.cards].sort(byNic);
+      return `the cables of two interfaces of ${first!.node} are swapped: ${describeNic(first!)} and ${describeNic(second!)}`;
     }
     case 'misplaced':
       return `${describeNic(finding.card)} of ${finding.card.node} is plugged into the wrong network, ${finding.lies}`;
@@ -97,6 +97,6 @@ function describeNics(cards: readonly SegmentNic[]): string {
   return nodes.map((node) => `${node}: ${of(node).join(' and ')}`).join(', ');
 }
 
-function byNic(one: SegmentNic, other: SegmentNic): number {
-  return `${one.node}/${one.nic}` < `${other.node}/${other.nic}` ? -1 : 1;
+function byNic(first: SegmentNic, second: SegmentNic): number {
+  return `${first.node}/${first.nic}` < `${second.node}/${second.nic}` ? -1 : 1;
 }

@@ -12,19 +12,19 @@ const RESTART_GRACE_MS: Ms = 600;
 const RETRY_MS: Ms = 200;
 
 /** Records that the attempt which began at `startedAt` found no service, and returns whether that confirms a crash. */
-export function confirmsCrash(one: HealthCheckState, startedAt: Ms): boolean {
-  one.goneSince ??= startedAt;
-  return startedAt >= one.goneSince + RESTART_GRACE_MS;
+export function confirmsCrash(checkState: HealthCheckState, startedAt: Ms): boolean {
+  checkState.goneSince ??= startedAt;
+  return startedAt >= checkState.goneSince + RESTART_GRACE_MS;
 }
 
 /**
  * Brings the next attempt forward while the service is gone. This continues after the verdict for as long as `fall`
  * attempts would have taken, so that a slow restart does not also cost `rise` whole intervals.
  */
-export function retrySoonIfGone(cluster: Cluster, check: HealthCheck, one: HealthCheckState, now: Ms): void {
-  if (one.goneSince === undefined || now >= one.goneSince + check.fall * check.everyMs) return;
+export function retrySoonIfGone(cluster: Cluster, check: HealthCheck, checkState: HealthCheckState, now: Ms): void {
+  if (checkState.goneSince === undefined || now >= checkState.goneSince + check.fall * check.everyMs) return;
   // One crash can affect the checks of hundreds of packages.
   const retryAt = now + RETRY_MS + 10 * batchIntervalMs(cluster);
-  const verdictAt = one.passes ? Math.max(now, one.goneSince + RESTART_GRACE_MS) : Infinity;
-  one.dueAt = Math.min(one.dueAt, retryAt, verdictAt);
+  const verdictAt = checkState.passes ? Math.max(now, checkState.goneSince + RESTART_GRACE_MS) : Infinity;
+  checkState.dueAt = Math.min(checkState.dueAt, retryAt, verdictAt);
 }

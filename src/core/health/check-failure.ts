@@ -31,12 +31,12 @@ function isHung({ target, timeoutMs }: HealthCheck, { failedInMs = 0, passedInMs
 /** Returns the worst failure among this node's checks of the package, or null if they pass or fail on purpose. */
 export function ownUnplannedFailure(
   state: HealthState,
-  one: Package,
+  pkg: Package,
   countsWeighted: boolean,
 ): UnplannedFailure | null {
   let found: UnplannedFailure | null = null;
-  for (const [index, own] of (state.checks.own[one.name] ?? []).entries()) {
-    const check = one.checks![index]!;
+  for (const [index, own] of (state.checks.own[pkg.name] ?? []).entries()) {
+    const check = pkg.checks![index]!;
     if (own.passes !== false || (check.weight !== undefined && !countsWeighted)) continue;
     if (isHung(check, own)) return { check: describeCheck(check.target), isHung: true };
     const isAnswered = check.target.kind !== 'http' || own.text.startsWith('HTTP status');

@@ -35,9 +35,9 @@ export function handleCheckOnsets(
   const onsets = decodeCheckOnsets(bytes);
   if (onsets === null) return countDroppedInput(state, 'heartbeat-malformed');
   for (const { package: i, check, passes, agoMs } of onsets) {
-    const one = packagesWithChecks(world.cluster)[i];
-    if (one?.checks[check] === undefined) return countDroppedInput(state, 'heartbeat-malformed');
-    (state.checks.onsets ??= {})[onsetKey(node, one.name, check)] = { passes, at: now - agoMs, heardAt: now };
+    const pkg = packagesWithChecks(world.cluster)[i];
+    if (pkg?.checks[check] === undefined) return countDroppedInput(state, 'heartbeat-malformed');
+    (state.checks.onsets ??= {})[onsetKey(node, pkg.name, check)] = { passes, at: now - agoMs, heardAt: now };
   }
 }
 

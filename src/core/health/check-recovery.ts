@@ -7,15 +7,15 @@ import type { Ms } from '../input.js';
 import type { HealthCheckState } from './state.js';
 
 /** Records the first pass after a failed attempt. `failure` is the highest known number of a failure of the package. */
-export function beginRecovery(check: HealthCheck, one: HealthCheckState, failure: number, now: Ms): void {
+export function beginRecovery(check: HealthCheck, checkState: HealthCheckState, failure: number, now: Ms): void {
   // A failing required check stops the package, so waiting would only prolong the outage.
   if (check.required || check.weight !== undefined) return;
   // Occasional failed attempts must not postpone a failover forever.
-  if (one.passes === true && one.recovery?.failure === failure && one.recovery.hasWaited) return;
-  one.recovery = {
+  if (checkState.passes === true && checkState.recovery?.failure === failure && checkState.recovery.hasWaited) return;
+  checkState.recovery = {
     failure,
     // Another node's attempt may still be waiting for the backend. A local crash has no such effect on other nodes.
-    sharedUntil: one.goneSince === undefined ? now + check.timeoutMs : now,
+    sharedUntil: checkState.goneSince === undefined ? now + check.timeoutMs : now,
     until: now + check.rise * check.everyMs + check.timeoutMs,
     hasWaited: false,
   };
@@ -25,12 +25,12 @@ export function beginRecovery(check: HealthCheck, one: HealthCheckState, failure
  * Returns whether a pass must not yet count against the nodes that fail. If so, it schedules an attempt for the end of
  * the wait. A failure that is newer than the recovery has another cause, and is never waited for.
  */
-export function awaitPeerRecovery(one: HealthCheckState, now: Ms): boolean {
-  const { recovery } = one;
+export function awaitPeerRecovery(checkState: HealthCheckState, now: Ms): boolean {
+  const { recovery } = checkState;
   if (recovery === undefined || now >= recovery.until) return false;
-  if (now < recovery.sharedUntil) recovery.failure = Math.max(recovery.failure, one.begunWith);
-  if (one.begunWith > recovery.failure) return false;
+  if (now < recovery.sharedUntil) recovery.failure = Math.max(recovery.failure, checkState.begunWith);
+  if (checkState.begunWith > recovery.failure) return false;
   recovery.hasWaited = true;
-  one.dueAt = Math.min(one.dueAt, recovery.until);
+  checkState.dueAt = Math.min(checkState.dueAt, recovery.until);
   return true;
 }

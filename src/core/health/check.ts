@@ -42,7 +42,7 @@ const DISCARDED_MAX = 3;
 const NOT_KNOWN: PackageCheckResult = { passes: null, failing: null, failure: 0 };
 
 export const packagesWithChecks = memoizeByObject((cluster: Cluster): readonly Checked[] =>
-  cluster.packages.flatMap((one) => (one.checks === undefined ? [] : [{ ...one, checks: one.checks }])),
+  cluster.packages.flatMap((pkg) => (pkg.checks === undefined ? [] : [{ ...pkg, checks: pkg.checks }])),
 );
 
 /** Returns whether the check runs on that node of its package. */
@@ -77,21 +77,28 @@ export function runDueChecks(context: HealthContext): void {
   const { checks: all } = state;
   if (now < all.dueAt) return;
   for (const { name, checks } of packagesWithChecks(world.cluster))
-    for (const [i, one] of (all.own[name] ?? []).entries()) {
-      if (one.asked !== null || now < one.dueAt) continue;
+    for (const [i, checkState] of (all.own[name] ?? []).entries()) {
+      if (checkState.asked !== null || now < checkState.dueAt) continue;
       const { target, everyMs, timeoutMs, detectsCrash } = checks[i]!;
       if (!checkRunsOn(checks[i]!, world.self.name)) {
         // A check of other nodes counts as a current pass, so that it never blocks a failover.
-        if (one.succeededWith !== all.failures[name]) reportAtOnce(context);
-        Object.assign(one, { passes: true, succeededWith: all.failures[name]!, dueAt: now + everyMs });
+        if (checkState.succeededWith !== all.failures[name]) reportAtOnce(context);
+        Object.assign(checkState, { passes: true, succeededWith: all.failures[name]!, dueAt: now + everyMs });
         continue;
       }
-      one.asked = ++all.asked;
-      one.begunWith = all.failures[name]!;
-      one.dueAt = now + everyMs;
-      one.startedAt = now;
+      checkState.asked = ++all.asked;
+      checkState.begunWith = all.failures[name]!;
+      checkState.dueAt = now + everyMs;
+      checkState.startedAt = now;
       const watch = detectsCrash && { watch: detectsCrash };
-      out.push({ kind: 'run-check', id: one.asked, package: name, check: target, withinMs: timeoutMs, ...watch });
+      out.push({
+        kind: 'run-check',
+        id: checkState.asked,
+        package: name,
+        check: target,
+        withinMs: timeoutMs,
+        ...watch,
+      });
     }
   scheduleChecks(all);
 }
@@ -111,17 +118,17 @@ export function handleCheckResult(context: HealthContext, answer: Answered): voi
   const { world, state, now } = context;
   const found = findRunningCheck(state.checks, answer.id);
   if (found === undefined) return countDroppedInput(state, 'check-unasked');
-  const { name, index, one } = found;
-  one.asked = null;
-  delete one.discarded;
+  const { name, index, one: checkState } = found;
+  checkState.asked = null;
+  delete checkState.discarded;
   if (answer.result !== 'unknown') {
     const check = findPackage(world.cluster, name)!.checks![index]!;
-    if (answer.result === 'passes') recordPass(context, name, check, one, answer.id);
-    else one.text = answer.text;
-    countResult(context, name, check, one, answer);
-    retrySoonIfGone(world.cluster, check, one, now);
+    if (answer.result === 'passes') recordPass(context, name, check, checkState, answer.id);
+    else checkState.text = answer.text;
+    countResult(context, name, check, checkState, answer);
+    retrySoonIfGone(world.cluster, check, checkState, now);
   }
-  state.checks.dueAt = Math.min(state.checks.dueAt, one.dueAt);
+  state.checks.dueAt = Math.min(state.checks.dueAt, checkState.dueAt);
 }
 
 interface RunningCheck {
@@ -139,59 +146,66 @@ function findRunningCheck(all: AllChecksState, id: number): RunningCheck | undef
     cache.lastId = all.asked;
     cache.byId.clear();
     for (const name in all.own)
-      for (const [index, one] of all.own[name]!.entries())
-        if (one.asked !== null) cache.byId.set(one.asked, { name, index, one });
+      for (const [index, checkState] of all.own[name]!.entries())
+        if (checkState.asked !== null) cache.byId.set(checkState.asked, { name, index, one: checkState });
   }
   const found = cache.byId.get(id);
   return found?.one.asked === id ? found : undefined;
 }
 
 /** Records which failures of other nodes this pass is newer than. */
-function recordPass(context: HealthContext, name: string, check: HealthCheck, one: HealthCheckState, id: number): void {
+function recordPass(
+  context: HealthContext,
+  name: string,
+  check: HealthCheck,
+  checkState: HealthCheckState,
+  id: number,
+): void {
   const { world, state, now } = context;
-  one.passedId = id;
-  if (one.streak?.passes === false) beginRecovery(check, one, state.checks.failures[name]!, now);
-  if (one.succeededWith === one.begunWith) return;
+  checkState.passedId = id;
+  if (checkState.streak?.passes === false) beginRecovery(check, checkState, state.checks.failures[name]!, now);
+  if (checkState.succeededWith === checkState.begunWith) return;
   if (world.cluster.nodes.some((node) => state.checks.told[nicKey(node.name, name)]?.passes === false)) {
-    if (awaitPeerRecovery(one, now)) return;
+    if (awaitPeerRecovery(checkState, now)) return;
     reportAtOnce(context);
   }
-  one.succeededWith = one.begunWith;
+  checkState.succeededWith = checkState.begunWith;
 }
 
 function countResult(
   context: HealthContext,
   name: string,
   check: HealthCheck,
-  one: HealthCheckState,
+  checkState: HealthCheckState,
   { result, text, isGone }: Answered,
 ): void {
   const { state, now } = context;
-  const { passes: before, startedAt = now } = one;
+  const { passes: before, startedAt = now } = checkState;
   const succeeds = result === 'passes';
-  one[succeeds ? 'passedInMs' : 'failedInMs'] = now - startedAt;
-  if (one.streak?.passes !== succeeds) one.streak = { passes: succeeds, since: startedAt };
+  checkState[succeeds ? 'passedInMs' : 'failedInMs'] = now - startedAt;
+  if (checkState.streak?.passes !== succeeds) checkState.streak = { passes: succeeds, since: startedAt };
   // The quick attempts after a crash do not count toward `fall`, or a service that restarts would have no time to get ready.
-  const changes = isGone && before === true ? confirmsCrash(one, startedAt) : completesRow(check, one, succeeds);
-  if (changes) one.passes = succeeds;
-  if (one.passes === true && !isGone) delete one.goneSince;
+  const changes =
+    isGone && before === true ? confirmsCrash(checkState, startedAt) : completesRow(check, checkState, succeeds);
+  if (changes) checkState.passes = succeeds;
+  if (checkState.passes === true && !isGone) delete checkState.goneSince;
   if (!changes) return;
-  one.row = 0;
-  if (!succeeds && check.weight === undefined) one.failure = ++state.checks.failures[name]!;
+  checkState.row = 0;
+  if (!succeeds && check.weight === undefined) checkState.failure = ++state.checks.failures[name]!;
   if (before === null && succeeds) return;
-  one.change = { at: now, onsetAt: one.streak.since };
+  checkState.change = { at: now, onsetAt: checkState.streak.since };
   state.checks.changedAt = now;
   logResultChange(context, name, check, text, before, succeeds);
   reportAtOnce(context);
 }
 
 /** Counts a result toward `fall` or `rise`, and returns whether it changes the verdict. */
-function completesRow(check: HealthCheck, one: HealthCheckState, succeeds: boolean): boolean {
-  one.row = succeeds === one.passes ? 0 : one.row + 1;
+function completesRow(check: HealthCheck, checkState: HealthCheckState, succeeds: boolean): boolean {
+  checkState.row = succeeds === checkState.passes ? 0 : checkState.row + 1;
   // A check with no result yet passes on its first success, so that a restarted daemon recognizes a running service
   // immediately. A weighted check also takes its first failure at once, because the node has no priority until then.
-  const isDecisive = one.passes === null && (succeeds || check.weight !== undefined);
-  return one.row >= (isDecisive ? 1 : succeeds ? check.rise : check.fall);
+  const isDecisive = checkState.passes === null && (succeeds || check.weight !== undefined);
+  return checkState.row >= (isDecisive ? 1 : succeeds ? check.rise : check.fall);
 }
 
 /** Brings the next heartbeats forward. A failover needs a report from each of two nodes, and would wait for both. */
@@ -229,11 +243,11 @@ function logResultChange(
  */
 export function discardChecksAfterDaemonStall({ state, now }: HealthContextWithoutActions): void {
   for (const name in state.checks.own)
-    for (const one of state.checks.own[name]!) {
-      if (one.asked === null || (one.discarded ?? 0) >= DISCARDED_MAX) continue;
-      one.discarded = (one.discarded ?? 0) + 1;
-      one.asked = null;
-      one.dueAt = now;
+    for (const checkState of state.checks.own[name]!) {
+      if (checkState.asked === null || (checkState.discarded ?? 0) >= DISCARDED_MAX) continue;
+      checkState.discarded = (checkState.discarded ?? 0) + 1;
+      checkState.asked = null;
+      checkState.dueAt = now;
     }
   scheduleChecks(state.checks);
 }
@@ -290,19 +304,19 @@ export function checkResultOnNode(
   node: string,
   name: string,
 ): PackageCheckResult | null {
-  const one = findPackage(cluster, name);
-  if (one?.checks === undefined) return null;
-  if (node !== self.name) return state.checks.told[(resultKeys(one)[node] ??= nicKey(node, name))] ?? NOT_KNOWN;
+  const pkg = findPackage(cluster, name);
+  if (pkg?.checks === undefined) return null;
+  if (node !== self.name) return state.checks.told[(resultKeys(pkg)[node] ??= nicKey(node, name))] ?? NOT_KNOWN;
   const own = state.checks.own[name];
   if (own === undefined) return NOT_KNOWN;
-  const result = ownVerdict(one.checks, own);
-  return one.nodePriorities === undefined ? result : withWeightedResults(result, one.checks, own);
+  const result = ownVerdict(pkg.checks, own);
+  return pkg.nodePriorities === undefined ? result : withWeightedResults(result, pkg.checks, own);
 }
 
 /** Returns this node's effective priority for the package, or null if the package has no `nodePriorities`. */
-export function ownPriority({ self }: NodeContext, state: HealthState, one: Package): number | null {
-  const own = state.checks.own[one.name];
-  return effectivePriority(one, self.name, (check) => own?.[one.checks!.indexOf(check)]?.passes ?? null);
+export function ownPriority({ self }: NodeContext, state: HealthState, pkg: Package): number | null {
+  const own = state.checks.own[pkg.name];
+  return effectivePriority(pkg, self.name, (check) => own?.[pkg.checks!.indexOf(check)]?.passes ?? null);
 }
 
 /** Caches a package's keys in `AllChecksState.told` by node, because building a key costs more than the lookup. */
@@ -364,18 +378,20 @@ function withWeightedHistory(all: AllChecksState, key: string, verdict: PackageC
 function recordPeerFailure(all: AllChecksState, name: string, failure: number, isFirst: boolean): void {
   if (failure <= all.failures[name]!) return;
   all.failures[name] = failure;
-  if (isFirst) for (const one of all.own[name] ?? []) if (one.passes === false) one.failure = ++all.failures[name];
+  if (isFirst)
+    for (const checkState of all.own[name] ?? [])
+      if (checkState.passes === false) checkState.failure = ++all.failures[name];
 }
 
 function runChecksNow(
   all: AllChecksState,
   name: string,
   now: Ms,
-  isSelected: (one: HealthCheckState, index: number) => boolean = () => true,
+  isSelected: (checkState: HealthCheckState, index: number) => boolean = () => true,
 ): void {
-  for (const [index, one] of (all.own[name] ?? []).entries()) {
-    if (!isSelected(one, index)) continue;
-    one.dueAt = now;
-    if (one.asked === null) all.dueAt = Math.min(all.dueAt, now);
+  for (const [index, checkState] of (all.own[name] ?? []).entries()) {
+    if (!isSelected(checkState, index)) continue;
+    checkState.dueAt = now;
+    if (checkState.asked === null) all.dueAt = Math.min(all.dueAt, now);
   }
 }

@@ -22,17 +22,17 @@ export interface OwnPackageHealth {
 
 const LINK_FAILURES: readonly (HealthReason | undefined)[] = ['carrier', 'admin', 'missing'];
 
-export function ownPackageHealth(world: NodeContext, state: HealthState, one: Package): OwnPackageHealth {
+export function ownPackageHealth(world: NodeContext, state: HealthState, pkg: Package): OwnPackageHealth {
   const { name, nets } = world.self;
-  const used = nets.filter(({ net }) => clientNetsByPackage(world.cluster)[one.name]?.includes(net));
-  const result = checkResultOnNode(world, state, name, one.name);
+  const used = nets.filter(({ net }) => clientNetsByPackage(world.cluster)[pkg.name]?.includes(net));
+  const result = checkResultOnNode(world, state, name, pkg.name);
   return {
     isNetDown: used.some(({ net }) => isNetUp(world, state, name, net) === false),
     hasLostLink: used.some(({ primary, standby }) =>
       [primary, ...standby].every((nic) => LINK_FAILURES.includes(state.nics[nic]!.verdict.reason)),
     ),
-    failing: result?.failing == null ? null : (one.checks?.[result.failing] ?? null),
-    areRequiredChecksKnown: result?.passes === false || passesRequiredChecks(one, result),
-    priority: ownPriority(world, state, one),
+    failing: result?.failing == null ? null : (pkg.checks?.[result.failing] ?? null),
+    areRequiredChecksKnown: result?.passes === false || passesRequiredChecks(pkg, result),
+    priority: ownPriority(world, state, pkg),
   };
 }

@@ -13,15 +13,15 @@ export function weightedChecks({ checks = [] }: Pick<Package, 'checks'>): Health
  * returns a weighted check's result on that node. A check that has no result, or runs only elsewhere, adds nothing.
  */
 export function effectivePriority(
-  one: Package,
+  pkg: Package,
   node: string,
   passes: (check: HealthCheck) => boolean | null,
 ): number | null {
-  const base = one.nodePriorities?.[node] ?? null;
+  const base = pkg.nodePriorities?.[node] ?? null;
   if (base === null || base === OWNER_PRIORITY) return base;
   let total = base;
-  for (const check of weightedChecks(one)) {
-    const { weight = 0, nodes = one.nodes } = check;
+  for (const check of weightedChecks(pkg)) {
+    const { weight = 0, nodes = pkg.nodes } = check;
     if (nodes.includes(node) && passes(check) === weight > 0) total += weight;
   }
   return Math.max(1, Math.min(total, OWNER_PRIORITY - 1));

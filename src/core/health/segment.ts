@@ -97,14 +97,14 @@ export function findCablingErrors(segments: readonly Layer2Segment[]): CablingFi
     else undecided.push(sidesOf(segment));
   }
   while (undecided.length > 0) {
-    const [one, other] = undecided.shift()!;
-    const at = undecided.findIndex(([third, fourth]) => areOnSameNodes(one, fourth) && areOnSameNodes(other, third));
+    const [first, second] = undecided.shift()!;
+    const at = undecided.findIndex(([third, fourth]) => areOnSameNodes(first, fourth) && areOnSameNodes(second, third));
     const [third, fourth] = at === -1 ? [[], []] : undecided.splice(at, 1)[0]!;
     findings.push({
       kind: 'undecided',
       sides: [
-        [...one, ...fourth],
-        [...other, ...third],
+        [...first, ...fourth],
+        [...second, ...third],
       ],
       crossed: at !== -1,
     });
@@ -133,10 +133,10 @@ const netsOn = ({ cards }: Layer2Segment): string[] => [...new Set(cards.map(({ 
 function joinedNets(segment: Layer2Segment): [string, string] | null {
   const nets = netsOn(segment);
   const enough = Math.min(2, nodesOn(segment).size);
-  for (const [i, one] of nets.entries())
+  for (const [i, first] of nets.entries())
     for (const other of nets.slice(i + 1)) {
       const others = nodesOn(segment, other);
-      if ([...nodesOn(segment, one)].filter((node) => others.has(node)).length >= enough) return [one, other];
+      if ([...nodesOn(segment, first)].filter((node) => others.has(node)).length >= enough) return [first, other];
     }
   return null;
 }
@@ -166,8 +166,8 @@ function mostNodes(segment: Layer2Segment, nets: readonly string[]): string[] {
 }
 
 function sidesOf(segment: Layer2Segment): [SegmentNic[], SegmentNic[]] {
-  const [one] = netsOn(segment);
-  return [segment.cards.filter(({ net }) => net === one), segment.cards.filter(({ net }) => net !== one)];
+  const [firstNet] = netsOn(segment);
+  return [segment.cards.filter(({ net }) => net === firstNet), segment.cards.filter(({ net }) => net !== firstNet)];
 }
 
 function areOnSameNodes(some: readonly SegmentNic[], others: readonly SegmentNic[]): boolean {

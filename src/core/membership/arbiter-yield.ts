@@ -35,9 +35,9 @@ type PackageScope = Pick<Package, 'nodes'> & { nets: readonly string[]; checked:
 /** Lists the distinct combinations of nodes and networks that the packages use. Each checked package has its own. */
 const packageScopes = memoizeByObject(({ packages }: Cluster): readonly PackageScope[] => {
   const scopes = new Map<string, PackageScope>();
-  for (const one of packages) {
-    const { nodes, resources } = one;
-    const checked = one.checks === undefined ? null : one;
+  for (const pkg of packages) {
+    const { nodes, resources } = pkg;
+    const checked = pkg.checks === undefined ? null : pkg;
     const nets = [...new Set(resources.flatMap((resource) => (resource.kind === 'address' ? [resource.net] : [])))];
     scopes.set(JSON.stringify([nodes, nets, checked?.name]), { nodes, nets, checked });
   }
@@ -72,10 +72,10 @@ export function bestClientReachInOwnPartition(
 }
 
 /** A node that fails a required check, such as a database replica, cannot serve however good its network is. */
-function reachOfService(world: NodeContext, health: HealthState, node: string, one: Package): ClientReachability {
-  const failing = checkResultOnNode(world, health, node, one.name)?.failing ?? null;
+function reachOfService(world: NodeContext, health: HealthState, node: string, pkg: Package): ClientReachability {
+  const failing = checkResultOnNode(world, health, node, pkg.name)?.failing ?? null;
   if (failing === null) return 'well';
-  return one.checks![failing]!.required ? 'none' : 'doubtful';
+  return pkg.checks![failing]!.required ? 'none' : 'doubtful';
 }
 
 /**

@@ -20,7 +20,7 @@ export const WATCHDOG_TIMEOUTS_UNTIL_REBOOT = 3;
 
 export const exclusivePackages = memoizeByObject(
   ({ packages }: Cluster): ReadonlyMap<string, Package> =>
-    new Map(packages.filter(({ exclusive }) => exclusive).map((one) => [one.name, one])),
+    new Map(packages.filter(({ exclusive }) => exclusive).map((pkg) => [pkg.name, pkg])),
 );
 
 /** Returns whether an exclusive package is placed on that node and is not confirmed to be released there. */
@@ -39,8 +39,8 @@ export function storageFenceAgentNames(cluster: Cluster, node: string): string[]
 
 /** Returns whether the package is exclusive, and neither a fence agent nor a watchdog can release it from that node. */
 export function needsManualFencing(cluster: Cluster, name: string, node: string): boolean {
-  const one = exclusivePackages(cluster).get(name);
-  return one !== undefined && one.onLeaseLoss !== 'reboot' && storageFenceAgentNames(cluster, node).length === 0;
+  const pkg = exclusivePackages(cluster).get(name);
+  return pkg !== undefined && pkg.onLeaseLoss !== 'reboot' && storageFenceAgentNames(cluster, node).length === 0;
 }
 
 /**

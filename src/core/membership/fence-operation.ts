@@ -58,13 +58,13 @@ export function fenceAgentIndexes(
 }
 
 export function beginFenceOperation(
-  one: FencingContext,
+  context: FencingContext,
   node: string,
   does: FenceOperation['does'],
   cause: FenceOperation['cause'],
   dueAt: Ms,
 ): void {
-  const { world, state, now } = one;
+  const { world, state, now } = context;
   const agents = fenceAgentIndexes(world, state, node, does, cause === 'operator');
   const by = does === 'unfence' ? (state.record.document?.fences?.[node]?.by ?? null) : null;
   const fence: FenceOperation = {
@@ -85,11 +85,18 @@ export function beginFenceOperation(
   };
   state.fencing.term = state.record.term;
   state.fencing.nodes[node] = fence;
-  logFenceEvent(one, node, fence, 'begun', `${node} ${does === 'fence' ? 'is being fenced' : 'is being unfenced'}`, {
-    agents: agents.map((i) => fenceAgentName(world.cluster.fenceAgents[i]!)),
-    ...(dueAt > now && { afterMs: dueAt - now }),
-  });
-  if (fence.phase === 'waiting' && now >= dueAt) runNextFenceAgent(one, node, fence);
+  logFenceEvent(
+    context,
+    node,
+    fence,
+    'begun',
+    `${node} ${does === 'fence' ? 'is being fenced' : 'is being unfenced'}`,
+    {
+      agents: agents.map((i) => fenceAgentName(world.cluster.fenceAgents[i]!)),
+      ...(dueAt > now && { afterMs: dueAt - now }),
+    },
+  );
+  if (fence.phase === 'waiting' && now >= dueAt) runNextFenceAgent(context, node, fence);
 }
 
 export function runNextFenceAgent(
@@ -115,13 +122,13 @@ export function runNextFenceAgent(
 }
 
 export function handleFenceAgentResult(
-  one: FencingContext,
+  context: FencingContext,
   node: string,
   fence: FenceOperation,
   outcome: AgentOutcome,
   output: string,
 ): void {
-  const { world, now } = one;
+  const { world, now } = context;
   const index = fence.agents[fence.at]!;
   const agent = world.cluster.fenceAgents[index]!;
   const isDone = outcome.how === 'exited' && outcome.code === 0;
@@ -139,11 +146,11 @@ export function handleFenceAgentResult(
   const hasFenced = isDone && fence.does === 'fence';
   const cut = storageFencingMethod(agent);
   if (hasFenced && cut) fence.cut ??= cut;
-  const shortfall = hasFenced ? whyFencingIncomplete(one, node, fence, agent) : null;
+  const shortfall = hasFenced ? whyFencingIncomplete(context, node, fence, agent) : null;
   if (shortfall !== null) {
     fence.text = `${fenceAgentName(agent)} succeeded, but ${shortfall}`;
     logFenceEvent(
-      one,
+      context,
       node,
       fence,
       'went-on',
@@ -153,14 +160,14 @@ export function handleFenceAgentResult(
   } else if (hasFenced) {
     fence.phase = 'done';
     fence.by = index;
-    return logFenceEvent(one, node, fence, 'done', `${node} was fenced by ${fenceAgentName(agent)}`, evidence);
+    return logFenceEvent(context, node, fence, 'done', `${node} was fenced by ${fenceAgentName(agent)}`, evidence);
   }
-  if (!isDone) logFenceEvent(one, node, fence, 'failed', `${node}: ${fence.text}`, evidence);
+  if (!isDone) logFenceEvent(context, node, fence, 'failed', `${node}: ${fence.text}`, evidence);
   // When unfencing, every agent is run, but only the ones that fenced the node or cut its storage must succeed.
   const isFatal =
     fence.does === 'fence' ||
     index === fence.by ||
-    (cut === 'storage' && one.state.record.document?.fences?.[node]?.cut === cut);
+    (cut === 'storage' && context.state.record.document?.fences?.[node]?.cut === cut);
   if (!isDone && fence.does === 'unfence' && isFatal) return scheduleRetry(fence, now);
   fence.at = isDone || effect !== 'gate' ? fence.at + 1 : indexAfterGuardedAgent(world, fence);
   fence.phase = 'waiting';
@@ -168,7 +175,7 @@ export function handleFenceAgentResult(
   if (fence.at < fence.agents.length) return;
   if (fence.does === 'fence') return scheduleRetry(fence, now);
   fence.phase = 'done';
-  logFenceEvent(one, node, fence, 'done', `${node} was unfenced`, evidence);
+  logFenceEvent(context, node, fence, 'done', `${node} was unfenced`, evidence);
 }
 
 /** Returns the reason why this agent's success does not complete the fencing, or null if it does. */
@@ -207,16 +214,16 @@ function scheduleRetry(fence: FenceOperation, now: Ms): void {
 
 /** Logs a fencing event, and records it for `baton why` under the node and each package that is placed on it. */
 export function logFenceEvent(
-  one: FencingContext,
+  context: FencingContext,
   node: string,
   { does, cause }: FenceOperation,
   to: 'begun' | 'done' | 'failed' | 'went-on' | 'given-up',
   text: string,
   evidence: Record<string, unknown>,
 ): void {
-  logEvent(one, { event: does === 'fence' ? 'fencing' : 'unfencing', peer: node, to, cause, evidence });
-  for (const subject of [node, ...packagesPlacedOn(one, node).map(({ name }) => name)])
-    recordDecision(one, subject, text, cause, evidence);
+  logEvent(context, { event: does === 'fence' ? 'fencing' : 'unfencing', peer: node, to, cause, evidence });
+  for (const subject of [node, ...packagesPlacedOn(context, node).map(({ name }) => name)])
+    recordDecision(context, subject, text, cause, evidence);
 }
 
 /** Returns the time from which a running agent counts as timed out. */

@@ -65,19 +65,20 @@ export function advanceFenceOperations(context: MembershipContext, mayJudgeSilen
   if (election.role !== 'coordinator') return watchAsFollower(context);
   if (election.committed.term !== record.term) return;
   fencing.dueSince = null;
-  const one: FencingContext = { world, state, election, now, out };
-  for (const node of otherNodeNames(world)) advanceNode(one, node, mayJudgeSilence);
+  const asCoordinator: FencingContext = { world, state, election, now, out };
+  for (const node of otherNodeNames(world)) advanceNode(asCoordinator, node, mayJudgeSilence);
   // Process this node's own fencing state too, because a node that was cut off from its disks can be elected, and an
   // operator can unfence the coordinator itself.
   const self = world.self.name;
   const isUnfencing = fencing.nodes[self]?.phase === 'waiting';
-  if (isUnfencing || record.document?.fences?.[self]?.cut === 'storage') advanceNode(one, self, mayJudgeSilence);
+  if (isUnfencing || record.document?.fences?.[self]?.cut === 'storage')
+    advanceNode(asCoordinator, self, mayJudgeSilence);
   const document = clusterStateIfChangeable(context);
-  if (document !== null && now >= recordFencesAt(one)) {
+  if (document !== null && now >= recordFencesAt(asCoordinator)) {
     const marked = withFenceRecords(context, document);
     if (marked !== document) appendClusterState(context, election, marked, 'fencing');
   }
-  reviewAlarms(one);
+  reviewAlarms(asCoordinator);
 }
 
 /**
@@ -126,29 +127,31 @@ function recordFencesAt({ world, state }: FencingContext): Ms {
   return newest + world.cluster.timing.heartbeatMs;
 }
 
-function advanceNode(one: FencingContext, node: string, mayJudgeSilence: boolean): void {
-  const { world, state, now } = one;
+function advanceNode(context: FencingContext, node: string, mayJudgeSilence: boolean): void {
+  const { world, state, now } = context;
   const known = state.fencing.nodes[node];
   if (known?.phase === 'running') {
-    if (now >= fenceAgentOverdueAt(world, known)) handleFenceAgentResult(one, node, known, { how: 'timed-out' }, '');
+    if (now >= fenceAgentOverdueAt(world, known))
+      handleFenceAgentResult(context, node, known, { how: 'timed-out' }, '');
     return;
   }
-  const isDue = mayStartFencing(one, node, known) && isToBeFenced(one, node);
-  if (isDue && mayJudgeSilence) return beginFenceOperation(one, node, 'fence', 'node-lost', fenceStartAt(one, node));
+  const isDue = mayStartFencing(context, node, known) && isToBeFenced(context, node);
+  if (isDue && mayJudgeSilence)
+    return beginFenceOperation(context, node, 'fence', 'node-lost', fenceStartAt(context, node));
   if (isDue) return;
   if (known === undefined || (known.does === 'fence' && known.phase === 'done')) {
-    if (isToBeUnfenced(one, node)) beginFenceOperation(one, node, 'unfence', 'heard-again', now);
+    if (isToBeUnfenced(context, node)) beginFenceOperation(context, node, 'unfence', 'heard-again', now);
   } else if (known.phase === 'done') {
     const isMarked = state.record.document?.fences?.[node] !== undefined;
     if (!isMarked && now >= unfencedNodeBootGraceEnd(state, node, known)) delete state.fencing.nodes[node];
-  } else if (known.does === 'fence' && isRemoved(one, node)) delete state.fencing.nodes[node];
-  else if (known.does === 'fence' && !isSilent(one, node)) giveUp(one, node, known);
-  else if (now >= nextAgentAt(one, node, known) && (mayJudgeSilence || known.at > 0 || known.does === 'unfence'))
-    runNextFenceAgent(one, node, known);
+  } else if (known.does === 'fence' && isRemoved(context, node)) delete state.fencing.nodes[node];
+  else if (known.does === 'fence' && !isSilent(context, node)) giveUp(context, node, known);
+  else if (now >= nextAgentAt(context, node, known) && (mayJudgeSilence || known.at > 0 || known.does === 'unfence'))
+    runNextFenceAgent(context, node, known);
 }
 
-function nextAgentAt(one: FencingContext, node: string, { does, dueAt }: FenceOperation): Ms {
-  return does === 'fence' ? Math.max(dueAt, earliestFenceAt(one, node)) : dueAt;
+function nextAgentAt(context: FencingContext, node: string, { does, dueAt }: FenceOperation): Ms {
+  return does === 'fence' ? Math.max(dueAt, earliestFenceAt(context, node)) : dueAt;
 }
 
 /**
@@ -194,13 +197,13 @@ function isSilent({ world, state, election, now }: FencingContext, node: string)
   return !hasLeft && now >= nodeLostAt(world, state, election, node);
 }
 
-function isToBeFenced(one: FencingContext, node: string): boolean {
-  const { world, state, election, now } = one;
-  if (fenceAgentsForNode(world.cluster, node).length === 0 || !isSilent(one, node)) return false;
-  if (now < earliestFenceAt(one, node) || now >= majorityLeaseEnd(world, state, election)) return false;
-  if (isRemoved(one, node) || hasOtherFile(one, node)) return false;
+function isToBeFenced(context: FencingContext, node: string): boolean {
+  const { world, state, election, now } = context;
+  if (fenceAgentsForNode(world.cluster, node).length === 0 || !isSilent(context, node)) return false;
+  if (now < earliestFenceAt(context, node) || now >= majorityLeaseEnd(world, state, election)) return false;
+  if (isRemoved(context, node) || hasOtherFile(context, node)) return false;
   if (state.record.document !== null && isPlacementFrozen(state.record.document.orders)) return false;
-  const placed = packagesPlacedOn(one, node);
+  const placed = packagesPlacedOn(context, node);
   const isDue = state.record.document?.fences?.[node]?.state === 'due';
   const health = state.peers[node]?.health ?? 'unheard';
   if (health === 'unheard' && !isDue && now < startupGraceUntil(state)) return false;
@@ -232,9 +235,9 @@ function hasOtherFile({ state, now }: FencingContext, node: string): boolean {
  * Returns whether the node was removed from the cluster and has no packages. Its fencing device may have been removed
  * with it.
  */
-function isRemoved(one: FencingContext, node: string): boolean {
-  const { removedNodes = [] } = one.state.record.document?.orders ?? {};
-  return removedNodes.includes(node) && packagesPlacedOn(one, node).length === 0;
+function isRemoved(context: FencingContext, node: string): boolean {
+  const { removedNodes = [] } = context.state.record.document?.orders ?? {};
+  return removedNodes.includes(node) && packagesPlacedOn(context, node).length === 0;
 }
 
 /**
@@ -251,21 +254,21 @@ function fenceStartAt({ world, state, now }: FencingContext, node: string): Ms {
  * Returns whether the node sends heartbeats again, answers the coordinator, and has released everything that is not
  * placed on it.
  */
-function isBack(one: FencingContext, node: string): boolean {
-  const { world, state, now } = one;
+function isBack(context: FencingContext, node: string): boolean {
+  const { world, state, now } = context;
   const { health, standing } =
     node === world.self.name ? { health: 'alive', standing: world } : (state.peers[node] ?? {});
   const fence = state.fencing.nodes[node];
   if (fence !== undefined && now < distrustFencedHeartbeatsUntil(world, fence)) return false;
-  if (health !== 'alive' || !standing || isSilent(one, node)) return false;
-  const placed = packagesPlacedOn(one, node).map(({ name }) => name);
+  if (health !== 'alive' || !standing || isSilent(context, node)) return false;
+  const placed = packagesPlacedOn(context, node).map(({ name }) => name);
   return packageNames(world).every((name) => standing.jobs[name]?.held === false || placed.includes(name));
 }
 
-function isToBeUnfenced(one: FencingContext, node: string): boolean {
-  const { world, state } = one;
+function isToBeUnfenced(context: FencingContext, node: string): boolean {
+  const { world, state } = context;
   const mark = state.record.document?.fences?.[node];
-  if (mark === undefined || !isBack(one, node)) return false;
+  if (mark === undefined || !isBack(context, node)) return false;
   const by = mark.by === undefined ? undefined : world.cluster.fenceAgents[mark.by];
   if (by === undefined || !canUnfenceRemotely(by, state.fencing.traits?.[mark.by!])) return true;
   return by.unfence === 'heard';
@@ -275,10 +278,10 @@ function isToBeUnfenced(one: FencingContext, node: string): boolean {
  * Cancels the fencing of a node that is back before any agent succeeded. A failed agent may still have had an effect,
  * so the attempt is first recorded in the cluster state, which leads to unfencing.
  */
-function giveUp(one: FencingContext, node: string, fence: FenceOperation): void {
-  const { state } = one;
+function giveUp(context: FencingContext, node: string, fence: FenceOperation): void {
+  const { state } = context;
   if (wasFencingAttempted(fence) && state.record.document?.fences?.[node] === undefined) return;
-  logFenceEvent(one, node, fence, 'given-up', `${node} is online again, so fencing was canceled`, {});
+  logFenceEvent(context, node, fence, 'given-up', `${node} is online again, so fencing was canceled`, {});
   delete state.fencing.nodes[node];
 }
 
@@ -324,12 +327,12 @@ export function hasNodeAwaitingFencing(
   election: CoordinatorState,
 ): boolean {
   if (world.cluster.fenceAgents.length === 0 || election.committed.term !== state.record.term) return false;
-  const one: FencingContext = { world, state, election, now, out: [] };
+  const context: FencingContext = { world, state, election, now, out: [] };
   return otherNodeNames(world).some((node) => {
     const fence = state.fencing.nodes[node];
-    if (mayStartFencing(one, node, fence)) return isToBeFenced(one, node);
+    if (mayStartFencing(context, node, fence)) return isToBeFenced(context, node);
     const isBetweenAgents = fence?.does === 'fence' && (fence.phase === 'waiting' || fence.phase === 'failed');
-    return isBetweenAgents && now >= nextAgentAt(one, node, fence);
+    return isBetweenAgents && now >= nextAgentAt(context, node, fence);
   });
 }
 
@@ -339,21 +342,21 @@ export function fencingDeadlines(
   election: CoordinatorState,
 ): Ms[] {
   if (world.cluster.fenceAgents.length === 0 || state.fencing.term !== state.record.term) return [];
-  const one: FencingContext = { world, state, election, now, out: [] };
+  const context: FencingContext = { world, state, election, now, out: [] };
   return otherNodeNames(world).flatMap((node) => {
     const fence = state.fencing.nodes[node];
     if (fence === undefined || fence.phase === 'done') {
-      const silent = earliestFenceAt(one, node);
+      const silent = earliestFenceAt(context, node);
       if (fence === undefined) return [silent, startupGraceUntil(state)];
       const isHeard = state.peers[node]?.health === 'alive';
       return [
         silent,
-        recordFencesAt(one),
+        recordFencesAt(context),
         unfencedNodeBootGraceEnd(state, node, fence),
         ...(isHeard ? [distrustFencedHeartbeatsUntil(world, fence)] : []),
       ];
     }
-    return [fence.phase === 'running' ? fenceAgentOverdueAt(world, fence) : nextAgentAt(one, node, fence)];
+    return [fence.phase === 'running' ? fenceAgentOverdueAt(world, fence) : nextAgentAt(context, node, fence)];
   });
 }
 
@@ -364,14 +367,14 @@ export function fencingDeadlines(
 export function confirmFencedByOperator({ world, state, now, out }: MembershipContext, node: string): string | null {
   const { election } = state;
   if (election.role !== 'coordinator') return 'this node is no longer the coordinator. Try again';
-  const one: FencingContext = { world, state, election, now, out };
+  const context: FencingContext = { world, state, election, now, out };
   const { run } = state.fencing.nodes[node] ?? { run: null };
   if (run !== null) out.push({ kind: 'end-agent', id: run });
-  beginFenceOperation(one, node, 'fence', 'operator', now + 1);
+  beginFenceOperation(context, node, 'fence', 'operator', now + 1);
   const fence = state.fencing.nodes[node]!;
   fence.phase = 'done';
   if (exclusivePackages(world.cluster).size > 0) fence.cut = 'power';
-  logFenceEvent(one, node, fence, 'done', `an operator confirmed that ${node} is powered off`, {});
+  logFenceEvent(context, node, fence, 'done', `an operator confirmed that ${node} is powered off`, {});
   return null;
 }
 
@@ -379,11 +382,11 @@ export function confirmFencedByOperator({ world, state, now, out }: MembershipCo
  * Returns whether a node that was cut off from the storage may still have it mounted. A node that is powered off has no
  * mounts.
  */
-function mayHaveOldMounts(one: FencingContext, node: string): boolean {
-  const mark = one.state.record.document?.fences?.[node];
-  if (mark?.cut !== 'storage' || isBack(one, node)) return false;
-  const wasTurnedOff = mark.by === undefined || one.world.cluster.fenceAgents[mark.by]?.cuts === 'power';
-  return !(mark.state === 'done' && wasTurnedOff && isSilent(one, node));
+function mayHaveOldMounts(context: FencingContext, node: string): boolean {
+  const mark = context.state.record.document?.fences?.[node];
+  if (mark?.cut !== 'storage' || isBack(context, node)) return false;
+  const wasTurnedOff = mark.by === undefined || context.world.cluster.fenceAgents[mark.by]?.cuts === 'power';
+  return !(mark.state === 'done' && wasTurnedOff && isSilent(context, node));
 }
 
 /**
@@ -397,9 +400,9 @@ export function unfence({ world, state, now, out }: MembershipContext, node: str
     return `${node} has no fence agent that the coordinator can use to unfence it`;
   if (state.fencing.nodes[node]?.phase === 'running')
     return `a fence agent is still running for ${node}. Try again in a moment`;
-  const one: FencingContext = { world, state, election, now, out };
-  if (mayHaveOldMounts(one, node))
+  const context: FencingContext = { world, state, election, now, out };
+  if (mayHaveOldMounts(context, node))
     return `${node} may still have the shared storage mounted, so its storage access stays blocked. Reboot ${node} first`;
-  beginFenceOperation(one, node, 'unfence', 'operator', now);
+  beginFenceOperation(context, node, 'unfence', 'operator', now);
   return null;
 }

@@ -99,7 +99,7 @@ export function commitVersionToReportToNode(
   const { peers, record } = context.state;
   if (record.document !== null && peers[node]?.abilities.knowsRelays === false)
     for (const [, move] of relayedMoves(record.document)) if (move.node === node) stopBefore(move.epoch);
-  for (const one of election.withheld) if (one.node === node) stopBefore(one.epoch);
+  for (const withheld of election.withheld) if (withheld.node === node) stopBefore(withheld.epoch);
   return known;
 }
 

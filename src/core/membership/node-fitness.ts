@@ -64,7 +64,7 @@ export function collectFailedTests({ world, state }: MembershipContextWithoutAct
   if (!canArbiterVote(state)) failed.push('arbiter');
   if (hasLostDefaultRoute(health, 4)) failed.push('ipv4-route');
   if (hasLostDefaultRoute(health, 6)) failed.push('ipv6-route');
-  if (world.cluster.packages.some((one) => one.providerAddresses && world.jobs[one.name]?.failsProviderTest))
+  if (world.cluster.packages.some((pkg) => pkg.providerAddresses && world.jobs[pkg.name]?.failsProviderTest))
     failed.push('provider');
   if (failed.length > 0) state.failedTests = failed;
   else if (state.failedTests) delete state.failedTests;

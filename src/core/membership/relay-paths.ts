@@ -46,14 +46,14 @@ export function recordPathTestResult(state: FailedRelayPaths, { path, length, fa
 /** Returns the newest failure of a path of the package. With `move`, it must lead to that node and be that recent. */
 export function lastRelayPathFailure(
   state: FailedRelayPaths,
-  one: Package,
+  pkg: Package,
   move?: { to: string | null | undefined; since: Ms },
 ): RelayPathFailure | undefined {
   const failures = Object.values(state.failedRelayPaths ?? {}).filter(
     ({ path, at }) =>
       (move === undefined || (at >= move.since && path.to === move.to)) &&
-      [path.from, path.to].every((node) => one.nodes.includes(node)) &&
-      relayPathsOf(one, path.from, path.to).some((it) => relayPathKey(it) === relayPathKey(path)),
+      [path.from, path.to].every((node) => pkg.nodes.includes(node)) &&
+      relayPathsOf(pkg, path.from, path.to).some((it) => relayPathKey(it) === relayPathKey(path)),
   );
   return failures.sort((a, b) => b.at - a.at)[0];
 }

@@ -34,20 +34,20 @@ export function withoutFinishedRelays(
 }
 
 /** Returns why the configuration rules out a relayed move of the package, or null if it allows one. */
-function whyConfigForbidsRelay({ cluster }: NodeContext, one: Package): string | null {
-  const addresses = one.resources.filter((resource) => resource.kind === 'address');
+function whyConfigForbidsRelay({ cluster }: NodeContext, pkg: Package): string | null {
+  const addresses = pkg.resources.filter((resource) => resource.kind === 'address');
   if (cluster.fence !== 'gate') return `the cluster is configured with "fence: ${cluster.fence}"`;
-  if (one.exclusive === true) return 'the package is exclusive';
+  if (pkg.exclusive === true) return 'the package is exclusive';
   if (addresses.length === 0) return 'the package has no virtual IP';
-  if (routedNetOf(cluster, one) !== undefined) return 'a virtual IP of the package is on a routed network';
+  if (routedNetOf(cluster, pkg) !== undefined) return 'a virtual IP of the package is on a routed network';
   const unrelayed = cluster.nets.find(
     ({ name, relay }) => relay === false && addresses.some(({ net }) => net === name),
   );
   if (unrelayed !== undefined) return `network ${unrelayed.name} is configured with "relay: false"`;
   if (addresses.some(({ mac }) => mac !== undefined)) return 'a virtual IP of the package has its own MAC address';
-  if (addresses.length < one.resources.length && one.drainMs === undefined) return 'the package has programs';
-  if (one.answers === 'in-order') return 'the package is configured with "answers: in-order"';
-  if (one.dependsOn.length > 0 || namesWithDependents(cluster.packages).has(one.name))
+  if (addresses.length < pkg.resources.length && pkg.drainMs === undefined) return 'the package has programs';
+  if (pkg.answers === 'in-order') return 'the package is configured with "answers: in-order"';
+  if (pkg.dependsOn.length > 0 || namesWithDependents(cluster.packages).has(pkg.name))
     return 'the package moves together with other packages (dependsOn)';
   return null;
 }
@@ -79,21 +79,21 @@ export function knowsDrainControl({ peers }: MembershipState, node: string): boo
 export function canRelayMove(
   world: NodeContext,
   state: MembershipState,
-  one: Package,
+  pkg: Package,
   nodes: readonly string[],
 ): boolean {
-  return whyConfigForbidsRelay(world, one) === null && whyNodesCannotRelay(world, state, nodes) === null;
+  return whyConfigForbidsRelay(world, pkg) === null && whyNodesCannotRelay(world, state, nodes) === null;
 }
 
 /**
  * Returns why the package's planned moves are not relayed although an operator would expect that, because it has only
  * addresses or asks for a drain. Returns null otherwise.
  */
-export function describeMoveFallback(world: NodeContext, state: MembershipState, one: Package): string | null {
-  const forbidden = whyConfigForbidsRelay(world, one);
-  if (forbidden !== null) return one.drainMs === undefined ? null : forbidden;
-  if (one.nodes.length < 2) return null;
-  const failed = lastRelayPathFailure(state, one);
+export function describeMoveFallback(world: NodeContext, state: MembershipState, pkg: Package): string | null {
+  const forbidden = whyConfigForbidsRelay(world, pkg);
+  if (forbidden !== null) return pkg.drainMs === undefined ? null : forbidden;
+  if (pkg.nodes.length < 2) return null;
+  const failed = lastRelayPathFailure(state, pkg);
   const tested = failed ? `at the last move from ${failed.path.from} to ${failed.path.to}, ${failed.failure}` : null;
-  return whyNodesCannotRelay(world, state, one.nodes) ?? tested;
+  return whyNodesCannotRelay(world, state, pkg.nodes) ?? tested;
 }

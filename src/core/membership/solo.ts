@@ -146,8 +146,8 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
   const [name = ''] = otherNodeNames(world);
   if (!isAliveWithoutHeartbeats(world, health, name, now) || peerReachesNoTarget(health, name)) return false;
   const { packages, nodes } = world.cluster;
-  const only = (one: string, other: string): boolean =>
-    packages.some((it) => it.nodes.includes(one) && !it.nodes.includes(other));
+  const only = (first: string, second: string): boolean =>
+    packages.some((it) => it.nodes.includes(first) && !it.nodes.includes(second));
   const [mine, its] = [only(world.self.name, name), only(name, world.self.name)];
   if (mine !== its) return its;
   // If each node has a package that only it can run, one of those stays down, which is better than serving a shared

@@ -86,11 +86,11 @@ export function whyMoveLimitForbidsFailover(
 
 /** Returns the fields of a verdict that explain why the failover has to wait, or null if it may happen now. */
 export function explainFailoverDelay(
-  one: Omit<PackagePlacementInputs, 'allowed'>,
+  inputs: Omit<PackagePlacementInputs, 'allowed'>,
   cause: PlacementVerdictCause,
   to: string,
 ): Pick<PlacementVerdict, 'alarm' | 'delay'> | null {
-  const { picture, orders, candidate } = one;
+  const { picture, orders, candidate } = inputs;
   const { name, movesWindowMs } = candidate;
   const recent = recentFailovers(picture, orders, candidate);
   if (recent === null) return null;

@@ -42,8 +42,8 @@ export function packageStopsAndStartsInPlan(
   const { verdicts } = decidePlacements(snapshot, orders);
   const ends: Record<string, string | null> = {};
   const ways: PlannedMoves = {};
-  for (const one of inDependencyOrder(snapshot.packages)) {
-    const { name, dependsOn, nodes } = one;
+  for (const pkg of inDependencyOrder(snapshot.packages)) {
+    const { name, dependsOn, nodes } = pkg;
     const placement = snapshot.document.placements[name];
     const from = placement?.state === 'run' ? placement.node : null;
     const verdict = verdicts[name]!;
@@ -54,14 +54,14 @@ export function packageStopsAndStartsInPlan(
     const to = (ends[name] = targets[name]?.to ?? decided);
     const moving = (node: string | null): string[] => (to === from || node === null ? [] : [node]);
     const warm = (under: OperatorOverrides, notUnder: OperatorOverrides): string[] =>
-      warmOrder(one).length === 0
+      warmOrder(pkg).length === 0
         ? []
         : nodes.filter(
-            (it) => shouldRunWarmStandbyOnNode(under, one, it) && !shouldRunWarmStandbyOnNode(notUnder, one, it),
+            (it) => shouldRunWarmStandbyOnNode(under, pkg, it) && !shouldRunWarmStandbyOnNode(notUnder, pkg, it),
           );
     const halt = { moving: moving(from), warm: warm(snapshot.document.orders, orders) };
     const start = { moving: moving(to), warm: warm(orders, snapshot.document.orders) };
-    const drains = one.drainMs !== undefined && from !== null && to !== null && snapshot.canRelay(one, [from, to]);
+    const drains = pkg.drainMs !== undefined && from !== null && to !== null && snapshot.canRelay(pkg, [from, to]);
     if (to !== from || halt.warm.length + start.warm.length > 0)
       ways[name] = { halt, start, ...(drains && { drains }) };
   }
@@ -72,11 +72,11 @@ export function addDryRunStepsToAnswer({ packages }: Cluster, answer: OperatorAn
   const { ways, ...data } = ((answer.ok && answer.data) || {}) as { ways?: PlannedMoves };
   if (!ways) return answer;
   const each = (does: PlannedStep['does']): PlannedStep[] =>
-    inDependencyOrder(packages).flatMap((one) => {
-      const { warm = [], moving = [] } = ways[one.name]?.[does] ?? {};
+    inDependencyOrder(packages).flatMap((pkg) => {
+      const { warm = [], moving = [] } = ways[pkg.name]?.[does] ?? {};
       const on = (nodes: string[], resources: string[]): PlannedStep[] =>
-        nodes.flatMap((node) => resources.map((resource) => ({ node, package: one.name, does, resource })));
-      return [...on(warm, warmOrder(one)), ...on(moving, startOrder(one))];
+        nodes.flatMap((node) => resources.map((resource) => ({ node, package: pkg.name, does, resource })));
+      return [...on(warm, warmOrder(pkg)), ...on(moving, startOrder(pkg))];
     });
   const stops = each('halt').reverse();
   const isLate = (step: PlannedStep): boolean => ways[step.package]!.drains === true;

@@ -11,8 +11,8 @@ import type { ClusterSnapshot } from './state.js';
 
 /** Returns whether the package can move by a prepared move. Packages with dependencies move one after another instead. */
 export function canBePrepared(snapshot: ClusterSnapshot, name: string): boolean {
-  const one = findPackage(snapshot, name);
-  if (one === undefined || one.dependsOn.length > 0 || !snapshot.mayPrepare(name)) return false;
+  const pkg = findPackage(snapshot, name);
+  if (pkg === undefined || pkg.dependsOn.length > 0 || !snapshot.mayPrepare(name)) return false;
   return directDependents(snapshot.packages, name).length === 0;
 }
 

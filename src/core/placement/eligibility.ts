@@ -208,12 +208,12 @@ export function whyPackageCannotRunOnNode(
  */
 export function whyStorageBlocksPackageStart(
   { otherUsers, document }: ClusterSnapshot,
-  one: Package,
+  pkg: Package,
   node: string,
 ): string | null {
-  if (!one.exclusive) return null;
+  if (!pkg.exclusive) return null;
   const isCut = document.fences?.[node]?.cut === 'storage';
-  return otherUsers?.[one.name] ?? (isCut ? `${node} is fenced off from the shared storage` : null);
+  return otherUsers?.[pkg.name] ?? (isCut ? `${node} is fenced off from the shared storage` : null);
 }
 
 /** Returns whether the package is placed on the node, is still running or stopping there, or is moving there. */
@@ -230,8 +230,8 @@ export function packageOccupiesNode(
 }
 
 /** Returns whether either of the two packages lists the other in `excludes`. */
-export function excludeEachOther(one: Package, other: Package): boolean {
-  return one.name !== other.name && (one.excludes.includes(other.name) || other.excludes.includes(one.name));
+export function excludeEachOther(first: Package, second: Package): boolean {
+  return first.name !== second.name && (first.excludes.includes(second.name) || second.excludes.includes(first.name));
 }
 
 /**
@@ -258,7 +258,7 @@ export const exclusionMap = memoizeByObject((packages: readonly Package[]): Read
   const excluding = packages.filter(({ excludes }) => excludes.length > 0);
   const excluded = new Set(excluding.flatMap(({ name, excludes }) => [name, ...excludes]));
   const concerned = packages.filter(({ name }) => excluded.has(name));
-  return new Map(concerned.map((one) => [one.name, concerned.filter((other) => excludeEachOther(one, other))]));
+  return new Map(concerned.map((pkg) => [pkg.name, concerned.filter((other) => excludeEachOther(pkg, other))]));
 });
 
 function exclusionBlocker(

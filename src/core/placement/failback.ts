@@ -24,21 +24,21 @@ export const FAILBACK_TIMEOUTS = 5;
 
 /** Returns the verdict for a package that may stay on `node`. `stay` is the verdict if no other node is preferred. */
 export function moveToPreferredNode(
-  one: PackagePlacementInputs,
+  inputs: PackagePlacementInputs,
   node: string,
   stay: PlacementVerdict,
 ): PlacementVerdict {
-  const { picture, orders, candidate } = one;
-  if (candidate.failback !== 'automatic' || !canMoveAutomatically(one)) return stay;
-  const preferred = outrankingNodes(picture, candidate, node).filter((it) => canTakeOver(one, it, node));
+  const { picture, orders, candidate } = inputs;
+  if (candidate.failback !== 'automatic' || !canMoveAutomatically(inputs)) return stay;
+  const preferred = outrankingNodes(picture, candidate, node).filter((it) => canTakeOver(inputs, it, node));
   const healthier = preferred.find((it) => isMoreDegraded(picture, candidate, node, it));
-  if (healthier !== undefined) return failOverByPriority(one, node, healthier, stay);
+  if (healthier !== undefined) return failOverByPriority(inputs, node, healthier, stay);
   if (orders.packages[candidate.name]?.at === node) return stay;
   // Every preferred node has its own wait, and the waits run at the same time.
-  const pending = preferred.map((it) => pendingFailback(one, it));
+  const pending = preferred.map((it) => pendingFailback(inputs, it));
   const due = pending.find(({ isDue }) => isDue);
   if (due === undefined) return pending[0] === undefined ? stay : { ...stay, failback: pending[0] };
-  const suspended = whyFailbackIsSuspended(one);
+  const suspended = whyFailbackIsSuspended(inputs);
   if (suspended !== null) return { ...stay, failback: { ...due, suspended } };
   const why = candidate.nodePriorities
     ? describePriorityLead(picture, candidate, due.node, node)
@@ -53,14 +53,14 @@ export function mayFailBack(snapshot: ClusterSnapshot, candidate: Package, node:
 }
 
 /** Returns whether the package can move to the preferred node without harm to itself or to other packages. */
-function canTakeOver(one: PackagePlacementInputs, preferred: string, node: string): boolean {
-  const { picture, orders, placements, candidate, allowed } = one;
+function canTakeOver(inputs: PackagePlacementInputs, preferred: string, node: string): boolean {
+  const { picture, orders, placements, candidate, allowed } = inputs;
   return (
     allowed.includes(preferred) &&
     // If the package failed on the preferred node before, do not give up a running service to find out whether it
     // starts there now.
     !(`${candidate.name}@${preferred}` in picture.memory.failed) &&
-    !wouldLoseGroupMember(one, preferred, node) &&
+    !wouldLoseGroupMember(inputs, preferred, node) &&
     !group.isNodeWantedByConflictingPackage(picture, orders, candidate, preferred) &&
     !group.groupHasManualStartPackage(picture, orders, candidate) &&
     !group.wouldSplitGroup(picture, orders, placements, candidate, preferred)
@@ -100,15 +100,15 @@ function whyFailbackIsSuspended({ picture, orders, candidate }: PackagePlacement
 
 /** Like any failover after a failed check, this one is subject to the back-off, and not to `movesMax`. */
 function failOverByPriority(
-  one: PackagePlacementInputs,
+  inputs: PackagePlacementInputs,
   node: string,
   to: string,
   stay: PlacementVerdict,
 ): PlacementVerdict {
-  const { picture, candidate } = one;
+  const { picture, candidate } = inputs;
   const why = [describePriorityLead(picture, candidate, to, node)];
   if (!picture.lasts(`outranked ${candidate.name}@${node}`, confirmationMs(picture, candidate))) return stay;
-  const delay = explainFailoverDelay(one, 'check-failed', to);
+  const delay = explainFailoverDelay(inputs, 'check-failed', to);
   return delay === null ? { to: 'node', node: to, cause: 'check-failed', why } : { ...stay, why, ...delay };
 }
 

@@ -35,22 +35,22 @@ export function predictFailoverReadiness(
   const { placements } = snapshot.document;
   const found: Record<string, FailoverReadiness> = {};
   const byNode = new Map<string, Package[]>();
-  for (const one of group.inDependencyOrder(snapshot.packages)) {
-    const { node = null, state } = placements[one.name] ?? {};
+  for (const pkg of group.inDependencyOrder(snapshot.packages)) {
+    const { node = null, state } = placements[pkg.name] ?? {};
     if (node === null || state !== 'run') continue;
     const beside = byNode.get(node);
-    if (beside) beside.push(one);
-    else byNode.set(node, [one]);
+    if (beside) beside.push(pkg);
+    else byNode.set(node, [pkg]);
   }
   for (const [node, packages] of byNode) {
     const left: Placements = { ...placements };
     for (const { name } of packages) delete left[name];
     const isLast = isIndispensable(node);
-    for (const one of packages) {
-      const readiness = predictForPackage(snapshot, left, found, one, node, needsOperator(one.name, node));
+    for (const pkg of packages) {
+      const readiness = predictForPackage(snapshot, left, found, pkg, node, needsOperator(pkg.name, node));
       if (readiness === null) continue;
       const majority = isLast ? [`the cluster would have no quorum without ${node}`] : [];
-      found[one.name] = { ok: readiness.ok && !isLast, why: [...readiness.why, ...majority] };
+      found[pkg.name] = { ok: readiness.ok && !isLast, why: [...readiness.why, ...majority] };
     }
   }
   return found;
@@ -64,39 +64,39 @@ function predictForPackage(
   snapshot: ClusterSnapshot,
   left: Placements,
   found: Record<string, FailoverReadiness>,
-  one: Package,
+  pkg: Package,
   from: string,
   needsOperator: boolean,
 ): FailoverReadiness | null {
-  const { name, dependsOn, enabled, failover } = one;
+  const { name, dependsOn, enabled, failover } = pkg;
   const { orders } = snapshot.document;
-  const others = inPriorityOrder(snapshot, one, one.nodes).filter((node) => node !== from);
+  const others = inPriorityOrder(snapshot, pkg, pkg.nodes).filter((node) => node !== from);
   if (others.length === 0 || !enabled || failover === 'never') return null;
   const isByHand = failover === 'manual';
   if (!isByHand && orders.packages[name]?.enabled === false) return { ok: false, why: ['the package is disabled'] };
-  const stopped = isByHand ? null : whyMoveLimitForbidsFailover(snapshot, orders, one, 'node-lost');
+  const stopped = isByHand ? null : whyMoveLimitForbidsFailover(snapshot, orders, pkg, 'node-lost');
   if (stopped !== null) return { ok: false, why: [stopped] };
   const stuck = dependsOn.find((other) => left[other] === undefined);
   if (stuck !== undefined)
     return found[stuck] === undefined ? null : { ok: false, why: [`it depends on ${stuck}, which would stay down`] };
   const allowed = others.filter((node) => dependsOn.every((other) => left[other]!.node === node));
   // A package with dependents prefers a node on which its whole group can run.
-  const isOfGroup = group.dependencyGroup(snapshot.packages, one).length > 1;
+  const isOfGroup = group.dependencyGroup(snapshot.packages, pkg).length > 1;
   const bestIn = (view: ClusterSnapshot): string | undefined => {
     const suits = (node: string): boolean =>
-      whyPackageCannotRunOnNode(view, orders, left, one, node, isByHand) === null;
-    const suitsAll = (node: string): boolean => group.whyGroupCannotRunOnNode(view, orders, left, one, node) === null;
+      whyPackageCannotRunOnNode(view, orders, left, pkg, node, isByHand) === null;
+    const suitsAll = (node: string): boolean => group.whyGroupCannotRunOnNode(view, orders, left, pkg, node) === null;
     return (isOfGroup ? allowed.find(suitsAll) : undefined) ?? allowed.find(suits);
   };
   const whyNot = (node: string): string | null =>
-    whyPackageCannotRunOnNode(snapshot, orders, left, one, node, isByHand);
+    whyPackageCannotRunOnNode(snapshot, orders, left, pkg, node, isByHand);
   for (const view of isByHand ? [snapshot] : progressivelyRelaxedSnapshots(snapshot)) {
     const to = bestIn(view);
     if (to === undefined) continue;
     // Make no prediction if the package has a standby, but would start there only after an operator confirms that its
     // current node is off.
     if (needsOperator) return null;
-    const drawback = whyNot(to) ?? describeFailedTest(snapshot, one, to);
+    const drawback = whyNot(to) ?? describeFailedTest(snapshot, pkg, to);
     left[name] = { node: to, state: 'run' };
     // A node starts a package only after it has stored the placement.
     const ok = !snapshot.nodes[to]?.failedTests?.includes('disk');
@@ -106,11 +106,11 @@ function predictForPackage(
   // Make no prediction if a standby fails only the check for being the service's leader, because other software decides
   // whether that replica is promoted.
   const isWorkingReplica = ({ node, reason }: (typeof reasons)[number]): boolean =>
-    failsLeaderCheck(snapshot, one, node) && reason === describeCheckFailure(snapshot, one, node);
+    failsLeaderCheck(snapshot, pkg, node) && reason === describeCheckFailure(snapshot, pkg, node);
   if (reasons.some(isWorkingReplica)) return null;
   // Do not report a healthy node that is full or runs an excluded package, because that is how it was configured.
   const why = reasons.flatMap(({ node, reason }) =>
-    reason === conflictWithOtherPackages(snapshot, left, one, node) ? [] : [reason],
+    reason === conflictWithOtherPackages(snapshot, left, pkg, node) ? [] : [reason],
   );
   return why.length === 0 ? null : { ok: false, why };
 }

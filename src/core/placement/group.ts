@@ -28,18 +28,18 @@ export interface Eviction {
 /** Returns the packages with dependencies before their dependents, then by priority, then in configuration order. */
 export const inDependencyOrder = memoizeByObject((packages: readonly Package[]): readonly Package[] => {
   const ordered = new Set<Package>();
-  const visit = (one: Package): void => {
-    if (ordered.has(one)) return;
-    if (one.dependsOn.length > 0) for (const other of packages) if (one.dependsOn.includes(other.name)) visit(other);
-    ordered.add(one);
+  const visit = (pkg: Package): void => {
+    if (ordered.has(pkg)) return;
+    if (pkg.dependsOn.length > 0) for (const other of packages) if (pkg.dependsOn.includes(other.name)) visit(other);
+    ordered.add(pkg);
   };
-  for (const one of [...packages].sort((a, b) => b.priority - a.priority)) visit(one);
+  for (const pkg of [...packages].sort((a, b) => b.priority - a.priority)) visit(pkg);
   return [...ordered];
 });
 
 const dependentsByName = memoizeByObject((packages: readonly Package[]) => {
   const dependents = new Map(packages.map(({ name }): [string, Package[]] => [name, []]));
-  for (const one of packages) for (const name of one.dependsOn) dependents.get(name)?.push(one);
+  for (const pkg of packages) for (const name of pkg.dependsOn) dependents.get(name)?.push(pkg);
   return dependents;
 });
 
@@ -48,18 +48,18 @@ export function directDependents(packages: readonly Package[], name: string): re
   return dependentsByName(packages).get(name) ?? [];
 }
 
-const groups = memoizeByObject((one: Package, packages: readonly Package[]): readonly Package[] => {
-  const members = new Set([one]);
+const groups = memoizeByObject((pkg: Package, packages: readonly Package[]): readonly Package[] => {
+  const members = new Set([pkg]);
   for (const { name, dependsOn } of members) {
     for (const other of dependsOn) members.add(findPackage({ packages }, other)!);
     for (const other of directDependents(packages, name)) members.add(other);
   }
-  return members.size === 1 ? [one] : packages.filter((other) => members.has(other));
+  return members.size === 1 ? [pkg] : packages.filter((other) => members.has(other));
 });
 
 /** Returns all packages that are connected to this one through `dependsOn`, including itself, in configuration order. */
-export function dependencyGroup(packages: readonly Package[], one: Package): readonly Package[] {
-  return groups(one, packages);
+export function dependencyGroup(packages: readonly Package[], pkg: Package): readonly Package[] {
+  return groups(pkg, packages);
 }
 
 /** Returns whether the package may be started and moved without an operator. */
@@ -71,9 +71,9 @@ export function mayMoveAutomatically({ enabled, failover, name }: Package, order
  * Returns the nodes on which the package may be started without an operator. A package that does not move automatically
  * gets its first start on its primary node.
  */
-function automaticStartNodes(snapshot: ClusterSnapshot, orders: OperatorOverrides, one: Package): readonly string[] {
-  const { enabled, name, nodes } = one;
-  if (mayMoveAutomatically(one, orders)) return nodes;
+function automaticStartNodes(snapshot: ClusterSnapshot, orders: OperatorOverrides, pkg: Package): readonly string[] {
+  const { enabled, name, nodes } = pkg;
+  if (mayMoveAutomatically(pkg, orders)) return nodes;
   const isNew = snapshot.document.placements[name]?.node == null;
   return isNew && (orders.packages[name]?.enabled ?? enabled) ? nodes.slice(0, 1) : [];
 }
@@ -82,10 +82,10 @@ function automaticStartNodes(snapshot: ClusterSnapshot, orders: OperatorOverride
  * Returns whether the package should be running now without an operator's command. It should not if one of its
  * dependencies may not run.
  */
-export function shouldRunAutomatically(snapshot: ClusterSnapshot, orders: OperatorOverrides, one: Package): boolean {
-  if (orders.clusterHalted || orders.packages[one.name]?.halted === true) return false;
-  if (automaticStartNodes(snapshot, orders, one).length === 0) return false;
-  return one.dependsOn
+export function shouldRunAutomatically(snapshot: ClusterSnapshot, orders: OperatorOverrides, pkg: Package): boolean {
+  if (orders.clusterHalted || orders.packages[pkg.name]?.halted === true) return false;
+  if (automaticStartNodes(snapshot, orders, pkg).length === 0) return false;
+  return pkg.dependsOn
     .map((name) => findPackage(snapshot, name)!)
     .every((other) => isStarted(snapshot, other) || shouldRunAutomatically(snapshot, orders, other));
 }
@@ -106,9 +106,9 @@ function isStarted({ document }: ClusterSnapshot, { name }: Package): boolean {
 export function groupHasManualStartPackage(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
-  one: Package,
+  pkg: Package,
 ): boolean {
-  return dependencyGroup(snapshot.packages, one).some(
+  return dependencyGroup(snapshot.packages, pkg).some(
     (member) => isStarted(snapshot, member) && !mayMoveAutomatically(member, orders),
   );
 }
@@ -118,13 +118,13 @@ export function whyGroupCannotRunOnNode(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
   placements: Placements,
-  one: Package,
+  pkg: Package,
   node: string,
 ): string | null {
-  const members = dependencyGroup(snapshot.packages, one).filter(
-    (it) => it === one || shouldRunAutomatically(snapshot, orders, it),
+  const members = dependencyGroup(snapshot.packages, pkg).filter(
+    (it) => it === pkg || shouldRunAutomatically(snapshot, orders, it),
   );
-  return membersBlocker(snapshot, orders, placements, one, members, node, false);
+  return membersBlocker(snapshot, orders, placements, pkg, members, node, false);
 }
 
 /** Returns why a currently running member of the group could not run on the node, or null if all could. */
@@ -132,19 +132,19 @@ export function whyRunningGroupCannotMoveToNode(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
   placements: Placements,
-  one: Package,
+  pkg: Package,
   node: string,
   byOperator: boolean,
 ): string | null {
-  const members = dependencyGroup(snapshot.packages, one).filter((it) => it === one || isStarted(snapshot, it));
-  return membersBlocker(snapshot, orders, placements, one, members, node, byOperator);
+  const members = dependencyGroup(snapshot.packages, pkg).filter((it) => it === pkg || isStarted(snapshot, it));
+  return membersBlocker(snapshot, orders, placements, pkg, members, node, byOperator);
 }
 
 function membersBlocker(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
   placements: Placements,
-  one: Package,
+  pkg: Package,
   members: readonly Package[],
   node: string,
   byOperator: boolean,
@@ -154,7 +154,7 @@ function membersBlocker(
   for (const { name } of members) tentative[name] = { node: null, state: 'halt' };
   for (const member of members) {
     const blocker = whyPackageCannotRunOnNode(snapshot, orders, tentative, member, node, byOperator);
-    if (blocker !== null) return member === one ? blocker : `${member.name} cannot run there: ${blocker}`;
+    if (blocker !== null) return member === pkg ? blocker : `${member.name} cannot run there: ${blocker}`;
     tentative[member.name] = { node, state: 'run' };
   }
   return null;
@@ -164,10 +164,10 @@ function membersBlocker(
 export function countGroupMembersOn(
   snapshot: ClusterSnapshot,
   placements: Placements,
-  one: Package,
+  pkg: Package,
   node: string,
 ): number {
-  const others = dependencyGroup(snapshot.packages, one).filter((member) => member !== one);
+  const others = dependencyGroup(snapshot.packages, pkg).filter((member) => member !== pkg);
   return others.filter(({ name }) => placements[name]?.node === node && placements[name].state === 'run').length;
 }
 
@@ -181,47 +181,47 @@ function boundNode(placements: Placements, { dependsOn }: Package): string | nul
 function evictionsOnNode(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
-  one: Package,
+  pkg: Package,
   node: string,
 ): Record<string, Eviction> | null {
   const { placements } = snapshot.document;
   const conflicting = snapshot.packages.filter(
     (other) =>
-      excludeEachOther(one, other) &&
+      excludeEachOther(pkg, other) &&
       placements[other.name]?.node === node &&
       (packageOccupiesNode(snapshot, placements, other.name, node) || shouldRunAutomatically(snapshot, orders, other)),
   );
-  const tentative: Placements = { ...placements, [one.name]: { node, state: 'run' } };
+  const tentative: Placements = { ...placements, [pkg.name]: { node, state: 'run' } };
   // Treat a package that was stopped for a move as still running on its node, because it may start there again.
   // Otherwise successive evaluations could arrive at different plans.
   for (const other of snapshot.packages) {
     const { node: at, state } = placements[other.name] ?? { node: null, state: 'halt' };
-    if (other !== one && at !== null && state === 'halt' && shouldRunAutomatically(snapshot, orders, other))
+    if (other !== pkg && at !== null && state === 'halt' && shouldRunAutomatically(snapshot, orders, other))
       tentative[other.name] = { node: at, state: 'run' };
   }
   for (const { name } of conflicting) delete tentative[name];
   // If capacity is short, evict the least important packages until there is room.
   for (const other of [...inDependencyOrder(snapshot.packages)].reverse()) {
-    if (other === one || other.priority > one.priority || tentative[other.name]?.node !== node) continue;
-    if (whyNodeLacksCapacity(snapshot, tentative, one, node) === null) break;
+    if (other === pkg || other.priority > pkg.priority || tentative[other.name]?.node !== node) continue;
+    if (whyNodeLacksCapacity(snapshot, tentative, pkg, node) === null) break;
     conflicting.push(other);
     delete tentative[other.name];
   }
-  if (conflicting.length === 0 || whyPackageCannotRunOnNode(snapshot, orders, tentative, one, node, false) !== null)
+  if (conflicting.length === 0 || whyPackageCannotRunOnNode(snapshot, orders, tentative, pkg, node, false) !== null)
     return null;
   const evictions: Record<string, Eviction> = {};
   for (const evicted of conflicting) {
     const group = dependencyGroup(snapshot.packages, evicted);
-    if (group.includes(one) || groupHasManualStartPackage(snapshot, orders, evicted)) return null;
+    if (group.includes(pkg) || groupHasManualStartPackage(snapshot, orders, evicted)) return null;
     const roots = group.filter(({ dependsOn }) => dependsOn.length === 0);
     const to =
       roots[0]!.nodes.find(
         (other) => other !== node && whyGroupCannotRunOnNode(snapshot, orders, tentative, roots[0]!, other) === null,
       ) ?? null;
-    if (to === null && !group.every(({ givesWay, priority }) => givesWay && priority < one.priority)) return null;
+    if (to === null && !group.every(({ givesWay, priority }) => givesWay && priority < pkg.priority)) return null;
     for (const { name } of group)
       if (tentative[name]?.node === node || evicted.name === name) tentative[name] = { node: to, state: 'run' };
-    for (const { name } of roots) evictions[name] = { from: node, to, for: one.name };
+    for (const { name } of roots) evictions[name] = { from: node, to, for: pkg.name };
   }
   return evictions;
 }
@@ -233,16 +233,16 @@ function evictionsOnNode(
 export function evictionsToMakeRoomForPackage(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
-  one: Package,
+  pkg: Package,
 ): Record<string, Eviction> | null {
   const { placements } = snapshot.document;
-  const bound = one.dependsOn.length === 0 ? null : boundNode(placements, one);
-  const own = automaticStartNodes(snapshot, orders, one);
-  const nodes = one.dependsOn.length === 0 ? own : own.filter((node) => node === bound);
+  const bound = pkg.dependsOn.length === 0 ? null : boundNode(placements, pkg);
+  const own = automaticStartNodes(snapshot, orders, pkg);
+  const nodes = pkg.dependsOn.length === 0 ? own : own.filter((node) => node === bound);
   const options = nodes.map((node) => {
-    const evictions = evictionsOnNode(snapshot, orders, one, node);
+    const evictions = evictionsOnNode(snapshot, orders, pkg, node);
     return (
-      evictions ?? (whyPackageCannotRunOnNode(snapshot, orders, placements, one, node, false) === null ? {} : null)
+      evictions ?? (whyPackageCannotRunOnNode(snapshot, orders, placements, pkg, node, false) === null ? {} : null)
     );
   });
   const found = options.filter((evictions) => evictions !== null);
@@ -258,20 +258,20 @@ export function nodeForWholeGroup(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
   placements: Placements,
-  one: Package,
+  pkg: Package,
 ): string | null {
-  const group = dependencyGroup(snapshot.packages, one);
+  const group = dependencyGroup(snapshot.packages, pkg);
   const isStuck = group.some(
     (member) =>
       member.dependsOn.length > 0 && shouldRunAutomatically(snapshot, orders, member) && !isUp(snapshot, member),
   );
-  if (one.dependsOn.length > 0 || !isStuck || groupHasManualStartPackage(snapshot, orders, one)) return null;
-  const suits = (node: string): boolean => whyGroupCannotRunOnNode(snapshot, orders, placements, one, node) === null;
+  if (pkg.dependsOn.length > 0 || !isStuck || groupHasManualStartPackage(snapshot, orders, pkg)) return null;
+  const suits = (node: string): boolean => whyGroupCannotRunOnNode(snapshot, orders, placements, pkg, node) === null;
   const first = leaderOf(group, placements);
   if (first === undefined) return null;
   const there = placements[first.name]!.node!;
-  if (first !== one) return suits(there) ? there : null;
-  return suits(there) ? null : (one.nodes.find(suits) ?? null);
+  if (first !== pkg) return suits(there) ? there : null;
+  return suits(there) ? null : (pkg.nodes.find(suits) ?? null);
 }
 
 /**
@@ -290,30 +290,30 @@ export function wouldSplitGroup(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
   placements: Placements,
-  one: Package,
+  pkg: Package,
   node: string,
 ): boolean {
-  const group = dependencyGroup(snapshot.packages, one);
+  const group = dependencyGroup(snapshot.packages, pkg);
   const first = leaderOf(group, placements);
-  if (first === undefined || first === one || placements[first.name]!.node === node) return false;
+  if (first === undefined || first === pkg || placements[first.name]!.node === node) return false;
   return group.some((member) => member.dependsOn.length > 0 && shouldRunAutomatically(snapshot, orders, member));
 }
 
 /** Returns whether the package is running or about to run. */
-function isUp(snapshot: ClusterSnapshot, one: Package): boolean {
-  const { node = null } = snapshot.document.placements[one.name] ?? {};
+function isUp(snapshot: ClusterSnapshot, pkg: Package): boolean {
+  const { node = null } = snapshot.document.placements[pkg.name] ?? {};
   const health = node === null ? undefined : snapshot.nodes[node]?.health;
-  return isStarted(snapshot, one) && health !== 'lost' && health !== 'left';
+  return isStarted(snapshot, pkg) && health !== 'lost' && health !== 'left';
 }
 
 /** Returns whether a package that excludes a member of this group is down and may run on that node. */
 export function isNodeWantedByConflictingPackage(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
-  one: Package,
+  pkg: Package,
   node: string,
 ): boolean {
-  const group = dependencyGroup(snapshot.packages, one);
+  const group = dependencyGroup(snapshot.packages, pkg);
   const waits = (other: Package): boolean =>
     other.nodes.includes(node) && !isUp(snapshot, other) && shouldRunAutomatically(snapshot, orders, other);
   return group.some(({ name }) =>
@@ -332,9 +332,9 @@ export function requiredEvictions(snapshot: ClusterSnapshot, orders: OperatorOve
   const found: Record<string, Eviction> = {};
   const isRoomy = Object.keys(snapshot.capacities).length === 0;
   if (isRoomy && snapshot.packages.every(({ excludes }) => excludes.length === 0)) return found;
-  for (const one of inDependencyOrder(snapshot.packages)) {
-    if (isUp(snapshot, one) || !shouldRunAutomatically(snapshot, orders, one)) continue;
-    const evictions = evictionsToMakeRoomForPackage(snapshot, orders, one) ?? {};
+  for (const pkg of inDependencyOrder(snapshot.packages)) {
+    if (isUp(snapshot, pkg) || !shouldRunAutomatically(snapshot, orders, pkg)) continue;
+    const evictions = evictionsToMakeRoomForPackage(snapshot, orders, pkg) ?? {};
     const taken = Object.values(found);
     const isCrossed = Object.values(evictions).some(({ from, to }) =>
       taken.some((other) => other.from === to && other.to === from),

@@ -9,16 +9,16 @@ export function whyNodeHaltIsRefused(snapshot: ClusterSnapshot, node: string): s
   const { orders } = snapshot.document;
   if (isNodeOutOfService(orders, node)) return null;
   const moving = new Set(
-    snapshot.packages.filter((one) => servingNode(snapshot, one) === node && mayMoveAutomatically(one, orders)),
+    snapshot.packages.filter((pkg) => servingNode(snapshot, pkg) === node && mayMoveAutomatically(pkg, orders)),
   );
-  for (const one of moving) {
-    if (one.dependsOn.length > 0) continue;
-    const group = dependencyGroup(snapshot.packages, one).filter((it) => moving.has(it));
-    const reasons = one.nodes
+  for (const pkg of moving) {
+    if (pkg.dependsOn.length > 0) continue;
+    const group = dependencyGroup(snapshot.packages, pkg).filter((it) => moving.has(it));
+    const reasons = pkg.nodes
       .filter((other) => other !== node && !isNodeOutOfService(orders, other))
       .map((other) => whyNotReady(snapshot, group, other));
     if (reasons.length > 0 && !reasons.includes(null))
-      return `no other node is ready to take over ${one.name}: ${reasons.join('; ')}. To take ${node} out of service anyway, add --force`;
+      return `no other node is ready to take over ${pkg.name}: ${reasons.join('; ')}. To take ${node} out of service anyway, add --force`;
   }
   return null;
 }
@@ -28,6 +28,6 @@ function whyNotReady(snapshot: ClusterSnapshot, group: readonly Package[], node:
   const unlimited = { ...snapshot, capacities: {} };
   const reasons = group
     .filter(({ nodes }) => nodes.includes(node))
-    .flatMap((one) => whyPackageCannotRunOnNode(unlimited, snapshot.document.orders, {}, one, node, true) ?? []);
+    .flatMap((pkg) => whyPackageCannotRunOnNode(unlimited, snapshot.document.orders, {}, pkg, node, true) ?? []);
   return reasons[0] ?? null;
 }

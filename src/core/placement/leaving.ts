@@ -33,54 +33,54 @@ const CANNOT_STAY: readonly PlacementVerdictCause[] = [
  * elsewhere yet.
  */
 export function decidePackageMoveOffNode(
-  one: PackagePlacementInputs,
+  inputs: PackagePlacementInputs,
   node: string,
   cause: PlacementVerdictCause,
   why: string[],
 ): PlacementVerdict {
-  const { picture, candidate, allowed } = one;
+  const { picture, candidate, allowed } = inputs;
   const failsRequired = cause === 'check-failed' && unmetRequiredCheck(picture, candidate, node) !== null;
   // Rule X3: an exclusive package must stop on a node that is leaving, so that the node can still report that the
   // storage is released.
   const must =
     CANNOT_STAY.includes(cause) || failsRequired || (cause === 'node-leaving' && candidate.exclusive === true);
   const stayOr = (more: string[], alarm?: PlacementAlarm): PlacementVerdict => ({
-    ...(must ? { to: 'rest' } : stayOnNode(one, node, cause)),
+    ...(must ? { to: 'rest' } : stayOnNode(inputs, node, cause)),
     cause,
     why: [...why, ...more],
     ...(alarm === undefined ? {} : { alarm }),
   });
-  if (!isPackageEnabled(one)) return stayOr(['the package is disabled']);
-  const mayMove = canMoveAutomatically(one);
+  if (!isPackageEnabled(inputs)) return stayOr(['the package is disabled']);
+  const mayMove = canMoveAutomatically(inputs);
   if (!mayMove && cause !== 'program-failed')
     return stayOr([`the package is configured with "failover: ${candidate.failover}"`]);
   const others = mayMove ? allowed.filter((it) => it !== node) : [];
   const steady = others.filter(
-    (it) => isSteadyFor(one, cause, node, it) || (failsRequired && failsOnlyOptionalChecks(picture, candidate, it)),
+    (it) => isSteadyFor(inputs, cause, node, it) || (failsRequired && failsOnlyOptionalChecks(picture, candidate, it)),
   );
-  const chosen = destination(one, node, cause, steady, failsRequired);
+  const chosen = destination(inputs, node, cause, steady, failsRequired);
   if (chosen.node === null) {
-    const unsteady = others.filter((it) => !steady.includes(it)).map((it) => unsteadyText(one, cause, it));
+    const unsteady = others.filter((it) => !steady.includes(it)).map((it) => unsteadyText(inputs, cause, it));
     const nobody = others.length === 0 ? ['no other node is allowed to run the package'] : [...chosen.why, ...unsteady];
     return stayOr(nobody, cause === 'net-down' || cause === 'check-failed' ? `${cause}-nowhere-to-go` : undefined);
   }
   // Skip the failover back-off if a move is being canceled, because returning the package to the node that still serves
   // it is not a failover.
-  const delay = picture.sourceNodes[candidate.name] ? null : explainFailoverDelay(one, cause, chosen.node);
+  const delay = picture.sourceNodes[candidate.name] ? null : explainFailoverDelay(inputs, cause, chosen.node);
   if (delay !== null) return { ...stayOr([]), ...delay };
-  if (chosen.node === node && !hasHalted(one, node)) return stayOr([]);
+  if (chosen.node === node && !hasHalted(inputs, node)) return stayOr([]);
   return { to: 'node', node: chosen.node, cause, why: [...why, ...chosen.why] };
 }
 
 /** Returns the best of `nodes`, relaxing the requirements step by step as long as the result is better than staying. */
 function destination(
-  one: PackagePlacementInputs,
+  inputs: PackagePlacementInputs,
   node: string,
   cause: PlacementVerdictCause,
   nodes: readonly string[],
   failsRequired: boolean,
 ): ReturnType<typeof chooseBestNode> {
-  const { picture, orders, placements, candidate } = one;
+  const { picture, orders, placements, candidate } = inputs;
   const healthy = chooseBestNode(picture, orders, placements, candidate, nodes);
   // If the package is leaving because its node keeps losing its lease, accept only a healthy destination. An
   // intermittent service is better than a node on which the package has failed.

@@ -184,9 +184,9 @@ function endWarning(
  */
 function forgetWarnings(context: PlacementStageContext): void {
   const { warned } = listenersOf(context);
-  for (const [name, one] of Object.entries(warned)) {
-    if (context.now - one.heardAt < WARNED_TIMEOUTS * context.world.cluster.timing.nodeTimeoutMs) continue;
-    endWarning(context, name, one, false, null);
+  for (const [name, warning] of Object.entries(warned)) {
+    if (context.now - warning.heardAt < WARNED_TIMEOUTS * context.world.cluster.timing.nodeTimeoutMs) continue;
+    endWarning(context, name, warning, false, null);
     delete warned[name];
   }
 }

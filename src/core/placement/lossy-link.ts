@@ -6,14 +6,14 @@ import { mayMoveOnSuspicion } from './unreachable.js';
 import { canMoveAutomatically, type PackagePlacementInputs, type PlacementVerdict } from './verdict.js';
 
 /** The move is a planned one. It counts toward no limit on failovers, because it must never keep a package down later. */
-export function moveOffLossyLink(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate, allowed } = one;
+export function moveOffLossyLink(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate, allowed } = inputs;
   if (picture.nodes[node]?.lossyNets === undefined || candidate.dependsOn.length > 0) return null;
   const group = dependencyGroup(picture.packages, candidate);
   const lossy = group
     .filter((member) => mayMoveOnSuspicion(member, group))
     .flatMap((member) => lossyNetsOf(picture, member, node).filter(({ isLossy }) => isLossy));
-  if (lossy.length === 0 || !canMoveAutomatically(one) || groupHasManualStartPackage(picture, orders, candidate))
+  if (lossy.length === 0 || !canMoveAutomatically(inputs) || groupHasManualStartPackage(picture, orders, candidate))
     return null;
   const cleaner = allowed.filter(
     (other) =>

@@ -17,8 +17,8 @@ const VERIFICATION_MS: Ms = 17_000;
 /** Returns how much longer than the move itself a request may take. */
 export function verificationTimeoutMs(packages: readonly Package[], { ask }: OperatorRequestTask['request']): Ms {
   if (!MOVING_REQUESTS.includes(ask)) return 0;
-  const waitMs = (one: Package): Ms =>
-    firstFailureWaitMs(one, true) + providerWaitMs(one) + maxMoveDelayFromProgramsMs(one);
+  const waitMs = (pkg: Package): Ms =>
+    firstFailureWaitMs(pkg, true) + providerWaitMs(pkg) + maxMoveDelayFromProgramsMs(pkg);
   return VERIFICATION_MS + Math.max(0, ...packages.map(waitMs));
 }
 
@@ -30,10 +30,10 @@ function movedPackages(snapshot: ClusterSnapshot, { request, targets, awaits }: 
 /** Records the moves of the task that have cut clients off. It must run before the placement that moves them back. */
 export function noteFailedMoves(snapshot: ClusterSnapshot, task: OperatorRequestTask): void {
   const { request } = task;
-  for (const one of movedPackages(snapshot, task)) {
-    const failed = failedPlannedMove(snapshot, one);
-    const source = request.ask === 'node-halt' ? request.node : task.targets[one.name]?.from;
-    if (failed !== null && failed.from === source) (task.failedMoves ??= {})[one.name] = failed;
+  for (const pkg of movedPackages(snapshot, task)) {
+    const failed = failedPlannedMove(snapshot, pkg);
+    const source = request.ask === 'node-halt' ? request.node : task.targets[pkg.name]?.from;
+    if (failed !== null && failed.from === source) (task.failedMoves ??= {})[pkg.name] = failed;
   }
 }
 

@@ -23,10 +23,10 @@ export function withObstacles(cluster: Cluster, snapshot: ClusterSnapshot, statu
   let examined = 0;
   for (const status of statuses.filter(isInTrouble).sort((a, b) => isIdle(a) - isIdle(b))) {
     if (examined >= PACKAGES_EXAMINED_MAX) break;
-    const one = findPackage(snapshot, status.name)!;
-    const packages = packagesThatMatter(snapshot, one);
+    const pkg = findPackage(snapshot, status.name)!;
+    const packages = packagesThatMatter(snapshot, pkg);
     examined += packages.length;
-    found.set(one.name, findObstacle(cluster, narrowedTo(snapshot, packages), one, status));
+    found.set(pkg.name, findObstacle(cluster, narrowedTo(snapshot, packages), pkg, status));
   }
   return statuses.map((status) => {
     const obstacle = found.get(status.name);
@@ -46,8 +46,8 @@ function isInTrouble(status: PackageStatus): boolean {
 }
 
 /** Returns the package and those that can influence its placement. */
-function packagesThatMatter({ packages, capacities }: ClusterSnapshot, one: Package): ClusterSnapshot['packages'] {
-  const group = dependencyGroup(packages, one);
+function packagesThatMatter({ packages, capacities }: ClusterSnapshot, pkg: Package): ClusterSnapshot['packages'] {
+  const group = dependencyGroup(packages, pkg);
   const competes = group.some(
     (member) => (member.weight > 0 && Object.keys(capacities).length > 0) || exclusionMap(packages).has(member.name),
   );
@@ -77,26 +77,26 @@ function nodesWithSameFault(
 function findObstacle(
   cluster: Cluster,
   snapshot: ClusterSnapshot,
-  one: Package,
+  pkg: Package,
   status: PackageStatus,
 ): PackageObstacle {
-  const { cause, why, delay } = decidePlacements(snapshot, snapshot.document.orders).verdicts[one.name]!;
-  const online = cluster.nodes.filter(({ name }) => one.nodes.includes(name) && isNodePresent(snapshot, name));
+  const { cause, why, delay } = decidePlacements(snapshot, snapshot.document.orders).verdicts[pkg.name]!;
+  const online = cluster.nodes.filter(({ name }) => pkg.nodes.includes(name) && isNodePresent(snapshot, name));
   return {
     cause,
-    why: [...why, delay, snapshot.awaited?.[one.name]].flatMap((text) => text ?? []),
-    commands: findRemedy(snapshot, one, status.state === 'running' ? nodesWithSameFault(snapshot, status) : null),
-    unconfirmed: nodesAwaitingConfirmation(snapshot, one.name),
-    nodes: [...one.nodes],
-    dependsOn: [...one.dependsOn],
+    why: [...why, delay, snapshot.awaited?.[pkg.name]].flatMap((text) => text ?? []),
+    commands: findRemedy(snapshot, pkg, status.state === 'running' ? nodesWithSameFault(snapshot, status) : null),
+    unconfirmed: nodesAwaitingConfirmation(snapshot, pkg.name),
+    nodes: [...pkg.nodes],
+    dependsOn: [...pkg.dependsOn],
     nics: online.flatMap(({ name: node, nets }) => {
-      const down = packageNetsDownOrUnknown(snapshot, one, node, false);
+      const down = packageNetsDownOrUnknown(snapshot, pkg, node, false);
       const nics = nets.flatMap(({ net, primary, standby }) => (down.includes(net) ? [primary, ...standby] : []));
       return nics.map((nic) => ({ node, nic }));
     }),
     units: online.flatMap(({ name: node }) => {
       const weighted = status.priorities?.[node]?.failing.find(isFault)?.number ?? 0;
-      const check = one.checks?.[snapshot.nodes[node]!.checks[one.name]?.failing ?? weighted - 1];
+      const check = pkg.checks?.[snapshot.nodes[node]!.checks[pkg.name]?.failing ?? weighted - 1];
       const unit = check === undefined || check.leader ? null : checkedUnit(check.target);
       return unit === null ? [] : [{ node, ...unit }];
     }),

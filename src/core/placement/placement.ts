@@ -127,7 +127,7 @@ function decideForPackage(
   const bound = boundTo(picture, placements, verdicts, candidate);
   if (bound !== null && bound.node === null) return { to: 'rest', cause: 'depends-on', why: [bound.why] };
   const allowed = bound === null ? candidate.nodes : candidate.nodes.filter((node) => node === bound.node);
-  const one: PackagePlacementInputs = { ...input, allowed };
+  const inputs: PackagePlacementInputs = { ...input, allowed };
   const requestedNode = picture.memory.requestedNodes[name];
   if (requestedNode !== undefined && allowed.includes(requestedNode)) {
     const isThere =
@@ -139,7 +139,7 @@ function decideForPackage(
       return { to: 'node', node: requestedNode, cause: 'operator', why: ['an operator requested this node'] };
   }
   const node = placements[name]?.node ?? null;
-  return node === null ? decideUnplaced(one) : decidePlaced(one, node);
+  return node === null ? decideUnplaced(inputs) : decidePlaced(inputs, node);
 }
 
 /**
@@ -169,12 +169,12 @@ function boundTo(
   return node === null ? null : { node, why: '' };
 }
 
-function decideUnplaced(one: PackagePlacementInputs): PlacementVerdict {
-  const { picture, orders, placements, candidate, allowed } = one;
-  if (!isPackageEnabled(one)) return { to: 'as-is', cause: 'disabled', why: ['the package is disabled'] };
-  const nodes = canMoveAutomatically(one) ? allowed : allowed.filter((node) => node === candidate.nodes[0]);
+function decideUnplaced(inputs: PackagePlacementInputs): PlacementVerdict {
+  const { picture, orders, placements, candidate, allowed } = inputs;
+  if (!isPackageEnabled(inputs)) return { to: 'as-is', cause: 'disabled', why: ['the package is disabled'] };
+  const nodes = canMoveAutomatically(inputs) ? allowed : allowed.filter((node) => node === candidate.nodes[0]);
   const { node, why } = chooseAnyUsableNode(picture, orders, placements, candidate, nodes);
-  if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : [whyNowhere(one)] };
+  if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : [whyNowhere(inputs)] };
   // At power-up the nodes appear one after another, so wait briefly for a more preferred node.
   const { nodePriorities, checks = [] } = candidate;
   const isChecking = (it: string): boolean => awaitsRequiredCheck(picture, candidate, it);
@@ -218,8 +218,8 @@ function mayTurnOutBetter(snapshot: ClusterSnapshot, candidate: Package, node: s
   return isAwaited && fullPriority(candidate, node) >= assumedPriority(snapshot, candidate, chosen);
 }
 
-function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdict {
-  const { picture, orders, placements, candidate, allowed } = one;
+function decidePlaced(inputs: PackagePlacementInputs, node: string): PlacementVerdict {
+  const { picture, orders, placements, candidate, allowed } = inputs;
   const { name } = candidate;
   const owner = picture.nodes[node];
   const stay: PlacementVerdict = {
@@ -229,63 +229,64 @@ function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdi
     why: [],
   };
   if (owner === undefined || !candidate.nodes.includes(node))
-    return decidePackageMoveOffNode(one, node, 'node-removed', [`${node} is no longer in the node list of ${name}`]);
+    return decidePackageMoveOffNode(inputs, node, 'node-removed', [`${node} is no longer in the node list of ${name}`]);
   if (orders.removedNodes.includes(node))
-    return decidePackageMoveOffNode(one, node, 'node-removed', [`${node} was removed from the cluster`]);
+    return decidePackageMoveOffNode(inputs, node, 'node-removed', [`${node} was removed from the cluster`]);
   if (orders.haltedNodes.includes(node))
-    return decidePackageMoveOffNode(one, node, 'node-halted', [`an operator took ${node} out of service`]);
+    return decidePackageMoveOffNode(inputs, node, 'node-halted', [`an operator took ${node} out of service`]);
   if (!allowed.includes(node))
-    return decidePackageMoveOffNode(one, node, 'follows', [
+    return decidePackageMoveOffNode(inputs, node, 'follows', [
       `it depends on ${candidate.dependsOn.join(', ')}, which runs on another node`,
     ]);
   if (owner.isRestarting && placements[name]!.state === 'run')
     return { ...stay, why: [`batond on ${node} is restarting`] };
-  if (owner.leaving) return leaveOrStop(one, node, 'node-leaving', [`batond on ${node} is stopping`]);
-  if (owner.health === 'left') return decidePackageMoveOffNode(one, node, 'node-left', [nodeHealthText(node, 'left')]);
+  if (owner.leaving) return leaveOrStop(inputs, node, 'node-leaving', [`batond on ${node} is stopping`]);
+  if (owner.health === 'left')
+    return decidePackageMoveOffNode(inputs, node, 'node-left', [nodeHealthText(node, 'left')]);
   if (owner.health === 'lost' || mayFailOverEarly(picture, node))
-    return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'lost')]);
+    return decidePackageMoveOffNode(inputs, node, 'node-lost', [nodeHealthText(node, 'lost')]);
   if (owner.health === 'unheard')
-    return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'unheard')]);
+    return decidePackageMoveOffNode(inputs, node, 'node-lost', [nodeHealthText(node, 'unheard')]);
   const unable = whyNodeIsUnavailable(picture, node);
-  if (unable !== null) return leaveOrStop(one, node, owner.stores ? 'no-answer' : 'cannot-store', [unable]);
+  if (unable !== null) return leaveOrStop(inputs, node, owner.stores ? 'no-answer' : 'cannot-store', [unable]);
   const unprepared = unpreparedText(picture, name, node);
-  if (unprepared !== null) return decidePackageMoveOffNode(one, node, 'no-answer', [unprepared]);
+  if (unprepared !== null) return decidePackageMoveOffNode(inputs, node, 'no-answer', [unprepared]);
   if (failureInCurrentPlacement(picture, name) === 'here')
-    return decidePackageMoveOffNode(one, node, 'program-failed', [bannedNodeText(name, node)]);
-  if (!isPackageEnabled(one) && isDisabledByFailure(picture, name))
+    return decidePackageMoveOffNode(inputs, node, 'program-failed', [bannedNodeText(name, node)]);
+  if (!isPackageEnabled(inputs) && isDisabledByFailure(picture, name))
     return { to: 'rest', cause: 'disabled', why: [disabledPackageText(picture, name)] };
   // A node starts a package only once it passes the required checks, so a package that waits for them has not failed to start.
   const unmet = unmetRequiredCheck(picture, candidate, node);
   if (unmet !== null && (placements[name]!.state === 'halt' || didNotStart(picture, name, node)))
-    return leaveFailing(one, node, unmet);
+    return leaveFailing(inputs, node, unmet);
   if (didNotStart(picture, name, node))
-    return decidePackageMoveOffNode(one, node, 'not-started', [`the package did not start on ${node}`]);
+    return decidePackageMoveOffNode(inputs, node, 'not-started', [`the package did not start on ${node}`]);
   const down = packageNetsDownOrUnknown(picture, candidate, node, false);
   if (down.length > 0) {
     if (!picture.lasts(`net-down ${name}@${node}`, picture.netDownMs)) return stay;
-    return leaveOrStop(one, node, 'net-down', [`network ${down.join(', ')} is down on ${node}`]);
+    return leaveOrStop(inputs, node, 'net-down', [`network ${down.join(', ')} is down on ${node}`]);
   }
-  const locked = placements[name]!.state === 'run' ? applicableLock(one, node) : null;
+  const locked = placements[name]!.state === 'run' ? applicableLock(inputs, node) : null;
   if (locked !== null) return { ...stay, cause: 'locked', why: [locked] };
   const failing = describeCheckFailure(picture, candidate, node);
-  if (failing !== null) return leaveFailing(one, node, failing);
+  if (failing !== null) return leaveFailing(inputs, node, failing);
   const together =
-    moveIfDependentLacksNetwork(one, node) ??
-    moveIfRouteIsMissing(one, node) ??
-    leaveUnstableLease(one, node) ??
-    moveIfUnreachable(one, node) ??
-    moveOffLossyLink(one, node);
+    moveIfDependentLacksNetwork(inputs, node) ??
+    moveIfRouteIsMissing(inputs, node) ??
+    leaveUnstableLease(inputs, node) ??
+    moveIfUnreachable(inputs, node) ??
+    moveOffLossyLink(inputs, node);
   if (together !== null) return together;
   if (placements[name]!.state === 'run')
-    return moveIfBlockingOtherPackage(one, node) ?? moveToPreferredNode(one, node, stay);
-  if (!isPackageEnabled(one)) return { to: 'rest', cause: 'disabled', why: ['the package is disabled'] };
+    return moveIfBlockingOtherPackage(inputs, node) ?? moveToPreferredNode(inputs, node, stay);
+  if (!isPackageEnabled(inputs)) return { to: 'rest', cause: 'disabled', why: ['the package is disabled'] };
   const closed = describeLock(orders, `node ${node}`);
-  if (closed !== null) return decidePackageMoveOffNode(one, node, 'locked', [closed]);
+  if (closed !== null) return decidePackageMoveOffNode(inputs, node, 'locked', [closed]);
   const taken =
     conflictWithOtherPackages(picture, placements, candidate, node) ??
     whyStorageBlocksPackageStart(picture, candidate, node);
-  if (taken !== null) return decidePackageMoveOffNode(one, node, 'gives-way', [taken]);
-  return moveIfBlockingOtherPackage(one, node) ?? moveToPreferredNode(one, node, stay);
+  if (taken !== null) return decidePackageMoveOffNode(inputs, node, 'gives-way', [taken]);
+  return moveIfBlockingOtherPackage(inputs, node) ?? moveToPreferredNode(inputs, node, stay);
 }
 
 /**
@@ -293,18 +294,18 @@ function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdi
  * required check stops it.
  */
 function leaveOrStop(
-  one: PackagePlacementInputs,
+  inputs: PackagePlacementInputs,
   node: string,
   cause: PlacementVerdictCause,
   why: string[],
 ): PlacementVerdict {
-  const { picture, candidate } = one;
-  const verdict = decidePackageMoveOffNode(one, node, cause, why);
+  const { picture, candidate } = inputs;
+  const verdict = decidePackageMoveOffNode(inputs, node, cause, why);
   const stays = verdict.to === 'as-is' || (verdict.to === 'node' && verdict.node === node);
-  if (!stays || describeCheckFailure(picture, candidate, node) === null || applicableLock(one, node) !== null)
+  if (!stays || describeCheckFailure(picture, candidate, node) === null || applicableLock(inputs, node) !== null)
     return verdict;
   const unmet = unmetRequiredCheck(picture, candidate, node);
-  return unmet === null ? verdict : leaveFailing(one, node, unmet);
+  return unmet === null ? verdict : leaveFailing(inputs, node, unmet);
 }
 
 /**
@@ -353,9 +354,9 @@ function unpreparedText(snapshot: ClusterSnapshot, name: string, node: string): 
  * Moves a package away from a node that fails a check. No alarm is raised until the other nodes have had time to rerun
  * their checks.
  */
-function leaveFailing(one: PackagePlacementInputs, node: string, failing: string): PlacementVerdict {
-  const { picture, candidate } = one;
-  const verdict = decidePackageMoveOffNode(one, node, 'check-failed', [failing]);
+function leaveFailing(inputs: PackagePlacementInputs, node: string, failing: string): PlacementVerdict {
+  const { picture, candidate } = inputs;
+  const verdict = decidePackageMoveOffNode(inputs, node, 'check-failed', [failing]);
   const patienceMs = Math.max(...candidate.checks!.map(({ everyMs, timeoutMs }) => everyMs + timeoutMs));
   const isAlarming = picture.lasts(`check-failed ${candidate.name}@${node}`, patienceMs + picture.netDownMs);
   if (verdict.alarm !== 'check-failed-nowhere-to-go' || isAlarming) return verdict;
@@ -367,13 +368,13 @@ function leaveFailing(one: PackagePlacementInputs, node: string, failing: string
  * Moves a package from a node that keeps losing its lease to one that does not. The difference must persist, because a
  * cluster-wide problem neither begins nor ends on all nodes at the same moment.
  */
-function leaveUnstableLease(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, candidate, allowed } = one;
+function leaveUnstableLease(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, candidate, allowed } = inputs;
   const isBetter = (other: string): boolean =>
     picture.nodes[other]?.health === 'alive' && picture.nodes[other].keepsLease;
   if (picture.nodes[node]!.keepsLease || !allowed.some(isBetter)) return null;
   if (!picture.lasts(`loses-lease ${candidate.name}@${node}`, picture.netDownMs)) return null;
-  const verdict = decidePackageMoveOffNode(one, node, 'loses-lease', [`${node} keeps losing its lease`]);
+  const verdict = decidePackageMoveOffNode(inputs, node, 'loses-lease', [`${node} keeps losing its lease`]);
   return verdict.alarm !== undefined || (verdict.to === 'node' && verdict.node !== node) ? verdict : null;
 }
 

@@ -65,18 +65,18 @@ function sendReport({ world, state, health, now, out }: PlacementStageContext): 
 export function prerequisiteProblems(
   { state }: PlacementStageContext,
   snapshot: ClusterSnapshot,
-  one: Package,
+  pkg: Package,
 ): Record<string, string[] | null> | undefined {
-  const known = state.prerequisites?.of[one.name];
+  const known = state.prerequisites?.of[pkg.name];
   if (known === undefined) return undefined;
-  const heard = one.nodes.filter(
+  const heard = pkg.nodes.filter(
     (node) => node in known && ['alive', 'suspect'].includes(snapshot.nodes[node]!.health),
   );
-  const model = heard.find((node) => node === snapshot.document.placements[one.name]?.node) ?? heard[0]!;
+  const model = heard.find((node) => node === snapshot.document.placements[pkg.name]?.node) ?? heard[0]!;
   const faultsOf = (node: string): string[] =>
     Object.entries(known[node]!).flatMap(([thing, digest]) => {
       if (digest === null) return `${thing} is missing or unusable on ${node}`;
       return digest === (known[model]![thing] ?? digest) ? [] : `${thing} on ${node} differs from the one on ${model}`;
     });
-  return Object.fromEntries(one.nodes.map((node) => [node, heard.includes(node) ? faultsOf(node) : null]));
+  return Object.fromEntries(pkg.nodes.map((node) => [node, heard.includes(node) ? faultsOf(node) : null]));
 }

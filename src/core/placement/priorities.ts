@@ -7,59 +7,59 @@ import type { NodeSnapshot } from './state.js';
 type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>> };
 
 /** Returns the weighted checks that fail on the node, or null if the node has not reported a result for each. */
-export function failingWeightedChecks({ nodes }: Nodes, one: Package, node: string): HealthCheck[] | null {
-  const weighted = weightedChecks(one);
+export function failingWeightedChecks({ nodes }: Nodes, pkg: Package, node: string): HealthCheck[] | null {
+  const weighted = weightedChecks(pkg);
   if (weighted.length === 0) return [];
-  const bits = nodes[node]?.checks[one.name]?.failingWeighted;
+  const bits = nodes[node]?.checks[pkg.name]?.failingWeighted;
   return bits === undefined ? null : weighted.filter((_, i) => (bits >> i) & 1);
 }
 
 /** Returns the node's effective priority, or null if it is not known yet or the package has no priorities. */
-export function knownPriority(snapshot: Nodes, one: Package, node: string): number | null {
-  const failing = failingWeightedChecks(snapshot, one, node);
-  return failing && effectivePriority(one, node, (check) => !failing.includes(check));
+export function knownPriority(snapshot: Nodes, pkg: Package, node: string): number | null {
+  const failing = failingWeightedChecks(snapshot, pkg, node);
+  return failing && effectivePriority(pkg, node, (check) => !failing.includes(check));
 }
 
 /** Returns the priority by which the node competes for a package that needs a node. Unknown results add nothing. */
-export function assumedPriority(snapshot: Nodes, one: Package, node: string): number {
-  return knownPriority(snapshot, one, node) ?? one.nodePriorities?.[node] ?? 0;
+export function assumedPriority(snapshot: Nodes, pkg: Package, node: string): number {
+  return knownPriority(snapshot, pkg, node) ?? pkg.nodePriorities?.[node] ?? 0;
 }
 
 /** Returns the priority that the node has while all its checks pass. */
-export function fullPriority(one: Package, node: string): number {
-  return effectivePriority(one, node, () => true) ?? 0;
+export function fullPriority(pkg: Package, node: string): number {
+  return effectivePriority(pkg, node, () => true) ?? 0;
 }
 
 /** Returns the node that runs the package when all nodes are healthy. */
-export function preferredNode(one: Package): string {
-  return one.nodes.reduce((best, node) => (fullPriority(one, node) > fullPriority(one, best) ? node : best));
+export function preferredNode(pkg: Package): string {
+  return pkg.nodes.reduce((best, node) => (fullPriority(pkg, node) > fullPriority(pkg, best) ? node : best));
 }
 
 /** Sorts the nodes by descending priority. Nodes of equal priority keep their order. */
-export function inPriorityOrder(snapshot: Nodes, one: Package, nodes: readonly string[]): readonly string[] {
-  if (one.nodePriorities === undefined) return nodes;
-  return [...nodes].sort((a, b) => assumedPriority(snapshot, one, b) - assumedPriority(snapshot, one, a));
+export function inPriorityOrder(snapshot: Nodes, pkg: Package, nodes: readonly string[]): readonly string[] {
+  if (pkg.nodePriorities === undefined) return nodes;
+  return [...nodes].sort((a, b) => assumedPriority(snapshot, pkg, b) - assumedPriority(snapshot, pkg, a));
 }
 
 /**
  * Returns the nodes that are preferred to `node`, best first. Without priorities, only the first node of the package
  * is. An unknown priority outranks nothing and is not outranked, so that a restart of batond moves no package.
  */
-export function outrankingNodes(snapshot: Nodes, one: Package, node: string): readonly string[] {
-  if (one.nodePriorities === undefined) return node === one.nodes[0] ? [] : one.nodes.slice(0, 1);
-  const own = knownPriority(snapshot, one, node) ?? Infinity;
-  return inPriorityOrder(snapshot, one, one.nodes).filter((it) => (knownPriority(snapshot, one, it) ?? 0) > own);
+export function outrankingNodes(snapshot: Nodes, pkg: Package, node: string): readonly string[] {
+  if (pkg.nodePriorities === undefined) return node === pkg.nodes[0] ? [] : pkg.nodes.slice(0, 1);
+  const own = knownPriority(snapshot, pkg, node) ?? Infinity;
+  return inPriorityOrder(snapshot, pkg, pkg.nodes).filter((it) => (knownPriority(snapshot, pkg, it) ?? 0) > own);
 }
 
 /** Returns whether failing checks cost `node` more priority than `other`, which makes a move to `other` a failover. */
-export function isMoreDegraded(snapshot: Nodes, one: Package, node: string, other: string): boolean {
-  const loss = (it: string): number => fullPriority(one, it) - assumedPriority(snapshot, one, it);
-  return one.nodePriorities !== undefined && loss(node) > loss(other);
+export function isMoreDegraded(snapshot: Nodes, pkg: Package, node: string, other: string): boolean {
+  const loss = (it: string): number => fullPriority(pkg, it) - assumedPriority(snapshot, pkg, it);
+  return pkg.nodePriorities !== undefined && loss(node) > loss(other);
 }
 
-export function describePriorityLead(snapshot: Nodes, one: Package, higher: string, lower: string): string {
-  const [more, less] = [higher, lower].map((node) => assumedPriority(snapshot, one, node));
-  const failing = (failingWeightedChecks(snapshot, one, lower) ?? []).map(({ target }) => describeCheck(target));
+export function describePriorityLead(snapshot: Nodes, pkg: Package, higher: string, lower: string): string {
+  const [more, less] = [higher, lower].map((node) => assumedPriority(snapshot, pkg, node));
+  const failing = (failingWeightedChecks(snapshot, pkg, lower) ?? []).map(({ target }) => describeCheck(target));
   const lead = `${higher} has a higher priority (${more!}) than ${lower} (${less!})`;
   if (failing.length === 0) return lead;
   return `${lead}, where the weighted health ${failing.length === 1 ? `check ${failing[0]!} fails` : `checks ${failing.join(', ')} fail`}`;
@@ -74,26 +74,26 @@ function testsService({ target, preference, nodes }: HealthCheck, node: string):
  * A weighted command or process may be optional, or may mark the preferred node. Its failure says that the service is
  * down only if it has passed on that node before.
  */
-function showsOutage({ nodes }: Nodes, one: Package, node: string, check: HealthCheck): boolean {
+function showsOutage({ nodes }: Nodes, pkg: Package, node: string, check: HealthCheck): boolean {
   if (check.target.kind === 'tcp' || check.target.kind === 'http') return true;
-  const neverPassed = nodes[node]?.checks[one.name]?.neverPassed ?? 0;
-  return ((neverPassed >> weightedChecks(one).indexOf(check)) & 1) === 0;
+  const neverPassed = nodes[node]?.checks[pkg.name]?.neverPassed ?? 0;
+  return ((neverPassed >> weightedChecks(pkg).indexOf(check)) & 1) === 0;
 }
 
-export function packagePrioritiesStatus(snapshot: Nodes, one: Package): PackageStatus['priorities'] {
-  const { nodePriorities, checks = [] } = one;
+export function packagePrioritiesStatus(snapshot: Nodes, pkg: Package): PackageStatus['priorities'] {
+  const { nodePriorities, checks = [] } = pkg;
   if (nodePriorities === undefined) return undefined;
   const status: NonNullable<PackageStatus['priorities']> = {};
-  for (const node of one.nodes) {
+  for (const node of pkg.nodes) {
     const health = snapshot.nodes[node]?.health;
     const isOnline = health === 'alive' || health === 'suspect';
-    const failing = (isOnline && failingWeightedChecks(snapshot, one, node)) || [];
+    const failing = (isOnline && failingWeightedChecks(snapshot, pkg, node)) || [];
     const ofService = checks.filter((it) => testsService(it, node));
     const allFail = ofService.length > 0 && ofService.every((it) => failing.includes(it));
-    const proof = allFail ? ofService.find((it) => showsOutage(snapshot, one, node, it)) : undefined;
+    const proof = allFail ? ofService.find((it) => showsOutage(snapshot, pkg, node, it)) : undefined;
     status[node] = {
       base: nodePriorities[node]!,
-      effective: isOnline ? knownPriority(snapshot, one, node) : null,
+      effective: isOnline ? knownPriority(snapshot, pkg, node) : null,
       failing: failing.map((it) => ({
         check: describeCheck(it.target),
         number: checks.indexOf(it) + 1,

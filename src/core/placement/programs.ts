@@ -48,13 +48,13 @@ export const programsInStartOrder = memoizeByObject(({ resources }: Package): re
 });
 
 export const packagesWithPrograms = memoizeByObject(({ packages }: Cluster): readonly Package[] =>
-  packages.filter((one) => programsInStartOrder(one).length > 0),
+  packages.filter((pkg) => programsInStartOrder(pkg).length > 0),
 );
 
 /** Returns the maximum time that the package's programs add to a move. */
-export function maxMoveDelayFromProgramsMs(one: Package): Ms {
-  const steps = one.exclusive ? STEPS_IF_EXCLUSIVE : STEPS_OF_A_MOVE;
-  return programsInStartOrder(one).reduce(
+export function maxMoveDelayFromProgramsMs(pkg: Package): Ms {
+  const steps = pkg.exclusive ? STEPS_IF_EXCLUSIVE : STEPS_OF_A_MOVE;
+  return programsInStartOrder(pkg).reduce(
     (sum, program) => steps.reduce((ms, step) => ms + programTimeoutMs(program, step), sum),
     0,
   );
@@ -65,5 +65,5 @@ export function maxMoveDelayFromProgramsMs(one: Package): Ms {
  * one after another.
  */
 export const totalMoveDelayFromProgramsMs = memoizeByObject(({ packages }: Cluster): Ms =>
-  packages.reduce((sum, one) => sum + maxMoveDelayFromProgramsMs(one), 0),
+  packages.reduce((sum, pkg) => sum + maxMoveDelayFromProgramsMs(pkg), 0),
 );

@@ -22,12 +22,12 @@ export function failedTestText(test: ReadinessTest, node: string): string {
 }
 
 /** Describes a failed test that shows that the package would not serve its clients on the node, or returns null. */
-export function describeFailedTest(snapshot: ClusterSnapshot, one: Package, node: string): string | null {
-  const failed = snapshot.nodes[node]?.failedTests?.find((test) => matters(snapshot, one, test));
+export function describeFailedTest(snapshot: ClusterSnapshot, pkg: Package, node: string): string | null {
+  const failed = snapshot.nodes[node]?.failedTests?.find((test) => matters(snapshot, pkg, test));
   if (failed !== undefined) return failedTestText(failed, node);
-  const unrouted = findMissingRouteOnStandby(snapshot, one, node);
+  const unrouted = findMissingRouteOnStandby(snapshot, pkg, node);
   if (unrouted !== undefined) return describeMissingRoute(unrouted, node);
-  const prerequisites = snapshot.memory.prerequisites?.of[one.name]?.[node];
+  const prerequisites = snapshot.memory.prerequisites?.of[pkg.name]?.[node];
   for (const thing in prerequisites)
     if (prerequisites[thing] === null) return `${thing} is missing or unusable on ${node}`;
   return null;
@@ -62,17 +62,17 @@ function findMissingRouteOnStandby(
 /** Describes a weighted check that fails on `node` but not on `other`, and is not a mere preference. */
 export function describeWeightedFault(
   snapshot: ClusterSnapshot,
-  one: Package,
+  pkg: Package,
   node: string,
   other: string,
 ): string | null {
-  const fault = failingWeightedChecks(snapshot, one, node)?.find(
-    (check) => !check.preference && !failingWeightedChecks(snapshot, one, other)?.includes(check),
+  const fault = failingWeightedChecks(snapshot, pkg, node)?.find(
+    (check) => !check.preference && !failingWeightedChecks(snapshot, pkg, other)?.includes(check),
   );
   return fault ? `the weighted health check ${describeCheck(fault.target)} fails on ${node}` : null;
 }
 
-function matters({ nodes, document }: ClusterSnapshot, one: Package, test: ReadinessTest): boolean {
+function matters({ nodes, document }: ClusterSnapshot, pkg: Package, test: ReadinessTest): boolean {
   switch (test) {
     case 'disk':
       return true;
@@ -80,14 +80,14 @@ function matters({ nodes, document }: ClusterSnapshot, one: Package, test: Readi
       // It concerns the quorum after a node's death, and not where a package can run.
       return false;
     case 'provider':
-      return one.providerAddresses !== undefined;
+      return pkg.providerAddresses !== undefined;
     case 'ipv4-route':
     case 'ipv6-route': {
       // If the active node has the same fault, the router is to blame, and a move loses nothing.
-      const active = nodes[document.placements[one.name]?.node ?? ''];
+      const active = nodes[document.placements[pkg.name]?.node ?? ''];
       if (active?.health === 'alive' && active.failedTests?.includes(test)) return false;
-      const virtualIps = one.resources.flatMap((it) => (it.kind === 'address' ? [it.address] : []));
-      return [...virtualIps, ...(one.providerAddresses ?? [])].some(
+      const virtualIps = pkg.resources.flatMap((it) => (it.kind === 'address' ? [it.address] : []));
+      return [...virtualIps, ...(pkg.providerAddresses ?? [])].some(
         ({ address }) => address.includes(':') === (test === 'ipv6-route'),
       );
     }

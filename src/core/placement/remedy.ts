@@ -19,33 +19,33 @@ import type { ClusterSnapshot } from './state.js';
  */
 export function findRemedy(
   snapshot: ClusterSnapshot,
-  one: Package,
+  pkg: Package,
   failsOn: readonly string[] | null,
 ): string[] | null {
   const isUsable = (node: string): boolean =>
-    whyNodeIsUnavailable(snapshot, node) === null && packageNetsDownOrUnknown(snapshot, one, node, false).length === 0;
-  const usable = one.nodes.filter((node) => !failsOn?.includes(node) && isUsable(node));
-  const healthy = usable.filter((node) => describeCheckFailure(snapshot, one, node) === null);
-  if (failsOn !== null) return commandsToReach(snapshot, one, healthy, 'package-move');
-  const start = (nodes: string[]): string[] | null => commandsToReach(snapshot, one, nodes, 'package-start');
+    whyNodeIsUnavailable(snapshot, node) === null && packageNetsDownOrUnknown(snapshot, pkg, node, false).length === 0;
+  const usable = pkg.nodes.filter((node) => !failsOn?.includes(node) && isUsable(node));
+  const healthy = usable.filter((node) => describeCheckFailure(snapshot, pkg, node) === null);
+  if (failsOn !== null) return commandsToReach(snapshot, pkg, healthy, 'package-move');
+  const start = (nodes: string[]): string[] | null => commandsToReach(snapshot, pkg, nodes, 'package-start');
   return start(healthy) ?? start(usable.filter((node) => !healthy.includes(node)));
 }
 
 function commandsToReach(
   snapshot: ClusterSnapshot,
-  one: Package,
+  pkg: Package,
   nodes: readonly string[],
   ask: 'package-start' | 'package-move',
 ): string[] | null {
   if (nodes.length === 0) return null;
   const helps = (requests: readonly ClusterRequest[]): boolean =>
-    nodes.includes(destinationAfter(snapshot, one, requests) ?? '');
+    nodes.includes(destinationAfter(snapshot, pkg, requests) ?? '');
   if (helps([])) return [];
-  const lifts = requestsThatLiftRestrictions(snapshot, one);
+  const lifts = requestsThatLiftRestrictions(snapshot, pkg);
   const endings: ClusterRequest[][] = [
     [],
-    [{ ask, package: one.name }],
-    ...nodes.map((to): ClusterRequest[] => [{ ask, package: one.name, to }]),
+    [{ ask, package: pkg.name }],
+    ...nodes.map((to): ClusterRequest[] => [{ ask, package: pkg.name, to }]),
   ];
   let requests = endings.map((ending) => [...lifts, ...ending]).find(helps);
   if (requests === undefined) return null;
@@ -72,19 +72,19 @@ export function nodesAwaitingConfirmation(snapshot: ClusterSnapshot, name: strin
 /** The earlier a request is in the list, the sooner it is dropped in favor of another that also helps. */
 function requestsThatLiftRestrictions(
   { document: { orders }, packages }: ClusterSnapshot,
-  one: Package,
+  pkg: Package,
 ): ClusterRequest[] {
   const requests: ClusterRequest[] = [];
   if (orders.clusterHalted || isPlacementFrozen(orders)) requests.push({ ask: 'cluster-run' });
-  for (const { name } of dependencyGroup(packages, one))
+  for (const { name } of dependencyGroup(packages, pkg))
     if (orders.locks?.[`package ${name}`]) requests.push({ ask: 'package-unlock', package: name });
-  for (const node of [...one.nodes].reverse()) {
+  for (const node of [...pkg.nodes].reverse()) {
     if (orders.locks?.[`node ${node}`]) requests.push({ ask: 'node-unlock', node });
     if (orders.haltedNodes.includes(node) && !orders.removedNodes.includes(node))
       requests.push({ ask: 'node-run', node });
   }
-  if (orders.packages[one.name]?.enabled === false) requests.push({ ask: 'package-enable', package: one.name });
-  return [...requests, { ask: 'package-reset-failed', package: one.name }];
+  if (orders.packages[pkg.name]?.enabled === false) requests.push({ ask: 'package-enable', package: pkg.name });
+  return [...requests, { ask: 'package-reset-failed', package: pkg.name }];
 }
 
 /** Returns where the package would run after the requests, or null if nowhere or if one of them would be refused. */

@@ -153,8 +153,8 @@ function dueAlarms(
   { verdicts }: PlacementDecision,
 ): DueAlarm[] {
   const { orders } = snapshot.document;
-  return snapshot.packages.flatMap((one): DueAlarm[] => {
-    const { name, enabled } = one;
+  return snapshot.packages.flatMap((pkg): DueAlarm[] => {
+    const { name, enabled } = pkg;
     const verdict = verdicts[name];
     if (
       verdict === undefined ||
@@ -172,7 +172,7 @@ function dueAlarms(
     // the delay before the next start.
     const isOnlyDelay = alarm === 'too-many-moves' && verdict.to !== 'node' && delay !== undefined;
     const problem = isOnlyDelay ? `is waiting for its next start: ${delay}` : `${situation}: ${why.join('; ')}`;
-    if (alarm !== undefined) due.push({ what: alarm, package: name, text: `${packageLabel(one)} ${problem}` });
+    if (alarm !== undefined) due.push({ what: alarm, package: name, text: `${packageLabel(pkg)} ${problem}` });
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
     const { state } = observedPackageState(snapshot, name);
     const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
@@ -181,22 +181,22 @@ function dueAlarms(
     if (verdict.awaitsPreferred) return due;
     // Rule O5: the addresses that a sole voter's previous daemon left keep answering until this one is elected.
     if (context.world.jobs[name]?.wasUnleased) return due;
-    const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(one)));
+    const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(pkg)));
     if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
       const awaited = snapshot.awaited?.[name] ?? null;
       const reasons = awaited === null ? why : [...why, awaited];
       const reason = reasons.length > 0 ? reasons.join('; ') : `it is not running on ${node ?? 'any node'} yet`;
-      due.push({ what: 'package-down', package: name, text: `${packageLabel(one)} is down: ${reason}` });
+      due.push({ what: 'package-down', package: name, text: `${packageLabel(pkg)} is down: ${reason}` });
     }
     return due;
   });
 }
 
 function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot): DueAlarm[] {
-  return packagesWithPrograms(context.world.cluster).flatMap((one): DueAlarm[] => {
-    const lacks = Object.values(prerequisiteProblems(context, snapshot, one) ?? {}).flatMap((texts) => texts ?? []);
-    const text = `not every node is ready for ${packageLabel(one)}: ${lacks.join('; ')}`;
-    return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: one.name, text }];
+  return packagesWithPrograms(context.world.cluster).flatMap((pkg): DueAlarm[] => {
+    const lacks = Object.values(prerequisiteProblems(context, snapshot, pkg) ?? {}).flatMap((texts) => texts ?? []);
+    const text = `not every node is ready for ${packageLabel(pkg)}: ${lacks.join('; ')}`;
+    return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: pkg.name, text }];
   });
 }
 
@@ -207,7 +207,7 @@ function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSna
 export function nodeRoles(snapshot: ClusterSnapshot): NodeStatus['roles'] {
   const role = (node: string): NodeStatus['roles'][string] => {
     const names = packageNamesPlacedOn(snapshot.document.placements, node);
-    const own = snapshot.packages.filter((one) => names.includes(one.name) && preferredNode(one) === node).length;
+    const own = snapshot.packages.filter((pkg) => names.includes(pkg.name) && preferredNode(pkg) === node).length;
     if (names.length === 0) return 'idle';
     if (own === names.length) return 'primary';
     return own === 0 ? 'takeover' : 'dual';
@@ -221,9 +221,9 @@ function failbackStatuses(
   snapshot: ClusterSnapshot,
 ): Record<string, PackageStatus['failback']> {
   const { placements, orders } = snapshot.document;
-  const away = snapshot.packages.filter((one) => {
-    const node = placements[one.name]?.node;
-    return one.failback === 'automatic' && node && outrankingNodes(snapshot, one, node).length > 0;
+  const away = snapshot.packages.filter((pkg) => {
+    const node = placements[pkg.name]?.node;
+    return pkg.failback === 'automatic' && node && outrankingNodes(snapshot, pkg, node).length > 0;
   });
   if (away.length === 0) return {};
   const { verdicts } = decidePlacements(snapshot, orders);
@@ -246,19 +246,19 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     (name, node) => needsManualFencing(context.world.cluster, name, node),
   );
   const failbacks = failbackStatuses(context, snapshot);
-  return snapshot.packages.map((one) => {
-    const { name, enabled, resources } = one;
-    const priorities = packagePrioritiesStatus(snapshot, one);
-    const checks = packageChecksStatus(snapshot, one);
+  return snapshot.packages.map((pkg) => {
+    const { name, enabled, resources } = pkg;
+    const priorities = packagePrioritiesStatus(snapshot, pkg);
+    const checks = packageChecksStatus(snapshot, pkg);
     const { state, node, epoch } = observedPackageState(snapshot, name);
-    const lacks = prerequisiteProblems(context, snapshot, one);
-    const barred = one.nodes.filter((other) => isBannedOnNode(snapshot, name, other));
+    const lacks = prerequisiteProblems(context, snapshot, pkg);
+    const barred = pkg.nodes.filter((other) => isBannedOnNode(snapshot, name, other));
     const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
-    const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, one, node!, false) : [];
-    const netsLossy = lossyNetsOf(snapshot, one, node ?? '').flatMap(({ net, isLossy }) => (isLossy ? net : []));
+    const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, pkg, node!, false) : [];
+    const netsLossy = lossyNetsOf(snapshot, pkg, node ?? '').flatMap(({ net, isLossy }) => (isLossy ? net : []));
     const reachability = snapshot.reachability?.[name]?.finding;
-    const moveFallback = membership.describeMoveFallback(context.world, context.membership, one);
+    const moveFallback = membership.describeMoveFallback(context.world, context.membership, pkg);
     return {
       name,
       state,

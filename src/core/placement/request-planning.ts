@@ -311,8 +311,8 @@ function start(snapshot: ClusterSnapshot, name: string, to: string | undefined):
   if (chosen.node === null) {
     const evictions = to === undefined ? evictionsToMakeRoomForPackage(snapshot, next, candidate) : null;
     if (evictions === null) return { refused: `no node can start ${name}: ${chosen.why.join('; ')}` };
-    const gone = Object.entries(evictions).map(([other, one]) =>
-      one.to === null ? `${other} has stopped` : `${other} has moved from ${one.from} to ${one.to}`,
+    const gone = Object.entries(evictions).map(([second, first]) =>
+      first.to === null ? `${second} has stopped` : `${second} has moved from ${first.from} to ${first.to}`,
     );
     return { plan: { orders: next, targets: {}, text: `${name} will start when ${gone.join(' and ')}` } };
   }
@@ -381,7 +381,7 @@ function move(
       return { refused: `${name} is not running. To start it, run: baton package start ${name} --to ${to}` };
     }
   }
-  const along = here === null ? [] : packagesOn(snapshot, here).filter((one) => dependsOn(snapshot, one, candidate));
+  const along = here === null ? [] : packagesOn(snapshot, here).filter((pkg) => dependsOn(snapshot, pkg, candidate));
   return planMoves(snapshot, [candidate, ...along], to === undefined ? null : [to], `no other node can take over`);
 }
 
@@ -414,7 +414,7 @@ function planMoves(
   const targets: OperatorRequestTask['targets'] = {};
   const refused: string[] = [];
   const staying = new Set<string>();
-  for (const candidate of inDependencyOrder(snapshot.packages).filter((one) => moved.includes(one))) {
+  for (const candidate of inDependencyOrder(snapshot.packages).filter((pkg) => moved.includes(pkg))) {
     const { name } = candidate;
     // Skip a package whose dependency cannot move, because the dependency's refusal already gives the reason.
     const isBound = candidate.dependsOn.some((other) => staying.has(other));
@@ -468,9 +468,9 @@ function packagesOn({ document: { orders, placements }, packages }: ClusterSnaps
   });
 }
 
-/** Returns whether `one` depends on `other`, directly or indirectly. */
-function dependsOn(snapshot: ClusterSnapshot, one: Package, other: Package): boolean {
-  return one.dependsOn.some((name) => name === other.name || dependsOn(snapshot, packageOf(snapshot, name), other));
+/** Returns whether `first` depends on `second`, directly or indirectly. */
+function dependsOn(snapshot: ClusterSnapshot, first: Package, second: Package): boolean {
+  return first.dependsOn.some((name) => name === second.name || dependsOn(snapshot, packageOf(snapshot, name), second));
 }
 
 function takeover(snapshot: ClusterSnapshot, node: string, here: string): PlanningResult {

@@ -55,7 +55,7 @@ export function buildClusterSnapshot(
       packages.map(({ name }) => [name, membership.isPackageReleasedByOwner(world, context.membership, now, name)]),
     ),
     mayPrepare: (name) => membership.mayServeUntilNewNodeIsReady(world, context.membership, now, name),
-    canRelay: (one, nodes) => membership.canRelayMove(world, context.membership, one, nodes),
+    canRelay: (pkg, nodes) => membership.canRelayMove(world, context.membership, pkg, nodes),
     knowsDrainControl: (node) => membership.knowsDrainControl(context.membership, node),
     sourceNodes: Object.fromEntries(
       packages.map(({ name }) => [
@@ -74,7 +74,7 @@ export function buildClusterSnapshot(
       ]),
     ),
     reachability: context.reachability.packages,
-    isRouted: (one) => isRoutedPackage(cluster, one),
+    isRouted: (pkg) => isRoutedPackage(cluster, pkg),
     clientPaths: clientPathsByPackage(cluster),
     needsManualFencing: (name, node) => needsManualFencing(cluster, name, node),
     memory: state,
@@ -104,9 +104,9 @@ function nodeSnapshot(
     return loss === null ? [] : [[net, loss] as const];
   });
   const checks: NodeSnapshot['checks'] = {};
-  for (const one of health.packagesWithChecks(world.cluster)) {
-    const verdict = health.checkResultOnNode(world, healthState, name, one.name);
-    if (verdict !== null) checks[one.name] = verdict;
+  for (const pkg of health.packagesWithChecks(world.cluster)) {
+    const verdict = health.checkResultOnNode(world, healthState, name, pkg.name);
+    if (verdict !== null) checks[pkg.name] = verdict;
   }
   return {
     ...view,

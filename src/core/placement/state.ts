@@ -266,7 +266,7 @@ export interface ClusterSnapshot {
   /** Returns whether the package may keep running on its current node until its new node is ready (rule C7). */
   mayPrepare: (name: string) => boolean;
   /** Returns whether the configuration, the nodes' versions and these nodes' kernels allow a relayed move. */
-  canRelay: (one: Package, nodes: readonly string[]) => boolean;
+  canRelay: (pkg: Package, nodes: readonly string[]) => boolean;
   /** Returns whether the node's daemon has rules M8 and M9. */
   knowsDrainControl: (node: string) => boolean;
   /**
@@ -284,7 +284,7 @@ export interface ClusterSnapshot {
   /** The results of the reachability probes, for each package that has them. */
   reachability?: ReachabilityState['packages'];
   /** Returns whether a route or a provider leads clients to the package. */
-  isRouted?: (one: Package) => boolean;
+  isRouted?: (pkg: Package) => boolean;
   /** The networks and address families through which a router leads clients to each package. */
   clientPaths?: ReadonlyMap<string, readonly ClientPath[]>;
   /** Returns whether only an operator can release the package from that node once the node is offline. */

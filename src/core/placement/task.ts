@@ -42,7 +42,7 @@ export function taskTimeoutMs(
   const named = 'package' in request ? packages.find(({ name }) => name === request.package) : undefined;
   const affected = named ? dependencyGroup(packages, named) : packages;
   return affected.reduce(
-    (sum, one) => sum + maxMoveDelayFromProgramsMs(one),
+    (sum, pkg) => sum + maxMoveDelayFromProgramsMs(pkg),
     9000 + waitMs + maxMoveDelayFromDrainsMs(affected),
   );
 }
@@ -298,7 +298,8 @@ function finish(context: PlacementStageContext, task: OperatorRequestTask, answe
       evidence: { ...evidence, ...authorOf(task.request) },
     });
   }
-  for (const [key, one] of Object.entries(context.state.tasks)) if (one === task) sendTaskResponse(context, key, task);
+  for (const [key, known] of Object.entries(context.state.tasks))
+    if (known === task) sendTaskResponse(context, key, task);
 }
 
 function aboutOf({ request }: OperatorRequestTask): { package?: string; peer?: string } {

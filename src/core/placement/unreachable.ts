@@ -40,26 +40,26 @@ export function firstFailureWaitMs({ probePort }: Package, isRouted: boolean): M
 }
 
 /** Describes the failing probe once it has failed on that node for so long that the package should leave. */
-function lastingFailure(snapshot: ClusterSnapshot, one: Package, node: string): string | null {
-  const known = snapshot.reachability?.[one.name];
+function lastingFailure(snapshot: ClusterSnapshot, pkg: Package, node: string): string | null {
+  const known = snapshot.reachability?.[pkg.name];
   if (known?.facts.failingOn !== node) return null;
   const uselessMoves = known.facts.failedOn.length - 1;
-  const firstWaitMs = firstFailureWaitMs(one, snapshot.isRouted?.(one) === true);
+  const firstWaitMs = firstFailureWaitMs(pkg, snapshot.isRouted?.(pkg) === true);
   const backOffMs = Math.min(BACK_OFF_FIRST_MS * 2 ** (uselessMoves - 1), BACK_OFF_MAX_MS);
-  const isDue = snapshot.lasts(`unreachable ${one.name}@${node}`, uselessMoves > 0 ? backOffMs : firstWaitMs);
-  return isDue ? `clients cannot reach ${one.name} on ${node}: ${known.finding.text}` : null;
+  const isDue = snapshot.lasts(`unreachable ${pkg.name}@${node}`, uselessMoves > 0 ? backOffMs : firstWaitMs);
+  return isDue ? `clients cannot reach ${pkg.name} on ${node}: ${known.finding.text}` : null;
 }
 
 /** Returns the source node and the reason if a planned move of the package has cut its clients off. */
-export function failedPlannedMove(snapshot: ClusterSnapshot, one: Package): { from: string; why: string } | null {
-  const { name } = one;
+export function failedPlannedMove(snapshot: ClusterSnapshot, pkg: Package): { from: string; why: string } | null {
+  const { name } = pkg;
   const from = sourceOfUnverifiedMove(snapshot, name);
   const node = snapshot.document.placements[name]?.node ?? null;
   if (from === null || node === null) return null;
   const isWaiting = snapshot.nodes[node]?.jobs[name]?.provider === 'waiting';
-  if (isWaiting && snapshot.lasts(`provider ${name}@${node}`, providerWaitMs(one)))
+  if (isWaiting && snapshot.lasts(`provider ${name}@${node}`, providerWaitMs(pkg)))
     return { from, why: `the provider has not directed the addresses of ${name} to ${node}` };
-  const why = lastingFailure(snapshot, one, node);
+  const why = lastingFailure(snapshot, pkg, node);
   return why === null ? null : { from, why };
 }
 
@@ -69,37 +69,37 @@ export function mayMoveOnSuspicion({ reachability }: Package, group: readonly Pa
 }
 
 /** Returns null unless the package, or one that depends on it, is unreachable on `node` and should move now. */
-export function moveIfUnreachable(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, placements, candidate } = one;
+export function moveIfUnreachable(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, placements, candidate } = inputs;
   if (candidate.dependsOn.length > 0) return null;
   const group = dependencyGroup(picture.packages, candidate);
   // The probes end when the package stops, so a move that has begun continues for its recorded reason.
   if (placements[candidate.name]?.state === 'halt') {
     const reasons = placementReasons(picture.document, candidate.name);
-    if (reasons[0]?.cause === 'moved-back') return moveBack(one, reasons.at(-1)?.from, reasons[0].text);
-    if (reasons[0]?.cause === 'probe-failed') return failOver(one, node, reasons[0].text);
+    if (reasons[0]?.cause === 'moved-back') return moveBack(inputs, reasons.at(-1)?.from, reasons[0].text);
+    if (reasons[0]?.cause === 'probe-failed') return failOver(inputs, node, reasons[0].text);
   }
   for (const member of group) {
     const failed = failedPlannedMove(picture, member);
-    const back = failed && moveBack(one, failed.from, failed.why);
+    const back = failed && moveBack(inputs, failed.from, failed.why);
     if (back?.to === 'node' && back.node !== node) return back;
     const why = lastingFailure(picture, member, node);
-    if (why !== null && mayMoveOnSuspicion(member, group)) return failOver(one, node, why);
+    if (why !== null && mayMoveOnSuspicion(member, group)) return failOver(inputs, node, why);
   }
   return null;
 }
 
-function moveBack(one: PackagePlacementInputs, to: string | undefined, why: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate } = one;
+function moveBack(inputs: PackagePlacementInputs, to: string | undefined, why: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate } = inputs;
   if (to === undefined || whyPackageCannotRunOnNode(picture, orders, placements, candidate, to, true) !== null)
     return null;
   return { to: 'node', node: to, cause: 'moved-back', why: [why] };
 }
 
-function failOver(one: PackagePlacementInputs, node: string, why: string): PlacementVerdict | null {
-  const verdict = decidePackageMoveOffNode(one, node, 'probe-failed', [why]);
+function failOver(inputs: PackagePlacementInputs, node: string, why: string): PlacementVerdict | null {
+  const verdict = decidePackageMoveOffNode(inputs, node, 'probe-failed', [why]);
   if (verdict.to !== 'node' || verdict.node === node) return null;
-  const { picture, orders, placements, candidate } = one;
+  const { picture, orders, placements, candidate } = inputs;
   const blocker = whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, verdict.node, true);
   return blocker === null ? verdict : null;
 }

@@ -9,10 +9,10 @@ export function describeUnrelayedMoves(
   { targets, awaits, since }: OperatorRequestTask,
 ): string[] {
   const failures = [...Object.keys(targets), ...awaits].flatMap((name) => {
-    const one = findPackage(world.cluster, name);
+    const pkg = findPackage(world.cluster, name);
     // The result of the previous move, in the other direction, may still be repeated.
     const to = membership.record.document?.placements[name]?.node;
-    return (one && lastRelayPathFailure(membership, one, { to, since })?.failure) ?? [];
+    return (pkg && lastRelayPathFailure(membership, pkg, { to, since })?.failure) ?? [];
   });
   return [...new Set(failures)].map((failure) => `The move was not relayed or drained, because ${failure}`);
 }

@@ -21,8 +21,8 @@ const JOIN_DEPENDENTS_TIMEOUTS = 5;
  * Moves a package whose own networks are up if a dependent package has no working network there. The whole group goes
  * to a node on which all can run.
  */
-export function moveIfDependentLacksNetwork(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate } = one;
+export function moveIfDependentLacksNetwork(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate } = inputs;
   const cut = group
     .dependencyGroup(picture.packages, candidate)
     .filter(
@@ -30,7 +30,7 @@ export function moveIfDependentLacksNetwork(one: PackagePlacementInputs, node: s
         group.shouldRunAutomatically(picture, orders, it) &&
         packageNetsDownOrUnknown(picture, it, node, false).length > 0,
     );
-  if (cut.length === 0 || candidate.dependsOn.length > 0 || !canMoveAutomatically(one)) return null;
+  if (cut.length === 0 || candidate.dependsOn.length > 0 || !canMoveAutomatically(inputs)) return null;
   if (group.groupHasManualStartPackage(picture, orders, candidate)) return null;
   if (!picture.lasts(`net-down around ${candidate.name}@${node}`, picture.netDownMs)) return null;
   const to = candidate.nodes.find(
@@ -41,21 +41,21 @@ export function moveIfDependentLacksNetwork(one: PackagePlacementInputs, node: s
   );
   const names = cut.map(({ name }) => name).join(', ');
   const why = [`a package that depends on it (${names}) has no working network on ${node}`];
-  return to === undefined ? null : moveUnlessDelayed(one, to, 'net-down', why);
+  return to === undefined ? null : moveUnlessDelayed(inputs, to, 'net-down', why);
 }
 
 /** Moves or stops a healthy package because its placement keeps another package down. */
-export function moveIfBlockingOtherPackage(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate, yields } = one;
+export function moveIfBlockingOtherPackage(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate, yields } = inputs;
   const { name } = candidate;
-  if (!canMoveAutomatically(one)) return null;
+  if (!canMoveAutomatically(inputs)) return null;
   const yielding = yields[name];
   if (yielding?.from === node) {
     if (!picture.lasts(`in the way of ${yielding.for}`, MAKE_ROOM_TIMEOUTS * picture.nodeTimeoutMs)) return null;
     const why = [`${yielding.for} needs to run on ${node}, and the two packages cannot run there together`];
     if (yielding.to === null) return { to: 'rest', cause: 'gives-way', why };
     if (group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, yielding.to) !== null) return null;
-    return moveUnlessDelayed(one, yielding.to, 'gives-way', why);
+    return moveUnlessDelayed(inputs, yielding.to, 'gives-way', why);
   }
   const members = group.dependencyGroup(picture.packages, candidate).map((member) => member.name);
   const isHelped = Object.values(yields).some((other) => members.includes(other.for));
@@ -66,7 +66,9 @@ export function moveIfBlockingOtherPackage(one: PackagePlacementInputs, node: st
   const isRunning = placements[name]!.state === 'run';
   if (to === null || (isRunning && !picture.lasts(`apart ${name}`, JOIN_DEPENDENTS_TIMEOUTS * picture.nodeTimeoutMs)))
     return null;
-  return moveUnlessDelayed(one, to, 'rallies', [`the packages that depend on it can run on ${to}, but not on ${node}`]);
+  return moveUnlessDelayed(inputs, to, 'rallies', [
+    `the packages that depend on it can run on ${to}, but not on ${node}`,
+  ]);
 }
 
 /**
@@ -74,10 +76,10 @@ export function moveIfBlockingOtherPackage(one: PackagePlacementInputs, node: st
  * failovers, and `movesMax` does not stop them.
  */
 function moveUnlessDelayed(
-  one: PackagePlacementInputs,
+  inputs: PackagePlacementInputs,
   to: string,
   cause: PlacementVerdictCause,
   why: string[],
 ): PlacementVerdict | null {
-  return explainFailoverDelay(one, cause, to) === null ? { to: 'node', node: to, cause, why } : null;
+  return explainFailoverDelay(inputs, cause, to) === null ? { to: 'node', node: to, cause, why } : null;
 }

@@ -49,13 +49,13 @@ export function holdMovesForListeners(
   const held = new Set<string>();
   if (state.listeners === undefined) return held;
   const moves = plannedMoves(context, snapshot, decided);
-  for (const one of snapshot.packages) {
-    const { name } = one;
-    const warning = state.warnings?.[name] ?? warn(context, snapshot, one, moves);
+  for (const pkg of snapshot.packages) {
+    const { name } = pkg;
+    const warning = state.warnings?.[name] ?? warn(context, snapshot, pkg, moves);
     if (warning === null) continue;
     if (
       isAsWarned(snapshot, name, warning) &&
-      (stays(decided.verdicts[name]!, warning.from) || isStuck(snapshot, one))
+      (stays(decided.verdicts[name]!, warning.from) || isStuck(snapshot, pkg))
     ) {
       endWarning(context, name, false, null);
       continue;
@@ -90,8 +90,8 @@ function shortenWait(
  * Returns whether a member of the package's group failed to stop. Dependents are stopped first, and a failed stop waits
  * for an operator.
  */
-function isStuck(snapshot: ClusterSnapshot, one: Package): boolean {
-  return dependencyGroup(snapshot.packages, one).some(
+function isStuck(snapshot: ClusterSnapshot, pkg: Package): boolean {
+  return dependencyGroup(snapshot.packages, pkg).some(
     ({ name }) => describeIncompletePackageStop(snapshot, name) !== null,
   );
 }
@@ -117,14 +117,14 @@ function plannedMoves(
   { verdicts }: PlacementDecision,
 ): Map<string, PlannedMove> {
   const moves = new Map<string, PlannedMove>();
-  for (const one of inDependencyOrder(snapshot.packages)) {
-    const from = snapshot.document.placements[one.name]?.node ?? null;
-    if (from === null || !isInService(snapshot, one, from) || isStuck(snapshot, one)) continue;
-    const verdict = verdicts[one.name]!;
+  for (const pkg of inDependencyOrder(snapshot.packages)) {
+    const from = snapshot.document.placements[pkg.name]?.node ?? null;
+    if (from === null || !isInService(snapshot, pkg, from) || isStuck(snapshot, pkg)) continue;
+    const verdict = verdicts[pkg.name]!;
     const to = verdict.to === 'node' ? verdict.node : null;
-    const order = stays(verdict, from) ? null : plannedMoveKind(context, one.name, verdict.cause);
-    const move = order === null ? one.dependsOn.flatMap((other) => moves.get(other) ?? [])[0] : { order, from, to };
-    if (move !== undefined) moves.set(one.name, move);
+    const order = stays(verdict, from) ? null : plannedMoveKind(context, pkg.name, verdict.cause);
+    const move = order === null ? pkg.dependsOn.flatMap((other) => moves.get(other) ?? [])[0] : { order, from, to };
+    if (move !== undefined) moves.set(pkg.name, move);
   }
   return moves;
 }
@@ -137,13 +137,13 @@ function stays(verdict: PlacementVerdict, node: string): boolean {
  * Returns whether nothing suggests that the package is down. The node need not report it as `running`, which a freshly
  * restarted daemon does not yet do.
  */
-function isInService(snapshot: ClusterSnapshot, one: Package, node: string): boolean {
+function isInService(snapshot: ClusterSnapshot, pkg: Package, node: string): boolean {
   const there = snapshot.nodes[node];
-  if (there === undefined || snapshot.document.placements[one.name]?.state !== 'run') return false;
+  if (there === undefined || snapshot.document.placements[pkg.name]?.state !== 'run') return false;
   if (!there.isRestarting && (there.health !== 'alive' || !there.answers)) return false;
-  if (failureInCurrentPlacement(snapshot, one.name) !== undefined || describeCheckFailure(snapshot, one, node) !== null)
+  if (failureInCurrentPlacement(snapshot, pkg.name) !== undefined || describeCheckFailure(snapshot, pkg, node) !== null)
     return false;
-  return packageNetsDownOrUnknown(snapshot, one, node, false).length === 0;
+  return packageNetsDownOrUnknown(snapshot, pkg, node, false).length === 0;
 }
 
 /**
@@ -179,11 +179,11 @@ function isAsWarned({ document }: ClusterSnapshot, name: string, warning: Issued
 function warn(
   context: PlacementStageContext,
   snapshot: ClusterSnapshot,
-  one: Package,
+  pkg: Package,
   moves: Map<string, PlannedMove>,
 ): IssuedMoveWarning | null {
   const { world, state, now } = context;
-  const { name } = one;
+  const { name } = pkg;
   const move = moves.get(name);
   const listening = nodesWithMoveListeners(context, name);
   if (move === undefined || listening.length === 0) return null;
@@ -194,7 +194,7 @@ function warn(
     ...move,
     id: `${world.incarnation} ${now}`,
     epoch: formatStateVersion(snapshot.document.placements[name]!.epoch),
-    group: dependencyGroup(snapshot.packages, one).flatMap((member) => (moves.has(member.name) ? member.name : [])),
+    group: dependencyGroup(snapshot.packages, pkg).flatMap((member) => (moves.has(member.name) ? member.name : [])),
     nodes,
     awaited: nodes,
     until: now + waitMs,

@@ -30,16 +30,16 @@ export function formatPackageLabel(name: string, addresses: readonly string[], p
   return parts.length === 0 ? name : `${name} (${parts.join(', ')})`;
 }
 
-export function packageLabel(one: Package): string {
-  const addresses = one.resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
-  const programs = programsInStartOrder(one).map(({ name }) => name);
-  return formatPackageLabel(one.name, addresses, programs);
+export function packageLabel(pkg: Package): string {
+  const addresses = pkg.resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
+  const programs = programsInStartOrder(pkg).map(({ name }) => name);
+  return formatPackageLabel(pkg.name, addresses, programs);
 }
 
 /** Returns the label of the named package, or just its name if it has been removed from the configuration. */
 export function packageLabelByName({ packages }: Cluster, name: string): string {
-  const one = packages.find((it) => it.name === name);
-  return one === undefined ? name : packageLabel(one);
+  const pkg = packages.find((it) => it.name === name);
+  return pkg === undefined ? name : packageLabel(pkg);
 }
 
 /** Explains a placement for which the coordinator gave only a cause code, and no text. */

@@ -18,24 +18,24 @@ const FORWARDING_MARGIN_MS: Ms = 250;
 /** Returns the package's state on a node, unless that node is offline or lacks one of the package's networks. */
 function jobOnConnectedNode(
   { world, health, membership }: ReachabilityContext,
-  { one, nets }: ProbedPackage,
+  { pkg, nets }: ProbedPackage,
   node: string,
 ): ReportedPackageState | undefined {
   if (nets.some((net) => isNetUp(world, health, node, net) === false)) return undefined;
-  if (node === world.self.name) return world.jobs[one.name];
+  if (node === world.self.name) return world.jobs[pkg.name];
   const peer = membership.peers[node];
-  return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.standing?.jobs[one.name] : undefined;
+  return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.standing?.jobs[pkg.name] : undefined;
 }
 
 /** Returns null if baton already knows that clients are not served, so that a probe would add nothing. */
 function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage): ActivePlacement | null {
-  const placement = clusterState(context.membership)?.placements[probed.one.name];
+  const placement = clusterState(context.membership)?.placements[probed.pkg.name];
   if (placement?.node == null || placement.state !== 'run') return null;
   const { node, epoch, giver } = placement;
   const job = jobOnConnectedNode(context, probed, node);
   if (job?.state !== 'running' || job.provider === 'waiting') return null;
   if (job.epoch !== null && compareVersions(job.epoch, epoch) !== 0) return null;
-  const isForwarded = context.now < context.state.packages[probed.one.name]!.forwardedUntil;
+  const isForwarded = context.now < context.state.packages[probed.pkg.name]!.forwardedUntil;
   const relay = !isForwarded ? null : giver?.drainMs === undefined ? 'forwarding' : 'draining';
   const tag = (2 * (epoch.term + epoch.revision) + Number(relay !== null)) % 0x10000;
   return { node, tag, relay, since: context.now };
@@ -44,11 +44,11 @@ function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage
 /** Starts the package's probes again if its placement has changed. */
 export function trackActivePlacement(context: ReachabilityContext, probed: ProbedPackage): void {
   const { state, now } = context;
-  const known = state.packages[probed.one.name]!;
-  const hasRelay = clusterState(context.membership)?.placements[probed.one.name]?.giver?.relay !== undefined;
+  const known = state.packages[probed.pkg.name]!;
+  const hasRelay = clusterState(context.membership)?.placements[probed.pkg.name]?.giver?.relay !== undefined;
   if (hasRelay) known.forwardedUntil = FAR_FUTURE;
   else if (known.forwardedUntil === FAR_FUTURE)
-    known.forwardedUntil = now + forwardingMs(context.world.cluster, probed.one.name) + FORWARDING_MARGIN_MS;
+    known.forwardedUntil = now + forwardingMs(context.world.cluster, probed.pkg.name) + FORWARDING_MARGIN_MS;
   const active = findActivePlacement(context, probed);
   const isSameNode = active?.node === known.active?.node;
   if (isSameNode && active?.tag === known.active?.tag && active?.relay === known.active?.relay) return;
@@ -64,7 +64,7 @@ export function trackActivePlacement(context: ReachabilityContext, probed: Probe
 
 /** Returns the nodes that check the package from outside. A node that still has its addresses would check itself. */
 export function observersOf(context: ReachabilityContext, probed: ProbedPackage, active: string): string[] {
-  return probed.one.nodes
+  return probed.pkg.nodes
     .filter((node) => node !== active && jobOnConnectedNode(context, probed, node)?.held === false)
     .slice(0, OBSERVERS_MAX);
 }

@@ -28,18 +28,18 @@ function isStoppedForDependency(membership: MembershipState, name: string): bool
 
 export function nextFacts(
   { state, membership, now }: ReachabilityContext,
-  { one, probes }: ProbedPackage,
+  { pkg, probes }: ProbedPackage,
   judged: readonly JudgedProbe[],
 ): ReachabilityFacts {
-  const known = state.packages[one.name]!;
+  const known = state.packages[pkg.name]!;
   const { active } = known;
   let { servedOn, failedOn } = known.facts;
-  const resets = clusterState(membership)?.orders.packages[one.name]?.resets ?? 0;
+  const resets = clusterState(membership)?.orders.packages[pkg.name]?.resets ?? 0;
   if (resets !== known.resets) {
     Object.assign(known, { resets, avoidance: {} });
     failedOn = [];
   }
-  const failingOn = isStoppedForDependency(membership, one.name)
+  const failingOn = isStoppedForDependency(membership, pkg.name)
     ? known.facts.failingOn
     : (judged.find(({ result }) => result === 'fails')?.active ?? null);
   if (failingOn !== null) {
@@ -51,7 +51,7 @@ export function nextFacts(
       // A fault that followed the package to this node says nothing against the other nodes.
       for (const node of failedOn.includes(servedOn) ? [] : new Set(failedOn)) {
         const count = Math.min(known.avoidance[node]?.count ?? 0, DOUBLINGS_MAX);
-        known.avoidance[node] = { count: count + 1, until: now + one.movesWindowMs * 2 ** count };
+        known.avoidance[node] = { count: count + 1, until: now + pkg.movesWindowMs * 2 ** count };
       }
       delete known.avoidance[servedOn];
       failedOn = [];
@@ -68,6 +68,6 @@ export function nextFacts(
     active === null || isRelayEnding
       ? probes.some(({ index }) => state.probes[index]!.isVerified)
       : judged.some(isAwaited);
-  const avoided = one.nodes.filter((node) => now < (known.avoidance[node]?.until ?? now));
+  const avoided = pkg.nodes.filter((node) => now < (known.avoidance[node]?.until ?? now));
   return { failingOn, servedOn, isVerifying, failedOn, avoided };
 }

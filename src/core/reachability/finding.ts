@@ -21,7 +21,7 @@ export const isUndecided = ({ result }: Pick<ProbeOutcome, 'result'>): boolean =
 /** Returns the outcome of each verified probe under the active placement, and updates the recorded failures. */
 export function judgeProbes(context: ReachabilityContext, probed: ProbedPackage): JudgedProbe[] {
   const { state, now } = context;
-  const { active, changedAt } = state.packages[probed.one.name]!;
+  const { active, changedAt } = state.packages[probed.pkg.name]!;
   const judged: JudgedProbe[] = [];
   for (const probe of probed.probes) {
     const known = state.probes[probe.index]!;
@@ -55,7 +55,7 @@ function outcomeOf(
     return { ...silent, result: 'pending' };
   // The loss of the last observer does not end an outage that was confirmed, but nobody can see its end any more.
   if (seen.length === 0)
-    return known.failure?.active === node && context.state.packages[probed.one.name]!.facts.failedOn.includes(node)
+    return known.failure?.active === node && context.state.packages[probed.pkg.name]!.facts.failedOn.includes(node)
       ? { ...known.failure, result: 'doubtful' }
       : silent;
   const open = seen.find(({ result }) => result === 'passes') ?? seen.find(({ result }) => result !== 'fails');
@@ -67,7 +67,7 @@ function outcomeOf(
 
 export function findingOf(
   { state, now }: ReachabilityContext,
-  { one, probes }: ProbedPackage,
+  { pkg, probes }: ProbedPackage,
   judged: readonly JudgedProbe[],
 ): ReachabilityStatus {
   const failures: JudgedProbe[] = [];
@@ -85,7 +85,7 @@ export function findingOf(
   const examples = ['check', 'ping'].flatMap((kind) => passing.find(({ probe }) => probe.kind === kind) ?? []);
   if (examples.length > 0)
     return { state: 'reachable', text: examples.map(describeOutcome).join(', and '), since: now };
-  return { state: 'unverified', text: whyUnverified(probes, state.packages[one.name]!.active, judged), since: now };
+  return { state: 'unverified', text: whyUnverified(probes, state.packages[pkg.name]!.active, judged), since: now };
 }
 
 /** Returns whether only pings fail, and another virtual IP is reachable. */

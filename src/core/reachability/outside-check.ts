@@ -31,7 +31,7 @@ export function runDueOutsideChecks(context: ReachabilityContext): void {
   const { world, state, now } = context;
   const due: OwnCheck[] = [];
   for (const probed of probedPackages(world.cluster)) {
-    const { name } = probed.one;
+    const { name } = probed.pkg;
     const { active } = state.packages[name]!;
     if (active === null) continue;
     for (const check of probed.probes) {
@@ -73,14 +73,14 @@ function run({ state, out }: ReachabilityContext, { name, check, own }: OwnCheck
 /** Handles the result of a check or of a handshake watch. `passes` is null if the attempt gave no result. */
 export function handleOutsideResult(context: ReachabilityContext, id: number, passes: boolean | null): void {
   const { world, state, now } = context;
-  for (const { one, probes } of probedPackages(world.cluster))
+  for (const { pkg, probes } of probedPackages(world.cluster))
     for (const check of probes) {
       const probe = state.probes[check.index]!;
       const { own } = probe;
       if (own.id !== id || check.kind !== 'check') continue;
       delete own.id;
       if (passes === null) Object.assign(own, { askedAt: null, dueAt: now + check.retryMs });
-      else if (own.confirmation) advanceConfirmation(context, { name: one.name, check, own }, passes);
+      else if (own.confirmation) advanceConfirmation(context, { name: pkg.name, check, own }, passes);
       else if (passes) recordSuccess(context, probe, check.everyMs);
       else {
         recordMiss(context, probe, check.retryMs);

@@ -32,7 +32,7 @@ export interface CheckProbe extends OutsideCheck {
 export type Probe = (PingProbe | CheckProbe) & { index: number };
 
 export interface ProbedPackage {
-  one: Package;
+  pkg: Package;
   nets: readonly string[];
   probes: readonly Probe[];
 }
@@ -45,16 +45,16 @@ const LOOPBACK_URL = /^(https?:\/\/)(127(?:\.\d+){3}|localhost|\[::1\])(:\d+)?(\
 
 export const probedPackages = memoizeByObject((cluster: Cluster): readonly ProbedPackage[] => {
   let index = 0;
-  return cluster.packages.flatMap((one) => {
-    const { ping = true, checks } = one.reachability ?? {};
+  return cluster.packages.flatMap((pkg) => {
+    const { ping = true, checks } = pkg.reachability ?? {};
     if (!ping && checks?.length === 0) return [];
-    const ips = one.resources.filter((it) => it.kind === 'address');
+    const ips = pkg.resources.filter((it) => it.kind === 'address');
     const probes = [
-      ...(checks?.map((check) => configuredCheck(check, ips)) ?? repeatedLocalCheck(one, ips)),
-      ...(ping ? ips.flatMap((ip) => pingProbes(cluster, one, ip)) : []),
+      ...(checks?.map((check) => configuredCheck(check, ips)) ?? repeatedLocalCheck(pkg, ips)),
+      ...(ping ? ips.flatMap((ip) => pingProbes(cluster, pkg, ip)) : []),
     ];
-    const nets = clientNetsByPackage(cluster)[one.name]!;
-    return { one, nets, probes: probes.map((probe) => ({ ...probe, index: index++ })) };
+    const nets = clientNetsByPackage(cluster)[pkg.name]!;
+    return { pkg, nets, probes: probes.map((probe) => ({ ...probe, index: index++ })) };
   });
 });
 

@@ -49,7 +49,7 @@ export function initialState({ cluster }: NodeContext, now: Ms): ReachabilitySta
     announcedAt: NEVER,
   });
   return {
-    packages: Object.fromEntries(probed.map(({ one }) => [one.name, blank()])),
+    packages: Object.fromEntries(probed.map(({ pkg }) => [pkg.name, blank()])),
     probes: probed.flatMap(({ probes }) =>
       probes.map(() => ({ isVerified: false, own: freshAttempts(now, 0), told: {}, failure: null })),
     ),
@@ -73,9 +73,9 @@ export function initialState({ cluster }: NodeContext, now: Ms): ReachabilitySta
 /** Switches to a new configuration. A probe keeps its history only if it tests the same thing as before. */
 export function applyConfig(context: ReachabilityContext, before: Cluster): void {
   const { world, state, now } = context;
-  const keyOf = ({ one }: ProbedPackage, probe: Probe): string =>
+  const keyOf = ({ pkg }: ProbedPackage, probe: Probe): string =>
     JSON.stringify([
-      one.name,
+      pkg.name,
       probe.kind === 'ping' ? [probe.address, ...new Set(Object.values(probe.targets))] : probe.target,
     ]);
   const kept = new Map(
@@ -83,7 +83,7 @@ export function applyConfig(context: ReachabilityContext, before: Cluster): void
   );
   const { packages, probes } = initialState(world, now);
   for (const probed of probedPackages(world.cluster)) {
-    const { name } = probed.one;
+    const { name } = probed.pkg;
     const known = (packages[name] = state.packages[name] ?? packages[name]!);
     for (const probe of probed.probes) {
       const key = keyOf(probed, probe);
@@ -135,10 +135,10 @@ function runRound(context: ReachabilityContext): void {
     state.credit[kind] = Math.min(state.credit[kind] + earned, PER_SECOND[kind] / 2);
   }
   state.isUrgent = false;
-  for (const one of probed) trackActivePlacement(context, one);
+  for (const pkg of probed) trackActivePlacement(context, pkg);
   sendDuePings(context);
   runDueOutsideChecks(context);
-  for (const one of probed) conclude(context, one);
+  for (const pkg of probed) conclude(context, pkg);
   publishResults(context);
   state.roundAt = now;
   state.dueAt = now + (state.isUrgent ? RETRY_MS : ROUTINE_ROUND_MS);
@@ -146,9 +146,9 @@ function runRound(context: ReachabilityContext): void {
 
 function conclude(context: ReachabilityContext, probed: ProbedPackage): void {
   const { state, now } = context;
-  const known = state.packages[probed.one.name]!;
+  const known = state.packages[probed.pkg.name]!;
   const judged = judgeProbes(context, probed);
-  setFinding(context, probed.one.name, findingOf(context, probed, judged));
+  setFinding(context, probed.pkg.name, findingOf(context, probed, judged));
   const facts = nextFacts(context, probed, judged);
   state.isUrgent ||= facts.isVerifying && now - known.changedAt < MOVE_MS;
   if (isDeepEqual(facts, known.facts)) return;

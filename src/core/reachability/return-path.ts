@@ -38,15 +38,15 @@ export function sendDuePings(context: ReachabilityContext): void {
   const confirming: DuePing[] = [];
   const routine: DuePing[] = [];
   let places = CONFIRMING_MAX;
-  for (const { one, probes } of probedPackages(world.cluster)) {
-    if (state.packages[one.name]!.active?.node !== world.self.name) continue;
+  for (const { pkg, probes } of probedPackages(world.cluster)) {
+    if (state.packages[pkg.name]!.active?.node !== world.self.name) continue;
     for (const ping of probes) {
       const target = ping.kind === 'ping' ? ping.targets[world.self.name] : undefined;
       if (ping.kind !== 'ping' || target === undefined) continue;
       const probe = state.probes[ping.index]!;
       const { own } = probe;
       if (own.askedAt !== null && now >= own.askedAt + RETRY_MS)
-        recordLostPing(context, one.name, probe, (state.controlAnsweredAt[target] ?? NEVER) >= own.askedAt);
+        recordLostPing(context, pkg.name, probe, (state.controlAnsweredAt[target] ?? NEVER) >= own.askedAt);
       const isQuick = probe.isVerified && isUndecided(own) && places-- > 0;
       state.isUrgent ||= isQuick;
       if (own.askedAt === null && (isQuick || now >= own.dueAt))

@@ -22,13 +22,13 @@ export function pingSilentNodes({ world, state, health, membership, now, out }: 
     if (now >= until || (known && now - known.askedAt < INTERVAL_MS)) continue;
     const jobs = membership.peers[node]?.standing?.jobs;
     const served = probedPackages(world.cluster).find(
-      ({ one: { name, reachability, resources } }) =>
+      ({ pkg: { name, reachability, resources } }) =>
         resources.some(({ kind }) => kind === 'address') &&
         reachability?.ping !== false &&
         jobs?.[name]?.state === 'running' &&
         !world.jobs[name]?.held,
     );
-    const ip = served?.one.resources.find((it) => it.kind === 'address');
+    const ip = served?.pkg.resources.find((it) => it.kind === 'address');
     if (ip === undefined) continue;
     const target = ip.address.address;
     const { nic, source } = ownAddressToward(world, { net: ip.net, address: target }, target);

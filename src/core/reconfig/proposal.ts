@@ -131,7 +131,7 @@ export function findConfigChangeBlocker(
   if (change.hasOtherAgents && fenced.length > 0)
     return `the fence agents cannot be changed while a node is fenced (${fenced.join(', ')})`;
   for (const [name, { node, isLetGo }] of Object.entries(placements)) {
-    const isExclusive = context.world.cluster.packages.some((one) => one.name === name && one.exclusive);
+    const isExclusive = context.world.cluster.packages.some((pkg) => pkg.name === name && pkg.exclusive);
     if (node === null || isLetGo || !isExclusive) continue;
     if (change.halts.includes(name) || !change.nodes.includes(node))
       return `${name} is an exclusive package and must be stopped for this change. Run: baton package halt ${name}`;

@@ -153,9 +153,9 @@ function migrateJobs(context: ApplyContext, before: Cluster): void {
   initializePackageJobs(world, now);
   for (const { name } of packagesWithPrograms(world.cluster)) ensureProgramState(state.programs, name);
   const changed = world.cluster.packages.filter(
-    (one) => !isDeepEqual(programsInStartOrder(one), programsOfPackage(before, one.name)),
+    (pkg) => !isDeepEqual(programsInStartOrder(pkg), programsOfPackage(before, pkg.name)),
   );
-  const isChanged = (name: string): boolean => !names.includes(name) || changed.some((one) => one.name === name);
+  const isChanged = (name: string): boolean => !names.includes(name) || changed.some((pkg) => pkg.name === name);
   for (const [name, course] of Object.entries(state.programs)) if (isChanged(name)) course.unseen = [];
   markProgramsToProbeAtStartup(context, isChanged);
   for (const run of changed.flatMap(({ name }) => state.programs[name]?.runs ?? [])) {

@@ -60,7 +60,7 @@ export interface PeerLookupAndMessaging {
   /** Returns the node whose NIC has sent poll frames from that MAC address, or null. */
   nodeOf: (mac: string) => string | null;
   /** Returns whether a peer may be serving the package at the same time as this node, as far as is known. */
-  mayShare: (one: Package) => boolean;
+  mayShare: (pkg: Package) => boolean;
   /** Returns whether `mayShare` can be true for any package. */
   mayShareAny: () => boolean;
   /** Returns whether the peer's kernel may be answering for the virtual IPs without a lease (rule O7). */

@@ -153,8 +153,8 @@ export function withAgedLifetimes(nicConfig: NicConfig, now: Ms): NicConfig {
 }
 
 /** Returns whether two interface configurations are identical, including their lifetimes and order. */
-export function isSameNicConfig(one: NicConfig, other: NicConfig): boolean {
-  return isDeepEqual({ ...one, at: 0 }, { ...other, at: 0 });
+export function isSameNicConfig(first: NicConfig, second: NicConfig): boolean {
+  return isDeepEqual({ ...first, at: 0 }, { ...second, at: 0 });
 }
 
 /**

@@ -98,14 +98,14 @@ export function localServiceFacts(
   world: NodeContext,
   state: TakeoverState,
   now: Ms,
-  one: Package,
+  pkg: Package,
 ): { isGateBlocked: boolean; cannotAnswer: boolean; programs: ProgramStatus[] | undefined } {
-  const addresses = one.resources.filter((it) => it.kind === 'address');
-  const programState = state.programs[one.name];
+  const addresses = pkg.resources.filter((it) => it.kind === 'address');
+  const programState = state.programs[pkg.name];
   return {
     isGateBlocked:
       addresses.length > 0 && 'gate refused' in state.alarms && gateStatus({ world, state }, now) === 'closed',
     cannotAnswer: addresses.some(({ address }) => `unanswerable ${address.address}` in state.alarms),
-    programs: programState && programStatuses(world.cluster, one, programState, now),
+    programs: programState && programStatuses(world.cluster, pkg, programState, now),
   };
 }

@@ -297,7 +297,7 @@ function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageC
     },
     tell: (node, part) => sendToPeer(world, health, now, node, [part], out),
     nodeOf: (mac) => nodeOfMac(health, mac),
-    mayShare: (one) => member.mayBeServedElsewhere(world, membership, one),
+    mayShare: (pkg) => member.mayBeServedElsewhere(world, membership, pkg),
     mayShareAny: () => member.mayHaveSplitBrain(world, membership),
     isCloned: () => health.double !== null,
     mayServeUnleased: () => mayPeerServeUnleased({ world, state: membership, now }),

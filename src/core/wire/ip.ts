@@ -76,9 +76,9 @@ export function linkLocalAddressOfMac(mac: string): string {
  * Returns whether the first `prefixLength` bits of two addresses are equal. Addresses of different families never
  * match.
  */
-export function samePrefix(one: string, other: string, prefixLength: number): boolean {
-  const a = ipBytes(one);
-  const b = ipBytes(other);
+export function samePrefix(first: string, second: string, prefixLength: number): boolean {
+  const a = ipBytes(first);
+  const b = ipBytes(second);
   if (a.length !== b.length) return false;
   for (let i = 0; i * 8 < prefixLength; i++) {
     const mask = 0xff & (0xff00 >> Math.min(8, prefixLength - i * 8));

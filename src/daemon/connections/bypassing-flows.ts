@@ -12,7 +12,7 @@ export class BypassingFlows {
   /** Handles the packages that have begun to run here since the last call, with one listing for all of them. */
   async update({ jobs }: NodeState, packages: Iterable<ResetPackage>): Promise<void> {
     const running = [...packages].filter(({ name }) => jobs[name]?.state === 'running');
-    const addresses = running.flatMap((one) => (this.#running.has(one.name) ? [] : one.addresses));
+    const addresses = running.flatMap((pkg) => (this.#running.has(pkg.name) ? [] : pkg.addresses));
     this.#running = new Set(running.map(({ name }) => name));
     if (addresses.length === 0) return;
     const flows = await listTrackedFlows(addresses, { onlyNat: true });

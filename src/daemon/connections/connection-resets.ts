@@ -154,15 +154,15 @@ export class ConnectionResets {
     const packages = resetPackages(cluster);
     this.#discardObsoleteLists(now, packages);
     const phases = new Map<ResetPackage, TicklePhase>();
-    for (const one of this.#lists.packages().map((name) => packages.get(name)!)) {
-      const phase = ticklePhase(state, one);
-      if (phase !== null) phases.set(one, phase);
+    for (const pkg of this.#lists.packages().map((name) => packages.get(name)!)) {
+      const phase = ticklePhase(state, pkg);
+      if (phase !== null) phases.set(pkg, phase);
     }
     this.#tickler.update(phases);
     this.#stale.update(packages.values());
     this.#bypassing.update(state, packages.values()).catch((error: unknown) => this.#noteFailure('track', error));
     const shared: ResetPackage[] = [];
-    for (const one of packages.values()) if (one.nodes.length > 1 && mustShareList(state, one.name)) shared.push(one);
+    for (const pkg of packages.values()) if (pkg.nodes.length > 1 && mustShareList(state, pkg.name)) shared.push(pkg);
     this.#publisher.update(now, shared);
   }
 

@@ -58,9 +58,9 @@ export class ListPublisher {
 
   /** Sets the packages whose lists are shared, and refreshes the lists if that is due. */
   update(now: Ms, packages: readonly ResetPackage[]): void {
-    if (packages.length !== this.#lists.size || packages.some((one) => !this.#lists.has(one))) {
+    if (packages.length !== this.#lists.size || packages.some((pkg) => !this.#lists.has(pkg))) {
       const byName = new Map([...this.#lists.values()].map((list) => [list.package, list]));
-      this.#lists = new Map(packages.map((one) => [one, byName.get(one.name) ?? new PagedList(one.name, false)]));
+      this.#lists = new Map(packages.map((pkg) => [pkg, byName.get(pkg.name) ?? new PagedList(pkg.name, false)]));
       this.#counters = null;
       this.#translated.invalidate();
     }
@@ -83,7 +83,7 @@ export class ListPublisher {
 
   /** Lists the connections if any may have changed, sends the pages that are due, and returns the pause to follow. */
   async #refresh(now: Ms, recipients: number): Promise<Ms> {
-    const addresses = (): string[] => [...this.#lists.keys()].flatMap((one) => one.addresses);
+    const addresses = (): string[] => [...this.#lists.keys()].flatMap((pkg) => pkg.addresses);
     const hasTranslatedChanged = await this.#translated
       .refresh(now, addresses)
       .catch((error: unknown) => (this.#options.fail('track', error), false));
@@ -99,7 +99,7 @@ export class ListPublisher {
       this.#repeatAt = now + REPEAT_INTERVAL_MS;
       for (const list of lists) list.repeat();
       if (hasIpvsService(addresses()))
-        for (const one of this.#lists.keys()) if (hasIpvsService(one.addresses)) this.#options.foundIpvs(one.name);
+        for (const pkg of this.#lists.keys()) if (hasIpvsService(pkg.addresses)) this.#options.foundIpvs(pkg.name);
     }
     const pages = lists.flatMap((list) => list.takeDuePages());
     this.#transport.send(pages);

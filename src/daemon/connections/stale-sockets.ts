@@ -68,10 +68,10 @@ export class StaleSockets {
   update(packages: Iterable<ResetPackage>): void {
     const { state, options } = this.#node;
     const due: ResetPackage[] = [];
-    for (const one of packages) {
-      const progress = this.#progress.get(one.name);
-      if (!hasReleasedAddresses(state, one.name)) this.#progress.delete(one.name);
-      else if (!progress || (progress === 'shared' && mustDestroySockets(state, options.node, one.name))) due.push(one);
+    for (const pkg of packages) {
+      const progress = this.#progress.get(pkg.name);
+      if (!hasReleasedAddresses(state, pkg.name)) this.#progress.delete(pkg.name);
+      else if (!progress || (progress === 'shared' && mustDestroySockets(state, options.node, pkg.name))) due.push(pkg);
     }
     if (due.length === 0 || this.#isBusy) return;
     this.#isBusy = true;
@@ -84,15 +84,15 @@ export class StaleSockets {
   }
 
   async #handle(packages: readonly ResetPackage[]): Promise<void> {
-    const tasks = packages.map((one) => ({
-      one,
-      shares: !this.#progress.has(one.name),
-      destroys: this.#mustDestroy(one),
+    const tasks = packages.map((pkg) => ({
+      pkg,
+      shares: !this.#progress.has(pkg.name),
+      destroys: this.#mustDestroy(pkg),
       connections: [] as TcpConnection[],
       flows: [] as TrackedFlow[],
     }));
-    for (const { one, destroys } of tasks) this.#progress.set(one.name, destroys ? 'destroyed' : 'shared');
-    const byAddress = new Map(tasks.flatMap((task) => task.one.addresses.map((address) => [address, task])));
+    for (const { pkg, destroys } of tasks) this.#progress.set(pkg.name, destroys ? 'destroyed' : 'shared');
+    const byAddress = new Map(tasks.flatMap((task) => task.pkg.addresses.map((address) => [address, task])));
     const addresses = [...byAddress.keys()];
     // Only translated flows are listed at first, because the final list must not wait for all others to be decoded.
     const [sockets, tracked] = await Promise.all([
@@ -108,27 +108,27 @@ export class StaleSockets {
     for (const connection of sockets) byAddress.get(connection.localAddress)?.connections.push(connection);
     for (const flow of tracked) byAddress.get(flow.localAddress)?.flows.push(flow);
     const socketKeys = new Set<ConnectionKey>();
-    for (const { one, shares, destroys, connections, flows } of tasks) {
+    for (const { pkg, shares, destroys, connections, flows } of tasks) {
       const keys: ConnectionKey[] = [];
       await forEachInTurns(connections, ({ record }) => {
         keys.push(readConnectionKey(record, 0));
         socketKeys.add(keys.at(-1)!);
       });
       // A standby gateway may have copies of the active node's entries, which it must not publish as its own.
-      const translated = this.#hasServed(one) ? await translatedConnections(flows, this.#findOnNode) : [];
-      const pages = await finalListOf(one.name, [...keys, ...translated]);
-      if (shares && pages.length > 0) this.#share(one, pages);
+      const translated = this.#hasServed(pkg) ? await translatedConnections(flows, this.#findOnNode) : [];
+      const pages = await finalListOf(pkg.name, [...keys, ...translated]);
+      if (shares && pages.length > 0) this.#share(pkg, pages);
       if (!destroys) continue;
       const redirected = await listRedirectedSockets(flows, stillHere, this.#findOnNode);
       // If the package has come back during the listing, some of the sockets may be new.
-      if (!this.#mustDestroy(one)) continue;
+      if (!this.#mustDestroy(pkg)) continue;
       this.#options.keep(pages);
       await destroyTcpConnections([...connections, ...redirected]).then(
-        (count) => count > 0 && this.#options.report(one.name, count),
+        (count) => count > 0 && this.#options.report(pkg.name, count),
         (error: unknown) => this.#options.fail('destroy', error),
       );
     }
-    const gone = new Map([...byAddress].flatMap(([address, { one, destroys }]) => (destroys ? [[address, one]] : [])));
+    const gone = new Map([...byAddress].flatMap(([address, { pkg, destroys }]) => (destroys ? [[address, pkg]] : [])));
     await this.#deleteStaleEntries(gone, socketKeys).catch((error: unknown) => this.#options.fail('track', error));
   }
 
@@ -137,14 +137,14 @@ export class StaleSockets {
     byAddress: ReadonlyMap<string, ResetPackage>,
     sockets: ReadonlySet<ConnectionKey>,
   ): Promise<void> {
-    const found = new Map([...byAddress.values()].map((one) => [one, [] as TrackedFlow[]]));
+    const found = new Map([...byAddress.values()].map((pkg) => [pkg, [] as TrackedFlow[]]));
     await scanTrackedFlows([...byAddress.keys()], (flow) => {
       if (mayObstruct(flow)) found.get(byAddress.get(flow.localAddress)!)!.push(flow);
     });
-    for (const [one, flows] of found) {
-      const departure = { addresses: one.addresses, sockets, hasServed: this.#hasServed(one) };
+    for (const [pkg, flows] of found) {
+      const departure = { addresses: pkg.addresses, sockets, hasServed: this.#hasServed(pkg) };
       const stale = await staleFlows(flows, departure, this.#findOnNode);
-      if (this.#mustDestroy(one)) await deleteTrackedFlows(stale);
+      if (this.#mustDestroy(pkg)) await deleteTrackedFlows(stale);
     }
   }
 

@@ -30,7 +30,7 @@ export interface TicklerOptions {
 }
 
 interface Takeover {
-  one: ResetPackage;
+  pkg: ResetPackage;
   phase: TicklePhase;
   epoch: string;
   pages: WeakSet<StoredPage>;
@@ -80,9 +80,9 @@ export class Tickler {
       else this.#report(takeover, true);
       this.#takeovers.delete(name);
     }
-    for (const [one, phase] of packages) {
-      const takeover = this.#takeovers.get(one.name) ?? this.#begin(one, phase);
-      for (const page of this.#lists.pagesOf(one.name)) {
+    for (const [pkg, phase] of packages) {
+      const takeover = this.#takeovers.get(pkg.name) ?? this.#begin(pkg, phase);
+      for (const page of this.#lists.pagesOf(pkg.name)) {
         if (!takeover.pages.has(page)) this.#enqueue(0, { takeover, keys: page, dueAt: 0 });
         takeover.pages.add(page);
       }
@@ -90,16 +90,16 @@ export class Tickler {
     this.#schedule();
   }
 
-  #begin(one: ResetPackage, phase: TicklePhase): Takeover {
-    const epoch = this.#options.epochOf(one.name);
-    const ended = this.#ended.get(one.name);
+  #begin(pkg: ResetPackage, phase: TicklePhase): Takeover {
+    const epoch = this.#options.epochOf(pkg.name);
+    const ended = this.#ended.get(pkg.name);
     const { tickled, sent } =
       ended?.epoch === epoch && phase === 'complete'
         ? ended
         : { tickled: new Set<ConnectionKey>(), sent: new Set<ConnectionKey>() };
     const progress = { tickled, sent, unsent: new Set<ConnectionKey>(), reported: sent.size, slices: 0 };
-    const takeover = { one, phase, epoch, pages: new WeakSet(), ...progress };
-    this.#takeovers.set(one.name, takeover);
+    const takeover = { pkg, phase, epoch, pages: new WeakSet(), ...progress };
+    this.#takeovers.set(pkg.name, takeover);
     return takeover;
   }
 
@@ -128,10 +128,10 @@ export class Tickler {
 
   /** Returns the number of connections that were tickled. */
   async #runSlice(now: Ms, round: number, { takeover, keys }: Slice): Promise<number> {
-    const { one, phase, tickled } = takeover;
-    if (this.#takeovers.get(one.name) !== takeover) return 0;
+    const { pkg, phase, tickled } = takeover;
+    if (this.#takeovers.get(pkg.name) !== takeover) return 0;
     const all = Array.isArray(keys) ? keys : decodeEntries(keys.entries);
-    const due = round > 0 ? all : all.filter((key) => !tickled.has(key) && one.addressKeys.has(localAddressKey(key)));
+    const due = round > 0 ? all : all.filter((key) => !tickled.has(key) && pkg.addressKeys.has(localAddressKey(key)));
     const rest = due.splice(CONNECTIONS_AT_ONCE);
     if (rest.length > 0) {
       this.#rounds[0]!.unshift({ takeover, keys: rest, dueAt: 0 });
@@ -142,13 +142,13 @@ export class Tickler {
     if (due.length > 0) {
       for (const key of due) tickled.add(key);
       const { sent, unsent } = await this.#options.tickle(due, phase);
-      if (this.#takeovers.get(one.name) !== takeover) return due.length;
+      if (this.#takeovers.get(pkg.name) !== takeover) return due.length;
       for (const key of unsent) if (!takeover.sent.has(key)) takeover.unsent.add(key);
       for (const key of sent) {
         takeover.sent.add(key);
         takeover.unsent.delete(key);
       }
-      const pauseMs = (one.hasProvider ? PROVIDER_REPEAT_PAUSES_MS : REPEAT_PAUSES_MS)[round];
+      const pauseMs = (pkg.hasProvider ? PROVIDER_REPEAT_PAUSES_MS : REPEAT_PAUSES_MS)[round];
       if (pauseMs !== undefined) this.#enqueue(round + 1, { takeover, keys: due, dueAt: now + pauseMs });
     }
     // An earlier phase leaves the lists for the next one.
@@ -157,7 +157,7 @@ export class Tickler {
   }
 
   #end(takeover: Takeover): void {
-    const { name } = takeover.one;
+    const { name } = takeover.pkg;
     this.#report(takeover, true);
     this.#takeovers.delete(name);
     this.#ended.set(name, takeover);
@@ -171,6 +171,6 @@ export class Tickler {
     const count = takeover.sent.size - takeover.reported;
     const unsent = isLast ? takeover.unsent.size : 0;
     takeover.reported = takeover.sent.size;
-    if (count + unsent > 0) this.#options.report(takeover.one.name, count, unsent);
+    if (count + unsent > 0) this.#options.report(takeover.pkg.name, count, unsent);
   }
 }

@@ -46,7 +46,7 @@ export function createFailoverForecaster(options: ForecastOptions): (entry: Jour
 
 async function forecast(options: ForecastOptions, name: string, net: string | undefined): Promise<void> {
   const { cluster, node, tell, signal } = options;
-  const moved = cluster.packages.find((one) => one.name === name);
+  const moved = cluster.packages.find((pkg) => pkg.name === name);
   const first = moved && preferredNode(moved);
   const home = cluster.nodes.find((one) => one.name === first);
   if (home === undefined || home.name === node) return;

@@ -25,7 +25,7 @@ const GRACE_TIMEOUTS = 2;
 const REVIEW_INTERVAL_MS: Ms = 50;
 
 interface Watched {
-  one: Package;
+  pkg: Package;
   /** The last state, or undefined until the host has been examined. A package that was not on the host begins in `stop`. */
   state: HookState | undefined;
   /** Whether the state has been reported since the daemon started or the configuration changed. */
@@ -86,21 +86,21 @@ export class HookObserver {
     const { cluster, options } = this.#node;
     this.#cluster = cluster;
     for (const [name, watched] of this.#watched) {
-      const one = findPackage(cluster, name);
-      if (one !== undefined && hooksOnNode(one, options.node).length > 0) continue;
+      const pkg = findPackage(cluster, name);
+      if (pkg !== undefined && hooksOnNode(pkg, options.node).length > 0) continue;
       this.#watched.delete(name);
       // If only the hooks were removed, the report has none, and merely makes the runner forget the package.
-      const isHere = one?.nodes.includes(options.node) ?? false;
-      this.#enter({ ...watched, one: isHere ? one! : watched.one }, { state: 'stop', cause: 'removed' });
+      const isHere = pkg?.nodes.includes(options.node) ?? false;
+      this.#enter({ ...watched, pkg: isHere ? pkg! : watched.pkg }, { state: 'stop', cause: 'removed' });
     }
-    for (const one of cluster.packages) {
-      if (hooksOnNode(one, options.node).length === 0) continue;
-      const known = this.#watched.get(one.name) ?? {
-        state: this.#earlierStates.get(one.name),
+    for (const pkg of cluster.packages) {
+      if (hooksOnNode(pkg, options.node).length === 0) continue;
+      const known = this.#watched.get(pkg.name) ?? {
+        state: this.#earlierStates.get(pkg.name),
         outOfServiceSince: null,
-        ...(this.#keepalivedPackages.includes(one.name) && { underKeepalived: 'unknown' as const }),
+        ...(this.#keepalivedPackages.includes(pkg.name) && { underKeepalived: 'unknown' as const }),
       };
-      this.#watched.set(one.name, { ...known, one, isReported: false });
+      this.#watched.set(pkg.name, { ...known, pkg, isReported: false });
     }
     this.#earlierStates = new Map();
     this.#keepalivedPackages = [];
@@ -110,23 +110,23 @@ export class HookObserver {
   #review(now: Ms, watched: Watched | undefined): void {
     const { state, cluster } = this.#node;
     if (watched === undefined || !state.takeover.ready) return;
-    const { one } = watched;
+    const { pkg } = watched;
     // The service is live under keepalived, so a standby hook must not demote it.
-    if (state.jobs[one.name]?.servedByOther === 'here') {
+    if (state.jobs[pkg.name]?.servedByOther === 'here') {
       watched.state = 'active';
       watched.underKeepalived = 'master';
       return;
     }
     // keepalived has removed the addresses and demoted the service, so a start of the package must promote it.
-    if (watched.underKeepalived === 'master' && !isPresentOnHost(this.#node, one)) {
+    if (watched.underKeepalived === 'master' && !isPresentOnHost(this.#node, pkg)) {
       watched.state = 'stop';
       watched.underKeepalived = 'unknown';
     }
-    watched.state ??= isPresentOnHost(this.#node, one) ? 'active' : 'stop';
-    const since = state.jobs[one.name]?.state === 'running' ? null : (watched.outOfServiceSince ?? now);
+    watched.state ??= isPresentOnHost(this.#node, pkg) ? 'active' : 'stop';
+    const since = state.jobs[pkg.name]?.state === 'running' ? null : (watched.outOfServiceSince ?? now);
     watched.outOfServiceSince = since;
     const isGraceOver = since !== null && now - since >= GRACE_TIMEOUTS * cluster.timing.nodeTimeoutMs;
-    const next = currentHookState(this.#node, one, watched.state === 'active', isGraceOver);
+    const next = currentHookState(this.#node, pkg, watched.state === 'active', isGraceOver);
     if (next === null || (next.state === watched.state && watched.isReported)) return;
     // As in VRRP, a node becomes active only from standby, so that a script can prepare there what it then promotes.
     if (next.state === 'active' && (watched.state === 'fault' || watched.state === 'stop'))
@@ -136,23 +136,23 @@ export class HookObserver {
 
   #enter(watched: Watched, next: CausedState): void {
     const { cluster, options } = this.#node;
-    const { one } = watched;
+    const { pkg } = watched;
     const staysInRole = (next.state === 'active') === (watched.state === 'active');
     const isAdopted = watched.underKeepalived !== undefined && (staysInRole || next.cause === 'removed');
     delete watched.underKeepalived;
     watched.state = next.state;
     watched.isReported = true;
-    const addresses = one.resources.flatMap((it) => (it.kind === 'address' ? it.address.address : []));
+    const addresses = pkg.resources.flatMap((it) => (it.kind === 'address' ? it.address.address : []));
     this.#report({
       ...next,
       ...(isAdopted && { isAdopted }),
-      package: one.name,
-      hooks: hooksOnNode(one, options.node),
-      priority: this.#node.healthFor(one).priority,
+      package: pkg.name,
+      hooks: hooksOnNode(pkg, options.node),
+      priority: this.#node.healthFor(pkg).priority,
       environment: {
         BATON_CLUSTER: cluster.name,
         BATON_NODE: options.node,
-        BATON_PACKAGE: one.name,
+        BATON_PACKAGE: pkg.name,
         BATON_ADDRESSES: addresses.join(' '),
       },
     });

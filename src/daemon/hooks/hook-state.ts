@@ -21,53 +21,53 @@ export interface CausedState {
  */
 export function currentHookState(
   node: ObservedNode,
-  one: Package,
+  pkg: Package,
   wasActive: boolean,
   isGraceOver: boolean,
 ): CausedState | null {
   const { jobs, takeover, membership } = node.state;
-  const job = jobs[one.name];
+  const job = jobs[pkg.name];
   // A node that stops goes straight to `stop`, although it first hands its packages over.
   if (job === undefined || !takeover.ready || takeover.stopping !== null) return null;
   if (job.state === 'running')
-    return isCutOff(node, one) ? { state: 'fault', cause: 'net-down' } : { state: 'active', cause: 'serving' };
-  const fault = findFault(node, one);
+    return isCutOff(node, pkg) ? { state: 'fault', cause: 'net-down' } : { state: 'active', cause: 'serving' };
+  const fault = findFault(node, pkg);
   if (!wasActive) {
     if (fault !== null) return fault;
-    return node.healthFor(one).areRequiredChecksKnown ? { state: 'standby', cause: 'not-serving' } : null;
+    return node.healthFor(pkg).areRequiredChecksKnown ? { state: 'standby', cause: 'not-serving' } : null;
   }
   // The service must stay up for the connections that drain, and a restarted daemon must first resume the package.
   if (job.draining !== undefined || job.relay === 'outgoing' || job.state === 'starting') return null;
-  if (takeover.floating.adopting.includes(one.name)) return null;
-  if (job.state === 'halting' && !hasReleasedAddresses(node.state, one.name) && !isGraceOver) return null;
+  if (takeover.floating.adopting.includes(pkg.name)) return null;
+  if (job.state === 'halting' && !hasReleasedAddresses(node.state, pkg.name) && !isGraceOver) return null;
   if (fault !== null) return fault;
-  const placement = membership.record.document?.placements[one.name];
+  const placement = membership.record.document?.placements[pkg.name];
   const mayResume = placement === undefined || (placement.state === 'run' && placement.node === node.options.node);
   if (!mayResume) return { state: 'standby', cause: 'not-serving' };
   return isGraceOver ? { state: 'standby', cause: 'lease-over' } : null;
 }
 
 /** Returns whether the package already runs on this host, for example under an earlier daemon or under keepalived. */
-export function isPresentOnHost({ state, cluster }: ObservedNode, one: Package): boolean {
-  if (state.jobs[one.name]?.state === 'running' || state.jobs[one.name]?.isUnreachable) return true;
-  const addresses = new Set(floatingAddressesOfPackage(cluster, one.name).map(({ prefix }) => prefix.address));
+export function isPresentOnHost({ state, cluster }: ObservedNode, pkg: Package): boolean {
+  if (state.jobs[pkg.name]?.state === 'running' || state.jobs[pkg.name]?.isUnreachable) return true;
+  const addresses = new Set(floatingAddressesOfPackage(cluster, pkg.name).map(({ prefix }) => prefix.address));
   return Object.values(state.host).some((nic) => nic.addresses.some(({ local }) => addresses.has(local)));
 }
 
-function findFault(node: ObservedNode, one: Package): CausedState | null {
-  const { isNetDown, failing } = node.healthFor(one);
+function findFault(node: ObservedNode, pkg: Package): CausedState | null {
+  const { isNetDown, failing } = node.healthFor(pkg);
   if (isNetDown) return { state: 'fault', cause: 'net-down' };
   // Every standby fails a leader check.
   if (failing?.required && !failing.leader) return { state: 'fault', cause: 'check-failed' };
-  return node.state.jobs[one.name]!.failure ? { state: 'fault', cause: 'program-failed' } : null;
+  return node.state.jobs[pkg.name]!.failure ? { state: 'fault', cause: 'program-failed' } : null;
 }
 
 /**
  * Returns whether no client can reach a running package, because one of its networks has no link. A NIC that is only
  * silent does not count, because the package may still serve. Nor does anything count while an operator is at work.
  */
-function isCutOff(node: ObservedNode, one: Package): boolean {
+function isCutOff(node: ObservedNode, pkg: Package): boolean {
   const orders = node.state.membership.record.document?.orders;
-  if (orders?.kept !== undefined || orders?.locks?.[`package ${one.name}`] !== undefined) return false;
-  return node.healthFor(one).hasLostLink;
+  if (orders?.kept !== undefined || orders?.locks?.[`package ${pkg.name}`] !== undefined) return false;
+  return node.healthFor(pkg).hasLostLink;
 }

@@ -34,10 +34,10 @@ export class ProbePorts {
   /** Must be called after each step of the state machine. */
   observeStep(now: Ms): void {
     if (this.#cluster !== this.#node.cluster) this.#applyConfig(this.#node.cluster);
-    for (const one of this.#packages) {
-      if (!this.#isAnswering(now, one)) this.#close(one.port);
-      else if (!this.#listeners.has(one.port))
-        this.#listeners.set(one.port, new ProbeListener(one.port, () => this.#reportProblem()));
+    for (const pkg of this.#packages) {
+      if (!this.#isAnswering(now, pkg)) this.#close(pkg.port);
+      else if (!this.#listeners.has(pkg.port))
+        this.#listeners.set(pkg.port, new ProbeListener(pkg.port, () => this.#reportProblem()));
     }
   }
 
@@ -53,7 +53,7 @@ export class ProbePorts {
     };
     this.#cluster = cluster;
     this.#packages = cluster.packages.flatMap(describe);
-    for (const port of this.#listeners.keys()) if (!this.#packages.some((one) => one.port === port)) this.#close(port);
+    for (const port of this.#listeners.keys()) if (!this.#packages.some((pkg) => pkg.port === port)) this.#close(port);
   }
 
   #isAnswering(now: Ms, { name, addresses }: ProbedPackage): boolean {

@@ -17,10 +17,10 @@ export type DnsLookup = (name: string) => Promise<readonly string[]>;
 const lookUp: DnsLookup = async (name) => (await lookup(name, { all: true })).map(({ address }) => address);
 
 export async function checkDnsNames({ packages }: Cluster, find = lookUp): Promise<DnsNameFinding[]> {
-  const named = packages.flatMap((one) =>
-    one.resources.flatMap((resource) =>
+  const named = packages.flatMap((pkg) =>
+    pkg.resources.flatMap((resource) =>
       resource.kind === 'address' && resource.name !== undefined
-        ? [{ name: resource.name, address: resource.address.address, package: one.name }]
+        ? [{ name: resource.name, address: resource.address.address, package: pkg.name }]
         : [],
     ),
   );

@@ -57,25 +57,25 @@ export async function checkConfiguredCommands(cluster: Cluster, self: ClusterNod
 
 function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): Command[] {
   const commands: Command[] = [];
-  for (const one of packages.filter(({ nodes }) => nodes.includes(self.name))) {
-    for (const { target, nodes = one.nodes } of configuredChecks(one))
+  for (const pkg of packages.filter(({ nodes }) => nodes.includes(self.name))) {
+    for (const { target, nodes = pkg.nodes } of configuredChecks(pkg))
       if (target.kind === 'command' && nodes.includes(self.name))
-        commands.push({ owner: `a health check of package ${one.name}`, path: target.command[0]!, user: target.user });
-    if (one.onDrain)
-      commands.push({ owner: `the onDrain command of package ${one.name}`, path: one.onDrain[0]!, user: undefined });
+        commands.push({ owner: `a health check of package ${pkg.name}`, path: target.command[0]!, user: target.user });
+    if (pkg.onDrain)
+      commands.push({ owner: `the onDrain command of package ${pkg.name}`, path: pkg.onDrain[0]!, user: undefined });
     for (const {
       commands: { claim },
-    } of one.providerAddresses ?? [])
-      commands.push({ owner: `a provider command of package ${one.name}`, path: claim[0]!, user: undefined });
-    for (const { command, user } of hooksOnNode(one, self.name))
-      commands.push({ owner: `a hook of package ${one.name}`, path: command[0]!, user });
-    const programs = programsInStartOrder(one);
+    } of pkg.providerAddresses ?? [])
+      commands.push({ owner: `a provider command of package ${pkg.name}`, path: claim[0]!, user: undefined });
+    for (const { command, user } of hooksOnNode(pkg, self.name))
+      commands.push({ owner: `a hook of package ${pkg.name}`, path: command[0]!, user });
+    const programs = programsInStartOrder(pkg);
     // A program on the package's own storage exists only while that is mounted.
     const isOnOwnStorage = (path: string): boolean =>
       programs.some(({ mountPoint }) => mountPoint !== undefined && path.startsWith(mountPoint.replace(/\/*$/, '/')));
     for (const { commands: lines, user } of programs)
       for (const path of new Set(Object.values(lines).map(([program]) => program!)))
-        if (!isOnOwnStorage(path)) commands.push({ owner: `a command of package ${one.name}`, path, user });
+        if (!isOnOwnStorage(path)) commands.push({ owner: `a command of package ${pkg.name}`, path, user });
   }
   for (const to of notify)
     if (to.kind === 'exec') commands.push({ owner: 'a notification command', path: to.command[0]!, user: to.user });

@@ -35,19 +35,19 @@ const TIMED_ACTIONS = [
   ['monitor', 'monitor'],
 ] as const;
 
-export async function checkOcfResource(one: Package, program: PackageProgram): Promise<ProgramFinding[]> {
-  const found = await collectFindings(one, program);
+export async function checkOcfResource(pkg: Package, program: PackageProgram): Promise<ProgramFinding[]> {
+  const found = await collectFindings(pkg, program);
   return found.map((finding) => ({
     ...finding,
-    text: `resource ${program.name} of package ${one.name}: ${finding.text}`,
+    text: `resource ${program.name} of package ${pkg.name}: ${finding.text}`,
   }));
 }
 
-async function collectFindings(one: Package, program: PackageProgram): Promise<ProgramFinding[]> {
+async function collectFindings(pkg: Package, program: PackageProgram): Promise<ProgramFinding[]> {
   const path = program.commands.start[0]!;
   const { type, parameters } = program.ocf!;
   const run = (action: string, given: Record<string, string>, more = {}): ReturnType<typeof runConfiguredCommand> => {
-    const environment = ocfEnvironment(one.name, { ...program, ocf: { ...program.ocf!, parameters: given } });
+    const environment = ocfEnvironment(pkg.name, { ...program, ocf: { ...program.ocf!, parameters: given } });
     return runConfiguredCommand([path, action], {
       withinMs: program.timeoutMs,
       secrets: secretValues(given),
@@ -88,13 +88,13 @@ async function collectFindings(one: Package, program: PackageProgram): Promise<P
   );
   if (outcome.how === 'exited' && outcome.code === 0) return warnings;
   const text = `the agent's validate-all action ${describeAgentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`;
-  if (programsInStartOrder(one)[0] === program) return [...warnings, finding('error', text)];
+  if (programsInStartOrder(pkg)[0] === program) return [...warnings, finding('error', text)];
   return [
     ...warnings,
     finding(
       'warning',
       text,
-      `you can ignore this if package ${one.name} is not running on this node and the agent needs a resource that the package starts first, such as a mount`,
+      `you can ignore this if package ${pkg.name} is not running on this node and the agent needs a resource that the package starts first, such as a mount`,
     ),
   ];
 }

@@ -22,15 +22,15 @@ export { whyProgramIsUnsafeToRun };
 export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode): Promise<ProgramFinding[]> {
   const found: ProgramFinding[] = [];
   const mine = cluster.packages.filter(({ nodes }) => nodes.includes(self.name));
-  for (const one of mine) {
+  for (const pkg of mine) {
     found.push(
-      ...checkCommandPermissions(one, self),
-      ...(await checkMissingPrerequisites(one)),
-      ...checkBootMounts(one),
-      ...checkProviderCommands(one),
+      ...checkCommandPermissions(pkg, self),
+      ...(await checkMissingPrerequisites(pkg)),
+      ...checkBootMounts(pkg),
+      ...checkProviderCommands(pkg),
     );
-    for (const program of programsInStartOrder(one)) {
-      if (program.kind === 'ocf') found.push(...(await checkOcfResource(one, program)));
+    for (const program of programsInStartOrder(pkg)) {
+      if (program.kind === 'ocf') found.push(...(await checkOcfResource(pkg, program)));
     }
   }
   found.push(...(await checkSystemdUnits(mine)));
@@ -43,28 +43,28 @@ export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode):
  * Checks the permissions of the commands that run as root. command-readiness.ts verifies the commands that run as
  * another user.
  */
-function checkCommandPermissions(one: Package, self: ClusterNode): ProgramFinding[] {
+function checkCommandPermissions(pkg: Package, self: ClusterNode): ProgramFinding[] {
   const paths = [
-    ...packagePrerequisites(one).flatMap(({ kind, name, user }) =>
+    ...packagePrerequisites(pkg).flatMap(({ kind, name, user }) =>
       kind === 'command' && user === undefined ? programPathOnThisHost(name) : [],
     ),
-    ...configuredChecks(one).flatMap(({ target, nodes = one.nodes }) =>
+    ...configuredChecks(pkg).flatMap(({ target, nodes = pkg.nodes }) =>
       target.kind === 'command' && target.user === undefined && nodes.includes(self.name) ? target.command[0]! : [],
     ),
-    ...(one.onDrain?.slice(0, 1) ?? []),
-    ...hooksOnNode(one, self.name).flatMap(({ command, user }) => (user === undefined ? command[0]! : [])),
+    ...(pkg.onDrain?.slice(0, 1) ?? []),
+    ...hooksOnNode(pkg, self.name).flatMap(({ command, user }) => (user === undefined ? command[0]! : [])),
   ];
   return [...new Set(paths)].flatMap((path): ProgramFinding[] => {
     const reason = whyProgramIsUnsafeToRun(path);
     if (reason === null) return [];
     const fix = `${path} must be an executable file that only root can change`;
-    return [{ severity: 'error', text: `a command of package ${one.name} cannot be run: ${reason}`, fix }];
+    return [{ severity: 'error', text: `a command of package ${pkg.name} cannot be run: ${reason}`, fix }];
   });
 }
 
-async function checkMissingPrerequisites(one: Package): Promise<ProgramFinding[]> {
+async function checkMissingPrerequisites(pkg: Package): Promise<ProgramFinding[]> {
   const found: ProgramFinding[] = [];
-  for (const need of packagePrerequisites(one)) {
+  for (const need of packagePrerequisites(pkg)) {
     if (need.kind === 'command' || need.kind === 'unit' || (await prerequisiteDigest(need)) !== null) continue;
     const fix =
       need.kind === 'user'
@@ -72,7 +72,7 @@ async function checkMissingPrerequisites(one: Package): Promise<ProgramFinding[]
         : `run: mkdir -p ${shellWord(need.name)}`;
     found.push({
       severity: 'error',
-      text: `${describePrerequisite(need)}, which package ${one.name} needs, does not exist on this host`,
+      text: `${describePrerequisite(need)}, which package ${pkg.name} needs, does not exist on this host`,
       fix,
     });
   }

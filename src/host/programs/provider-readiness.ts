@@ -47,11 +47,11 @@ export async function askProviders(cluster: Cluster, node: string): Promise<Prog
   const found: ProgramFinding[] = [];
   const failing = new Set<string>();
   const checkedIds = new Set<string>();
-  for (const one of cluster.packages.filter(({ nodes }) => nodes.includes(node)))
-    for (const entry of one.providerAddresses ?? []) {
+  for (const pkg of cluster.packages.filter(({ nodes }) => nodes.includes(node)))
+    for (const entry of pkg.providerAddresses ?? []) {
       const program = entry.commands.holder[0]!;
       if (failing.has(program) || whyCommandsCannotRun(entry) !== null) continue;
-      const options = providerCommandOptions(entry, 'holder', { cluster: cluster.name, package: one.name, node });
+      const options = providerCommandOptions(entry, 'holder', { cluster: cluster.name, package: pkg.name, node });
       if (entry.provider !== undefined) {
         const keyOf = (id: string): string => `${entry.environmentFile} ${id}`;
         const ids = Object.values(entry.ids).filter((id) => !checkedIds.has(keyOf(id)));
@@ -59,7 +59,7 @@ export async function askProviders(cluster: Cluster, node: string): Promise<Prog
         Object.assign(options.environment, { BATON_ACTION: 'check', BATON_PROVIDER_IDS: ids.join(' ') });
       }
       const { outcome, output } = await runConfiguredCommand(resolveShippedCommand(options.command), options);
-      const subject = `the provider of ${entry.label} (package ${one.name})`;
+      const subject = `the provider of ${entry.label} (package ${pkg.name})`;
       if (entry.provider !== undefined) found.push(...findingsOfCheck(subject, output));
       const answer = parseProviderAnswer('holder', outcome, output);
       if (!('text' in answer)) continue;

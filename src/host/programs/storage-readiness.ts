@@ -18,13 +18,13 @@ interface BootMount {
   fix: string;
 }
 
-export function checkBootMounts(one: Package, etc = '/etc'): ProgramFinding[] {
+export function checkBootMounts(pkg: Package, etc = '/etc'): ProgramFinding[] {
   // Resetting the node does not protect a file system that is mounted again right after the reboot.
-  const severity = one.onLeaseLoss === 'reboot' ? 'error' : 'warning';
-  return programsInStartOrder(one).flatMap(({ mountPoint, ocf }) => {
+  const severity = pkg.onLeaseLoss === 'reboot' ? 'error' : 'warning';
+  return programsInStartOrder(pkg).flatMap(({ mountPoint, ocf }) => {
     if (mountPoint === undefined) return [];
     const own = ocf?.parameters['device'];
-    const text = `${mountPoint} of package ${one.name} is also mounted at boot, even on a standby node, and mounting it on two nodes at once can destroy the file system`;
+    const text = `${mountPoint} of package ${pkg.name} is also mounted at boot, even on a standby node, and mounting it on two nodes at once can destroy the file system`;
     return [...fstabMounts(etc), ...mountUnits(etc)]
       .filter(
         ({ device, folder }) =>

@@ -109,10 +109,11 @@ function checkRequiredParameters(agent: FenceAgent, { parameters }: AgentMetadat
 }
 
 /** Returns whether a parameter is required, has no default, and is not configured under any of its names. */
-function isMissing(one: AgentParameter, all: readonly AgentParameter[], given: readonly string[]): boolean {
-  if (!one.required || one.preset !== undefined || one.deprecated || one.name === 'action') return false;
-  const newer = all.filter(({ obsoletes }) => obsoletes === one.name).map(({ name }) => name);
-  const same = [one.name, ...(one.obsoletes === undefined ? [] : [one.obsoletes]), ...newer];
+function isMissing(parameter: AgentParameter, all: readonly AgentParameter[], given: readonly string[]): boolean {
+  if (!parameter.required || parameter.preset !== undefined || parameter.deprecated || parameter.name === 'action')
+    return false;
+  const newer = all.filter(({ obsoletes }) => obsoletes === parameter.name).map(({ name }) => name);
+  const same = [parameter.name, ...(parameter.obsoletes === undefined ? [] : [parameter.obsoletes]), ...newer];
   return !same.some((name) => given.includes(name) || given.includes(`${name}_script`));
 }
 

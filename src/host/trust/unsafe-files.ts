@@ -52,9 +52,9 @@ export async function checkFilePermissions(
   const ofFile = await checkConfigFilePermissions(path);
   const findings = [...ofFile, ...(await checkScriptPermissions(privilegedSettings(cluster, node)))];
   if (ofFile.length === 0) return { findings, testable: cluster };
-  const packages = cluster.packages.map((one) => ({
-    ...one,
-    resources: one.resources.filter(({ kind }) => kind !== 'ocf'),
+  const packages = cluster.packages.map((pkg) => ({
+    ...pkg,
+    resources: pkg.resources.filter(({ kind }) => kind !== 'ocf'),
     providerAddresses: [],
   }));
   return { findings, testable: { ...cluster, packages, fenceAgents: [] } };

@@ -15,7 +15,7 @@ import { shellWord } from '../../config/shell-quote.js';
 
 export interface PackageContext {
   status: NodeStatus;
-  one: PackageStatus;
+  pkg: PackageStatus;
   service: ServiceState;
   nics: readonly KnownNic[];
   /** The known alarms of all nodes that are about this package or about no package, this node's first. */
@@ -49,8 +49,8 @@ const CAUSAL_ALARMS: Readonly<Record<PackageNotUpReason, readonly string[]>> = {
 };
 
 export function findPackageCause(context: PackageContext): PackageCause {
-  const { status, one, service } = context;
-  if (status.membership?.quorum === false && one.state !== 'running' && service.cause !== 'address')
+  const { status, pkg, service } = context;
+  if (status.membership?.quorum === false && pkg.state !== 'running' && service.cause !== 'address')
     return explainLostQuorum(context);
   const found = explainByAlarm(context, service.cause) ?? explainUncleanStop(context);
   if (found !== undefined) return found;
@@ -112,8 +112,8 @@ function explainLostQuorum(context: PackageContext): PackageCause {
   };
 }
 
-function explainUncleanStop({ one, service, alarms }: PackageContext): PackageCause | undefined {
-  const { name, state, node, enabled } = one;
+function explainUncleanStop({ pkg, service, alarms }: PackageContext): PackageCause | undefined {
+  const { name, state, node, enabled } = pkg;
   if (state !== 'unclean' || node === null) return undefined;
   const alarm = alarms.find(({ what, report }) => what === 'unclean' && report.node === node);
   const why = [alarm ? withoutLabel(alarm) : service.reason];
@@ -126,19 +126,19 @@ function explainUncleanStop({ one, service, alarms }: PackageContext): PackageCa
   return { why, covers, fix: { command, node, condition }, action: `Otherwise, stop ${stop}` };
 }
 
-function explainUnreachable({ status, one, service }: PackageContext): PackageCause {
+function explainUnreachable({ status, pkg, service }: PackageContext): PackageCause {
   return {
     why: [service.reason],
-    fix: service.severity === 'critical' && one.obstacle?.commands ? placementFix(status, one) : undefined,
-    action: `Check the firewall of ${one.node}, and the router's route and neighbor entry for the virtual IP. If the probe was blocked on purpose, set "reachability: false" for the package.`,
+    fix: service.severity === 'critical' && pkg.obstacle?.commands ? placementFix(status, pkg) : undefined,
+    action: `Check the firewall of ${pkg.node}, and the router's route and neighbor entry for the virtual IP. If the probe was blocked on purpose, set "reachability: false" for the package.`,
   };
 }
 
 /** Explains a package that is not running, or that cannot leave a node on which it does not work. */
 function explainPlacement(context: PackageContext): PackageCause {
-  const { status, one, service } = context;
+  const { status, pkg, service } = context;
   const nics = context.nics.filter(({ node, nic }) =>
-    one.obstacle?.nics.some((it) => it.node === node && it.nic === nic),
+    pkg.obstacle?.nics.some((it) => it.node === node && it.nic === nic),
   );
   const why = placementReasons(context, nics);
   const words = splitWords(why.join(' '));
@@ -146,7 +146,7 @@ function explainPlacement(context: PackageContext): PackageCause {
     .map(({ node }) => node)
     .filter((node) => words.includes(node) && !isNodeOnline(status, node));
   // A package that is still served is not worth a move.
-  const fix = service.state === 'degraded' ? undefined : placementFix(status, one);
+  const fix = service.state === 'degraded' ? undefined : placementFix(status, pkg);
   const repair = adviseOnRepair(context, nics, offline);
   const locks = (status.locks ?? []).filter(({ what, name }) => fix?.command.includes(`${what} unlock ${name}`));
   const covers: Topic[] = [
@@ -156,25 +156,25 @@ function explainPlacement(context: PackageContext): PackageCause {
     ...(words.includes('maintenance') ? (['maintenance'] as const) : []),
     ...(words.includes('fenced') ? (['alarm fencing-failed'] as const) : []),
   ];
-  const hasBetterFix = repair?.fix !== undefined && one.obstacle?.commands === null;
+  const hasBetterFix = repair?.fix !== undefined && pkg.obstacle?.commands === null;
   if (fix !== undefined && !hasBetterFix) return { why, covers, fix, action: repair?.action };
-  const details = `run \`baton why ${one.name}\`.`;
-  const isRecovering = service.state === 'down' && one.obstacle?.commands?.length === 0;
+  const details = `run \`baton why ${pkg.name}\`.`;
+  const isRecovering = service.state === 'down' && pkg.obstacle?.commands?.length === 0;
   if (isRecovering) return { why, covers, action: `baton is restoring the package. If this lasts, ${details}` };
   return { why, covers, ...(repair ?? { action: `For details, ${details}` }) };
 }
 
-function placementReasons({ one, service, alarms }: PackageContext, nics: readonly KnownNic[]): string[] {
-  const { obstacle, barred = [] } = one;
+function placementReasons({ pkg, service, alarms }: PackageContext, nics: readonly KnownNic[]): string[] {
+  const { obstacle, barred = [] } = pkg;
   if (obstacle === undefined || (service.state !== 'down' && service.state !== 'stopped'))
     return [withoutAdvice(service.reason)];
   let why = obstacle.why.map(withoutAdvice);
   // These decisions say why the package stays, but not what is wrong with it.
-  const isHeld = one.state === 'running' && ['locked', 'kept', 'operator'].includes(obstacle.cause);
+  const isHeld = pkg.state === 'running' && ['locked', 'kept', 'operator'].includes(obstacle.cause);
   if (why.length === 0 || isHeld || obstacle.cause === 'operator') why = [withoutAdvice(service.reason), ...why];
-  if (hasFailingPrograms(one) && barred.length > 0)
+  if (hasFailingPrograms(pkg) && barred.length > 0)
     why = [`its program has failed on ${barred.join(' and ')}`, ...why.filter((it) => !it.startsWith('a program of '))];
-  const failure = hasFailingPrograms(one) ? alarms.find(({ what }) => what === 'program-failed') : undefined;
+  const failure = hasFailingPrograms(pkg) ? alarms.find(({ what }) => what === 'program-failed') : undefined;
   if (failure) why[0] += ` (${failure.text.replace(/^.*? on [^:]*: /, '')})`;
   const down = describeDownNics(nics);
   if (down.length === 0) return [...new Set(why)];
@@ -185,26 +185,26 @@ function placementReasons({ one, service, alarms }: PackageContext, nics: readon
 
 /** Says how to repair the fault itself, as opposed to placing the package elsewhere. */
 function adviseOnRepair(
-  { status, one, service }: PackageContext,
+  { status, pkg, service }: PackageContext,
   nics: readonly KnownNic[],
   offline: readonly string[],
 ): Advice | undefined {
-  const { name, obstacle, programs = [] } = one;
+  const { name, obstacle, programs = [] } = pkg;
   if (service.state === 'stopped') return undefined;
-  if (hasFailingPrograms(one) || service.cause === 'program') {
+  if (hasFailingPrograms(pkg) || service.cause === 'program') {
     const units = programs.filter(({ kind }) => kind === 'systemd').map((it) => `-u ${shellWord(it.unit ?? it.name)}`);
     const log =
       units.length === programs.length && units.length > 0
         ? `journalctl ${units.join(' ')}`
         : `baton events --package ${name}`;
-    const node = one.barred?.includes(status.node) ? status.node : (one.barred?.[0] ?? one.node ?? status.node);
+    const node = pkg.barred?.includes(status.node) ? status.node : (pkg.barred?.[0] ?? pkg.node ?? status.node);
     return { action: `To see why the program fails, run \`${log}\` on ${node}.` };
   }
   const failsCheck = service.cause === 'check' || obstacle?.why.some((it) => it.includes('health check')) === true;
   if (nics.length > 0 && service.cause !== 'check') return adviseOnNics(nics);
   if (failsCheck) {
     const details = `To see the result of the check on each node, run \`baton why ${name}\`.`;
-    const found = obstacle?.units.find(({ node }) => node === one.node) ?? obstacle?.units[0];
+    const found = obstacle?.units.find(({ node }) => node === pkg.node) ?? obstacle?.units[0];
     if (found === undefined) return { action: `Start or repair the service that the check tests. ${details}` };
     const { node, unit, isGuess } = found;
     const condition = `If ${unit} is the name of the service's systemd unit`;

@@ -42,17 +42,17 @@ export function packageFindings(
   );
   const groups = new Map<string, { cause: PackageCause; members: ServiceState[]; dependsOn: string[] }>();
   const examined = new Map<string, string>();
-  for (const [i, one] of status.packages.entries()) {
+  for (const [i, pkg] of status.packages.entries()) {
     const service = services[i]!;
-    if (service.severity === null && (!one.enabled || one.state === 'running')) continue;
-    const alarms = allAlarms.filter(({ about }) => about === undefined || about === one.name);
-    const cause = findPackageCause({ status, one, service, nics, alarms });
-    const dependsOn = one.obstacle?.dependsOn ?? [];
+    if (service.severity === null && (!pkg.enabled || pkg.state === 'running')) continue;
+    const alarms = allAlarms.filter(({ about }) => about === undefined || about === pkg.name);
+    const cause = findPackageCause({ status, pkg, service, nics, alarms });
+    const dependsOn = pkg.obstacle?.dependsOn ?? [];
     const verdict = [service.state, service.severity, ...cause.why].join('; ');
     // The daemon examines only the first few packages. The others join the one that has the same cause.
     const key =
-      (one.obstacle ? undefined : examined.get(service.reason)) ?? JSON.stringify([verdict, cause.fix, dependsOn]);
-    if (one.obstacle && !splitWords(cause.fix?.command ?? '').includes(one.name)) examined.set(service.reason, key);
+      (pkg.obstacle ? undefined : examined.get(service.reason)) ?? JSON.stringify([verdict, cause.fix, dependsOn]);
+    if (pkg.obstacle && !splitWords(cause.fix?.command ?? '').includes(pkg.name)) examined.set(service.reason, key);
     if (!groups.has(key)) groups.set(key, { cause, members: [], dependsOn });
     groups.get(key)!.members.push(service);
   }

@@ -9,21 +9,21 @@ import type { Advice, Finding, Topic } from './finding.js';
 /** Returns what the failure of one more node would do to each package, except to those that are down already. */
 export function standbyFindings(status: NodeStatus, services: readonly ServiceState[]): Finding[] {
   const needed = nodesNeededForQuorum(status);
-  return status.packages.flatMap((one, i) => {
+  return status.packages.flatMap((pkg, i) => {
     if (isPackagePossiblyDown(services[i]!)) return [];
     // After a forced quorum, the standby can be the only voter until the arbiter is back. With `quorum: none`, there is
     // also only one voter, but the other nodes do not need it.
     const hasArbiter = status.membership?.arbiter !== undefined;
     const others =
-      one.ready?.ok === false || (one.ready && hasArbiter) ? needed.filter((node) => node !== one.node) : [];
-    const also = one.ready?.ok === false ? 'also ' : '';
-    const stop = `${one.name} would ${also}stop if ${others.join(' or ')} failed now, because the cluster would lose its quorum`;
-    return [...noHealthyStandbyWarnings(one), ...(others.length > 0 ? [stop] : [])].map((text): Finding => ({
+      pkg.ready?.ok === false || (pkg.ready && hasArbiter) ? needed.filter((node) => node !== pkg.node) : [];
+    const also = pkg.ready?.ok === false ? 'also ' : '';
+    const stop = `${pkg.name} would ${also}stop if ${others.join(' or ')} failed now, because the cluster would lose its quorum`;
+    return [...noHealthyStandbyWarnings(pkg), ...(others.length > 0 ? [stop] : [])].map((text): Finding => ({
       severity: 'warning',
-      title: `Package ${one.name} has no healthy standby`,
+      title: `Package ${pkg.name} has no healthy standby`,
       text,
-      ...advise(status, one),
-      causedBy: (text === stop ? [stop] : (one.ready?.why ?? [])).flatMap((why) => causesOf(status, why)),
+      ...advise(status, pkg),
+      causedBy: (text === stop ? [stop] : (pkg.ready?.why ?? [])).flatMap((why) => causesOf(status, why)),
     }));
   });
 }

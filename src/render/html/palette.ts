@@ -113,8 +113,8 @@ export function paletteStyle(): Markup {
 }
 
 /** Returns the WCAG 2.2 contrast ratio of two `#rrggbb` colors, from 1 to 21. */
-export function contrastRatio(one: string, other: string): number {
-  const [low, high] = [luminance(one), luminance(other)].sort((a, b) => a - b) as [number, number];
+export function contrastRatio(first: string, second: string): number {
+  const [low, high] = [luminance(first), luminance(second)].sort((a, b) => a - b) as [number, number];
   return (high + 0.05) / (low + 0.05);
 }
 

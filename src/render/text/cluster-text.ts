@@ -191,8 +191,8 @@ function paintPackage({ state, enabled }: PackageStatus, service: ServiceState, 
 }
 
 /** Returns how long the package has had the state that is shown, or null if this node cannot tell. */
-function stateAge(one: PackageStatus, service: ServiceState, { now, alarms, peers }: NodeStatus): string | null {
-  if (service.state !== 'unknown') return formatTimeSpan(now - one.since);
+function stateAge(pkg: PackageStatus, service: ServiceState, { now, alarms, peers }: NodeStatus): string | null {
+  if (service.state !== 'unknown') return formatTimeSpan(now - pkg.since);
   // The age of the unknown state cannot come from `one.since`, which belongs to the last known state. It counts from
   // when this node had lost both the quorum and the other nodes.
   const alarm = alarms.find(({ what }) => what === 'no-quorum');
@@ -211,11 +211,11 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
     { title: 'NODE' },
     { title: 'VIRTUAL IPS' },
   ];
-  const rows = packages.map((one, i) => [
-    one.name,
-    paintPackage(one, services[i]!, paint),
-    stateAge(one, services[i]!, status) ?? '',
-    one.node ?? paint.dim('-'),
+  const rows = packages.map((pkg, i) => [
+    pkg.name,
+    paintPackage(pkg, services[i]!, paint),
+    stateAge(pkg, services[i]!, status) ?? '',
+    pkg.node ?? paint.dim('-'),
     services[i]!.addresses.join(' '),
   ]);
   const here = packages.flatMap(({ name, programs = [] }) =>
@@ -248,34 +248,34 @@ export function peerDetailText(
 }
 
 /** Formats the details of one package for `baton why`. */
-export function packageDetailText(one: PackageStatus, status: NodeStatus, paint: Colorizer): string[] {
+export function packageDetailText(pkg: PackageStatus, status: NodeStatus, paint: Colorizer): string[] {
   const { membership, node } = status;
-  const service = serviceStates({ ...status, packages: [one] })[0]!;
-  const age = stateAge(one, service, status);
-  const where = one.node === null ? '' : ` on ${one.node}`;
+  const service = serviceStates({ ...status, packages: [pkg] })[0]!;
+  const age = stateAge(pkg, service, status);
+  const where = pkg.node === null ? '' : ` on ${pkg.node}`;
   return [
-    `${paint.bold(one.name)}  ${paintPackage(one, service, paint)}${where}${age === null ? '' : ` for ${age}`}`,
+    `${paint.bold(pkg.name)}  ${paintPackage(pkg, service, paint)}${where}${age === null ? '' : ` for ${age}`}`,
     ...(service.state === 'up' ? [] : [`  ${serviceSentence(service)}`]),
-    `  addresses ${one.addresses.join(' ') || 'none'}`,
-    `  placement ${one.epoch === null ? 'none yet' : `decided in cluster state version ${one.epoch}`}`,
+    `  addresses ${pkg.addresses.join(' ') || 'none'}`,
+    `  placement ${pkg.epoch === null ? 'none yet' : `decided in cluster state version ${pkg.epoch}`}`,
     ...(service.state === 'up' ? [`  evidence  ${service.evidence}`] : []),
-    ...(one.provider?.addresses ?? []).map((address) => `  provider  ${providerAddressText(address)}`),
-    ...(one.drain === undefined ? [] : [`  draining  ${drainText(one.drain)}`]),
-    ...(one.lastDrain === undefined ? [] : [`  drain     ${lastDrainText(one.lastDrain)}`]),
-    ...(one.moveFallback === undefined ? [] : [`  moves     ${moveFallbackText(one.moveFallback)}`]),
-    ...(one.checks === undefined ? [] : [`  checks    ${checksText(one.checks, paint)}`]),
-    ...(one.priorities === undefined ? [] : [`  priority  ${prioritiesText(one.priorities)}`]),
-    ...(one.failback === undefined ? [] : [`  failback  ${failbackText(one.failback)}`]),
-    ...(one.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(one.programs, paint)}`]),
-    ...(one.barred === undefined
+    ...(pkg.provider?.addresses ?? []).map((address) => `  provider  ${providerAddressText(address)}`),
+    ...(pkg.drain === undefined ? [] : [`  draining  ${drainText(pkg.drain)}`]),
+    ...(pkg.lastDrain === undefined ? [] : [`  drain     ${lastDrainText(pkg.lastDrain)}`]),
+    ...(pkg.moveFallback === undefined ? [] : [`  moves     ${moveFallbackText(pkg.moveFallback)}`]),
+    ...(pkg.checks === undefined ? [] : [`  checks    ${checksText(pkg.checks, paint)}`]),
+    ...(pkg.priorities === undefined ? [] : [`  priority  ${prioritiesText(pkg.priorities)}`]),
+    ...(pkg.failback === undefined ? [] : [`  failback  ${failbackText(pkg.failback)}`]),
+    ...(pkg.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(pkg.programs, paint)}`]),
+    ...(pkg.barred === undefined
       ? []
       : [
-          `  banned    from ${paint.warn(one.barred.join(', '))} after a failure. To see what failed, run there: baton why ${one.name}`,
+          `  banned    from ${paint.warn(pkg.barred.join(', '))} after a failure. To see what failed, run there: baton why ${pkg.name}`,
         ]),
-    ...(one.reasons ?? []).map(
+    ...(pkg.reasons ?? []).map(
       (reason, i) => `  ${i === 0 ? 'reason    at the time of the decision:' : 'earlier  '} ${reasonText(reason)}`,
     ),
-    ...standbyFindings({ ...status, packages: [one] }, [service]).map(({ text }) => `  ${paint.warn(text)}`),
+    ...standbyFindings({ ...status, packages: [pkg] }, [service]).map(({ text }) => `  ${paint.warn(text)}`),
     ...(membership?.quorum === false
       ? [`  ${paint.bad(`no quorum: ${membership.waiting ?? 'waiting for other voters'}`)}`]
       : []),

@@ -66,9 +66,9 @@ class ConnectivityMatrix {
     for (const first of this.nics) {
       if (!left.delete(first)) continue;
       const group = [first];
-      for (const one of group) {
+      for (const member of group) {
         for (const other of left) {
-          const [there, back] = [this.has(one, other), this.has(other, one)];
+          const [there, back] = [this.has(member, other), this.has(other, member)];
           if (both ? there && back : there || back) {
             left.delete(other);
             group.push(other);
@@ -134,11 +134,11 @@ function findFaultsBetweenNics(matrix: ConnectivityMatrix): SuspectedFault[] {
   }
   const mutual = matrix.groups(true);
   if (mutual.length === 2) {
-    const [one, other] = mutual as [string[], string[]];
+    const [first, second] = mutual as [string[], string[]];
     const crossing = (from: string[], to: string[]) => from.flatMap((a) => to.map((b) => matrix.has(a, b)));
     for (const [from, to] of [
-      [one, other],
-      [other, one],
+      [first, second],
+      [second, first],
     ] as const) {
       if (from.length < 2 || to.length < 2) continue;
       if (crossing(from, to).every((it) => !it) && crossing(to, from).every((it) => it)) {

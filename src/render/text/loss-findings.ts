@@ -40,8 +40,8 @@ export function faultSentence(fault: LinkFaultStatus, links: Record<string, Link
       return `${fault.nic} loses ${share} that it ${verb}${ports && ` (${ports})`}. Check ${advice}.`;
     }
     case 'trunk': {
-      const [one, other] = fault.sides.map((nics) => sideText(nics, links));
-      return `${share} between ${one} and ${other} are lost. Check the trunk between the switches.`;
+      const [first, second] = fault.sides.map((nics) => sideText(nics, links));
+      return `${share} between ${first} and ${second} are lost. Check the trunk between the switches.`;
     }
     case 'path':
       return `${share} from ${fault.from} to ${fault.to} are lost. The fault could be at either end, or between them.`;

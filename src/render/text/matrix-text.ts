@@ -71,11 +71,11 @@ function linkTable({ nics, links = {} }: NetworkConnectivity, paint: Colorizer):
   const rows = nics.flatMap((nic) => {
     const link = links[nic] ?? {};
     const ports = Object.entries(link.ports ?? {}).map(([name, port]) => [`  ${name}`, port] as const);
-    return [[nic, link] as const, ...ports].map(([name, one]) => [
+    return [[nic, link] as const, ...ports].map(([name, details]) => [
       name,
-      formatSpeed(one),
-      one.neighbor?.switch ?? '',
-      one.neighbor?.port ?? '',
+      formatSpeed(details),
+      details.neighbor?.switch ?? '',
+      details.neighbor?.port ?? '',
     ]);
   });
   if (rows.every(([, ...details]) => details.join('') === '')) return [];

@@ -18,8 +18,8 @@ export function formatCount(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ' ');
 }
 
-export function pluralize(value: number, one: string, many = `${one}s`): string {
-  return `${value} ${value === 1 ? one : many}`;
+export function pluralize(value: number, singular: string, many = `${singular}s`): string {
+  return `${value} ${value === 1 ? singular : many}`;
 }
 
 /** Joins up to three names, and counts the rest, as in `a, b and 7 more`. */

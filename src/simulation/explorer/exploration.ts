@@ -284,11 +284,11 @@ class Exploration {
       command: words,
     });
     const injections = [
-      ...operatorRecoveryCommands(this.#schedule, this.#generated, core).map((one) =>
-        command(one.after, ANY_RUNNING_NODE, one.command),
+      ...operatorRecoveryCommands(this.#schedule, this.#generated, core).map((step) =>
+        command(step.after, ANY_RUNNING_NODE, step.command),
       ),
-      ...primaryNicFailbackCommands(this.#schedule, this.#generated, core).map((one) =>
-        command(one.after, one.node, one.command),
+      ...primaryNicFailbackCommands(this.#schedule, this.#generated, core).map((step) =>
+        command(step.after, step.node, step.command),
       ),
       ...nicUnlockCommands(this.#schedule, core).map((one) => command(one.after, one.node, one.command)),
       ...(isWhole ? finishKeyRotationSteps(this.#schedule, this.#generated) : []).map(

@@ -220,14 +220,14 @@ export class FaultInjector {
   /** Replaces the placeholders in a fault. Returns null if the result is meaningless, such as a node blocking itself. */
   #resolveFault(drawn: string): string | null {
     const fault = this.#resolveNames(drawn);
-    const [verb, one, other] = fault.split(' ');
-    if (verb === 'block' && one === other) return null;
+    const [verb, first, second] = fault.split(' ');
+    if (verb === 'block' && first === second) return null;
     if (verb !== 'isolate') return fault;
     const others = [
-      ...this.#generated.nodes.filter((name) => name !== one),
+      ...this.#generated.nodes.filter((name) => name !== first),
       ...(this.#generated.hasArbiter ? ['arbiter'] : []),
     ];
-    return others.length === 0 ? null : `split ${one}|${others.join(',')}`;
+    return others.length === 0 ? null : `split ${first}|${others.join(',')}`;
   }
 
   /** Returns whether the fault applies now. It does not if the host has no power or the address is absent, for example. */

@@ -68,8 +68,8 @@ export function formatScenarioYaml({
       ...topology,
       clients: mapped(topology.clients, ({ sessions, ...client }) => ({
         ...client,
-        sessions: sessions?.map(({ every, lasts, ...one }) => ({
-          ...one,
+        sessions: sessions?.map(({ every, lasts, ...session }) => ({
+          ...session,
           ...(every !== undefined && { every: ms(every) }),
           ...(lasts !== undefined && { lasts: ms(lasts) }),
         })),

@@ -49,9 +49,9 @@ function redirectCleanupCommands(recorded: RecordedScenario, name: string): Reco
 export function withoutNode(recorded: RecordedScenario, name: string): RecordedScenario | null {
   const { cluster, topology, before } = recorded.scenario;
   if (Object.keys(topology.nodes).length <= 2) return null;
-  const packages = Object.entries((cluster['packages'] ?? {}) as Record<string, Written>).map(([key, one]) => {
-    const nodes = (one['nodes'] as string[]).filter((node) => node !== name);
-    return [key, { ...one, nodes }] as const;
+  const packages = Object.entries((cluster['packages'] ?? {}) as Record<string, Written>).map(([key, pkg]) => {
+    const nodes = (pkg['nodes'] as string[]).filter((node) => node !== name);
+    return [key, { ...pkg, nodes }] as const;
   });
   if (packages.some(([, { nodes }]) => nodes.length === 0)) return null;
   const smaller = changed(
@@ -80,9 +80,9 @@ export function withoutPrivateNets(recorded: RecordedScenario): RecordedScenario
   const nets = (cluster['nets'] ?? {}) as Record<string, Written>;
   const gone = Object.keys(nets).filter((name) => nets[name]!['heartbeat'] === 'private');
   if (gone.length === 0) return null;
-  const nodes = Object.entries((cluster['nodes'] ?? {}) as Written).map(([name, one]): [string, Written] => [
+  const nodes = Object.entries((cluster['nodes'] ?? {}) as Written).map(([name, written]): [string, Written] => [
     name,
-    without(one, gone),
+    without(written, gone),
   ]);
   const nics = Object.entries(topology.nodes).map(([name, own]): [string, Record<string, string>] => [
     name,

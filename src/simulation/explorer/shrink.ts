@@ -97,13 +97,18 @@ class Shrinker {
     const { scenario } = trace;
     const packages = Object.keys(scenario.cluster['packages'] ?? {});
     const cuts = [
-      ...Object.keys(scenario.topology.nodes).map((name) => (one: RecordedScenario) => withoutNode(one, name)),
-      ...packages.map((name) => (one: RecordedScenario) => withoutPackage(one, name)),
+      ...Object.keys(scenario.topology.nodes).map(
+        (name) => (candidate: RecordedScenario) => withoutNode(candidate, name),
+      ),
+      ...packages.map((name) => (candidate: RecordedScenario) => withoutPackage(candidate, name)),
       withoutPrivateNets,
-      (one: RecordedScenario): RecordedScenario => ({ ...one, scenario: { ...one.scenario, later: {} } }),
-      ...scenario.before.map((fault) => (one: RecordedScenario): RecordedScenario => {
-        const before = one.scenario.before.filter((other) => other !== fault);
-        return { ...one, scenario: { ...one.scenario, before } };
+      (candidate: RecordedScenario): RecordedScenario => ({
+        ...candidate,
+        scenario: { ...candidate.scenario, later: {} },
+      }),
+      ...scenario.before.map((fault) => (candidate: RecordedScenario): RecordedScenario => {
+        const before = candidate.scenario.before.filter((other) => other !== fault);
+        return { ...candidate, scenario: { ...candidate.scenario, before } };
       }),
     ];
     for (const cut of cuts) {

@@ -85,10 +85,10 @@ export class AvailabilityInvariant implements Invariant {
   }
 
   journalled(entry: NodeEvent): void {
-    const one = isFailover(entry) ? this.#facts.cluster.packages.find(({ name }) => name === entry.package) : undefined;
-    if (one === undefined) return;
-    this.#failovers.add(one, entry.cause);
-    this.#attempts.set(one.name, [...(this.#attempts.get(one.name) ?? []), entry.at]);
+    const pkg = isFailover(entry) ? this.#facts.cluster.packages.find(({ name }) => name === entry.package) : undefined;
+    if (pkg === undefined) return;
+    this.#failovers.add(pkg, entry.cause);
+    this.#attempts.set(pkg.name, [...(this.#attempts.get(pkg.name) ?? []), entry.at]);
   }
 
   /** Schedules the next check. `downCounts` maps each package to the number of consecutive checks that found it down. */
@@ -104,10 +104,10 @@ export class AvailabilityInvariant implements Invariant {
     const core = impact === null ? [] : this.#facts.nodes.filter((name) => !impact.nodes.has(name));
     const downCounts = new Map<string, number>();
     if (impact !== null && core.length > 0 && this.#areHealthy(core) && this.#history.mustRecover(core, impact))
-      for (const one of this.#facts.cluster.packages) {
-        if (!this.#mustRun(one, core, impact) || this.#isServed(one, core, impact)) continue;
-        const isOverdue = this.#facts.now() >= this.#dueAt(one, core, impact);
-        downCounts.set(one.name, isOverdue ? (before.get(one.name) ?? 0) + 1 : 0);
+      for (const pkg of this.#facts.cluster.packages) {
+        if (!this.#mustRun(pkg, core, impact) || this.#isServed(pkg, core, impact)) continue;
+        const isOverdue = this.#facts.now() >= this.#dueAt(pkg, core, impact);
+        downCounts.set(pkg.name, isOverdue ? (before.get(pkg.name) ?? 0) + 1 : 0);
       }
     for (const [name, count] of downCounts)
       if (count === FAILED_CHECKS_MAX)
@@ -123,15 +123,15 @@ export class AvailabilityInvariant implements Invariant {
    * for the back-off (the growing delay between repeated failovers). A package that has only addresses leaves a dead
    * node without a back-off.
    */
-  #dueAt(one: Package, core: readonly string[], { dead, failingStarts }: FaultImpact): Ms {
-    const isNodeDead = dead.has(this.#documentOf(core)?.placements[one.name]?.node ?? '');
-    const backOffMs = this.#failovers.longestBackOffMs(one, isNodeDead);
-    const attempts = this.#attempts.get(one.name)?.slice(0, one.nodes.length) ?? [];
+  #dueAt(pkg: Package, core: readonly string[], { dead, failingStarts }: FaultImpact): Ms {
+    const isNodeDead = dead.has(this.#documentOf(core)?.placements[pkg.name]?.node ?? '');
+    const backOffMs = this.#failovers.longestBackOffMs(pkg, isNodeDead);
+    const attempts = this.#attempts.get(pkg.name)?.slice(0, pkg.nodes.length) ?? [];
     const from = backOffMs > 0 ? (attempts.at(-1) ?? this.#disturbedAt) : this.#disturbedAt;
     // Allow time for restarts, because a program that exits at once is restarted up to `restarts` times before the
     // package fails.
-    const restartsMs = failingStarts.size > 0 ? maxMoveDelayFromProgramsMs(one) : 0;
-    return from + backOffMs + this.#withinMs + maxCheckDetectionMs(one.checks) + restartsMs;
+    const restartsMs = failingStarts.size > 0 ? maxMoveDelayFromProgramsMs(pkg) : 0;
+    return from + backOffMs + this.#withinMs + maxCheckDetectionMs(pkg.checks) + restartsMs;
   }
 
   #documentOf(core: readonly string[]): ClusterState | null {
@@ -159,11 +159,11 @@ export class AvailabilityInvariant implements Invariant {
    * Returns whether the package must be running. One with dependencies or exclusions may have no valid placement, and
    * an exclusive one waits for its old owner.
    */
-  #mustRun(one: Package, core: readonly string[], impact: FaultImpact): boolean {
-    const { name, enabled, failover, dependsOn, excludes, exclusive, stopAfterMoves = Infinity } = one;
+  #mustRun(pkg: Package, core: readonly string[], impact: FaultImpact): boolean {
+    const { name, enabled, failover, dependsOn, excludes, exclusive, stopAfterMoves = Infinity } = pkg;
     const { packages, nodes: all, fenceAgents, quorum } = this.#facts.cluster;
     const isFree =
-      dependsOn.length === 0 && excludes.length === 0 && !packages.some((one) => one.excludes.includes(name));
+      dependsOn.length === 0 && excludes.length === 0 && !packages.some((pkg) => pkg.excludes.includes(name));
     const hasRoom = all.every(({ capacity }) => capacity === undefined);
     const failovers = this.#documentOf(core)?.orders.packages[name]?.failovers?.count ?? 0;
     const goes = enabled && failover !== 'manual' && failover !== 'never' && failovers < stopAfterMoves;
@@ -174,24 +174,24 @@ export class AvailabilityInvariant implements Invariant {
       goes &&
       fenceAgents.length === 0 &&
       quorum !== 'none' &&
-      core.some((node) => this.#canRun(one, node, impact, 'required'))
+      core.some((node) => this.#canRun(pkg, node, impact, 'required'))
     );
   }
 
-  #canRun(one: Package, node: string, { failingStarts }: FaultImpact, checks: 'all' | 'required'): boolean {
-    if (!one.nodes.includes(node) || failingStarts.has(`${node} ${one.name}`)) return false;
-    return actualServiceState(this.#lab, node, one, checks).isOn;
+  #canRun(pkg: Package, node: string, { failingStarts }: FaultImpact, checks: 'all' | 'required'): boolean {
+    if (!pkg.nodes.includes(node) || failingStarts.has(`${node} ${pkg.name}`)) return false;
+    return actualServiceState(this.#lab, node, pkg, checks).isOn;
   }
 
-  #isServed(one: Package, core: readonly string[], impact: FaultImpact): boolean {
+  #isServed(pkg: Package, core: readonly string[], impact: FaultImpact): boolean {
     const { deaf } = impact;
-    const hasHealthyNode = core.some((node) => this.#canRun(one, node, impact, 'all'));
+    const hasHealthyNode = core.some((node) => this.#canRun(pkg, node, impact, 'all'));
     const lastCheckAt = this.#facts.now() - CHECK_INTERVAL_MS;
-    return floatingAddressesOfPackage(this.#facts.cluster, one.name).every(
+    return floatingAddressesOfPackage(this.#facts.cluster, pkg.name).every(
       ({ prefix: { address } }) =>
         this.#upSince.get(address)! <= lastCheckAt &&
         this.#facts.answering(address).some((node) => {
-          if (hasHealthyNode && !actualServiceState(this.#lab, node, one, 'all').isOn) return false;
+          if (hasHealthyNode && !actualServiceState(this.#lab, node, pkg, 'all').isOn) return false;
           for (const { name: nic, addresses } of this.#facts.host(node).nics())
             if (deaf.has(`${node}.${nic}`) && addresses.some(({ local }) => local === address)) return false;
           return true;
@@ -216,9 +216,9 @@ function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInv
   const failingStarts = new Set<string>();
   const deaf = new Set<string>();
   // If a port drops frames but keeps its carrier, only a ping target can show which side has failed.
-  const hasTargets = cluster.packages.every((one) =>
-    one.resources.every(
-      (it) => it.kind !== 'address' || one.nodes.every((node) => pingTargetsOf(cluster, node, it.net).length > 0),
+  const hasTargets = cluster.packages.every((pkg) =>
+    pkg.resources.every(
+      (it) => it.kind !== 'address' || pkg.nodes.every((node) => pingTargetsOf(cluster, node, it.net).length > 0),
     ),
   );
   const markNicDown = ({ node, nic }: NicRef): void => {

@@ -19,9 +19,9 @@ export function isFailover({ event, from, to, cause }: NodeEvent): boolean {
 }
 
 /** Returns the kind of back-off that applies to a failover with this cause, or null if it is never delayed. */
-export function failoverBackOffKindForCause(one: Package, cause: string): FailureKind | null {
-  const followsLeader = one.checks?.some(({ leader }) => leader) ?? false;
-  if (NODE_FAILURES.includes(cause)) return programsInStartOrder(one).length > 0 && !followsLeader ? 'node' : null;
+export function failoverBackOffKindForCause(pkg: Package, cause: string): FailureKind | null {
+  const followsLeader = pkg.checks?.some(({ leader }) => leader) ?? false;
+  if (NODE_FAILURES.includes(cause)) return programsInStartOrder(pkg).length > 0 && !followsLeader ? 'node' : null;
   return SERVICE_FAILURES.includes(cause) && !(followsLeader && cause === 'check-failed') ? 'service' : null;
 }
 
@@ -37,16 +37,16 @@ export function backOffMs({ movesWindowMs }: Package, count: number): Ms {
 export class FailoverCounts {
   readonly #byPackage = new Map<string, Record<FailureKind, number>>();
 
-  add(one: Package, cause: string): void {
-    const counts = this.#byPackage.get(one.name) ?? { node: 0, service: 0 };
-    const kind = failoverBackOffKindForCause(one, cause);
+  add(pkg: Package, cause: string): void {
+    const counts = this.#byPackage.get(pkg.name) ?? { node: 0, service: 0 };
+    const kind = failoverBackOffKindForCause(pkg, cause);
     if (kind !== null) counts[kind]++;
-    this.#byPackage.set(one.name, counts);
+    this.#byPackage.set(pkg.name, counts);
   }
 
   /** Returns the longest back-off that can delay the next failover. A failed service never delays leaving a dead node. */
-  longestBackOffMs(one: Package, isNodeDead: boolean): Ms {
-    const { node = 0, service = 0 } = this.#byPackage.get(one.name) ?? {};
-    return backOffMs(one, isNodeDead ? node : Math.max(node, service));
+  longestBackOffMs(pkg: Package, isNodeDead: boolean): Ms {
+    const { node = 0, service = 0 } = this.#byPackage.get(pkg.name) ?? {};
+    return backOffMs(pkg, isNodeDead ? node : Math.max(node, service));
   }
 }

@@ -23,15 +23,15 @@ export class HealthCheckFailoverInvariant implements Invariant {
   journalled({ event, from = '', to = '', cause, package: name = '' }: NodeEvent, { cluster }: Node): void {
     if (event !== 'placed' || cause !== 'check-failed' || from === to) return;
     const { packages, timing } = cluster;
-    const one = packages.find((it) => it.name === name)!;
-    const knownMs = maxCheckDetectionMs(one.checks) + 2 * timing.nodeTimeoutMs;
-    const weighted = actualServiceState(this.#lab, from, one, 'weighted');
+    const pkg = packages.find((it) => it.name === name)!;
+    const knownMs = maxCheckDetectionMs(pkg.checks) + 2 * timing.nodeTimeoutMs;
+    const weighted = actualServiceState(this.#lab, from, pkg, 'weighted');
     // A failing weighted check explains the move, and the next node may rightly be one that fails another.
-    const mayFollowPriorities = one.nodePriorities !== undefined && one.failback === 'automatic';
+    const mayFollowPriorities = pkg.nodePriorities !== undefined && pkg.failback === 'automatic';
     const changedAt = Math.max(weighted.since, this.#facts.calmSince());
     if (mayFollowPriorities && (!weighted.isOn || this.#facts.now() - changedAt <= knownMs)) return;
-    const left = actualServiceState(this.#lab, from, one, 'all');
-    const next = actualServiceState(this.#lab, to, one, 'all');
+    const left = actualServiceState(this.#lab, from, pkg, 'all');
+    const next = actualServiceState(this.#lab, to, pkg, 'all');
     if (left.isOn && this.#facts.now() - Math.max(left.since, this.#facts.calmSince()) > knownMs)
       this.#facts.violated(
         'L6',
@@ -39,7 +39,7 @@ export class HealthCheckFailoverInvariant implements Invariant {
       );
     // Packages with a required check are exempt, because they may rightly move from a node that fails it to one that
     // fails only an optional check. Rule S17 (no serving without passing required checks) covers them.
-    if (!hasRequiredCheck(one) && !left.isOn && !next.isOn && next.since <= left.since)
+    if (!hasRequiredCheck(pkg) && !left.isOn && !next.isOn && next.since <= left.since)
       this.#facts.violated(
         'L6',
         `package ${name} moved to ${to} because of a health check, although its service had already failed there`,

@@ -64,21 +64,21 @@ export class ClientExperience {
     const now = this.#facts.now();
     if (isFull && this.hasNewFault)
       [this.#disturbances, this.#faults] = [this.#lab.disturbances, this.#lab.activeFaults];
-    for (const one of this.packages) {
-      const periods = this.#served.get(one.name) ?? [];
+    for (const pkg of this.packages) {
+      const periods = this.#served.get(pkg.name) ?? [];
       const wasServed = periods.at(-1)?.to === Infinity;
       const isServed = isFull
-        ? this.#isServed(one)
-        : wasServed && addressesOf(one).every((address) => this.#facts.answering(address).length === 1);
+        ? this.#isServed(pkg)
+        : wasServed && addressesOf(pkg).every((address) => this.#facts.answering(address).length === 1);
       if (wasServed && !isServed) periods.at(-1)!.to = now;
-      if (isServed && !wasServed) this.#served.set(one.name, [...periods, { from: now, to: Infinity }]);
+      if (isServed && !wasServed) this.#served.set(pkg.name, [...periods, { from: now, to: Infinity }]);
     }
   }
 
-  wasServedThroughout(one: Package, from: Ms, to: Ms): boolean {
+  wasServedThroughout(pkg: Package, from: Ms, to: Ms): boolean {
     return (
-      this.#served.get(one.name)?.some((period) => period.from <= from && to < period.to) === true &&
-      !addressesOf(one).some((address) => this.clientGaps(address).some((gap) => gap.fromMs < to && from < gap.toMs))
+      this.#served.get(pkg.name)?.some((period) => period.from <= from && to < period.to) === true &&
+      !addressesOf(pkg).some((address) => this.clientGaps(address).some((gap) => gap.fromMs < to && from < gap.toMs))
     );
   }
 
@@ -88,17 +88,17 @@ export class ClientExperience {
     return probers.flatMap((prober) => (prober.address === address ? prober.report().gaps : []));
   }
 
-  #isServed(one: Package): boolean {
-    const addresses = addressesOf(one);
+  #isServed(pkg: Package): boolean {
+    const addresses = addressesOf(pkg);
     const node = this.#facts.answering(addresses[0] ?? '')[0] ?? '';
     const host = this.#lab.network.hosts.get(node);
     if (host === undefined || !addresses.every((address) => this.#leadsTo(host, address))) return false;
-    if (one.checks && !actualServiceState(this.#lab, node, one, 'serving').isOn) return false;
-    if (this.#faults.some((it) => it.fault.startsWith('program-') && 'package' in it && it.package === one.name))
+    if (pkg.checks && !actualServiceState(this.#lab, node, pkg, 'serving').isOn) return false;
+    if (this.#faults.some((it) => it.fault.startsWith('program-') && 'package' in it && it.package === pkg.name))
       return false;
-    const programs = programsOfPackage(this.#lab.network.daemons.get(node)!.cluster, one.name);
+    const programs = programsOfPackage(this.#lab.network.daemons.get(node)!.cluster, pkg.name);
     return programs.every(
-      ({ id, kind }) => kind === 'script' || host.keeper.runningPrograms(one.name).some((run) => run.program === id),
+      ({ id, kind }) => kind === 'script' || host.keeper.runningPrograms(pkg.name).some((run) => run.program === id),
     );
   }
 

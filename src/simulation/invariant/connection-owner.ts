@@ -14,7 +14,7 @@ const LINGER_MAX_MS: Ms = RELAY_LINGER_MS + EXPIRY_LATE_MS.to + 1;
 export function packageOfAddress(lab: SimulatorLab, node: string, address: string): Package | undefined {
   const { cluster } = lab.network.daemons.get(node)!;
   const name = findFloatingAddress(cluster, address)?.package;
-  return cluster.packages.find((one) => one.name === name);
+  return cluster.packages.find((pkg) => pkg.name === name);
 }
 
 /**
@@ -58,8 +58,8 @@ export class ConnectionOwnerInvariant implements Invariant {
         for (const address of addresses) {
           const key = `${node} ${address}`;
           if (step === 'forwarding') this.#flippedAt.set(key, before.get(key) ?? facts.now());
-          const one = packageOfAddress(this.#lab, node, address);
-          if (one?.exclusive) this.#violated(`${node} relays ${address} of the exclusive package ${one.name}`);
+          const pkg = packageOfAddress(this.#lab, node, address);
+          if (pkg?.exclusive) this.#violated(`${node} relays ${address} of the exclusive package ${pkg.name}`);
         }
   }
 

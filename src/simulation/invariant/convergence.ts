@@ -83,8 +83,8 @@ function packagesDown(
 ): string[] {
   const written = (scenario.cluster['packages'] ?? {}) as Record<string, WrittenPackage>;
   const floating = floatingAddresses(scenario);
-  return Object.entries(written).flatMap(([name, one]) => {
-    if (!mustRun(name, one, written, core, isWhole)) return [];
+  return Object.entries(written).flatMap(([name, pkg]) => {
+    if (!mustRun(name, pkg, written, core, isWhole)) return [];
     const mine = floating.filter((candidate) => candidate.package === name);
     const holders = mine.map(({ address }) => lab.currentOwner(address));
     const unanswered = mine

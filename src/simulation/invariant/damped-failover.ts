@@ -52,13 +52,13 @@ export class FailoverBackOffInvariant implements Invariant {
     const { event, cause, node, package: name = '' } = entry;
     if (event === 'file') this.#series.clear();
     if (event === 'placed' && cause === 'operator') this.#series.delete(name);
-    const one = isFailover(entry) ? machine.cluster.packages.find((it) => it.name === name) : undefined;
-    if (one === undefined) return;
-    const kind = failoverBackOffKindForCause(one, cause);
+    const pkg = isFailover(entry) ? machine.cluster.packages.find((it) => it.name === name) : undefined;
+    if (pkg === undefined) return;
+    const kind = failoverBackOffKindForCause(pkg, cause);
     if (kind === null) {
       // This failover has no back-off. If the package sets `stopAfterMoves`, baton still counts it, which ends the
       // series of consecutive failovers of one kind.
-      if (one.stopAfterMoves !== undefined) this.#series.delete(name);
+      if (pkg.stopAfterMoves !== undefined) this.#series.delete(name);
       return;
     }
     const now = this.#facts.now();
@@ -67,13 +67,13 @@ export class FailoverBackOffInvariant implements Invariant {
     let count = 1;
     if (before?.reign === reign && before.kind === kind) {
       const afterMs = now - before.lastAt;
-      const dueMs = backOffMs(one, before.count);
+      const dueMs = backOffMs(pkg, before.count);
       if (afterMs < SLACK * dueMs && !before.mayBeCalledOff)
         this.#facts.violated(
           'L6',
           `package ${name} failed over (${cause}) only ${afterMs.toFixed(0)} ms after attempt ${before.count}, although the back-off is ${dueMs} ms`,
         );
-      if (afterMs < SLACK * Math.min(one.movesWindowMs, dueMs + LONGEST_BACK_OFF_MS)) count += before.count;
+      if (afterMs < SLACK * Math.min(pkg.movesWindowMs, dueMs + LONGEST_BACK_OFF_MS)) count += before.count;
     }
     this.#series.set(name, { reign, node, kind, count, lastAt: now, mayBeCalledOff: true });
   }

@@ -157,7 +157,7 @@ export class HitlessRestartInvariant implements Invariant {
     return to !== undefined && mac !== undefined && nic !== to && nic !== macvlanName(to, mac);
   }
 
-  #owns(node: string, address: string, isOurs: (one: Address) => boolean = () => true): boolean {
+  #owns(node: string, address: string, isOurs: (address: Address) => boolean = () => true): boolean {
     for (const { addresses } of this.#facts.host(node).nics())
       if (addresses.some((one) => one.local === address && isOurs(one))) return true;
     return false;

@@ -80,19 +80,19 @@ function copyOf<T>(value: T): T {
 }
 
 /** Compares two values deeply, ignoring the counter fields. An undefined property equals an absent one. */
-function isSame(one: unknown, other: unknown): boolean {
-  if (Object.is(one, other)) return true;
-  if (!isData(one) || !isData(other) || Array.isArray(one) !== Array.isArray(other)) return one === other;
+function isSame(first: unknown, second: unknown): boolean {
+  if (Object.is(first, second)) return true;
+  if (!isData(first) || !isData(second) || Array.isArray(first) !== Array.isArray(second)) return first === second;
   let more = 0;
-  for (const key in other) if (other[key] !== undefined) more++;
-  for (const key in one) {
-    if (one[key] !== undefined) more--;
+  for (const key in second) if (second[key] !== undefined) more++;
+  for (const key in first) {
+    if (first[key] !== undefined) more--;
     // Most fields are equal, so look up only the differing ones in `COUNTS`.
-    if (!isSame(one[key], other[key]) && !COUNTS.has(key)) return false;
+    if (!isSame(first[key], second[key]) && !COUNTS.has(key)) return false;
   }
   // Both objects have the same number of properties, and none differs.
   if (more === 0) return true;
-  for (const key in other) if (one[key] === undefined && other[key] !== undefined && !COUNTS.has(key)) return false;
+  for (const key in second) if (first[key] === undefined && second[key] !== undefined && !COUNTS.has(key)) return false;
   return true;
 }
 

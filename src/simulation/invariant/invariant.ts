@@ -166,44 +166,44 @@ export class InvariantSet {
   }
 
   changed(touched: ReadonlySet<string>): void {
-    for (const one of this.#by.changed) one.changed!(touched);
+    for (const invariant of this.#by.changed) invariant.changed!(touched);
   }
 
   stepping(node: string, input: Input, machine: Node, at: Ms): void {
-    for (const one of this.#by.stepping) one.stepping!(node, input, machine, at);
+    for (const invariant of this.#by.stepping) invariant.stepping!(node, input, machine, at);
   }
 
   stepped(node: string, input: Input, actions: readonly Action[], machine: Node): void {
-    for (const one of this.#by.stepped) one.stepped!(node, input, actions, machine);
+    for (const invariant of this.#by.stepped) invariant.stepped!(node, input, actions, machine);
     for (const action of actions) {
       if (action.kind !== 'journal') continue;
       const nodeEvent = { ...action.entry, at: this.#facts.now(), node };
-      for (const one of this.#by.journalled) one.journalled!(nodeEvent, machine);
+      for (const invariant of this.#by.journalled) invariant.journalled!(nodeEvent, machine);
     }
   }
 
   made(node: string, step: KernelNetworkChange): void {
-    for (const one of this.#by.made) one.made!(node, step);
+    for (const invariant of this.#by.made) invariant.made!(node, step);
   }
 
   spoken(host: string, bytes: Uint8Array): void {
-    for (const one of this.#by.spoken) one.spoken!(host, bytes);
+    for (const invariant of this.#by.spoken) invariant.spoken!(host, bytes);
   }
 
   macMoved(from: MacLocationInterval, to: MacLocationInterval): void {
-    for (const one of this.#by.macMoved) one.macMoved!(from, to);
+    for (const invariant of this.#by.macMoved) invariant.macMoved!(from, to);
   }
 
   traffic(event: TrafficEvent): void {
-    for (const one of this.#by.traffic) one.traffic!(event);
+    for (const invariant of this.#by.traffic) invariant.traffic!(event);
   }
 
   providerAsked(request: ProviderRequest): void {
-    for (const one of this.#by.providerAsked) one.providerAsked!(request);
+    for (const invariant of this.#by.providerAsked) invariant.providerAsked!(request);
   }
 
   faulted(fault: Fault, isInjected: boolean): void {
-    for (const one of this.#by.faulted) one.faulted!(fault, isInjected);
+    for (const invariant of this.#by.faulted) invariant.faulted!(fault, isInjected);
   }
 
   isWaiting(begunBy: Ms): boolean {
@@ -211,10 +211,10 @@ export class InvariantSet {
   }
 
   arm(): void {
-    for (const one of this.#by.arm) one.arm!();
+    for (const invariant of this.#by.arm) invariant.arm!();
   }
 
   ended(): void {
-    for (const one of this.#by.ended) one.ended!();
+    for (const invariant of this.#by.ended) invariant.ended!();
   }
 }

@@ -99,19 +99,19 @@ export class LosslessMoveInvariant implements Invariant {
 
   #begin(node: string, address: string): Move {
     const facts = this.#facts;
-    const one = packageOfAddress(this.#lab, node, address);
+    const pkg = packageOfAddress(this.#lab, node, address);
     const [source] = facts.answering(address);
     const settledMs = SETTLED_TIMEOUTS * facts.cluster.timing.nodeTimeoutMs;
     // A client that missed an announcement during an earlier fault can go on losing packets long after it.
     const isFaultFree =
-      this.#placed.has(one?.name ?? '') &&
+      this.#placed.has(pkg?.name ?? '') &&
       (this.#lostAt.get(address) ?? -Infinity) < facts.now() - 2 * ANSWER_TIMEOUT_MS &&
       this.#lab.faultFreeSince() <= facts.now() - settledMs &&
       this.#lab.activeFaults.every((fault) => fault.fault !== 'stop' || fault.node === (source ?? node));
     const move: Move = {
-      package: one?.name ?? '',
+      package: pkg?.name ?? '',
       source,
-      drainMs: one?.drainMs,
+      drainMs: pkg?.drainMs,
       since: facts.now(),
       endedAt: Infinity,
       hasFlipped: false,

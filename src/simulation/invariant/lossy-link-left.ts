@@ -91,19 +91,19 @@ function isNoise(fault: Fault, { timing }: Cluster): boolean {
 function movableAddresses({ packages }: Cluster, own: NodeNet): string[] {
   if (own.standby.length > 0) return own.addresses.map(({ address }) => address);
   return packages
-    .filter((one) => isFreeToMove(one, packages))
+    .filter((pkg) => isFreeToMove(pkg, packages))
     .flatMap(({ resources }) =>
       resources.flatMap((it) => (it.kind === 'address' && it.net === own.net ? it.address.address : [])),
     );
 }
 
 /** Returns whether the package has only addresses, and no setting that could keep it on its node. */
-function isFreeToMove(one: Package, all: readonly Package[]): boolean {
+function isFreeToMove(pkg: Package, all: readonly Package[]): boolean {
   return (
-    one.nodes.length > 1 &&
-    one.failover === 'configured-node' &&
-    one.resources.every(({ kind }) => kind === 'address') &&
-    (one.checks ?? one.reachability ?? one.providerAddresses) === undefined &&
+    pkg.nodes.length > 1 &&
+    pkg.failover === 'configured-node' &&
+    pkg.resources.every(({ kind }) => kind === 'address') &&
+    (pkg.checks ?? pkg.reachability ?? pkg.providerAddresses) === undefined &&
     all.every(({ dependsOn, excludes }) => dependsOn.length + excludes.length === 0)
   );
 }

@@ -19,13 +19,13 @@ export class MonitorsRunInvariant implements Invariant {
 
   constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
-    this.#monitored = packagesWithPrograms(facts.cluster).flatMap((one) => {
-      const programs = programsInStartOrder(one).filter(({ commands }) => commands.monitor !== undefined);
+    this.#monitored = packagesWithPrograms(facts.cluster).flatMap((pkg) => {
+      const programs = programsInStartOrder(pkg).filter(({ commands }) => commands.monitor !== undefined);
       return programs.map((program) => {
         const waitsMs = programs.length * MONITOR_QUEUE_WAIT_MAX_MS + SLACK_MS;
         const withinMs = Math.max(program.everyMs, programTimeoutMs(program, 'monitor')) + waitsMs;
         return {
-          owner: one.name,
+          owner: pkg.name,
           id: program.id,
           name: program.name,
           unmonitored: new ConditionTimeLimitTracker(facts, withinMs),

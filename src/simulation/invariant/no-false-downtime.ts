@@ -74,10 +74,10 @@ export class NoFalseDowntimeInvariant implements Invariant {
   ended(): void {
     const now = this.#facts.now();
     const histories = [...this.#daemons].map(([node, { runs }]) => ({ node, of: collectPackageHistories(runs, now) }));
-    for (const one of this.#clients.packages) {
+    for (const pkg of this.#clients.packages) {
       const views = histories.map(({ node, of }) => ({
         node,
-        intervals: packageAvailabilityIntervals([NOT_SEEN_YET, ...(of.get(one.name) ?? [])], now),
+        intervals: packageAvailabilityIntervals([NOT_SEEN_YET, ...(of.get(pkg.name) ?? [])], now),
       }));
       // As in `baton report`, the record of the active node can refute an outage that only a cut-off node saw.
       const outages = views.length === 0 ? [] : mergeViews(views).filter(({ kind }) => kind === 'out');
@@ -87,10 +87,10 @@ export class NoFalseDowntimeInvariant implements Invariant {
           // A planned stop counts from its first command, and the observer may stall before that command takes effect.
           const isCutShort = marks[0]!.phase === 'halting' && intervals[i + 1]?.kind === 'unknown';
           const until = isCutShort ? to + this.#facts.cluster.timing.nodeTimeoutMs : to;
-          if (!isReported || to <= from || !this.#wasServed(one, from, until)) continue;
+          if (!isReported || to <= from || !this.#wasServed(pkg, from, until)) continue;
           const outage = `${(to - from).toFixed(1)} ms from ${this.#lab.toScenarioTime(from).toFixed(0)} ms`;
           const causes = [...new Set(marks.map(({ cause }) => cause))].join(', ');
-          this.#violated(`${node} reports that package ${one.name} was down for ${outage} (${causes})`);
+          this.#violated(`${node} reports that package ${pkg.name} was down for ${outage} (${causes})`);
         }
     }
   }
@@ -99,7 +99,7 @@ export class NoFalseDowntimeInvariant implements Invariant {
     const now = this.#facts.now();
     if (now - this.#verdictsReadAt < VERDICT_EVERY_MS) return;
     this.#verdictsReadAt = now;
-    const served = new Set(this.#clients.packages.flatMap((one) => (this.#wasServed(one, now, now) ? one.name : [])));
+    const served = new Set(this.#clients.packages.flatMap((pkg) => (this.#wasServed(pkg, now, now) ? pkg.name : [])));
     for (const [node, daemon] of this.#daemons) {
       const before = daemon.downSince;
       daemon.downSince = new Map();
@@ -113,10 +113,10 @@ export class NoFalseDowntimeInvariant implements Invariant {
     }
   }
 
-  #wasServed(one: Package, from: Ms, to: Ms): boolean {
+  #wasServed(pkg: Package, from: Ms, to: Ms): boolean {
     const lagMs =
-      this.#facts.cluster.timing.nodeTimeoutMs + Math.max(RECOVERY_MS, maxPromptCheckDetectionMs(one.checks));
-    return this.#clients.wasServedThroughout(one, from - lagMs, to);
+      this.#facts.cluster.timing.nodeTimeoutMs + Math.max(RECOVERY_MS, maxPromptCheckDetectionMs(pkg.checks));
+    return this.#clients.wasServedThroughout(pkg, from - lagMs, to);
   }
 
   #violated(claim: string): void {

@@ -51,12 +51,12 @@ export class NoFlappingInvariant implements Invariant {
   isWaiting(begunBy: Ms): boolean {
     const facts = this.#facts;
     const { packages, timing } = facts.cluster;
-    return packages.some((one) => {
-      const first = one.nodes[0]!;
-      if (one.failback !== 'automatic' || !facts.host(first).powered) return false;
+    return packages.some((pkg) => {
+      const first = pkg.nodes[0]!;
+      if (pkg.failback !== 'automatic' || !facts.host(first).powered) return false;
       const dueAt =
-        begunBy + (one.failbackDelayMs ?? FAILBACK_HEALTHY_TIMEOUTS * timing.nodeTimeoutMs) + timing.nodeTimeoutMs;
-      return facts.now() < dueAt && addressesOf(one).some((address) => !facts.answering(address).includes(first));
+        begunBy + (pkg.failbackDelayMs ?? FAILBACK_HEALTHY_TIMEOUTS * timing.nodeTimeoutMs) + timing.nodeTimeoutMs;
+      return facts.now() < dueAt && addressesOf(pkg).some((address) => !facts.answering(address).includes(first));
     });
   }
 

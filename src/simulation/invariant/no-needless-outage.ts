@@ -146,9 +146,9 @@ export class NoNeedlessOutageInvariant implements Invariant {
     if (this.#facts.nodes.some((node) => this.#facts.host(node).awakeSince > from)) return;
     if (new Set(this.#facts.nodes.map((node) => this.#configurationOf(node).digest)).size > 1) return;
     const { packages } = this.#clients;
-    const served = packages.filter((one) => this.#clients.wasServedThroughout(one, from, now));
+    const served = packages.filter((pkg) => this.#clients.wasServedThroughout(pkg, from, now));
     for (const node of this.#facts.nodes) {
-      const here = served.filter((one) => this.#facts.answering(addressesOf(one)[0]!)[0] === node);
+      const here = served.filter((pkg) => this.#facts.answering(addressesOf(pkg)[0]!)[0] === node);
       if (here.length === 0) continue;
       const addresses = here.flatMap(addressesOf).filter((it) => this.#facts.floating.includes(it));
       const isDeniedRole = this.#roleDelays.mayLackRole(node) && this.#coordinatorOf(node) !== node;

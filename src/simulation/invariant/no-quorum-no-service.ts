@@ -131,7 +131,7 @@ export class NoQuorumNoServiceInvariant implements Invariant {
 
   #wasQuorate(name: string, since: Ms): boolean {
     const was = (what: string): boolean => (this.#linkedAt.get(what) ?? -Infinity) >= since;
-    const met = (one: string, other: string): boolean => was(`${one} ${other}`) && was(one) && was(other);
+    const met = (first: string, second: string): boolean => was(`${first} ${second}`) && was(first) && was(second);
     return this.#facts.nodes.some((node) => {
       if (!met(name, node)) return false;
       const hasMet = (voter: string): boolean =>
@@ -184,10 +184,10 @@ export class NoQuorumNoServiceInvariant implements Invariant {
       );
   }
 
-  #linked(one: string, other: string, carrierNets: ReadonlyMap<string, readonly string[]>): boolean {
-    if (one === other) return true;
-    const there = carrierNets.get(other)!;
-    return carrierNets.get(one)!.some((net) => there.includes(net)) && !this.#blocked(one, other);
+  #linked(first: string, second: string, carrierNets: ReadonlyMap<string, readonly string[]>): boolean {
+    if (first === second) return true;
+    const there = carrierNets.get(second)!;
+    return carrierNets.get(first)!.some((net) => there.includes(net)) && !this.#blocked(first, second);
   }
 
   #reaches(name: string): boolean {
@@ -195,7 +195,7 @@ export class NoQuorumNoServiceInvariant implements Invariant {
     return sharedDisk === null ? !this.#blocked(name, ARBITER) : sharedDisk.reaches(name);
   }
 
-  #blocked(one: string, other: string): boolean {
+  #blocked(first: string, second: string): boolean {
     const { hosts, arbiter } = this.#lab.network;
     const hostOf = (name: string) => (name === ARBITER ? arbiter!.host : hosts.get(name)!);
     const deaf = (to: string, from: string): boolean => {
@@ -204,7 +204,7 @@ export class NoQuorumNoServiceInvariant implements Invariant {
       // Take a shortcut for the common case in which nothing is blocked.
       return deafTo.size === 0 ? nics.size === 0 : [...nics.values()].every((nic) => deafTo.has(nic.mac));
     };
-    return deaf(one, other) || deaf(other, one);
+    return deaf(first, second) || deaf(second, first);
   }
 
   /**

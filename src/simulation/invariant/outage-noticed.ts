@@ -54,8 +54,8 @@ export class OutageNoticedInvariant implements Invariant {
     const outage = this.#outages.get(name);
     // A start on a nearly expired lease can serve the clients for less than the time between two samples.
     if (outage?.cause.startsWith(UNANSWERED) && event === 'package' && to === 'running') {
-      const one = this.#clients.packages.find((it) => it.name === name);
-      if (one && this.#causeSeenLocally(one) === null) this.#outages.delete(name);
+      const pkg = this.#clients.packages.find((it) => it.name === name);
+      if (pkg && this.#causeSeenLocally(pkg) === null) this.#outages.delete(name);
     }
     if (outage === undefined || outage.isNoticed) return;
     if (event === 'reachability' && to === 'unreachable') outage.isNoticed = true;
@@ -69,16 +69,16 @@ export class OutageNoticedInvariant implements Invariant {
     if (faults.length > 0) this.#faultFreeSince = now;
     const { nodeTimeoutMs } = this.#facts.cluster.timing;
     const overdue = new Map<string, string>();
-    for (const one of this.#clients.packages) {
+    for (const pkg of this.#clients.packages) {
       const from = now - VERIFIED_AFTER_MS;
-      if (this.#faultFreeSince < from && this.#clients.wasServedThroughout(one, from, now))
-        this.#witnesses.set(one.name, this.#awakeSince(from));
-      const cause = this.#causeSeenByProbes(one, faults) ?? this.#causeSeenLocally(one);
-      const known = this.#outages.get(one.name);
-      if (cause === null) this.#outages.delete(one.name);
-      else if (known?.cause !== cause) this.#outages.set(one.name, { cause, since: now });
-      else if (now - known.since >= Math.max(WITHIN_MS, maxPromptCheckDetectionMs(one.checks) + nodeTimeoutMs))
-        overdue.set(one.name, `clients have been cut off for ${(now - known.since).toFixed(0)} ms: ${cause}`);
+      if (this.#faultFreeSince < from && this.#clients.wasServedThroughout(pkg, from, now))
+        this.#witnesses.set(pkg.name, this.#awakeSince(from));
+      const cause = this.#causeSeenByProbes(pkg, faults) ?? this.#causeSeenLocally(pkg);
+      const known = this.#outages.get(pkg.name);
+      if (cause === null) this.#outages.delete(pkg.name);
+      else if (known?.cause !== cause) this.#outages.set(pkg.name, { cause, since: now });
+      else if (now - known.since >= Math.max(WITHIN_MS, maxPromptCheckDetectionMs(pkg.checks) + nodeTimeoutMs))
+        overdue.set(pkg.name, `clients have been cut off for ${(now - known.since).toFixed(0)} ms: ${cause}`);
     }
     if (overdue.size === 0) return;
     // A daemon that has just started or resumed has yet to hear from its peers.
@@ -96,29 +96,29 @@ export class OutageNoticedInvariant implements Invariant {
     );
   }
 
-  #causeSeenLocally(one: Package): string | null {
-    for (const address of addressesOf(one).filter((it) => this.#facts.floating.includes(it))) {
+  #causeSeenLocally(pkg: Package): string | null {
+    for (const address of addressesOf(pkg).filter((it) => this.#facts.floating.includes(it))) {
       const [node, second] = this.#facts.answering(address);
       if (node === undefined) return `${UNANSWERED} ${address}`;
       if (second !== undefined) continue;
       const nics = [...this.#lab.network.hosts.get(node)!.nics.values()];
       if (!nics.some((nic) => nic.carrier && nic.has(address))) return `${address} has no link on ${node}`;
-      if (!actualServiceState(this.#lab, node, one, 'serving').isOn) return `its service is dead on ${node}`;
+      if (!actualServiceState(this.#lab, node, pkg, 'serving').isOn) return `its service is dead on ${node}`;
     }
     return null;
   }
 
-  #causeSeenByProbes(one: Package, faults: readonly Fault[]): string | null {
+  #causeSeenByProbes(pkg: Package, faults: readonly Fault[]): string | null {
     const causes = faults.filter(({ fault }) => !NODE_FAULTS.includes(fault));
     if (causes.length === 0 || !causes.every(({ fault }) => fault === 'block-service' || PATH_FAULTS.includes(fault)))
       return null;
     const now = this.#facts.now();
     // No daemon stores that a probe has succeeded, so one that saw it must still run.
-    if (!this.#awakeSince(now).some((node) => this.#witnesses.get(one.name)?.includes(node))) return null;
-    const isChecked = causes.length === faults.length && hasOutsideCheck(one);
-    for (const address of addressesOf(one)) {
+    if (!this.#awakeSince(now).some((node) => this.#witnesses.get(pkg.name)?.includes(node))) return null;
+    const isChecked = causes.length === faults.length && hasOutsideCheck(pkg);
+    for (const address of addressesOf(pkg)) {
       const isObservable = (fault: Fault): boolean =>
-        fault.fault === 'block-service' ? isChecked : this.#isSeenByPings(one, address, fault);
+        fault.fault === 'block-service' ? isChecked : this.#isSeenByPings(pkg, address, fault);
       if (causes.every(isObservable) && this.#clients.clientGaps(address).some(({ toMs }) => toMs === now))
         return `${address} is unreachable (${faults.map(({ fault }) => fault).join(', ')})`;
     }
@@ -126,12 +126,12 @@ export class OutageNoticedInvariant implements Invariant {
   }
 
   /** Returns whether every node has a ping target whose replies to the address would meet the fault. */
-  #isSeenByPings(one: Package, address: string, fault: Fault): boolean {
+  #isSeenByPings(pkg: Package, address: string, fault: Fault): boolean {
     const { clients, router } = this.#lab.network;
     const faulty = (('host' in fault && clients.get(fault.host)) || router)?.host;
-    const ip = one.resources.filter((it) => it.kind === 'address').find((it) => it.address.address === address);
-    if (ip === undefined || one.reachability?.ping === false) return false;
-    return one.nodes.every((node) =>
+    const ip = pkg.resources.filter((it) => it.kind === 'address').find((it) => it.address.address === address);
+    if (ip === undefined || pkg.reachability?.ping === false) return false;
+    return pkg.nodes.every((node) =>
       pingTargetsOf(this.#facts.cluster, node, ip.net).some(
         (target) => target.family === ip.address.family && faulty?.owns(target.address),
       ),

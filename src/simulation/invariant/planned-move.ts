@@ -36,7 +36,7 @@ export class PlannedMoveInvariant implements Invariant {
     if (event !== 'placed') return;
     for (const { prefix } of floatingAddressesOfPackage(cluster, name)) this.#moves.delete(prefix.address);
     if (cause !== 'operator' || to === undefined || from === to || this.#facts.calmSince() === Infinity) return;
-    if (packagesWithPrograms(cluster).some((one) => one.name === name)) return;
+    if (packagesWithPrograms(cluster).some((pkg) => pkg.name === name)) return;
     const since = this.#facts.now();
     for (const { prefix } of floatingAddressesOfPackage(cluster, name))
       this.#moves.set(prefix.address, { to, package: name, since, unreachableSince: null });

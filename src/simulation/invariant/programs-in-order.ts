@@ -70,17 +70,17 @@ export class ProgramOrderInvariant implements Invariant {
     const before = this.#opened.get(node) ?? [];
     this.#opened.set(node, held);
     const { cluster } = this.#lab.network.daemons.get(node)!.node!.options;
-    for (const one of packagesWithPrograms(cluster)) {
-      const [address] = floatingAddressesOfPackage(cluster, one.name).map(({ prefix }) => prefix.address);
-      if (one.answers === 'in-order' || !held.includes(address!) || before.includes(address!)) continue;
+    for (const pkg of packagesWithPrograms(cluster)) {
+      const [address] = floatingAddressesOfPackage(cluster, pkg.name).map(({ prefix }) => prefix.address);
+      if (pkg.answers === 'in-order' || !held.includes(address!) || before.includes(address!)) continue;
       // Skip the check after recent faults, because a delayed request to unblock the addresses may come when a program
       // is already being restarted.
-      if (!this.#isCalm(one)) continue;
-      const started = this.#runsOf(node, one.name).filter((run) => run.does === 'start' && hasEnded(run));
-      if (started.length < one.resources.filter((it) => isProgram(it) && !it.deferred).length)
+      if (!this.#isCalm(pkg)) continue;
+      const started = this.#runsOf(node, pkg.name).filter((run) => run.does === 'start' && hasEnded(run));
+      if (started.length < pkg.resources.filter((it) => isProgram(it) && !it.deferred).length)
         this.#facts.violated(
           'S11',
-          `${node} opened its gate for package ${one.name} before the package's programs were running`,
+          `${node} opened its gate for package ${pkg.name} before the package's programs were running`,
         );
     }
   }
@@ -113,45 +113,45 @@ export class ProgramOrderInvariant implements Invariant {
       wrong('before the program was stopped');
     if (run.kind !== 'service') this.#notStopped.add(key);
     const machine = this.#lab.network.daemons.get(node)!.node!;
-    const one = machine.cluster.packages.find(({ name }) => name === run.package)!;
-    const inOrder = one.resources.filter(isProgram).sort((a, b) => Number(a.deferred) - Number(b.deferred));
+    const pkg = machine.cluster.packages.find(({ name }) => name === run.package)!;
+    const inOrder = pkg.resources.filter(isProgram).sort((a, b) => Number(a.deferred) - Number(b.deferred));
     if (inOrder[others.filter(({ does }) => does === 'start').length]?.id !== run.program) wrong('in the wrong order');
-    const draining = one.drainMs === undefined ? undefined : relaySource(machine, one.name);
+    const draining = pkg.drainMs === undefined ? undefined : relaySource(machine, pkg.name);
     const otherNode = this.#facts.nodes.find(
-      (other) => other !== node && other !== draining && this.#keeper(other).runningPrograms(one.name).length > 0,
+      (other) => other !== node && other !== draining && this.#keeper(other).runningPrograms(pkg.name).length > 0,
     );
     // Exclusive packages are exempt here, because a node that is cut off from the storage keeps its mount. Rule S14 (no
     // disk is mounted on two nodes) covers them.
-    if (otherNode !== undefined && !one.exclusive && !inOrder[0]!.warm && this.#isCalm(one))
+    if (otherNode !== undefined && !pkg.exclusive && !inOrder[0]!.warm && this.#isCalm(pkg))
       wrong(`before ${otherNode} had stopped the program`);
-    if (environment['BATON_REASON'] === 'restart') this.#restarted(node, one, run);
+    if (environment['BATON_REASON'] === 'restart') this.#restarted(node, pkg, run);
   }
 
   /**
    * Checks that a program is not restarted too often. The limit is the sum of all programs' `restarts`, because a
    * program also restarts whenever an earlier one does, plus one for its first start.
    */
-  #restarted(node: string, one: Package, run: ProgramRun): void {
-    const programs = one.resources.filter(isProgram);
+  #restarted(node: string, pkg: Package, run: ProgramRun): void {
+    const programs = pkg.resources.filter(isProgram);
     const most = programs.reduce((sum, { restarts }) => sum + restarts, 1);
     // Count starts over only half of the restart window. baton counts failures, and because stops take time, the starts
     // may be closer together than those failures.
     const withinMs = Math.min(...programs.map(({ restartWindowMs }) => restartWindowMs)) / 2;
-    const known = this.#restarts.get(`${node} ${one.name}`) ?? {};
-    this.#restarts.set(`${node} ${one.name}`, known);
+    const known = this.#restarts.get(`${node} ${pkg.name}`) ?? {};
+    this.#restarts.set(`${node} ${pkg.name}`, known);
     const now = this.#facts.now();
     const times = [...(known[run.program] ?? []).filter((at) => now - at < withinMs), now];
     known[run.program] = times;
     if (times.length > most)
       this.#facts.violated(
         'L6',
-        `${node} restarted program ${run.name} of package ${one.name} ${times.length} times, which is more than allowed`,
+        `${node} restarted program ${run.name} of package ${pkg.name} ${times.length} times, which is more than allowed`,
       );
   }
 
-  #isCalm(one: Package): boolean {
+  #isCalm(pkg: Package): boolean {
     const { cluster, nodes } = this.#facts;
-    const since = this.#facts.now() - SETTLED_TIMEOUTS * cluster.timing.nodeTimeoutMs - maxMoveDelayFromProgramsMs(one);
+    const since = this.#facts.now() - SETTLED_TIMEOUTS * cluster.timing.nodeTimeoutMs - maxMoveDelayFromProgramsMs(pkg);
     return this.#facts.calmSince() <= since && nodes.every((node) => this.#facts.host(node).awakeSince <= since);
   }
 

@@ -12,9 +12,9 @@ const VERIFY_SPACING_MS: Ms = 2000;
 export function findMisdirectedAddresses({ provider, daemons }: Network): string[] {
   if (provider === null) return [];
   return [...daemons].flatMap(([name, { node, awake }]) =>
-    (node && awake ? providerTargets(node.cluster) : []).flatMap(({ label, package: one }) => {
+    (node && awake ? providerTargets(node.cluster) : []).flatMap(({ label, package: pkg }) => {
       const assigned = provider.assignedNode(label);
-      if (node!.state.jobs[one]?.state !== 'running' || assigned === name) return [];
+      if (node!.state.jobs[pkg]?.state !== 'running' || assigned === name) return [];
       return [`the provider directs ${label} to ${assigned ?? 'no node'}, but the active node is ${name}`];
     }),
   );

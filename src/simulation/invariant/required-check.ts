@@ -53,11 +53,11 @@ export class RequiredCheckInvariant implements Invariant {
         this.#firstRun.set(this.#bootOf(node), runsSince);
     }
     const { disturbances } = this.#lab;
-    for (const one of this.#packages) {
-      const answering = this.#answering(one);
-      for (const node of answering) if (!this.#owners.get(one.name)?.includes(node)) this.#begins(one, node);
-      this.#owners.set(one.name, answering);
-      if (disturbances !== this.#disturbances) this.#checkLater(one, disturbances);
+    for (const pkg of this.#packages) {
+      const answering = this.#answering(pkg);
+      for (const node of answering) if (!this.#owners.get(pkg.name)?.includes(node)) this.#begins(pkg, node);
+      this.#owners.set(pkg.name, answering);
+      if (disturbances !== this.#disturbances) this.#checkLater(pkg, disturbances);
     }
     this.#disturbances = disturbances;
   }
@@ -66,29 +66,29 @@ export class RequiredCheckInvariant implements Invariant {
     return `${node} ${this.#facts.host(node).powerLosses}`;
   }
 
-  #begins(one: Package, node: string): void {
-    const { isOn, since } = actualServiceState(this.#lab, node, one, 'required');
+  #begins(pkg: Package, node: string): void {
+    const { isOn, since } = actualServiceState(this.#lab, node, pkg, 'required');
     if (isOn || !this.#hasFirstFile(node)) return;
     const hasNeverPassed = since <= (this.#firstRun.get(this.#bootOf(node)) ?? -Infinity);
-    if (hasNeverPassed || (this.#mustKnow(one, node, since) && this.#obeysChecks(node)))
+    if (hasNeverPassed || (this.#mustKnow(pkg, node, since) && this.#obeysChecks(node)))
       this.#facts.violated(
         'S17',
-        `${node} started to serve package ${one.name}, although a required health check is failing there`,
+        `${node} started to serve package ${pkg.name}, although a required health check is failing there`,
       );
   }
 
-  #checkLater(one: Package, disturbances: number): void {
-    this.#facts.after(this.#withinMs(one), () => {
+  #checkLater(pkg: Package, disturbances: number): void {
+    this.#facts.after(this.#withinMs(pkg), () => {
       if (this.#lab.disturbances !== disturbances) return;
-      const failing = one.nodes.filter((node) => !actualServiceState(this.#lab, node, one, 'required').isOn);
+      const failing = pkg.nodes.filter((node) => !actualServiceState(this.#lab, node, pkg, 'required').isOn);
       if (failing.length === 0) return;
-      for (const node of this.#answering(one))
-        if (failing.includes(node) && this.#mustKnow(one, node, -Infinity) && this.#obeysChecks(node))
+      for (const node of this.#answering(pkg))
+        if (failing.includes(node) && this.#mustKnow(pkg, node, -Infinity) && this.#obeysChecks(node))
           this.#facts.violated(
             'S17',
-            `${node} still answers for package ${one.name}, although a required health check has been failing there for ${this.#withinMs(one).toFixed(0)} ms`,
+            `${node} still answers for package ${pkg.name}, although a required health check has been failing there for ${this.#withinMs(pkg).toFixed(0)} ms`,
           );
-      this.#checkLater(one, disturbances);
+      this.#checkLater(pkg, disturbances);
     });
   }
 
@@ -102,9 +102,9 @@ export class RequiredCheckInvariant implements Invariant {
   }
 
   /** Returns whether the node has had the time to notice a failure that began at `since`, and to act on it. */
-  #mustKnow(one: Package, node: string, since: Ms): boolean {
+  #mustKnow(pkg: Package, node: string, since: Ms): boolean {
     const forMs = this.#facts.now() - Math.max(since, this.#facts.host(node).awakeSince);
-    return forMs >= this.#withinMs(one) && this.#lab.activeFaults.every(({ fault }) => CLEAN_FAULTS.includes(fault));
+    return forMs >= this.#withinMs(pkg) && this.#lab.activeFaults.every(({ fault }) => CLEAN_FAULTS.includes(fault));
   }
 
   #obeysChecks(node: string): boolean {

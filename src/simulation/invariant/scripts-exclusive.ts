@@ -22,7 +22,7 @@ const NEXT: Readonly<Record<JobState, readonly JobState[]>> = {
 };
 
 function isExclusive({ packages }: Cluster, name: string): boolean {
-  return packages.some((one) => one.name === name && one.exclusive);
+  return packages.some((pkg) => pkg.name === name && pkg.exclusive);
 }
 
 /** Returns the node from which the package is being relayed to this one, or undefined if there is no such move. */
@@ -68,7 +68,7 @@ export class OneScriptAtATimeInvariant implements Invariant {
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind !== 'file-taken') return;
     for (const { name } of [...machine.cluster.packages, ...input.cluster.packages])
-      if (![machine, input].every(({ cluster }) => cluster.packages.some((one) => one.name === name)))
+      if (![machine, input].every(({ cluster }) => cluster.packages.some((pkg) => pkg.name === name)))
         this.#jobs.set(`${node} ${name}`, 'halted');
   }
 

@@ -23,7 +23,7 @@ export class StrayProgramHandledInvariant implements Invariant {
   readonly name = 'S18';
   readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
-  readonly #packages: { one: Package; unreported: ConditionTimeLimitTracker }[];
+  readonly #packages: { pkg: Package; unreported: ConditionTimeLimitTracker }[];
   /** The time at which a node raised the alarm for a program that was started outside baton, keyed by `node package`. */
   readonly #reportedAt = new Map<string, Ms>();
   /** The last time at which any fault was active, other than a program that was started outside baton. */
@@ -32,14 +32,14 @@ export class StrayProgramHandledInvariant implements Invariant {
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
-    const withinMs = (one: Package): Ms =>
-      programsInStartOrder(one).reduce(
+    const withinMs = (pkg: Package): Ms =>
+      programsInStartOrder(pkg).reduce(
         (sum, program) => sum + programTimeoutMs(program, 'look'),
         STANDBY_PROGRAM_PROBE_INTERVAL_MS + SLACK_MS,
       );
     this.#packages = facts.cluster.packages
       .filter(({ exclusive }) => exclusive)
-      .map((one) => ({ one, unreported: new ConditionTimeLimitTracker(facts, withinMs(one)) }));
+      .map((pkg) => ({ pkg, unreported: new ConditionTimeLimitTracker(facts, withinMs(pkg)) }));
   }
 
   isWaiting(begunBy: Ms): boolean {
@@ -57,20 +57,20 @@ export class StrayProgramHandledInvariant implements Invariant {
       input.run.does === 'look' &&
       input.run.isGone &&
       input.run.outcome?.how !== 'exited';
-    for (const { one, unreported } of this.#packages) {
-      const key = `${node} ${one.name}`;
-      const [stray] = keeper.strays(one.name);
-      const isReported = stray !== undefined && `unclean ${one.name}` in state.takeover.alarms;
+    for (const { pkg, unreported } of this.#packages) {
+      const key = `${node} ${pkg.name}`;
+      const [stray] = keeper.strays(pkg.name);
+      const isReported = stray !== undefined && `unclean ${pkg.name}` in state.takeover.alarms;
       if (!isReported) this.#reportedAt.delete(key);
       else if (!this.#reportedAt.has(key)) this.#reportedAt.set(key, this.#facts.now());
-      const isStandby = state.jobs[one.name]?.state === 'halted' && state.takeover.stopping === null;
+      const isStandby = state.jobs[pkg.name]?.state === 'halted' && state.takeover.stopping === null;
       const isDue =
-        stray !== undefined && !isReported && isStandby && !isUnanswered && !keeper.hasMonitorFault(one.name);
+        stray !== undefined && !isReported && isStandby && !isUnanswered && !keeper.hasMonitorFault(pkg.name);
       unreported.note(node, key, isDue, () => {
-        if (keeper.strays(one.name).length > 0)
+        if (keeper.strays(pkg.name).length > 0)
           this.#facts.violated(
             'S18',
-            `program ${stray!.name} of package ${one.name} is running on the standby node ${node}, and no alarm was raised`,
+            `program ${stray!.name} of package ${pkg.name} is running on the standby node ${node}, and no alarm was raised`,
           );
       });
     }

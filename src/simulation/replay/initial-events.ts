@@ -26,7 +26,7 @@ export function statusToInitialEvents(status: NodeStatus): JournalEntry[] {
     ...(membership === null ? [] : membershipOf(membership).map((entry) => toEvent(entry))),
     ...(gate === 'off' ? [] : [toEvent({ event: 'gate', to: gate })]),
     ...packages
-      .filter((one) => one.node === node && one.state !== 'halted')
+      .filter((pkg) => pkg.node === node && pkg.state !== 'halted')
       .map(({ name, state }) => toEvent({ event: 'package', package: name, to: state })),
     ...alarms.map(({ what }) => toEvent({ event: 'alarm-raised' }, what)),
   ];

@@ -66,11 +66,11 @@ export class RecordedAddressOwnership {
 
 /** Returns the periods in which two nodes owned one address for longer than the uncertainty between their clocks. */
 export function findOwnerOverlaps(holds: readonly OwnershipInterval[], uncertaintyMs: Ms): SplitBrainInterval[] {
-  return holds.flatMap((one, i) =>
+  return holds.flatMap((hold, i) =>
     holds.slice(i + 1).flatMap((other) => {
-      const [fromMs, toMs] = [Math.max(one.fromMs, other.fromMs), Math.min(one.toMs, other.toMs)];
-      if (one.address !== other.address || one.node === other.node || toMs - fromMs <= uncertaintyMs) return [];
-      return [{ address: one.address, nodes: [one.node, other.node], fromMs, toMs }];
+      const [fromMs, toMs] = [Math.max(hold.fromMs, other.fromMs), Math.min(hold.toMs, other.toMs)];
+      if (hold.address !== other.address || hold.node === other.node || toMs - fromMs <= uncertaintyMs) return [];
+      return [{ address: hold.address, nodes: [hold.node, other.node], fromMs, toMs }];
     }),
   );
 }

@@ -97,13 +97,13 @@ function findUntestedPackages(
  * which fail with it anyway.
  */
 function buildFaultPairs(parts: readonly FailableComponent[]): AuditCase[] {
-  return parts.flatMap((one, i) =>
+  return parts.flatMap((component, i) =>
     parts.slice(i + 1).flatMap((other): AuditCase[] => {
       const isWithin = (part: FailableComponent, whole: FailableComponent): boolean =>
         (whole.kind === 'node' && part.node === whole.name) ||
         (whole.kind === 'card' && whole.ways[0]!.includes(part.ways[0]![0]!));
-      if (isWithin(one, other) || isWithin(other, one)) return [];
-      return [{ parts: [one, other], faults: [...new Set([...one.ways[0]!, ...other.ways[0]!])] }];
+      if (isWithin(component, other) || isWithin(other, component)) return [];
+      return [{ parts: [component, other], faults: [...new Set([...component.ways[0]!, ...other.ways[0]!])] }];
     }),
   );
 }

@@ -70,13 +70,13 @@ function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, 
   const hasArbiterHost = ({ cluster }: WhatIfClusterInput): boolean => arbiterHosts(cluster).length > 0;
   const { quorum } = (hasArbiterHost(now) ? now : next).cluster;
   // One simulated etcd serves as the arbiter for both configurations.
-  const [first, second] = [now, next].map((one) => {
+  const [first, second] = [now, next].map((input) => {
     const cluster: Cluster = {
       ...both,
-      fenceAgents: one.cluster.fenceAgents,
-      quorum: hasArbiterHost(one) ? quorum! : 'none',
+      fenceAgents: input.cluster.fenceAgents,
+      quorum: hasArbiterHost(input) ? quorum! : 'none',
     };
-    return buildSimulationModel({ ...one, cluster, wiring });
+    return buildSimulationModel({ ...input, cluster, wiring });
   });
   const { scenario, fromMs } = buildWhatIfScenario(now, []);
   const gone = Object.fromEntries(Object.keys(first!.cluster).map((key) => [key, undefined]));
@@ -99,7 +99,7 @@ function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, 
 }
 
 /** Merges the nodes, NICs, ping targets and addresses of both configurations, all of which the simulated network needs. */
-function union(one: Cluster, other: Cluster): Cluster {
+function union(first: Cluster, second: Cluster): Cluster {
   const joinNets = (a: NodeNet, b: NodeNet): NodeNet => ({
     ...a,
     standby: [...new Set([...a.standby, b.primary, ...b.standby])].filter((nic) => nic !== a.primary),
@@ -113,22 +113,22 @@ function union(one: Cluster, other: Cluster): Cluster {
     ...a,
     nets: joined(a.nets, b.nets, ({ net }) => net, joinNets),
   });
-  const known = floatingAddressMap(one);
-  const added = other.packages.map((it) => ({
+  const known = floatingAddressMap(first);
+  const added = second.packages.map((it) => ({
     ...it,
     name: `${it.name} next`,
     resources: it.resources.filter((resource) => resource.kind === 'address' && !known.has(resource.address.address)),
   }));
   return {
-    ...one,
+    ...first,
     nets: joined(
-      one.nets,
-      other.nets,
+      first.nets,
+      second.nets,
       ({ name }) => name,
       (a, b) => ({ ...a, targets: [...a.targets, ...b.targets], ...(b.routed && { routed: true }) }),
     ),
-    nodes: joined(one.nodes, other.nodes, ({ name }) => name, joinNodes),
-    packages: [...one.packages, ...added],
+    nodes: joined(first.nodes, second.nodes, ({ name }) => name, joinNodes),
+    packages: [...first.packages, ...added],
   };
 }
 

@@ -190,12 +190,12 @@ function currentStateFix({ cluster, standing }: WhatIfClusterInput, lost: Readon
 
 /** Returns the fix for packages that could not fail over to another node. */
 function packagesFix(cluster: Cluster, lost: ReadonlySet<string>): string {
-  const names = (which: (one: Cluster['packages'][number]) => boolean): string =>
+  const names = (which: (pkg: Cluster['packages'][number]) => boolean): string =>
     cluster.packages
-      .filter((one) => lost.has(one.name) && which(one))
+      .filter((pkg) => lost.has(pkg.name) && which(pkg))
       .map(({ name }) => name)
       .join(', ');
-  const lone = names((one) => one.nodes.length < 2);
+  const lone = names((pkg) => pkg.nodes.length < 2);
   if (lone) return `Add a standby node to the "nodes" list of ${lone}.`;
   const bound = names(({ failover }) => failover === 'never' || failover === 'manual');
   if (bound) return `Set "failover: configured-node" for ${bound}. The current setting prevents automatic failover.`;

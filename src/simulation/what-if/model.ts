@@ -223,7 +223,9 @@ function withArbiter(
   }
   // The subnet has no free address, so an existing client also acts as the arbiter.
   const [host, guest] =
-    Object.entries(clients).find(([, one]) => one.switch === segmentForArbiter.hub && one.addresses.length > 0) ?? [];
+    Object.entries(clients).find(
+      ([, client]) => client.switch === segmentForArbiter.hub && client.addresses.length > 0,
+    ) ?? [];
   if (host === undefined)
     throw new FaultError(
       `the simulator needs a free address on network ${segmentForArbiter.nets[0]!} for the arbiter, but the subnet has none`,

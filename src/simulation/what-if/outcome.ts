@@ -113,9 +113,9 @@ function unprobedOutage({ holds, endedAt }: ScenarioReport, address: string, fro
   if (answered.length === 0) return { ms: 0, forGood: false };
   let until = answered[0]!.toMs;
   let longest = 0;
-  for (const one of answered) {
-    longest = Math.max(longest, one.fromMs - until);
-    until = Math.max(until, one.toMs);
+  for (const hold of answered) {
+    longest = Math.max(longest, hold.fromMs - until);
+    until = Math.max(until, hold.toMs);
   }
   const forGood = endedAt - until > ANSWERED_MS;
   return { ms: forGood ? Math.max(longest, endedAt - until) : longest, forGood };

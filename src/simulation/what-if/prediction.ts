@@ -75,18 +75,18 @@ export async function predictFaultImpact(
   const sortedFaults = [...faults].sort((a, b) => a.at - b.at);
   const runs: SimulationResult[] = [];
   for (let seed = 1; seed <= options.rehearsals; seed++) {
-    const one = await simulateFaults(situation, sortedFaults, {
+    const result = await simulateFaults(situation, sortedFaults, {
       seed,
       onProgress: (simulatedMs) => options.onProgress?.(seed, simulatedMs),
       ...(options.signal && { signal: options.signal }),
     });
     options.signal?.throwIfAborted();
-    if (one.report.broken !== undefined)
+    if (result.report.broken !== undefined)
       throw new SimulationError(
         sortedFaults.map(({ fault }) => fault),
-        one.report.broken,
+        result.report.broken,
       );
-    runs.push(one);
+    runs.push(result);
   }
   const outcomes = runs.map((one) => computeOutcome(situation, one));
   const [first] = runs;

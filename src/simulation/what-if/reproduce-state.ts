@@ -57,9 +57,9 @@ export async function reproduceClusterState(
  */
 function isFullyHealthy(standing: DeviationsFromHealthyCluster): boolean {
   return Object.entries(standing).every(
-    ([key, one]: [string, DeviationsFromHealthyCluster[keyof DeviationsFromHealthyCluster]]) => {
-      if (key === 'coordinator' || one === null || one === false) return true;
-      return typeof one === 'object' && Object.keys(one).length === 0;
+    ([key, value]: [string, DeviationsFromHealthyCluster[keyof DeviationsFromHealthyCluster]]) => {
+      if (key === 'coordinator' || value === null || value === false) return true;
+      return typeof value === 'object' && Object.keys(value).length === 0;
     },
   );
 }
@@ -77,7 +77,7 @@ async function replayOperatorCommands(
   };
   const status = await lab.status(firstNode!);
   for (const [name, node] of Object.entries(standing.holders))
-    if (status?.packages.find((one) => one.name === name)?.node !== node)
+    if (status?.packages.find((pkg) => pkg.name === name)?.node !== node)
       await runCommand(firstNode!, 'package', 'move', name, '--to', node);
   for (const name of standing.stopped) await runCommand(firstNode!, 'package', 'halt', name);
   for (const name of standing.disabled) await runCommand(firstNode!, 'package', 'disable', name);
@@ -200,14 +200,14 @@ async function differences(
 ): Promise<string[]> {
   const status = living[0] === undefined ? null : await lab.status(living[0]);
   const wrong = Object.entries(standing.holders).flatMap(([name, node]) => {
-    const found = status?.packages.find((one) => one.name === name)?.node ?? null;
+    const found = status?.packages.find((pkg) => pkg.name === name)?.node ?? null;
     return found === node ? [] : [`package ${name} runs on ${node}, but on ${found ?? 'no node'} in the simulator`];
   });
   for (const name of standing.stopped)
-    if (status?.packages.find((one) => one.name === name)?.state !== 'halted')
+    if (status?.packages.find((pkg) => pkg.name === name)?.state !== 'halted')
       wrong.push(`package ${name} is stopped, but it runs in the simulator`);
   for (const { node, package: name } of standing.bans)
-    if (!status?.packages.find((one) => one.name === name)?.barred?.includes(node))
+    if (!status?.packages.find((pkg) => pkg.name === name)?.barred?.includes(node))
       wrong.push(`package ${name} is banned from ${node}, but the ban is missing in the simulator`);
   for (const [node, tests] of Object.entries(standing.failedTests ?? {}))
     for (const test of tests.filter((it) => it.endsWith('-route')))

@@ -174,7 +174,7 @@ function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFr
         : [{ node, net: name, nic: carrier }];
     }),
     holders: Object.fromEntries(
-      packages.flatMap((one) => (one.node !== null && one.state !== 'halted' ? [[one.name, one.node]] : [])),
+      packages.flatMap((pkg) => (pkg.node !== null && pkg.state !== 'halted' ? [[pkg.name, pkg.node]] : [])),
     ),
     // If the cluster has quorum, a package that is still assigned to an offline node must have been stopped by an
     // operator, because it would otherwise have failed over.
@@ -185,9 +185,9 @@ function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFr
       )
       .map(({ name }) => name),
     disabled: packages
-      .filter(({ name, enabled }) => !enabled && cluster.packages.find((one) => one.name === name)?.enabled === true)
+      .filter(({ name, enabled }) => !enabled && cluster.packages.find((pkg) => pkg.name === name)?.enabled === true)
       .map(({ name }) => name),
-    failingChecks: packages.flatMap((one) => [...failingChecksOf(cluster, one), ...failingWeightedChecksOf(one)]),
+    failingChecks: packages.flatMap((pkg) => [...failingChecksOf(cluster, pkg), ...failingWeightedChecksOf(pkg)]),
     bans: packages.flatMap(({ name, barred = [] }) =>
       barred.filter((at) => !mute.includes(at)).map((at) => ({ node: at, package: name })),
     ),
@@ -203,7 +203,7 @@ function isProviderFailing({ provider }: PackageStatus): boolean {
 }
 
 function failingChecksOf({ packages }: Cluster, { name, checks = {} }: PackageStatus): FailingCheck[] {
-  const configured = packages.find((one) => one.name === name)?.checks ?? [];
+  const configured = packages.find((pkg) => pkg.name === name)?.checks ?? [];
   return Object.entries(checks).flatMap(([node, { passes, fails, isRequired, isReplica }]): FailingCheck[] => {
     if (passes !== false) return [];
     // Two checks can have the same text, such as two commands that run the same program.

@@ -76,11 +76,11 @@ function providerWarning({ name }: Package): string {
   return `Every failover of package ${name} needs the provider's API. A failing API alone causes no outage, but after a failover, ${name} is down until the API works again.`;
 }
 
-function unmonitoredWarnings(one: Package): string[] {
-  return programsInStartOrder(one).some(({ kind, commands }) => kind === 'service' || commands.monitor !== undefined)
+function unmonitoredWarnings(pkg: Package): string[] {
+  return programsInStartOrder(pkg).some(({ kind, commands }) => kind === 'service' || commands.monitor !== undefined)
     ? []
     : [
-        `No program of package ${one.name} has a monitor command. If a program dies, baton will neither restart it nor move the package.`,
+        `No program of package ${pkg.name} has a monitor command. If a program dies, baton will neither restart it nor move the package.`,
       ];
 }
 
@@ -131,15 +131,15 @@ function sharedByHeartbeats({ cluster, wiring }: WhatIfClusterInput): string[] {
       : [];
   });
   const nics = cluster.nodes.flatMap((node) =>
-    node.nets.flatMap((one, i) =>
+    node.nets.flatMap((nodeNet, i) =>
       node.nets.slice(i + 1).flatMap((other) => {
-        if (![one, other].every(({ net }) => carrying.includes(net))) return [];
+        if (![nodeNet, other].every(({ net }) => carrying.includes(net))) return [];
         const cards = [other.primary, ...other.standby].map(physicalNicName);
-        const shared = [one.primary, ...one.standby].map(physicalNicName).find((card) => cards.includes(card));
+        const shared = [nodeNet.primary, ...nodeNet.standby].map(physicalNicName).find((card) => cards.includes(card));
         return shared === undefined
           ? []
           : [
-              `The heartbeat networks ${one.net} and ${other.net} share the physical interface ${node.name}.${shared}, so they fail together if that interface fails.`,
+              `The heartbeat networks ${nodeNet.net} and ${other.net} share the physical interface ${node.name}.${shared}, so they fail together if that interface fails.`,
             ];
       }),
     ),

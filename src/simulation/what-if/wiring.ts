@@ -67,13 +67,13 @@ export function inferWiring(cluster: Cluster, connectivity: readonly Connectivit
     const center = bridges.length === 1 ? bridges[0] : routers;
     const hub = center?.bridge ?? (trunked > 1 ? `${core}/${nets[0]!}` : core);
     wiring.segments.push({ nets, bridges, hub });
-    for (const one of bridges) {
-      const known = (wiring.switches[one.switch] ??= { bridges: [], nics: [], nets: [] });
-      known.bridges.push(one.bridge);
-      known.nics.push(...one.nics);
+    for (const bridge of bridges) {
+      const known = (wiring.switches[bridge.switch] ??= { bridges: [], nics: [], nets: [] });
+      known.bridges.push(bridge.bridge);
+      known.nics.push(...bridge.nics);
       known.nets.push(...nets);
-      if (one === routers) known.isRouters = true;
-      if (one.bridge !== hub) (wiring.trunks[`${one.switch}-${core}`] ??= []).push(`${one.bridge}-${hub}`);
+      if (bridge === routers) known.isRouters = true;
+      if (bridge.bridge !== hub) (wiring.trunks[`${bridge.switch}-${core}`] ??= []).push(`${bridge.bridge}-${hub}`);
     }
   }
   const uplinks = Object.keys(wiring.trunks);
@@ -91,16 +91,16 @@ export function inferWiring(cluster: Cluster, connectivity: readonly Connectivit
 function segmentsOf(cluster: Cluster): string[][] {
   const segments = cluster.nets.map(({ name }) => [name]);
   for (const { nets } of cluster.nodes)
-    for (const one of nets)
+    for (const nodeNet of nets)
       for (const other of nets)
-        if (one !== other && one.standby.some((nic) => other.standby.includes(nic)))
-          merge(segments, one.net, other.net);
+        if (nodeNet !== other && nodeNet.standby.some((nic) => other.standby.includes(nic)))
+          merge(segments, nodeNet.net, other.net);
   return segments;
 }
 
-function merge(groups: string[][], one: string, other: string): void {
-  const into = groups.find((group) => group.includes(one))!;
-  const from = groups.find((group) => group.includes(other))!;
+function merge(groups: string[][], first: string, second: string): void {
+  const into = groups.find((group) => group.includes(first))!;
+  const from = groups.find((group) => group.includes(second))!;
   if (into === from) return;
   into.push(...from);
   groups.splice(groups.indexOf(from), 1);

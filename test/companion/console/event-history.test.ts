@@ -88,7 +88,7 @@ describe('a series of faults observed from gamma', () => {
       summary: 'Waiting for details from alpha, beta.',
     });
     const { status } = well.daemon;
-    const packages = status.packages.map((one) => ({ ...one, state: 'halted' as const, enabled: false }));
+    const packages = status.packages.map((pkg) => ({ ...pkg, state: 'halted' as const, enabled: false }));
     expect(computeHealthBanner(consoleSnapshot(well.cluster, { ...status, packages })).summary).toBe(
       'There are no alarms or locks. Stopped by an operator: web.',
     );
@@ -109,7 +109,7 @@ describe('a series of faults observed from gamma', () => {
   test('a package that runs but fails its health check is critical in the banner, the tile and its card', () => {
     const { cluster, daemon } = snapshots[0]!;
     const checks = { alpha: { passes: false, fails: 'tcp 80' } };
-    const packages = daemon.status.packages.map((one) => ({ ...one, checks }));
+    const packages = daemon.status.packages.map((pkg) => ({ ...pkg, checks }));
     const { title, regions } = liveView(consoleSnapshot(cluster, { ...daemon.status, packages }), false, []);
     expect(title).toBe('Package web is down · shop');
     expect(regions.verdict).toMatch(
@@ -123,7 +123,7 @@ describe('a series of faults observed from gamma', () => {
     const [well] = snapshots as [ConsoleSnapshot];
     const { status } = well.daemon;
     const programs = [{ name: 'httpd', kind: 'service', state: 'failed', restarts: 0 } as const];
-    const packages = status.packages.map((one) => ({ ...one, programs }));
+    const packages = status.packages.map((pkg) => ({ ...pkg, programs }));
     const accounts = new Map(well.accounts).set('alpha', { status: { ...status, node: 'alpha', packages } });
     expect(computeHealthBanner({ ...well, accounts })).toMatchObject({ tone: 'bad', text: 'Package web is down' });
   });

@@ -112,7 +112,7 @@ export class SimulatedCluster {
       status: () =>
         alive(() => {
           const status = daemon.status()!;
-          const packages = status.packages.map((one) => ({ ...one, since: one.since + this.#skippedMs }));
+          const packages = status.packages.map((pkg) => ({ ...pkg, since: pkg.since + this.#skippedMs }));
           return { ...status, now: status.now + this.#skippedMs, packages };
         }),
       ask: (request) =>

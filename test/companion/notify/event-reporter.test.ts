@@ -96,7 +96,7 @@ test('an alarm that was reported as a warning is reported again when clients bec
   const alarms: Observation['alarms'] = [['gate-refused', 'nftables refused the rules']];
   const sent = Array.from({ length: 30 }, (_, second) => {
     const status = statusOf('beta', second * 1000, 0, { coordinator: 'alpha', alarms: second < 20 ? alarms : [] });
-    const packages = status.packages.map((one) => ({ ...one, addresses: ['10.0.0.100'] }));
+    const packages = status.packages.map((pkg) => ({ ...pkg, addresses: ['10.0.0.100'] }));
     const gate = second >= 10 && second < 20 ? 'closed' : 'open';
     return teller.update({ ...status, packages, gate }, second * 1000);
   }).flat();

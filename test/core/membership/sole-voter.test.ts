@@ -83,7 +83,7 @@ describe('the last node with `quorum: none`', () => {
   });
   const withProbePort = (cluster: Cluster): Cluster => ({
     ...cluster,
-    packages: cluster.packages.map((one) => ({ ...one, probePort: 9000 })),
+    packages: cluster.packages.map((pkg) => ({ ...pkg, probePort: 9000 })),
   });
 
   test.each([

@@ -14,8 +14,8 @@ const lost = { health: 'lost' } as const;
 const alive = { health: 'alive' } as const;
 
 function onNet(name: string, net: string, more: Partial<Package> = {}): Package {
-  const one = makePackage(name, more);
-  return { ...one, resources: one.resources.map((resource) => ({ ...resource, net })) };
+  const pkg = makePackage(name, more);
+  return { ...pkg, resources: pkg.resources.map((resource) => ({ ...resource, net })) };
 }
 
 describe('placement over time', () => {

@@ -62,7 +62,7 @@ describe('properties of placement for any cluster snapshot', () => {
           expect(there).toMatchObject({ health: 'alive', leaving: false, nets: { public: true } });
           expect(all.orders.haltedNodes).not.toContain(next.node);
           for (const [other, { node, state }] of Object.entries({ ...snapshot.document.placements, ...change })) {
-            const excludes = all.packages.some((one) => one.name === name && one.excludes.includes(other));
+            const excludes = all.packages.some((pkg) => pkg.name === name && pkg.excludes.includes(other));
             if (excludes && state === 'run') expect(node).not.toBe(next.node);
           }
         }

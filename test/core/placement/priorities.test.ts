@@ -35,14 +35,14 @@ describe('the effective priority', () => {
     [255, [-20], [false], 255],
   ])('of base %i with the weights %j and the results %j is %i', (base, weights, results, expected) => {
     const checks = weighted(...weights);
-    const one = makePackage('web', { nodePriorities: { alpha: base }, checks });
-    expect(effectivePriority(one, 'alpha', (check) => results[checks.findIndex((it) => it === check)]!)).toBe(expected);
+    const pkg = makePackage('web', { nodePriorities: { alpha: base }, checks });
+    expect(effectivePriority(pkg, 'alpha', (check) => results[checks.findIndex((it) => it === check)]!)).toBe(expected);
   });
 
   test('ignores a check that runs only on other nodes', () => {
     const checks = [{ ...TCP_CHECK, weight: 10, nodes: ['beta'] }];
-    const one = makePackage('web', { nodePriorities: { alpha: 100, beta: 100 }, checks });
-    expect(['alpha', 'beta'].map((node) => effectivePriority(one, node, () => true))).toEqual([100, 110]);
+    const pkg = makePackage('web', { nodePriorities: { alpha: 100, beta: 100 }, checks });
+    expect(['alpha', 'beta'].map((node) => effectivePriority(pkg, node, () => true))).toEqual([100, 110]);
   });
 });
 
@@ -107,9 +107,9 @@ describe('placement by priority', () => {
     ['a process that has never run', { kind: 'process', name: 'varnishd' }, 1, false],
     ['a port that has never been open', TCP_CHECK.target, 1, true],
   ])('the failure of %s shows an outage or not', (_, target, neverPassed, isOutage) => {
-    const one = makePackage('web', { nodePriorities: { alpha: 100 }, checks: [{ ...TCP_CHECK, target, weight: 2 }] });
+    const pkg = makePackage('web', { nodePriorities: { alpha: 100 }, checks: [{ ...TCP_CHECK, target, weight: 2 }] });
     const web = { passes: true, failing: null, failure: 0, failingWeighted: 1, neverPassed };
-    const { alpha } = packagePrioritiesStatus({ nodes: { alpha: { health: 'alive', checks: { web } } } }, one)!;
+    const { alpha } = packagePrioritiesStatus({ nodes: { alpha: { health: 'alive', checks: { web } } } }, pkg)!;
     expect([alpha!.serviceFails !== undefined, alpha!.isServiceUnverified ?? false]).toEqual([isOutage, !isOutage]);
   });
 

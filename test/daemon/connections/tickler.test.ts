@@ -11,7 +11,7 @@ const WEB: ResetPackage = {
   ...{ addresses: ['10.77.0.100'], addressKeys: new Set([addressKeyOf('10.77.0.100')]) },
 };
 
-function setUp(keys: string[], phase: TicklePhase = 'complete', one = WEB) {
+function setUp(keys: string[], phase: TicklePhase = 'complete', pkg = WEB) {
   const lists = new ReceivedLists();
   const times = new Map<string, number[]>();
   const reports: number[] = [];
@@ -37,7 +37,7 @@ function setUp(keys: string[], phase: TicklePhase = 'complete', one = WEB) {
     const list = new PagedList('web', isFinal);
     for (const key of received) list.see(key);
     for (const page of list.takeDuePages()) lists.store('alpha', page(), isFinal ? 2 : 1);
-    tickler.update(new Map([[one, phase]]));
+    tickler.update(new Map([[pkg, phase]]));
   };
   receive(keys, false);
   return { lists, times, reports, unsentReports, blocked, tickler, receive, placement };

@@ -44,8 +44,8 @@ async function probeOnce(lab: SimulatorLab): Promise<typeof WORKS> {
     if (input.kind === 'handshakes-watched') [seen.requested, seen.accepted] = [input.requested, input.accepted];
   });
   const action = { kind: 'run-check', package: 'web', check: { kind: 'tcp', host: VIP, port: 80 } } as const;
-  const one = lab.clusterOf('beta').packages[0]!;
-  runOutsideCheck(beta, { ...action, ...endpoint, one, withinMs: 100 }, ({ text }) => (seen.check = text));
+  const pkg = lab.clusterOf('beta').packages[0]!;
+  runOutsideCheck(beta, { ...action, ...endpoint, pkg, withinMs: 100 }, ({ text }) => (seen.check = text));
   await lab.runUntil(lab.now() + 200);
   return seen;
 }

@@ -87,10 +87,10 @@ describe.skipIf(!asRoot)('OCF agent validation (needs root)', () => {
     onTestFinished(() => rmSync(folder, { recursive: true }));
     chmodSync(folder, 0o755);
     writeFileSync(`${folder}/agent`, script, { mode: 0o755 });
-    const one = packageOf(resource);
-    const program = programsInStartOrder(one)[0]!;
+    const pkg = packageOf(resource);
+    const program = programsInStartOrder(pkg)[0]!;
     program.commands.start = [`${folder}/agent`, 'start'];
-    return (await checkOcfResource(one, program)).map(({ severity, text }) => `${severity} ${text}`).join('\n');
+    return (await checkOcfResource(pkg, program)).map(({ severity, text }) => `${severity} ${text}`).join('\n');
   }
 
   test("an OCF agent's validate-all action runs at a check level that inspects the host", async () => {

@@ -20,12 +20,12 @@ export function hasWildcards(pattern: string): boolean {
 
 /** Returns the matching files in the order in which keepalived reads them. A relative pattern starts at `directory`. */
 export function expandIncludePattern(pattern: string, directory: string, count: Count): string[] {
-  return expandBraces(pattern, count).flatMap((one) =>
-    one
+  return expandBraces(pattern, count).flatMap((expanded) =>
+    expanded
       .split('/')
       .reduce(
         (parents, part) => parents.flatMap((parent) => matchingEntries(parent, part, count)),
-        [isAbsolute(one) ? '/' : directory],
+        [isAbsolute(expanded) ? '/' : directory],
       )
       .filter((path) => existsSync(path) && !statSync(path).isDirectory())
       .sort(),

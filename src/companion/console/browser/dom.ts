@@ -22,13 +22,14 @@ export function patchHtml(target: Element, html: string): void {
 }
 
 export function refreshDisplayedTimestamps(root: ParentNode): void {
-  const write = (one: Element, text: string): void => void (one.textContent !== text && (one.textContent = text));
-  for (const one of root.querySelectorAll<HTMLElement>('[data-since]'))
-    write(one, formatTimeSpan(Math.max(1000, serverTime.now - Number(one.dataset['since']))));
-  for (const one of root.querySelectorAll<HTMLElement>('[data-at]:empty')) {
-    const moment = new Date(serverTime.wallMs - serverTime.now + Number(one.dataset['at']));
-    const fraction = 'exact' in one.dataset ? `.${String(moment.getMilliseconds()).padStart(3, '0')}` : '';
-    write(one, moment.toTimeString().slice(0, 8) + fraction);
+  const write = (element: Element, text: string): void =>
+    void (element.textContent !== text && (element.textContent = text));
+  for (const element of root.querySelectorAll<HTMLElement>('[data-since]'))
+    write(element, formatTimeSpan(Math.max(1000, serverTime.now - Number(element.dataset['since']))));
+  for (const element of root.querySelectorAll<HTMLElement>('[data-at]:empty')) {
+    const moment = new Date(serverTime.wallMs - serverTime.now + Number(element.dataset['at']));
+    const fraction = 'exact' in element.dataset ? `.${String(moment.getMilliseconds()).padStart(3, '0')}` : '';
+    write(element, moment.toTimeString().slice(0, 8) + fraction);
   }
 }
 

@@ -22,10 +22,10 @@ function eventsBetween(all: readonly HistoryEvent[], fromMs: Ms, toMs: Ms): Hist
 /** Renders the list of events in the time range. A search also includes minor events. */
 export function eventsView(all: readonly HistoryEvent[], { spanMs, isAll, find }: TimelineRequest, until: Ms): Markup {
   const words = find.toLowerCase().split(/\s+/).filter(Boolean);
-  const shown = eventsBetween(all, until - spanMs, until).filter((one) => {
-    const { text, isMinor } = summarizeEvent(one);
+  const shown = eventsBetween(all, until - spanMs, until).filter((historyEvent) => {
+    const { text, isMinor } = summarizeEvent(historyEvent);
     if (words.length === 0) return isAll || !isMinor;
-    return words.every((term) => `${text} ${one.event} ${one.cause}`.toLowerCase().includes(term));
+    return words.every((term) => `${text} ${historyEvent.event} ${historyEvent.cause}`.toLowerCase().includes(term));
   });
   if (shown.length === 0)
     return markup`<p class="muted">${words.length === 0 ? 'There are no events in this time range.' : 'No event in this time range matches the search.'}</p>`;
@@ -34,27 +34,27 @@ export function eventsView(all: readonly HistoryEvent[], { spanMs, isAll, find }
 }
 
 function list(events: readonly HistoryEvent[]): Markup {
-  return markup`<ol class="events">${events.map((one) => {
-    const { tone, text } = summarizeEvent(one);
-    return markup`<li data-key="${one.id}"><button type="button" data-event="${one.id}">${timeOfDay(one.at)}${statusIcon(tone)}<span>${text}</span></button></li>`;
+  return markup`<ol class="events">${events.map((historyEvent) => {
+    const { tone, text } = summarizeEvent(historyEvent);
+    return markup`<li data-key="${historyEvent.id}"><button type="button" data-event="${historyEvent.id}">${timeOfDay(historyEvent.at)}${statusIcon(tone)}<span>${text}</span></button></li>`;
   })}</ol>`;
 }
 
 export function eventDetailView(all: readonly HistoryEvent[], id: number): Markup {
   const place = all.findIndex((one) => one.id === id);
-  const one = all[place];
-  if (one === undefined)
+  const historyEvent = all[place];
+  if (historyEvent === undefined)
     return markup`<p>The web console no longer has this event. To look for it in the event log, run <code>baton events</code>.</p>`;
-  const { tone, text } = summarizeEvent(one);
-  const words = explainCause(one.cause);
-  const evidence = Object.entries(one.evidence ?? {}).map(([name, value]) =>
+  const { tone, text } = summarizeEvent(historyEvent);
+  const words = explainCause(historyEvent.cause);
+  const evidence = Object.entries(historyEvent.evidence ?? {}).map(([name, value]) =>
     detailRow(name, [evidenceText({ '': value }).trim()]),
   );
-  const before = eventsBetween(all.slice(0, place), one.at - PRECEDING_WINDOW_MS, one.at).filter(
+  const before = eventsBetween(all.slice(0, place), historyEvent.at - PRECEDING_WINDOW_MS, historyEvent.at).filter(
     (other) => !summarizeEvent(other).isMinor,
   );
   return markup`<p class="sentence">${statusIcon(tone)}<b>${text}</b></p>
-<dl>${detailRow('Cause', [words === undefined ? null : `${words} `, markup`<code>${one.cause}</code>`])}${detailRow('Time', [markup`<time data-at="${Math.round(one.at)}" data-exact></time>`])}
-${detailRow('Previously', one.from === undefined ? [] : [one.from])}${evidence}</dl>
+<dl>${detailRow('Cause', [words === undefined ? null : `${words} `, markup`<code>${historyEvent.cause}</code>`])}${detailRow('Time', [markup`<time data-at="${Math.round(historyEvent.at)}" data-exact></time>`])}
+${detailRow('Previously', historyEvent.from === undefined ? [] : [historyEvent.from])}${evidence}</dl>
 ${before.length === 0 ? null : markup`<h3>Preceding events</h3>${list(before.slice(0, MAX_PRECEDING_EVENTS))}`}`;
 }

@@ -59,7 +59,7 @@ function card(snapshot: ConsoleSnapshot, node: ClusterNode): Markup {
   const nics = topologyNics(snapshot, node);
   const peer = status.peers.find((one) => one.node === name);
   const isLocked = status.locks?.some((lock) => lock.what === 'node' && lock.name === name) ?? false;
-  const held = status.packages.filter((one) => one.node === name && one.state !== 'halted').length;
+  const held = status.packages.filter((pkg) => pkg.node === name && pkg.state !== 'halted').length;
   const reported = statusReportedBy(snapshot, name);
   const reportError = whyPeerStatusIsMissing(snapshot, name);
   const alarms = (reported ? describeAlarms(reported) : []).filter(({ code }) => !isClusterWideAlarm(code));

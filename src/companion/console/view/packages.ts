@@ -44,14 +44,14 @@ const ADDRESSES_SHOWN = 8;
 export function packagesView(snapshot: ConsoleSnapshot, services: readonly ServiceState[]): Markup {
   const { packages } = snapshot.daemon.status;
   if (packages.length === 0) return markup`<p class="muted">No packages are configured.</p>`;
-  return markup`${packages.map((one, i) => card(snapshot, one, services[i]!))}`;
+  return markup`${packages.map((pkg, i) => card(snapshot, pkg, services[i]!))}`;
 }
 
-function card(snapshot: ConsoleSnapshot, one: PackageStatus, service: ServiceState): Markup {
-  const { name, node, addresses, ready, checks = {}, reasons = [], barred = [], drain, moveFallback } = one;
-  const programs = reportedPrograms(snapshot, one);
+function card(snapshot: ConsoleSnapshot, pkg: PackageStatus, service: ServiceState): Markup {
+  const { name, node, addresses, ready, checks = {}, reasons = [], barred = [], drain, moveFallback } = pkg;
+  const programs = reportedPrograms(snapshot, pkg);
   const isUp = service.state === 'up';
-  const caveat = isUp ? runningPackageWarning(one) : null;
+  const caveat = isUp ? runningPackageWarning(pkg) : null;
   const defaultTone = caveat !== null ? 'warn' : isUp ? 'good' : 'quiet';
   const tone = service.severity === null ? defaultTone : colorForSeverity(service.severity);
   // Show the uptime only if the service is really up. `since` dates the package's internal state, which can be
@@ -59,7 +59,7 @@ function card(snapshot: ConsoleSnapshot, one: PackageStatus, service: ServiceSta
   const remarks = [drain && `draining ${pluralize(drain.connections, 'connection')}`, caveat].map((it) =>
     it ? `, ${it}` : '',
   );
-  const note = isUp ? markup`up for ${elapsedTime(one.since)}${remarks.join('')}` : service.state;
+  const note = isUp ? markup`up for ${elapsedTime(pkg.since)}${remarks.join('')}` : service.state;
   const others = snapshot.cluster.packages.find((it) => it.name === name)?.nodes.filter((it) => it !== node) ?? [];
   const more = addresses.length > ADDRESSES_SHOWN ? ` and ${addresses.length - ADDRESSES_SHOWN} more` : '';
   const checked = Object.entries(checks).map(([where, { passes, fails, isReplica }]) =>
@@ -99,14 +99,14 @@ function card(snapshot: ConsoleSnapshot, one: PackageStatus, service: ServiceSta
             .join(', ') + more,
         ],
   )}
-${detailRow('Provider', providerTexts(snapshot, one))}${detailRow('Draining', drain ? [drainText(drain)] : [])}${detailRow('Planned moves', moveFallback ? [moveFallbackText(moveFallback)] : [])}
-${detailRow('Programs', programChips(one, programs))}${detailRow('Health checks', checked)}${detailRow('Standby', standby)}
+${detailRow('Provider', providerTexts(snapshot, pkg))}${detailRow('Draining', drain ? [drainText(drain)] : [])}${detailRow('Planned moves', moveFallback ? [moveFallbackText(moveFallback)] : [])}
+${detailRow('Programs', programChips(pkg, programs))}${detailRow('Health checks', checked)}${detailRow('Standby', standby)}
 ${detailRow(
   'Banned from',
   barred.map((where) => statusChip({ tone: 'warn', text: where })),
 )}${renderLockStatusRow(snapshot, 'package', name)}
 ${detailRow('Evidence', isUp ? [service.evidence] : [])}${detailRow('Reason', reasons.slice(0, 1).map(reasonText))}</dl>
-<div class="buttons">${moves}${lockButton('package', name, one.locked)}</div></details>`;
+<div class="buttons">${moves}${lockButton('package', name, pkg.locked)}</div></details>`;
 }
 
 function reasonText({ cause, text }: NonNullable<PackageStatus['reasons']>[number]): string {
@@ -130,7 +130,7 @@ function reportedPrograms(
 ): ProgramStatus[] | undefined {
   return node === null
     ? programs
-    : statusReportedBy(snapshot, node)?.packages.find((one) => one.name === name)?.programs;
+    : statusReportedBy(snapshot, node)?.packages.find((pkg) => pkg.name === name)?.programs;
 }
 
 /** Only the active node knows the provider's answers. */

@@ -41,7 +41,7 @@ function servicesTile(services: readonly ServiceState[]): Markup {
 function standbysTile({ cluster, daemon: { status } }: ConsoleSnapshot, services: readonly ServiceState[]): Markup {
   const wanted = status.packages.filter(({ name, ready }) => {
     const { state } = services.find((one) => one.name === name)!;
-    const hasSecondNode = (cluster.packages.find((one) => one.name === name)?.nodes.length ?? 0) > 1;
+    const hasSecondNode = (cluster.packages.find((pkg) => pkg.name === name)?.nodes.length ?? 0) > 1;
     return ready !== undefined || (hasSecondNode && (state === 'down' || state === 'unknown'));
   });
   if (wanted.length === 0) return tile('Standbys ready', null, 'none', '');

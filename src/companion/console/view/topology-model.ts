@@ -37,7 +37,7 @@ export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
     disks: arbiter?.kind === 'disk' ? arbiter.paths.length : 0,
     packages: daemon.status.packages.map(({ name, addresses }) => ({
       name,
-      nodes: cluster.packages.find((one) => one.name === name)?.nodes ?? [],
+      nodes: cluster.packages.find((pkg) => pkg.name === name)?.nodes ?? [],
       addresses: addresses.map((address) => address.split('/')[0]!),
     })),
   };

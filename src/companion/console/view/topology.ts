@@ -51,7 +51,7 @@ export function topologyView(snapshot: ConsoleSnapshot): Markup {
 }
 
 function nodeNote({ daemon: { status } }: ConsoleSnapshot, node: string): string {
-  const held = status.packages.filter((one) => one.node === node && one.state === 'running').map(({ name }) => name);
+  const held = status.packages.filter((pkg) => pkg.node === node && pkg.state === 'running').map(({ name }) => name);
   if (held.length === 0) return 'no packages';
   return `runs ${held.join(', ').length > 16 ? pluralize(held.length, 'package') : held.join(', ')}`;
 }
@@ -100,13 +100,13 @@ function faultMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<str
   for (const { net, suspicions, heard } of matrices) {
     const split = suspicions.find(({ what }) => what.startsWith('trunk'));
     const isOn = (name: string, nic: string): boolean => wiring.switches[name]!.nics.includes(nic.replace('/', '.'));
-    const passes = (one: string, other: string): boolean =>
-      heard.some(({ from, to }) => isOn(one, from) && isOn(other, to));
+    const passes = (first: string, second: string): boolean =>
+      heard.some(({ from, to }) => isOn(first, from) && isOn(second, to));
     for (const {
       name,
-      ends: [one, other],
+      ends: [first, second],
     } of setting.trunks)
-      if (split && wiring.switches[one]!.nets.includes(net) && !(passes(one, other) && passes(other, one)))
+      if (split && wiring.switches[first]!.nets.includes(net) && !(passes(first, second) && passes(second, first)))
         mark({ kind: 'trunk', name }, split.text);
   }
   const arbiter = status.membership?.arbiter;

@@ -72,9 +72,9 @@ function describePathFault(
     behind &&
     `${behind} reaches the ping targets across it. ${describeOutcome(context, net, context.state.nics[behind]!, quality)}`;
   if (fault.kind === 'trunk') {
-    const [one, other] = fault.sides.map((side) => side.join(', '));
+    const [first, second] = fault.sides.map((side) => side.join(', '));
     const loss = `the link between two switches of network ${net.name} loses ${lossText(fault)}`;
-    return `${loss}. It connects ${one} with ${other}${detour ? `. ${detour}` : ''}`;
+    return `${loss}. It connects ${first} with ${second}${detour ? `. ${detour}` : ''}`;
   }
   const more = others === 0 ? '' : `, and ${others} more ${others === 1 ? 'path loses' : 'paths lose'} frames`;
   const loss = `on network ${net.name}, the path from ${nicText(fault.from)} to ${nicText(fault.to)} loses ${lossText(fault)}${more}`;

@@ -139,12 +139,13 @@ export function findLossyTrunk(paths: readonly MeasuredPath[]): [string[], strin
     for (const member of group) group.push(...nics.filter((nic) => !group.includes(nic) && isCleanPair(member, nic)));
     return group.sort();
   };
-  const [one, other] = [groupOf(lossy[0]!.from), groupOf(lossy[0]!.to)];
-  if (one[0] === other[0] || one.length < 2 || other.length < 2 || one.length + other.length < nics.length) return null;
-  const crosses = ({ from, to }: MeasuredPath): boolean => one.includes(from) !== one.includes(to);
+  const [left, right] = [groupOf(lossy[0]!.from), groupOf(lossy[0]!.to)];
+  if (left[0] === right[0] || left.length < 2 || right.length < 2 || left.length + right.length < nics.length)
+    return null;
+  const crosses = ({ from, to }: MeasuredPath): boolean => left.includes(from) !== left.includes(to);
   const within = measured.filter((path) => !crosses(path));
   if (within.some(isLossy) || !isClearlyWorse(sumTallies(lossy), sumTallies(within), SIGNIFICANT.probes)) return null;
-  return one[0]! < other[0]! ? [one, other] : [other, one];
+  return left[0]! < right[0]! ? [left, right] : [right, left];
 }
 
 /** Returns the NICs that would serve clearly better than the blamed one. `avoided` lists all NICs that are known to be bad. */

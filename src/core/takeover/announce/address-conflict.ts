@@ -146,11 +146,11 @@ export function reannounceAfterSplitBrain(context: TakeoverContext): void {
   const { world, state, now, peers } = context;
   const before = state.floating.shared;
   const running = world.cluster.packages.filter(({ name }) => world.jobs[name]?.state === 'running');
-  const shared = running.filter((one) => peers.mayShare(one));
+  const shared = running.filter((pkg) => peers.mayShare(pkg));
   state.floating.shared = shared.map(({ name }) => name);
-  for (const one of running) {
-    if (shared.includes(one) || !before.includes(one.name)) continue;
-    for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, one.name)) {
+  for (const pkg of running) {
+    if (shared.includes(pkg) || !before.includes(pkg.name)) continue;
+    for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, pkg.name)) {
       const nic = activeNicForNet(context, net);
       if (nic !== null)
         startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'rival' });

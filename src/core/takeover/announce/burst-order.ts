@@ -11,9 +11,9 @@ import type { AnnouncementBurst, AnnouncementBursts } from './state.js';
 /** A priority queue based on a binary heap. The fields that `before` compares must not change while an item is queued. */
 class PriorityQueue<T> {
   readonly #items: T[] = [];
-  readonly #before: (one: T, other: T) => boolean;
+  readonly #before: (first: T, second: T) => boolean;
 
-  constructor(before: (one: T, other: T) => boolean) {
+  constructor(before: (first: T, second: T) => boolean) {
     this.#before = before;
   }
 
@@ -65,11 +65,12 @@ interface NetQueues {
 }
 
 /**
- * Returns whether the announcement `one` is sent before `other`. First rounds go before repeats, gratuitous ARP
+ * Returns whether the announcement `first` is sent before `second`. First rounds go before repeats, gratuitous ARP
  * requests before replies, and otherwise the longest-waiting announcement goes first.
  */
-function isSentBefore(one: AnnouncementBurst, other: AnnouncementBurst): boolean {
-  const rank = one.round - other.round || one.form - other.form || one.dueAt - other.dueAt || one.order - other.order;
+function isSentBefore(first: AnnouncementBurst, second: AnnouncementBurst): boolean {
+  const rank =
+    first.round - second.round || first.form - second.form || first.dueAt - second.dueAt || first.order - second.order;
   return rank < 0;
 }
 

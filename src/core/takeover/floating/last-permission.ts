@@ -47,6 +47,6 @@ export function isSamePermissionToServe(
   return leaseEnd === now.leaseEnd || (isIdle && !hasMatchingPackageJob(world, jobNeedsAddresses));
 }
 
-function isSame(one: StateVersion | null, other: StateVersion | null): boolean {
-  return one === null || other === null ? one === other : compareVersions(one, other) === 0;
+function isSame(first: StateVersion | null, second: StateVersion | null): boolean {
+  return first === null || second === null ? first === second : compareVersions(first, second) === 0;
 }

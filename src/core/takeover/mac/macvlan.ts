@@ -28,9 +28,9 @@ const RETRY_LONGEST: Ms = 60_000;
 
 /** Returns whether the macvlan exists on the right NIC with the right MAC, and this daemon has applied its settings. */
 export function isMacvlanPrepared({ world, state }: TakeoverContext, name: string): boolean {
-  const one = requiredMacvlans(world.cluster, world.self).find((known) => known.name === name);
+  const spec = requiredMacvlans(world.cluster, world.self).find((known) => known.name === name);
   const observed = world.host[name];
-  if (one === undefined || observed === undefined || !isInPlace(one, observed)) return false;
+  if (spec === undefined || observed === undefined || !isInPlace(spec, observed)) return false;
   return state.floating.macvlans[name]?.settled === observed.ifindex;
 }
 
@@ -72,23 +72,23 @@ export function isMacUnusedOnOtherNics(context: TakeoverContext, mac: string, na
  */
 export function reconcileMacvlans(context: TakeoverContext, wanted: ReadonlySet<string>): void {
   const { world, state, now } = context;
-  for (const one of requiredMacvlans(world.cluster, world.self)) {
-    const below = world.host[one.nic];
+  for (const spec of requiredMacvlans(world.cluster, world.self)) {
+    const below = world.host[spec.nic];
     if (below === undefined) continue;
-    const known = (state.floating.macvlans[one.name] ??= initialMacvlanState());
-    const observed = world.host[one.name];
+    const known = (state.floating.macvlans[spec.name] ??= initialMacvlanState());
+    const observed = world.host[spec.name];
     if (known.isChanging || now < known.retryAt) continue;
-    const isThere = observed !== undefined && isInPlace(one, observed);
+    const isThere = observed !== undefined && isInPlace(spec, observed);
     if (isThere && known.fresh) {
       known.fresh = false;
       known.settled = observed.ifindex;
     }
     // Wait for a macvlan that was created but has not been observed yet.
-    const isAwaited = observed === undefined ? known.fresh : one.name in world.moving;
+    const isAwaited = observed === undefined ? known.fresh : spec.name in world.moving;
     const isDue = isThere ? known.settled !== observed.ifindex : !isAwaited;
-    if (state.stopping === null && isDue) requestChange(context, one, preparationSteps(one, below, observed));
-    else if (observed?.admin === true && !wanted.has(one.name) && !isMacvlanInUse(context, one.name))
-      requestChange(context, one, [{ do: 'set-link', nic: one.name, up: false }]);
+    if (state.stopping === null && isDue) requestChange(context, spec, preparationSteps(spec, below, observed));
+    else if (observed?.admin === true && !wanted.has(spec.name) && !isMacvlanInUse(context, spec.name))
+      requestChange(context, spec, [{ do: 'set-link', nic: spec.name, up: false }]);
   }
 }
 

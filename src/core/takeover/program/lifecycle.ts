@@ -204,8 +204,8 @@ function bringDown(
 function warmPrograms(context: TakeoverContext, name: string): PackageProgram[] {
   const { cluster, self } = context.world;
   const orders = context.servingPermission.document?.orders;
-  const one = findPackage(cluster, name);
-  if (!orders || !one || hasShutdownHandoverEnded(context) || !shouldRunWarmStandbyOnNode(orders, one, self.name))
+  const pkg = findPackage(cluster, name);
+  if (!orders || !pkg || hasShutdownHandoverEnded(context) || !shouldRunWarmStandbyOnNode(orders, pkg, self.name))
     return [];
   return programsOfPackage(cluster, name).filter(({ warm }) => warm);
 }

@@ -12,8 +12,8 @@ import { findPackage } from '../../lookup.js';
 import { memoizeByObject } from '../../computed-once.js';
 
 export function programsOfPackage(cluster: Cluster, name: string): readonly PackageProgram[] {
-  const one = findPackage(cluster, name);
-  return one === undefined ? [] : programsInStartOrder(one);
+  const pkg = findPackage(cluster, name);
+  return pkg === undefined ? [] : programsInStartOrder(pkg);
 }
 
 /** Returns the program that a run belongs to, or undefined if it has been removed from the configuration. */

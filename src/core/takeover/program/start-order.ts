@@ -39,10 +39,10 @@ export function addressesByStartPosition(
   name: string,
   isChosen: (position: number) => boolean,
 ): FloatingAddress[] {
-  const one = findPackage(world.cluster, name);
-  return one === undefined
+  const pkg = findPackage(world.cluster, name);
+  return pkg === undefined
     ? []
-    : floatingAddressesOfPackage(world.cluster, name).filter((_, i) => isChosen(addressPositions(one)[i]!));
+    : floatingAddressesOfPackage(world.cluster, name).filter((_, i) => isChosen(addressPositions(pkg)[i]!));
 }
 
 /**

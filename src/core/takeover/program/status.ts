@@ -16,21 +16,21 @@ export function buildProgramStatuses(
   now: Ms,
 ): Record<string, ProgramStatus[]> {
   return Object.fromEntries(
-    packagesWithPrograms(cluster).map((one) => [
-      one.name,
-      programStatuses(cluster, one, programStates[one.name]!, now),
+    packagesWithPrograms(cluster).map((pkg) => [
+      pkg.name,
+      programStatuses(cluster, pkg, programStates[pkg.name]!, now),
     ]),
   );
 }
 
 export function programStatuses(
   cluster: Cluster,
-  one: Package,
+  pkg: Package,
   programState: PackageProgramState,
   now: Ms,
 ): ProgramStatus[] {
-  const leftover = findLeftoverProgram(cluster, one.name, programState);
-  return programsInStartOrder(one).map(({ id, name, kind, commands, restartWindowMs }) => {
+  const leftover = findLeftoverProgram(cluster, pkg.name, programState);
+  return programsInStartOrder(pkg).map(({ id, name, kind, commands, restartWindowMs }) => {
     const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
     const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
     const state = leftover?.program === id ? 'unclean' : stateOf(programState, start);

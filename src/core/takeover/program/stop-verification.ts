@@ -49,15 +49,15 @@ export function markProgramsToProbeAtStartup(
   { world, state }: Pick<TakeoverContext, 'world' | 'state'>,
   isNew: (name: string) => boolean = () => true,
 ): void {
-  for (const one of exclusivePackages(world.cluster).values()) {
-    if (!isNew(one.name)) continue;
-    const programState = state.programs[one.name]!;
-    for (const { id, commands, warm } of programsInStartOrder(one)) {
+  for (const pkg of exclusivePackages(world.cluster).values()) {
+    if (!isNew(pkg.name)) continue;
+    const programState = state.programs[pkg.name]!;
+    for (const { id, commands, warm } of programsInStartOrder(pkg)) {
       if (warm) continue;
       const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
       const hasMonitor = commands.monitor !== undefined;
       if (start) start.exclusive = { epoch: start.exclusive?.epoch ?? BLANK_VERSION, hasMonitor };
-      else if (hasMonitor && one.nodes.includes(world.self.name)) programState.unseen.push(id);
+      else if (hasMonitor && pkg.nodes.includes(world.self.name)) programState.unseen.push(id);
     }
   }
 }

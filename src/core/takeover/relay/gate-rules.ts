@@ -62,8 +62,8 @@ export function desiredGateRelays(context: TakeoverContext): GateRelay[] {
       const addresses = all.filter((one) => one.net === net).map(({ prefix }) => prefix.address);
       // After an interface failover, segments can reach a standby before the gate is written again, and would be reset.
       const interfaces = rule.step === 'returning' ? [own, ...idleInterfaces(context, net, own.nic)] : [own];
-      for (const one of interfaces.slice(isTracking && rule.step === 'returning' ? 1 : 0))
-        wanted.push({ id: relayId(name, relay), ...rule, addresses, ...one, peerMac });
+      for (const device of interfaces.slice(isTracking && rule.step === 'returning' ? 1 : 0))
+        wanted.push({ id: relayId(name, relay), ...rule, addresses, ...device, peerMac });
     }
   };
   for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {}))

@@ -94,8 +94,8 @@ function dropAddress(random: Random, file: File): void {
 
 /** Removes the address from its package, unless it is the package's last resource. */
 function removeAddress({ packages }: File, address: string): void {
-  for (const one of Object.values(packages))
-    if (one.resources.length > 1) one.resources = one.resources.filter((it) => it.address !== address);
+  for (const pkg of Object.values(packages))
+    if (pkg.resources.length > 1) pkg.resources = pkg.resources.filter((it) => it.address !== address);
 }
 
 function isIn({ packages }: File, address: string): boolean {
@@ -118,8 +118,8 @@ function togglePackage(random: Random, file: File): void {
 }
 
 function reorder(random: Random, file: File): void {
-  const one = pick(random, Object.values(file.packages));
-  one.nodes = shuffled(random, Object.keys(file.nodes)).slice(0, 2);
+  const pkg = pick(random, Object.values(file.packages));
+  pkg.nodes = shuffled(random, Object.keys(file.nodes)).slice(0, 2);
   file.packages = Object.fromEntries(shuffled(random, Object.entries(file.packages)));
 }
 
@@ -144,7 +144,7 @@ function toggleNode(_random: Random, file: File, first: File): void {
   if (!('delta' in first.nodes)) return;
   if (!('delta' in file.nodes)) return void (file.nodes['delta'] = structuredClone(first.nodes['delta']));
   delete file.nodes['delta'];
-  for (const one of Object.values(file.packages)) one.nodes = one.nodes.filter((node) => node !== 'delta');
+  for (const pkg of Object.values(file.packages)) pkg.nodes = pkg.nodes.filter((node) => node !== 'delta');
 }
 
 function generateChangeFixture(random: Random, name: string): GeneratedCluster {
