@@ -280,7 +280,7 @@ export const scenarioSchema = z.strictObject({
   labs: z.array(z.enum(['simulator', 'kernel'])).default(['simulator', 'kernel']),
   why: z.string().optional(),
   topology,
-  /** The settings of the simulated world: its PRNG seed, and whether all daemons start at the same instant. */
+  /** The settings of the simulation: its PRNG seed, and whether all daemons start at the same instant. */
   world: z
     .strictObject({ seed: z.number().int(), start: z.enum(['in-turn', 'together']).default('in-turn') })
     .optional(),

@@ -23,7 +23,7 @@ const DAD_MS = { from: 1000, to: 2000 };
 
 /** The part of a host that changes of addresses and link states use. */
 interface AddressesHost {
-  readonly world: SimulationEnvironment;
+  readonly sim: SimulationEnvironment;
   readonly random: Random;
   readonly clock: HostClock;
   readonly routes: Routes;
@@ -55,9 +55,12 @@ function expire(host: AddressesHost, nic: Nic, held: Address): void {
   if (held.validS === undefined) return;
   const end = host.clock.now + held.validS * 1000;
   expiries.set(held, end);
-  host.world.clock.at(host.clock.toWorldTime(end) + host.random.between(EXPIRY_LATE_MS.from, EXPIRY_LATE_MS.to), () => {
-    if (nic.addresses.includes(held)) deleteAddress(host, nic, held);
-  });
+  host.sim.clock.at(
+    host.clock.toSimulationTime(end) + host.random.between(EXPIRY_LATE_MS.from, EXPIRY_LATE_MS.to),
+    () => {
+      if (nic.addresses.includes(held)) deleteAddress(host, nic, held);
+    },
+  );
 }
 
 /**
@@ -184,7 +187,7 @@ function deleteV6(host: AddressesHost, nic: Nic, held: Address): void {
   };
   // The route of a subnet lasts as long as the address would have.
   const end = held.prefixLength < 128 ? expiries.get(held) : undefined;
-  if (end !== undefined && end > host.clock.now) host.world.clock.at(host.clock.toWorldTime(end), deleteRoute);
+  if (end !== undefined && end > host.clock.now) host.sim.clock.at(host.clock.toSimulationTime(end), deleteRoute);
   else deleteRoute();
   host.routes.forgetSource(nic.name, held.local);
   host.notifyChanged(nic.name);
@@ -197,7 +200,7 @@ function addPrefixRoute(host: AddressesHost, nic: Nic, held: Address): void {
 }
 
 function detectDuplicates(host: AddressesHost, nic: Nic, held: Address): void {
-  host.world.clock.after(host.random.between(DAD_MS.from, DAD_MS.to), () => {
+  host.sim.clock.after(host.random.between(DAD_MS.from, DAD_MS.to), () => {
     if (!nic.addresses.includes(held) || !nic.admin) return;
     // Duplicate address detection waits until the NIC has a carrier.
     if (!nic.running) {

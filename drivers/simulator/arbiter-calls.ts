@@ -43,7 +43,7 @@ export class SimulatedEtcdClient implements ArbiterConnection {
   ask(request: ArbiterRequest, withinMs: Ms, onAnswer: (answer: ArbiterRegisterResponse) => void): void {
     if (request.ask === 'look' || request.ask === 'put')
       return onAnswer({ outcome: 'unknown', text: 'an etcd arbiter does not support disk requests' });
-    const { clock } = this.#host.world;
+    const { clock } = this.#host.sim;
     const asked: ArbiterCall = {
       call: `${this.#caller} ${++this.#count}`,
       request: structuredClone(request),

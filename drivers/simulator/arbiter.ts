@@ -111,7 +111,7 @@ export class Arbiter {
       return;
     }
     const starts = this.#starts;
-    this.host.world.clock.after(this.slowMs + this.#random.between(SERVE_MS.from, SERVE_MS.to), () => {
+    this.host.sim.clock.after(this.slowMs + this.#random.between(SERVE_MS.from, SERVE_MS.to), () => {
       const serve = (): void => {
         if (starts !== this.#starts || this.#replies.has(call)) return;
         const reply: ArbiterReply = { call, answer: this.#answer(request, expectText) };
@@ -146,7 +146,7 @@ export class Arbiter {
     this.#revision++;
     const created = this.#key?.created ?? this.#revision;
     this.#key = { created, modified: this.#revision, text: JSON.stringify(record) };
-    this.host.world.changed();
+    this.host.sim.changed();
     return this.#key;
   }
 }

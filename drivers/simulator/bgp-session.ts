@@ -39,9 +39,9 @@ export class BgpSession implements RouterSession {
     this.node = node;
     this.nic = nic;
     this.address = address;
-    const { world } = node;
-    world.onChanged(() => this.#readKernel());
-    new PeriodicRequester(world, router.host.random.stream(`bgp ${address}`), {
+    const { sim } = node;
+    sim.onChanged(() => this.#readKernel());
+    new PeriodicRequester(sim, router.host.random.stream(`bgp ${address}`), {
       everyMs: ECHO_EVERY_MS,
       ask: (trace) => this.#echo(trace),
       heard: (answered) => this.#setReachable(answered),
@@ -89,7 +89,7 @@ export class BgpSession implements RouterSession {
   }
 
   #restartTimer(): void {
-    const { clock } = this.node.world;
+    const { clock } = this.node.sim;
     if (this.#timer) this.#timer.cancelled = true;
     if (this.isReachable) this.#timer = clock.after(this.#isEstablished ? 0 : RECONNECT_MS, () => this.#establish());
     else if (this.#isEstablished) this.#timer = clock.after(this.#router.holdMs, () => this.#end());
@@ -115,7 +115,7 @@ export class BgpSession implements RouterSession {
     const [before, routes] = [this.#advertised, advertisedAddresses(node, this.nic)];
     if (routes.size === before.size && [...routes].every(([address, metric]) => before.get(address) === metric)) return;
     this.#advertised = routes;
-    node.world.clock.after(this.#router.updateMs, () => this.#deliver(routes));
+    node.sim.clock.after(this.#router.updateMs, () => this.#deliver(routes));
   }
 
   #deliver(routes: ReadonlyMap<string, number>): void {
@@ -123,7 +123,7 @@ export class BgpSession implements RouterSession {
     if (this.passesTraffic()) this.#router.learn(this, routes);
     else {
       this.#setReachable(false);
-      this.node.world.changed();
+      this.node.sim.changed();
     }
   }
 }

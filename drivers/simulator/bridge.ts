@@ -20,15 +20,15 @@ const REPLAY_EVERY_MS: Ms = 0.02;
 export class Bridge {
   readonly name: string;
   readonly ports: Port[] = [];
-  readonly #world: SimulationEnvironment;
+  readonly #sim: SimulationEnvironment;
   readonly #table = new Map<string, { port: Port; seenAt: Ms }>();
   #powered = true;
   #mute = false;
   /** The baton frames that the bridge has recorded. It is null if recording is off. */
   #recording: Frame[] | null = null;
 
-  constructor(world: SimulationEnvironment, name: string) {
-    this.#world = world;
+  constructor(sim: SimulationEnvironment, name: string) {
+    this.#sim = sim;
     this.name = name;
   }
 
@@ -41,13 +41,13 @@ export class Bridge {
     this.#powered = powered;
     for (const port of this.ports) port.cable?.updateCarrier();
     this.#table.clear();
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   /** Mutes or unmutes the bridge. A muted bridge forwards no frames, but its ports keep their carrier. */
   set mute(mute: boolean) {
     this.#mute = mute;
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   get mute(): boolean {
@@ -62,7 +62,7 @@ export class Bridge {
   /** Replays all recorded frames in their original order, to every port except the sender's. */
   replay(): void {
     for (const [n, frame] of [...(this.#recording ?? [])].entries()) {
-      this.#world.clock.after(n * REPLAY_EVERY_MS, () => {
+      this.#sim.clock.after(n * REPLAY_EVERY_MS, () => {
         const origin = this.lookupPort(frame.source);
         for (const port of this.ports) if (port !== origin) port.cable?.send(port, frame, 0);
       });
@@ -79,7 +79,7 @@ export class Bridge {
   /** Returns the port on which the bridge has learned the MAC address. */
   lookupPort(mac: string): Port | undefined {
     const entry = this.#table.get(mac);
-    return entry !== undefined && this.#world.clock.now - entry.seenAt < AGEING_MS ? entry.port : undefined;
+    return entry !== undefined && this.#sim.clock.now - entry.seenAt < AGEING_MS ? entry.port : undefined;
   }
 
   forward(port: Port, frame: Frame, hops: number): void {
@@ -97,17 +97,17 @@ export class Bridge {
   /** Removes the port's entries from the MAC table, as Linux does when a port loses its carrier. */
   flush(port: Port): void {
     for (const [mac, entry] of this.#table) if (entry.port === port) this.#table.delete(mac);
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   #learn(mac: string, port: Port): void {
     const entry = this.#table.get(mac);
     if (entry?.port === port) {
-      entry.seenAt = this.#world.clock.now;
+      entry.seenAt = this.#sim.clock.now;
       return;
     }
-    this.#table.set(mac, { port, seenAt: this.#world.clock.now });
-    this.#world.changed();
+    this.#table.set(mac, { port, seenAt: this.#sim.clock.now });
+    this.#sim.changed();
   }
 }
 
@@ -141,10 +141,10 @@ export class Port implements CableEnd {
 }
 
 /** Connects two bridges with a trunk cable. */
-export function connectBridgesWithTrunk(world: SimulationEnvironment, left: Bridge, right: Bridge): Cable {
+export function connectBridgesWithTrunk(sim: SimulationEnvironment, left: Bridge, right: Bridge): Cable {
   const leftPort = left.port();
   const other = right.port();
-  const cable = new Cable(world, `${left.name}-${right.name}`, leftPort, other);
+  const cable = new Cable(sim, `${left.name}-${right.name}`, leftPort, other);
   leftPort.cable = cable;
   other.cable = cable;
   cable.updateCarrier();

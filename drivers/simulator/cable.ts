@@ -52,7 +52,7 @@ export class Cable {
   longest = Infinity;
   /** Injected fault: the extra delay that is added to each frame. */
   delayMs: Ms = 0;
-  readonly #world: SimulationEnvironment;
+  readonly #sim: SimulationEnvironment;
   readonly #random: Random;
   /**
    * A separate random stream for the rare large frames that test a link, so that they do not affect the random outcomes
@@ -76,11 +76,11 @@ export class Cable {
   #closed = false;
   #carrier = false;
 
-  constructor(world: SimulationEnvironment, name: string, first: CableEnd, second: CableEnd) {
-    this.#world = world;
-    this.#random = world.random.stream(`cable ${name}`);
-    this.#randomOfLong = world.random.stream(`cable ${name} long`);
-    this.#randomOfProbes = world.random.stream(`cable ${name} probes`);
+  constructor(sim: SimulationEnvironment, name: string, first: CableEnd, second: CableEnd) {
+    this.#sim = sim;
+    this.#random = sim.random.stream(`cable ${name}`);
+    this.#randomOfLong = sim.random.stream(`cable ${name} long`);
+    this.#randomOfProbes = sim.random.stream(`cable ${name} probes`);
     this.ends = [first, second];
   }
 
@@ -103,21 +103,21 @@ export class Cable {
     this.updateCarrier();
     // Report the change even if the carrier stays the same (a cut cable has already lost it), because fencing affects
     // which node can answer.
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   drop(towards: 0 | 1, dropped: boolean): void {
     this.drops[towards] = dropped;
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   lose(percent: number, towards: readonly EndIndex[] = [0, 1], isOnlyLarge = false): HealFault {
     const loss: RandomLoss = { percent, towards, isOnlyLarge };
     this.#losses = [...this.#losses, loss];
-    this.#world.changed();
+    this.#sim.changed();
     return () => {
       this.#losses = this.#losses.filter((other) => other !== loss);
-      this.#world.changed();
+      this.#sim.changed();
     };
   }
 
@@ -164,7 +164,7 @@ export class Cable {
     this.#carrier = carrier;
     this.ends[0].carrierChanged(carrier);
     this.ends[1].carrierChanged(carrier);
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   send(from: CableEnd, frame: Frame, hops: number): void {
@@ -182,7 +182,7 @@ export class Cable {
 
   /** Delays the frame in a saturated queue, which keeps the order of its frames. */
   #enqueue(towards: EndIndex, frame: Frame, hops: number): void {
-    const { clock } = this.#world;
+    const { clock } = this.#sim;
     const waitMs = this.#randomFor(frame).between(SATURATED.fromMs, SATURATED.toMs);
     this.#queuedUntil[towards] = Math.max(this.#queuedUntil[towards], clock.now + waitMs);
     clock.at(this.#queuedUntil[towards], () => {
@@ -228,7 +228,7 @@ export class Cable {
   }
 
   #receiveAfter(ms: Ms, end: CableEnd, frame: Frame, hops: number): void {
-    this.#world.clock.after(ms, () => {
+    this.#sim.clock.after(ms, () => {
       if (this.#carrier) end.receive(frame, hops);
     });
   }

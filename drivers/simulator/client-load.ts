@@ -65,28 +65,28 @@ export class ClientLoad {
    * that even a gap between two periodic requests is noticed.
    */
   request(address: string): void {
-    const { world } = this.#host;
+    const { sim } = this.#host;
     const repeat = (): void => {
       this.#requestOnce(address);
-      world.clock.after(REQUEST_EVERY_MS, repeat);
+      sim.clock.after(REQUEST_EVERY_MS, repeat);
     };
     let steps = '';
-    world.onChanged(() => {
+    sim.onChanged(() => {
       const before = steps;
       steps = '';
       for (const { name, gate } of this.#servers.values())
         for (const { step } of gate.relays) steps += `${name} ${step} `;
-      if (steps !== before) world.clock.after(STEP_REQUEST_AFTER_MS, () => this.#requestOnce(address));
+      if (steps !== before) sim.clock.after(STEP_REQUEST_AFTER_MS, () => this.#requestOnce(address));
     });
     repeat();
   }
 
   #requestOnce(address: string): void {
-    const { world } = this.#host;
-    const sentAt = world.clock.now;
-    const timeout = world.clock.after(ANSWER_TIMEOUT_MS, () => {
+    const { sim } = this.#host;
+    const sentAt = sim.clock.now;
+    const timeout = sim.clock.after(ANSWER_TIMEOUT_MS, () => {
       this.lostAt.push(sentAt);
-      world.onTraffic?.({ kind: 'lost', address, sentAt });
+      sim.onTraffic?.({ kind: 'lost', address, sentAt });
     });
     const serviceMs = SERVICE_MAX_MS * this.#random.unit() ** 2;
     this.#send(address, { what: 'echo', serviceMs }, () => (timeout.cancelled = true));
@@ -97,12 +97,12 @@ export class ClientLoad {
   }
 
   #connectSoon(plan: SessionPlan): void {
-    this.#host.world.clock.after(this.#random.between(RECONNECT_MS.from, RECONNECT_MS.to), () => this.#connect(plan));
+    this.#host.sim.clock.after(this.#random.between(RECONNECT_MS.from, RECONNECT_MS.to), () => this.#connect(plan));
   }
 
   #connect(plan: SessionPlan): void {
-    const { world, name } = this.#host;
-    const { clock } = world;
+    const { sim, name } = this.#host;
+    const { clock } = sim;
     const connection = `${name}:${++this.#port}`;
     const session: ClientSession = { connection, address: plan.to, openedAt: clock.now, server: null };
     const isOpen = (): boolean => this.sessions.has(connection);
@@ -131,13 +131,13 @@ export class ClientLoad {
       if (flag === 'syn') establish();
       if (flag === 'rst' && session.server !== null) {
         this.resetAt.push(clock.now);
-        world.onTraffic?.({ kind: 'reset', ...session, server: session.server.name });
+        sim.onTraffic?.({ kind: 'reset', ...session, server: session.server.name });
       }
       if (flag === 'rst' || flag === 'fin') end();
     });
     clock.after(ANSWER_TIMEOUT_MS, () => {
       if (session.server !== null) return;
-      world.onTraffic?.({ kind: 'lost', address: plan.to, sentAt: session.openedAt });
+      sim.onTraffic?.({ kind: 'lost', address: plan.to, sentAt: session.openedAt });
       end();
     });
     send('syn');

@@ -33,11 +33,11 @@ export class Client {
   /** The client's requests and sessions. It is null if the scenario gives it none. */
   load: ClientLoad | null = null;
 
-  constructor(world: SimulationEnvironment, name: string, stuck: boolean) {
-    this.host = new Host(world, name, stuck);
+  constructor(sim: SimulationEnvironment, name: string, stuck: boolean) {
+    this.host = new Host(sim, name, stuck);
     this.host.onFrame = (_, bytes) => {
       const seen = parseAnnouncement(bytes);
-      if (seen) this.announcements.push({ at: world.clock.now, client: name, ...seen });
+      if (seen) this.announcements.push({ at: sim.clock.now, client: name, ...seen });
     };
   }
 
@@ -66,7 +66,7 @@ export class Client {
 
   /** Sends a datagram to the multicast group every 20 ms, until the simulation ends. */
   stream(group: string): void {
-    const { world } = this.host;
+    const { sim } = this.host;
     const family = ipFamily(group);
     const source = this.host.sourceFor(this.nic, group) ?? '';
     const trace: PacketTrace = { answered: () => {}, chance: null, counted: [] };
@@ -74,7 +74,7 @@ export class Client {
     const send = (): void => {
       trace.counted.length = 0;
       this.host.multicast(packet, this.nic);
-      world.clock.after(STREAM_EVERY_MS, send);
+      sim.clock.after(STREAM_EVERY_MS, send);
     };
     send();
   }
@@ -108,9 +108,9 @@ export class SimulatedClientProber {
   constructor(host: Host, address: string) {
     this.#host = host;
     this.address = address;
-    this.#answeredAt = host.world.clock.now;
+    this.#answeredAt = host.sim.clock.now;
     const random = host.random.stream(`probe ${address}`);
-    this.asker = new PeriodicRequester(host.world, random, {
+    this.asker = new PeriodicRequester(host.sim, random, {
       everyMs: PROBE_EVERY_MS,
       ask: createEchoRequest(host, address),
       heard: (answered, from, count) => this.#recordOutcome(answered, from, count),
@@ -120,7 +120,7 @@ export class SimulatedClientProber {
   /** Returns the probe statistics. Times are in global simulation time. */
   report(): ClientProbeReport {
     this.asker.settle();
-    const { now } = this.#host.world.clock;
+    const { now } = this.#host.sim.clock;
     const open = now - this.#answeredAt > GAP_MS ? [{ fromMs: this.#answeredAt, toMs: now }] : [];
     const { name: client } = this.#host;
     return {
@@ -153,9 +153,9 @@ export class SimulatedTcpConnection {
   constructor(host: Host, address: string) {
     this.#host = host;
     this.#address = address;
-    this.#echoedAt = host.world.clock.now;
+    this.#echoedAt = host.sim.clock.now;
     const random = host.random.stream(`connection ${address}`);
-    this.asker = new PeriodicRequester(host.world, random, {
+    this.asker = new PeriodicRequester(host.sim, random, {
       everyMs: LINE_EVERY_MS,
       ask: createEchoRequest(host, address),
       heard: (answered, from, count) => this.#recordOutcome(answered, from, count),
@@ -165,7 +165,7 @@ export class SimulatedTcpConnection {
 
   report(): TcpConnectionReport {
     this.asker.settle();
-    const pauseMs = this.#host.world.clock.now - this.#echoedAt;
+    const pauseMs = this.#host.sim.clock.now - this.#echoedAt;
     const alive = this.#lines > 0 && pauseMs < 1000;
     return { client: this.#host.name, address: this.#address, alive, pauseMaxMs: Math.max(this.#pauseMaxMs, pauseMs) };
   }

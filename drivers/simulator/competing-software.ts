@@ -32,8 +32,8 @@ export class SimulatedNetworkManager {
     this.#routes = host.routes.list.filter((route) => route.nic === nic.name && route.protocol !== PROTOCOL_KERNEL);
     host.onCarrierNoticed = (changed) => {
       if (changed.name !== this.#nic) return;
-      if (changed.running) host.world.clock.after(RESTORE_MS, () => this.#restore());
-      else host.world.clock.after(STRIP_MS, () => this.#strip());
+      if (changed.running) host.sim.clock.after(RESTORE_MS, () => this.#restore());
+      else host.sim.clock.after(STRIP_MS, () => this.#strip());
     };
     host.onBooted = () => this.#strip();
     this.#strip();
@@ -55,7 +55,7 @@ export class SimulatedNetworkManager {
     const nic = this.#host.nics.get(this.#nic);
     if (!nic?.running) return;
     for (const held of this.#addresses) addAddress(this.#host, nic, { ...held, flags: held.flags | IFA_F.nodad });
-    this.#host.world.clock.after(ROUTES_LATER_MS, () => {
+    this.#host.sim.clock.after(ROUTES_LATER_MS, () => {
       for (const route of this.#routes) this.#host.routes.put(route, 'replace');
     });
   }

@@ -122,9 +122,9 @@ export class Daemon {
 
   constructor(options: DaemonOptions) {
     this.#options = options;
-    const { world, name } = options.host;
+    const { sim, name } = options.host;
     this.#cluster = options.files.forNode(name);
-    this.disk = new SimulatedStateDisk(world, world.random.stream(`disk ${name}`));
+    this.disk = new SimulatedStateDisk(sim, sim.random.stream(`disk ${name}`));
     this.files = new SimulatedConfigStore(
       options.files,
       options.host,
@@ -184,7 +184,7 @@ export class Daemon {
       this.#onExit = () => this.startSoon(startMs);
       return;
     }
-    this.#options.host.world.clock.after(startMs, () => this.start());
+    this.#options.host.sim.clock.after(startMs, () => this.start());
   }
 
   start(): void {
@@ -195,7 +195,7 @@ export class Daemon {
     const { cluster, file } = this.files.start();
     this.#cluster = cluster;
     host.watchdog.timeoutMs = cluster.watchdog?.timeoutMs ?? Infinity;
-    const random = host.world.random.stream(`daemon ${this.#options.randomStreamName ?? host.name} ${this.#runs++}`);
+    const random = host.sim.random.stream(`daemon ${this.#options.randomStreamName ?? host.name} ${this.#runs++}`);
     const offsetMs = Math.floor(random.between(10_000, 1_000_000));
     const driver = new SimulatorDriver({
       host,
@@ -226,7 +226,7 @@ export class Daemon {
       recording: RECORDING_FORMAT,
       version: packageVersion(),
       at: driver.now(),
-      commonAt: host.world.clock.now,
+      commonAt: host.sim.clock.now,
       ...begun,
       state: null,
     });
@@ -234,7 +234,7 @@ export class Daemon {
     this.#ending = false;
     this.#changesLeft = Infinity;
     driver.start((input) => this.#handleInput(input));
-    host.world.changed();
+    host.sim.changed();
   }
 
   /** Simulates SIGKILL. The in-memory state is lost, but the run directory and the kernel state remain. */
@@ -243,7 +243,7 @@ export class Daemon {
       this.#run.driver.end();
       this.disk.crash();
       this.host.watchdog.abandon();
-      this.#options.host.world.changed();
+      this.#options.host.sim.changed();
     }
     this.#run = null;
     const exited = this.#onExit;
@@ -273,7 +273,7 @@ export class Daemon {
   writeKeys(written: readonly number[]): void {
     const { host, keys } = this.#options;
     keys.put(written);
-    const { random, clock } = host.world;
+    const { random, clock } = host.sim;
     const run = this.#run;
     const reportKeys = (): void => {
       if (this.#run !== run || run === null) return;
@@ -374,14 +374,14 @@ export class Daemon {
   #record({ calls }: Run, at: Ms, input: Input, actions: readonly Action[]): void {
     if (calls === null) return;
     const journal = actions.flatMap((action) => (action.kind === 'journal' ? [action.entry] : []));
-    const commonAt = this.#options.host.world.clock.now;
+    const commonAt = this.#options.host.sim.clock.now;
     this.#options.record?.({ at, commonAt, input, ...calls.takeRecorded(), ...(journal.length > 0 && { journal }) });
   }
 
   /** Performs the parts of an action that the daemon handles itself, outside the driver. */
   #handleAction(run: Run, action: Action): void {
     const { journal, host } = this.#options;
-    if (action.kind === 'journal') journal(host.clock.toWorldTime(action.entry.at - run.offsetMs), action.entry);
+    if (action.kind === 'journal') journal(host.clock.toSimulationTime(action.entry.at - run.offsetMs), action.entry);
     if (action.kind === 'answer-operator') {
       run.answers.get(action.id)?.(action.answer);
       run.answers.delete(action.id);
@@ -430,7 +430,7 @@ export class Daemon {
       ...(hasOtherArbiter && { arbiter: this.#arbiter() }),
     });
     this.#handleInput({ kind: 'file-taken', cluster, file });
-    this.host.world.changed();
+    this.host.sim.changed();
   }
 }
 

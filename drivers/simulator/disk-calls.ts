@@ -35,7 +35,7 @@ export class SimulatedDiskClient implements ArbiterConnection {
       if (open && !this.#ended) onAnswer(answer);
       open = false;
     };
-    this.#host.world.clock.after(withinMs, () => close({ outcome: 'unknown', text: 'the disk does not answer' }));
+    this.#host.sim.clock.after(withinMs, () => close({ outcome: 'unknown', text: 'the disk does not answer' }));
     if (request.ask !== 'look' && request.ask !== 'put')
       return close({ outcome: 'unknown', text: 'a disk arbiter does not support etcd requests' });
     const begin = (): void => {

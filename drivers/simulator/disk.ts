@@ -27,7 +27,7 @@ export class SimulatedStateDisk {
   slowness = 1;
   /** The content of `leased.json`. */
   leased: readonly string[] = [];
-  readonly #world: SimulationEnvironment;
+  readonly #sim: SimulationEnvironment;
   readonly #random: Random;
   #text: string | null = null;
   #damaged = false;
@@ -35,8 +35,8 @@ export class SimulatedStateDisk {
   #waiting: Write | null = null;
   #isFrozen = false;
 
-  constructor(world: SimulationEnvironment, random: Random) {
-    this.#world = world;
+  constructor(sim: SimulationEnvironment, random: Random) {
+    this.#sim = sim;
     this.#random = random;
   }
 
@@ -98,7 +98,7 @@ export class SimulatedStateDisk {
     if (write !== null) this.#waiting = null;
     this.#writing = write;
     if (write === null) return;
-    this.#world.clock.after(this.#syncMs(), () => {
+    this.#sim.clock.after(this.#syncMs(), () => {
       // The writing process died during the sync.
       if (this.#writing !== write) return;
       if (this.refusal) write.done(write.id, this.refusal);

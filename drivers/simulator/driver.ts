@@ -131,7 +131,7 @@ export class SimulatorDriver implements Driver {
 
   readonly #results = new ResultBatcher({
     intervalMs: () => batchIntervalMs({ packages: this.#options.packages ?? [] }),
-    after: (ms, run) => void this.#options.host.world.clock.after(ms, run),
+    after: (ms, run) => void this.#options.host.sim.clock.after(ms, run),
     deliver: (inputs) => inputs.forEach((input) => this.#deliver(input)),
   });
 
@@ -191,7 +191,7 @@ export class SimulatorDriver implements Driver {
       if (this.frozen) this.#whenDone.push(go);
       else if (!this.#closed) run();
     };
-    this.#options.host.world.clock.after(this.#options.random.between(from, to), go);
+    this.#options.host.sim.clock.after(this.#options.random.between(from, to), go);
   }
 
   now(): Ms {
@@ -210,7 +210,7 @@ export class SimulatorDriver implements Driver {
   start(handleInput: (input: Input) => void): void {
     const { host, runDirectory, timing, disk } = this.#options;
     this.#handleInput = handleInput;
-    this.#openedAt = host.world.clock.now;
+    this.#openedAt = host.sim.clock.now;
     host.onTouched = (nic) => this.#hostTouched(nic);
     host.onCarrier = () => this.#scheduleCarrierPoll();
     host.onFrame = (nic, bytes) => this.#frame(nic, bytes);
@@ -239,7 +239,7 @@ export class SimulatorDriver implements Driver {
     this.#observe(this.#watched);
     this.#pollCarriers();
     if (this.#gate) this.#deliverSoon(this.#gate.probeRelays());
-    host.world.clock.after(timing.pollMs, () => this.#count());
+    host.sim.clock.after(timing.pollMs, () => this.#count());
   }
 
   perform(actions: readonly Action[]): void {
@@ -340,7 +340,7 @@ export class SimulatorDriver implements Driver {
   }
 
   #deliverSoon(input: Input): void {
-    this.#options.host.world.clock.after(0, () => this.#deliver(input));
+    this.#options.host.sim.clock.after(0, () => this.#deliver(input));
   }
 
   wakeAt(deadline: Ms): void {
@@ -350,8 +350,8 @@ export class SimulatorDriver implements Driver {
     if (deadline === Infinity || this.#closed) return;
     const { host, offsetMs, random } = this.#options;
     const late = random.between(LATE_MS.from, LATE_MS.to);
-    const at = Math.max(host.clock.toWorldTime(deadline - offsetMs), host.world.clock.now) + late;
-    this.#wake = { deadline, timer: host.world.clock.at(at, () => this.#woke()) };
+    const at = Math.max(host.clock.toSimulationTime(deadline - offsetMs), host.sim.clock.now) + late;
+    this.#wake = { deadline, timer: host.sim.clock.at(at, () => this.#woke()) };
   }
 
   /** Calls `done` once the netlink worker has finished all work that was queued so far. */
@@ -375,22 +375,22 @@ export class SimulatorDriver implements Driver {
     if (this.#wake) this.#wake.timer.cancelled = true;
     host.onTouched = host.onCarrier = host.onFrame = host.onUdp = () => {};
     for (const nic of host.nics.values()) nic.groups.daemon.clear();
-    host.world.changed();
+    host.sim.changed();
   }
 
   /** Freezes the process. Freezes may overlap, and the process resumes when all of them have ended. */
   freeze(): void {
     this.#stops++;
-    this.#frozenAt ??= this.#options.host.world.clock.now;
+    this.#frozenAt ??= this.#options.host.sim.clock.now;
     if (this.#stops > 1) return;
     this.#netlinkWorker.freeze(true);
     this.#gate?.freeze();
-    this.#options.host.world.changed();
+    this.#options.host.sim.changed();
   }
 
   freezeFor(ms: Ms): void {
     this.freeze();
-    this.#options.host.world.clock.after(ms, () => this.thaw());
+    this.#options.host.sim.clock.after(ms, () => this.thaw());
   }
 
   /**
@@ -399,9 +399,9 @@ export class SimulatorDriver implements Driver {
    */
   thaw(): void {
     if (this.#frozenAt === null || this.#closed || --this.#stops > 0) return;
-    this.#sleptMs += this.#options.host.world.clock.now - this.#frozenAt;
+    this.#sleptMs += this.#options.host.sim.clock.now - this.#frozenAt;
     this.#frozenAt = null;
-    this.#options.host.world.changed();
+    this.#options.host.sim.changed();
     this.#gate?.thaw();
     this.perform(this.#pendingActions.splice(0));
     if (this.frozen) return;
@@ -437,7 +437,7 @@ export class SimulatorDriver implements Driver {
     if (this.#observing) return;
     this.#observing = true;
     const { host, random } = this.#options;
-    host.world.clock.after(random.between(OBSERVE_MS.from, OBSERVE_MS.to), () => {
+    host.sim.clock.after(random.between(OBSERVE_MS.from, OBSERVE_MS.to), () => {
       this.#observing = false;
       if (this.#frozenAt === null) this.#observeTouched();
     });
@@ -462,8 +462,8 @@ export class SimulatorDriver implements Driver {
     if (this.#carrierPollScheduled || this.#closed) return;
     this.#carrierPollScheduled = true;
     const { host, timing } = this.#options;
-    const periods = Math.floor((host.world.clock.now - this.#openedAt) / timing.carrierPollMs) + 1;
-    host.world.clock.at(this.#openedAt + periods * timing.carrierPollMs, () => {
+    const periods = Math.floor((host.sim.clock.now - this.#openedAt) / timing.carrierPollMs) + 1;
+    host.sim.clock.at(this.#openedAt + periods * timing.carrierPollMs, () => {
       this.#carrierPollScheduled = false;
       this.#pollCarriers();
     });
@@ -489,7 +489,7 @@ export class SimulatorDriver implements Driver {
   #count(): void {
     if (this.#closed) return;
     const { host, timing } = this.#options;
-    host.world.clock.after(timing.pollMs, () => this.#count());
+    host.sim.clock.after(timing.pollMs, () => this.#count());
     if (this.#frozenAt === null) this.#readCounters();
   }
 
@@ -539,14 +539,14 @@ export class SimulatorDriver implements Driver {
     }
     if (this.#options.host.gate.isInstalled) this.#options.host.gate.forget();
     const written: Input = { kind: 'gate-written', id: action.id, outcome: { ok: true }, tookMs: 0 };
-    this.#options.host.world.clock.after(0, () => this.#deliver(written));
+    this.#options.host.sim.clock.after(0, () => this.#deliver(written));
   }
 
   #ask({ id, request, withinMs }: Extract<Action, { kind: 'ask-arbiter' }>): void {
     const { arbiter } = this.#options;
     const onAnswer = (answer: ArbiterAnswer): void => this.#deliver({ kind: 'arbiter-answered', id, answer });
     if (arbiter) arbiter.ask(request, withinMs, onAnswer);
-    else this.#options.host.world.clock.after(0, () => onAnswer({ outcome: 'unknown', text: 'there is no arbiter' }));
+    else this.#options.host.sim.clock.after(0, () => onAnswer({ outcome: 'unknown', text: 'there is no arbiter' }));
   }
 
   #check(action: RunHealthCheckAction): void {
@@ -578,7 +578,7 @@ export class SimulatorDriver implements Driver {
       ? ({ how: 'exited', code: 0 } as const)
       : ({ how: 'refused', text: 'there is no such program' } as const);
     const exited: Input = { kind: 'agent-exited', id: action.id, outcome, output: '', tookMs: 0 };
-    host.world.clock.after(0, () => this.#deliver(exited));
+    host.sim.clock.after(0, () => this.#deliver(exited));
   }
 
   #echo(name: string, target: string): void {
@@ -587,7 +587,7 @@ export class SimulatorDriver implements Driver {
     const source = nic ? host.sourceFor(nic, target) : null;
     if (!nic || source === null) return;
     const answered = (): void => {
-      host.world.clock.after(ECHO_MS, () => this.#deliver({ kind: 'echo-answered', nic: name, target }));
+      host.sim.clock.after(ECHO_MS, () => this.#deliver({ kind: 'echo-answered', nic: name, target }));
     };
     const trace: PacketTrace = { answered, chance: null, counted: [] };
     host.send({ family: ipFamily(target), source, destination: target, what: 'echo', trace }, nic);

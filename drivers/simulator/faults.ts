@@ -1,5 +1,5 @@
 /**
- * Injects each fault of the scenario language into the simulated world. Each injection returns a function that heals
+ * Injects each fault of the scenario language into the simulation. Each injection returns a function that heals
  * the fault, or null if the fault ends by itself.
  */
 import {
@@ -298,11 +298,11 @@ function injectLoss(network: Network, fault: LossFault): HealFault | null {
   };
   if (forMs === undefined) return lose();
   if (everyMs !== undefined) return repeatBursts(network, lose, forMs, everyMs);
-  network.world.clock.after(forMs, lose());
+  network.sim.clock.after(forMs, lose());
   return null;
 }
 
-function repeatBursts({ world: { clock } }: Network, inject: () => HealFault, forMs: Ms, everyMs: Ms): HealFault {
+function repeatBursts({ sim: { clock } }: Network, inject: () => HealFault, forMs: Ms, everyMs: Ms): HealFault {
   let isHealed = false;
   let endBurst: HealFault;
   const beginBurst = (): void => {
@@ -340,7 +340,7 @@ function injectSwitchFault(bridge: Bridge, how: 'switch-off' | 'switch-mute'): H
 }
 
 function flap(network: Network, cable: Cable, fault: Extract<Fault, { fault: 'flap' }>): void {
-  const { clock } = network.world;
+  const { clock } = network.sim;
   for (let i = 0; i < fault.times; i++) {
     const at = i * (fault.downMs + fault.upMs);
     clock.after(at, () => (cable.cut = true));

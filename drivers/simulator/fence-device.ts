@@ -17,7 +17,7 @@ export type FenceDeviceFault = { how: 'hang' | 'fail' | 'lie' } | { how: 'slow';
 
 /** The objects that the device can control, by name. A port is named like `alpha.eth0`. */
 interface FenceTargets {
-  world: SimulationEnvironment;
+  sim: SimulationEnvironment;
   hosts: ReadonlyMap<string, unknown>;
   daemons: ReadonlyMap<string, Daemon>;
   bridges: ReadonlyMap<string, Bridge>;
@@ -68,7 +68,7 @@ export class FenceDevice {
       return;
     }
     if (this.#fenced.has(node)) return;
-    if (this.#plan.shuts === 'storage') return void this.#fenced.set(node, this.#targets.world.storage.cut(node));
+    if (this.#plan.shuts === 'storage') return void this.#fenced.set(node, this.#targets.sim.storage.cut(node));
     const cables = this.#cables(node);
     for (const cable of cables) cable.closed = true;
     this.#fenced.set(node, () => {

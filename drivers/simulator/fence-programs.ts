@@ -57,7 +57,7 @@ export class SimulatedFenceAgents implements AgentChannel<FenceAgentAction> {
   }
 
   post(action: FenceAgentAction): void {
-    const { clock } = this.#network.world;
+    const { clock } = this.#network.sim;
     if (action.kind === 'end-agent') return void this.#finish(action.id, { how: 'ended' });
     const { command, withinMs } = action;
     const [program, verb, node] = [command[0]!, command.at(-2) ?? '', command.at(-1) ?? ''];
@@ -83,7 +83,7 @@ export class SimulatedFenceAgents implements AgentChannel<FenceAgentAction> {
     const run = this.#runs.get(id);
     if (!run) return;
     this.#runs.delete(id);
-    const tookMs = this.#network.world.clock.now - run.begunAt;
+    const tookMs = this.#network.sim.clock.now - run.begunAt;
     this.#handleInput({ kind: 'agent-exited', id, outcome, output: '', tookMs });
   }
 }

@@ -205,7 +205,7 @@ export class SimulatedGateWorker {
     const { host, random } = this.#options;
     const span = random.unit() < LOCK_CONTENTION_CHANCE ? CONTENDED_COMMIT_MS : COMMIT_MS;
     const { boot } = host;
-    host.world.clock.after(host.slowMs + random.between(span.from, span.to), () => {
+    host.sim.clock.after(host.slowMs + random.between(span.from, span.to), () => {
       // The host lost power during the commit.
       if (host.boot !== boot) return;
       const result = effect();
@@ -232,7 +232,7 @@ export class SimulatedGateWorker {
   }
 
   #after(span: { from: Ms; to: Ms }, run: () => void): void {
-    this.#options.host.world.clock.after(this.#options.random.between(span.from, span.to), () => this.#go(run));
+    this.#options.host.sim.clock.after(this.#options.random.between(span.from, span.to), () => this.#go(run));
   }
 
   #go(run: () => void): void {

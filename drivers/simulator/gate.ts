@@ -33,8 +33,8 @@ export class SimulatedFirewallGate {
   egress = true;
   /** Whether the kernel accepts the rules of relayed moves. */
   canRelay = true;
-  readonly #relayRules = new SimulatedRelayRules(() => this.#world.changed());
-  readonly #world: SimulationEnvironment;
+  readonly #relayRules = new SimulatedRelayRules(() => this.#sim.changed());
+  readonly #sim: SimulationEnvironment;
   readonly #clock: HostClock;
   readonly #random: Random;
   #floating: ReadonlySet<string> | null = null;
@@ -43,8 +43,8 @@ export class SimulatedFirewallGate {
   #token: { key: number; end: Ms } | null = null;
   #timer: Timer | undefined;
 
-  constructor(world: SimulationEnvironment, clock: HostClock, random: Random) {
-    this.#world = world;
+  constructor(sim: SimulationEnvironment, clock: HostClock, random: Random) {
+    this.#sim = sim;
     this.#clock = clock;
     this.#random = random;
   }
@@ -154,7 +154,7 @@ export class SimulatedFirewallGate {
     this.#held = new Set();
     this.#leaseEnd = -Infinity;
     this.#token = null;
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   /** Replaces the set of floating addresses that the gate controls. */
@@ -163,7 +163,7 @@ export class SimulatedFirewallGate {
     const known = this.#floating;
     if (floating.size === known.size && [...floating].every((address) => known.has(address))) return;
     this.#floating = floating;
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   /** Simulates `nft flush ruleset`. The relays have no effect without a lease, and stay because batond restores them. */
@@ -184,7 +184,7 @@ export class SimulatedFirewallGate {
     this.#held = new Set();
     this.#leaseEnd = -Infinity;
     this.#token = null;
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   /**
@@ -225,14 +225,14 @@ export class SimulatedFirewallGate {
     if (held.length !== this.#held.size || held.some((address) => !this.#held.has(address))) this.#held = new Set(held);
     this.#leaseEnd = leaseEnd;
     this.#expectEnd();
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   #expectEnd(): void {
     if (this.#timer) this.#timer.cancelled = true;
     if (this.#leaseEnd === -Infinity) return;
-    this.#timer = this.#world.clock.at(this.#clock.toWorldTime(this.#leaseEnd) + ROUNDING_MS, () => {
-      if (this.#clock.now >= this.#leaseEnd) this.#world.changed();
+    this.#timer = this.#sim.clock.at(this.#clock.toSimulationTime(this.#leaseEnd) + ROUNDING_MS, () => {
+      if (this.#clock.now >= this.#leaseEnd) this.#sim.changed();
       else this.#expectEnd();
     });
   }

@@ -7,24 +7,24 @@ export class HostClock {
   /** The number of milliseconds that pass on this clock per millisecond of simulation time. */
   #rate = 1;
   /** The simulation time and the host time at which the current rate took effect. */
-  #from: { world: Ms; host: Ms } = { world: 0, host: 0 };
+  #from: { simulation: Ms; host: Ms } = { simulation: 0, host: 0 };
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   get now(): Ms {
-    return this.#from.host + (this.#clock.now - this.#from.world) * this.#rate;
+    return this.#from.host + (this.#clock.now - this.#from.simulation) * this.#rate;
   }
 
   /** Makes the clock run fast by `ppm` parts per million, continuing from its current value. */
   drift(ppm: number): void {
-    this.#from = { world: this.#clock.now, host: this.now };
+    this.#from = { simulation: this.#clock.now, host: this.now };
     this.#rate = 1 + ppm / 1e6;
   }
 
   /** Converts a time on this clock to global simulation time, assuming that the rate stays the same. */
-  toWorldTime(at: Ms): Ms {
-    return this.#from.world + (at - this.#from.host) / this.#rate;
+  toSimulationTime(at: Ms): Ms {
+    return this.#from.simulation + (at - this.#from.host) / this.#rate;
   }
 }

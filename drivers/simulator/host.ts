@@ -27,7 +27,7 @@ import { SimulatedWatchdog } from './watchdog.js';
 export type PacketFilter = (packet: Packet, hook: 'input' | 'output') => boolean;
 
 export class Host {
-  readonly world: SimulationEnvironment;
+  readonly sim: SimulationEnvironment;
   readonly name: string;
   readonly random: Random;
   readonly nics = new Map<string, Nic>();
@@ -64,7 +64,7 @@ export class Host {
   /** A counter that increases whenever a kernel table or a NIC changes. */
   changes = 0;
   /** The services that the health checks of packages test on this host. */
-  readonly services = new SimulatedCheckedServices(() => this.world.clock.now);
+  readonly services = new SimulatedCheckedServices(() => this.sim.clock.now);
   /** The extra delay that is added to each netlink or nftables call. */
   slowMs: Ms = 0;
   /** The total injected delay of the netlink worker's calls so far, including the full delay of the current call. */
@@ -88,16 +88,16 @@ export class Host {
   onUdp: (nic: string, datagram: Datagram) => void = () => {};
   #nextIfindex = 2;
 
-  constructor(world: SimulationEnvironment, name: string, stuck = false) {
-    this.world = world;
+  constructor(sim: SimulationEnvironment, name: string, stuck = false) {
+    this.sim = sim;
     this.name = name;
-    this.random = world.random.stream(`host ${name}`);
+    this.random = sim.random.stream(`host ${name}`);
     this.routes = new Routes(this);
     this.neighbours = new NeighbourTable(this, stuck);
-    this.clock = new HostClock(world.clock);
-    this.gate = new SimulatedFirewallGate(world, this.clock, this.random.stream('gate'));
-    this.keeper = new SimulatedKeeper(world, name, this.random.stream('keeper'));
-    this.watchdog = new SimulatedWatchdog(world.clock);
+    this.clock = new HostClock(sim.clock);
+    this.gate = new SimulatedFirewallGate(sim, this.clock, this.random.stream('gate'));
+    this.keeper = new SimulatedKeeper(sim, name, this.random.stream('keeper'));
+    this.watchdog = new SimulatedWatchdog(sim.clock);
   }
 
   /**
@@ -143,7 +143,7 @@ export class Host {
   plug(name: string, mac: string, end: CableEnd & { cable: Cable | undefined }, physical: boolean): Nic {
     const nic = new Nic(this, name, this.#nextIfindex++, mac, physical);
     this.nics.set(name, nic);
-    nic.cable = new Cable(this.world, `${this.name}.${name}`, nic, end);
+    nic.cable = new Cable(this.sim, `${this.name}.${name}`, nic, end);
     end.cable = nic.cable;
     setNicAdminUp(this, nic);
     return nic;
@@ -156,7 +156,7 @@ export class Host {
     nic.lag = new SimulatedBond(nic, Object.keys(ends));
     for (const port of nic.lag.ports) {
       const end = ends[port.name]!;
-      port.cable = new Cable(this.world, `${this.name}.${port.name}`, port, end);
+      port.cable = new Cable(this.sim, `${this.name}.${port.name}`, port, end);
       end.cable = port.cable;
     }
     setNicAdminUp(this, nic);
@@ -204,8 +204,8 @@ export class Host {
 
   notifyChanged(nic: string): void {
     this.changes++;
-    this.world.changed();
-    this.world.onTouched?.(this.name);
+    this.sim.changed();
+    this.sim.onTouched?.(this.name);
     this.onTouched(nic);
   }
 
@@ -344,7 +344,7 @@ export class Host {
 
   #transmit(nic: Nic, destination: string, packet: Packet): void {
     if (!this.gate.passesOutput(packet)) return;
-    if (!packet.isProbe) this.world.onTraffic?.({ kind: 'sent', host: this.name, packet });
+    if (!packet.isProbe) this.sim.onTraffic?.({ kind: 'sent', host: this.name, packet });
     for (const tap of this.taps) tap(packet);
     this.#emit(nic, destination, packet);
   }
@@ -354,7 +354,7 @@ export class Host {
     const relay = this.gate.relayFor(nic.name, frame, packet);
     if (relay === null) return false;
     const relayed = (frame.relayed ?? 0) + 1;
-    if (relayed > HOPS_MAX) this.world.onTraffic?.({ kind: 'looped', host: this.name, packet });
+    if (relayed > HOPS_MAX) this.sim.onTraffic?.({ kind: 'looped', host: this.name, packet });
     else {
       const marked: Packet = relay.step === 'forwarding' ? { ...packet, isForwarded: true } : packet;
       nic.transmit({
@@ -384,7 +384,7 @@ export class Host {
       return;
     }
     if (!this.gate.allowsInput(packet) || this.#isFiltered(packet, 'input')) return;
-    if (!packet.isProbe) this.world.onTraffic?.({ kind: 'accepted', host: this.name, packet });
+    if (!packet.isProbe) this.sim.onTraffic?.({ kind: 'accepted', host: this.name, packet });
     if (packet.segment) {
       if (packet.check) this.#receiveCheck(packet, packet.segment, packet.check);
       else if (packet.segment.isFromServer) this.onSegment(packet.segment);
@@ -399,7 +399,7 @@ export class Host {
     const answer: Packet = { ...packet, source: packet.destination, destination: packet.source, what: 'echo-answer' };
     if (packet.serviceMs === undefined) this.send(answer, undefined, nic);
     else
-      this.world.clock.after(packet.serviceMs, () => {
+      this.sim.clock.after(packet.serviceMs, () => {
         if (this.owns(answer.source)) this.send(answer);
       });
   }

@@ -15,7 +15,7 @@ const PROTOCOL_KERNEL = 2;
 
 /** Runs `ifdown`, and returns the function that runs `ifup`. The routes that `ifup` adds are those that the interface has now. */
 export function ifdown(host: Host, nic: Nic, { addresses }: NodeNet): HealFault {
-  const { clock } = host.world;
+  const { clock } = host.sim;
   const routes = host.routes.list.filter((route) => route.nic === nic.name && route.protocol !== PROTOCOL_KERNEL);
   const add = (family: 4 | 6): boolean =>
     addresses

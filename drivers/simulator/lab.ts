@@ -6,7 +6,7 @@
  *                                                   ├─▶ netlink worker, driver ─▶ daemon (the state machine)
  *                                                   └─▶ periodic requester ─▶ client: probes, TCP, multicast
  *
- * network.ts builds the world, faults.ts injects faults into it, and trace.ts records what happens.
+ * network.ts builds the simulation, faults.ts injects faults into it, and trace.ts records what happens.
  */
 import type { Cluster } from '../../src/config/cluster.js';
 import { parseOperatorCommand } from '../scenario/operate.js';
@@ -114,12 +114,12 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     };
     const none = { arbiter: null, sharedDisk: null, serial: null, router: null, provider: null };
     this.#network = {
-      world: new SimulationEnvironment(options.seed ?? 1),
+      sim: new SimulationEnvironment(options.seed ?? 1),
       ...maps,
       ...none,
       copy: (node) => this.#copy(node),
     };
-    this.ports = new MacLocationTracker(this.#network.world);
+    this.ports = new MacLocationTracker(this.#network.sim);
   }
 
   record(folder: string): void {
@@ -130,7 +130,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     this.#scenario = scenario;
     const files = new ScenarioConfigFiles(scenario);
     this.#files = files;
-    const { world, hosts, bridges } = this.#network;
+    const { sim, hosts, bridges } = this.#network;
     const clusters = new Map(Object.keys(scenario.topology.nodes).map((name) => [name, files.forNode(name)]));
     buildNetwork(this.#network, scenario, (name) => clusters.get(name)!);
     connectRouter(this.#network, scenario.topology, (name) => clusters.get(name)!);
@@ -141,8 +141,8 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     connectProvider(this.#network, scenario, all);
     for (const [name, host] of hosts) this.#createDaemon(name, host, clusters.get(name)!);
     const floating = [...new Set(all.flatMap(floatingAddressStrings))];
-    this.#watcher = new AddressOwnerWatcher(world, hosts, floating, this.#network);
-    world.clock.runUntil(SETTLE_MS);
+    this.#watcher = new AddressOwnerWatcher(sim, hosts, floating, this.#network);
+    sim.clock.runUntil(SETTLE_MS);
   }
 
   /**
@@ -150,7 +150,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
    * which addresses its kernel answers for.
    */
   #copy(node: string): () => void {
-    const { world, hosts } = this.#network;
+    const { sim, hosts } = this.#network;
     const cluster = this.#files!.forNode(node);
     const copy = `${node}-copy`;
     const host = createClonedHost(this.#network, this.#scenario!, cluster, node);
@@ -165,7 +165,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       made: () => {},
     });
     daemon.disk.copyFrom(this.#daemon(node).disk);
-    world.clock.after(BOOT_MS, () => daemon.startSoon());
+    sim.clock.after(BOOT_MS, () => daemon.startSoon());
     return () => {
       daemon.powerOff();
       host.powerOff();
@@ -175,7 +175,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
 
   #createDaemon(name: string, host: Host, cluster: Cluster): void {
     const { stepped, pauseMs } = this.#options;
-    host.onDatagram = () => this.#datagrams.push(this.#network.world.clock.now);
+    host.onDatagram = () => this.#datagrams.push(this.#network.sim.clock.now);
     host.watchdog.onExpired = () => powerOff(this.#network.boots, daemon)();
     const key = this.#scenario!.differs[name]?.['key'] === undefined ? KEY : OTHER_KEY;
     const { provider, router } = this.#network;
@@ -277,14 +277,14 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   }
 
   now(): Ms {
-    return this.#network.world.clock.now - this.#zero;
+    return this.#network.sim.clock.now - this.#zero;
   }
 
   begin(): void {
-    const { world, clients, hosts } = this.#network;
+    const { sim, clients, hosts } = this.#network;
     // Align the start so that probes are sent at whole milliseconds of scenario time.
-    world.clock.runUntil(Math.ceil(world.clock.now));
-    this.#zero = world.clock.now;
+    sim.clock.runUntil(Math.ceil(sim.clock.now));
+    this.#zero = sim.clock.now;
     for (const [name, client] of clients) {
       const planned = this.#scenario!.topology.clients[name]!;
       for (const address of planned.probes) client.probe(address);
@@ -301,7 +301,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   }
 
   async runUntil(at: Ms): Promise<void> {
-    this.#network.world.clock.runUntil(at + this.#zero);
+    this.#network.sim.clock.runUntil(at + this.#zero);
   }
 
   /**
@@ -329,8 +329,8 @@ export class SimulatorLab implements ScenarioTestEnvironment {
 
   #disturb(forMs: Ms, isFailure = true): void {
     this.#disturbances++;
-    if (isFailure) this.#failedUntil = Math.max(this.#failedUntil, this.#network.world.clock.now + forMs);
-    this.#disturbedUntil = Math.max(this.#disturbedUntil, this.#network.world.clock.now + forMs);
+    if (isFailure) this.#failedUntil = Math.max(this.#failedUntil, this.#network.sim.clock.now + forMs);
+    this.#disturbedUntil = Math.max(this.#disturbedUntil, this.#network.sim.clock.now + forMs);
   }
 
   async injectFault(fault: Fault): Promise<void> {
@@ -347,7 +347,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
 
   #trackBurst(fault: Fault): void {
     this.#bursts.add(fault);
-    this.#network.world.clock.after(faultDurationMs(fault), () => {
+    this.#network.sim.clock.after(faultDurationMs(fault), () => {
       this.#bursts.delete(fault);
       this.#disturb(0);
     });
@@ -523,7 +523,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   }
 
   #note(who: string, text: string): void {
-    this.#trace.push({ at: this.#network.world.clock.now, who, text });
+    this.#trace.push({ at: this.#network.sim.clock.now, who, text });
   }
 
   #settle(): void {
@@ -542,7 +542,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   }
 
   #advance(ms: Ms): void {
-    const { clock } = this.#network.world;
+    const { clock } = this.#network.sim;
     clock.runUntil(clock.now + ms);
   }
 

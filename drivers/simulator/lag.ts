@@ -67,7 +67,7 @@ export class SimulatedBond {
   }
 
   portChanged(): void {
-    const { clock } = this.nic.host.world;
+    const { clock } = this.nic.host.sim;
     clock.after(MIIMON_MS - (clock.now % MIIMON_MS), () => this.#choose());
   }
 

@@ -9,7 +9,7 @@ const CHECK_MS: Ms = 0.5;
 
 /** `nth` is the number of the check in its package, counted from 1. */
 export function runLocalCheck(
-  { world: { clock }, services, nics }: Host,
+  { sim: { clock }, services, nics }: Host,
   { id, package: name, check, withinMs, watch }: RunHealthCheckAction,
   nth: number,
   deliver: (input: AgentChannelInput) => void,

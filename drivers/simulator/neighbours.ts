@@ -70,7 +70,7 @@ export interface NeighbourEntry {
 
 /** The part of a host that its neighbor table uses. */
 interface NeighboursHost {
-  readonly world: SimulationEnvironment;
+  readonly sim: SimulationEnvironment;
   readonly random: Random;
   readonly nics: ReadonlyMap<string, Nic>;
   readonly gate: { allowsAddress(address: string): boolean };
@@ -121,7 +121,7 @@ export class NeighbourTable {
   /** Simulates neigh_confirm. The confirmation takes effect when the entry's timer expires. */
   confirm(nic: string, address: string): void {
     const entry = this.of(nic, address);
-    if (entry !== undefined && (entry.state & VALID) !== 0) entry.confirmedAt = this.#host.world.clock.now;
+    if (entry !== undefined && (entry.state & VALID) !== 0) entry.confirmedAt = this.#host.sim.clock.now;
   }
 
   set(nic: string, address: string, mac: string, state: number): void {
@@ -175,7 +175,7 @@ export class NeighbourTable {
     if (!entry) return;
     const gratuitous =
       isGratuitousArp(arp) && (arp.op === 'request' || arp.tha === arp.sha) && !this.#host.owns(arp.spa);
-    const override = gratuitous || this.#host.world.clock.now > entry.updatedAt + LOCK_MS;
+    const override = gratuitous || this.#host.sim.clock.now > entry.updatedAt + LOCK_MS;
     this.#update(entry, arp.sha, arp.op === 'reply' && unicast ? NUD.reachable : NUD.stale, override);
   }
 
@@ -223,7 +223,7 @@ export class NeighbourTable {
     }
     const fresh = state !== entry.state || mac !== entry.mac;
     if (!fresh && (state & CONNECTED) === 0) return;
-    if (fresh) entry.updatedAt = this.#host.world.clock.now;
+    if (fresh) entry.updatedAt = this.#host.sim.clock.now;
     this.#enter(entry, state, mac);
     const waiting = entry.queue.splice(0);
     for (const then of waiting) then();
@@ -264,20 +264,20 @@ export class NeighbourTable {
     if (state === NUD.delay) this.#later(entry, DELAY_PROBE_MS, () => this.#endDelay(entry));
     if (state === NUD.incomplete) this.#solicit(entry);
     if (isNews) this.#host.notifyChanged(entry.nic);
-    else this.#host.world.changed();
+    else this.#host.sim.changed();
   }
 
   /** Marks a reachable entry as stale `reachableMs` after its last confirmation, like the kernel's neigh_timer_handler. */
   #markStaleAfter(entry: NeighbourEntry, reachableMs: Ms, leftMs = reachableMs): void {
     this.#later(entry, leftMs, () => {
-      const left = entry.confirmedAt + reachableMs - this.#host.world.clock.now;
+      const left = entry.confirmedAt + reachableMs - this.#host.sim.clock.now;
       if (left > 0) this.#markStaleAfter(entry, reachableMs, left);
       else this.#enter(entry, NUD.stale);
     });
   }
 
   #endDelay(entry: NeighbourEntry): void {
-    if (entry.confirmedAt + DELAY_PROBE_MS >= this.#host.world.clock.now) this.#enter(entry, NUD.reachable);
+    if (entry.confirmedAt + DELAY_PROBE_MS >= this.#host.sim.clock.now) this.#enter(entry, NUD.reachable);
     else this.#startProbes(entry);
   }
 
@@ -308,6 +308,6 @@ export class NeighbourTable {
   }
 
   #later(entry: NeighbourEntry, delayMs: Ms, run: () => void): void {
-    entry.timer = this.#host.world.clock.after(delayMs, run);
+    entry.timer = this.#host.sim.clock.after(delayMs, run);
   }
 }

@@ -31,14 +31,14 @@ export function blockTraffic(network: Network, from: string, to: string): HealFa
   const receiver = hostNamed(network, to);
   const macs = [...hostNamed(network, from).nics.values()].map((nic) => nic.mac);
   for (const mac of macs) receiver.deafTo.set(mac, (receiver.deafTo.get(mac) ?? 0) + 1);
-  network.world.changed();
+  network.sim.changed();
   return () => {
     for (const mac of macs) {
       const left = (receiver.deafTo.get(mac) ?? 0) - 1;
       if (left > 0) receiver.deafTo.set(mac, left);
       else receiver.deafTo.delete(mac);
     }
-    network.world.changed();
+    network.sim.changed();
   };
 }
 

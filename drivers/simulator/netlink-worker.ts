@@ -77,7 +77,7 @@ export class SimulatedNetlinkWorker {
       else run();
     };
     host.heldMs += host.slowMs;
-    host.world.clock.after(host.slowMs + random.between(span.from, span.to), go);
+    host.sim.clock.after(host.slowMs + random.between(span.from, span.to), go);
   }
 
   #next(): void {

@@ -26,7 +26,7 @@ import { SharedDisk } from './shared-disk.js';
 import type { SimulationEnvironment } from './wire.js';
 
 export interface Network {
-  world: SimulationEnvironment;
+  sim: SimulationEnvironment;
   bridges: Map<string, Bridge>;
   trunks: Map<string, Cable>;
   hosts: Map<string, Host>;
@@ -51,10 +51,10 @@ export interface Network {
 /** Builds the network of the scenario. Throws an Error if a switch does not exist or the kernel rejects a route. */
 export function buildNetwork(network: Network, scenario: Scenario, clusterOf: (node: string) => Cluster): void {
   const { topology } = scenario;
-  for (const name of topology.switches) network.bridges.set(name, new Bridge(network.world, name));
+  for (const name of topology.switches) network.bridges.set(name, new Bridge(network.sim, name));
   for (const name of topology.trunks) {
     const [left, right] = splitTrunkNameIntoSwitches(name, topology.switches);
-    network.trunks.set(name, connectBridgesWithTrunk(network.world, switchOf(network, left), switchOf(network, right)));
+    network.trunks.set(name, connectBridgesWithTrunk(network.sim, switchOf(network, left), switchOf(network, right)));
   }
   for (const [n, name] of Object.keys(topology.nodes).entries())
     createNode(network, scenario, clusterOf(name), name, n);
@@ -62,7 +62,7 @@ export function buildNetwork(network: Network, scenario: Scenario, clusterOf: (n
   for (const [n, name] of Object.keys(topology.clients).entries()) createClient(network, scenario, name, n);
   if (topology.arbiter !== undefined) network.arbiter = new Arbiter(clientOf(network, topology.arbiter).host);
   if (Object.keys(topology.nodes).some((name) => hasDiskArbiter(clusterOf(name))))
-    network.sharedDisk = new SharedDisk(network.world);
+    network.sharedDisk = new SharedDisk(network.sim);
   connectSerialLine(network, clusterOf);
 }
 
@@ -72,7 +72,7 @@ function connectSerialLine(network: Network, clusterOf: (node: string) => Cluste
   const [first, second] = hosts;
   const serials = hosts.map(({ name }) => clusterOf(name).nodes.find((node) => node.name === name)?.serial);
   if (hosts.length === 2 && serials[0] && serials[1])
-    network.serial = new SerialWire(network.world, serials[0].baud, [first!, second!]);
+    network.serial = new SerialWire(network.sim, serials[0].baud, [first!, second!]);
 }
 
 /** Returns whether the arbiter that the configuration names, if any, exists in this network and runs. */
@@ -90,7 +90,7 @@ export function hasDiskArbiter({ quorum }: Cluster): boolean {
 
 function createNode(network: Network, scenario: Scenario, cluster: Cluster, name: string, n: number): void {
   const { nodes, cards, lags, countPauses } = scenario.topology;
-  const host = new Host(network.world, name);
+  const host = new Host(network.sim, name);
   host.masquerades = scenario.topology.masquerading?.includes(name) === true;
   host.gate.egress = scenario.topology.oldKernels?.includes(name) !== true;
   host.gate.canRelay = scenario.topology.noRelays?.includes(name) !== true;
@@ -112,7 +112,7 @@ function createNode(network: Network, scenario: Scenario, cluster: Cluster, name
 /** Creates a clone of the node, with the same name, switches and boot configuration, but with its own NICs. */
 export function createClonedHost(network: Network, scenario: Scenario, cluster: Cluster, name: string): Host {
   const { nodes, cards } = scenario.topology;
-  const host = new Host(network.world, name);
+  const host = new Host(network.sim, name);
   const n = Object.keys(nodes).indexOf(name);
   for (const [i, [nic, to]] of Object.entries(nodes[name]!).entries())
     host.plug(nic, `02:ba:70:03:${hex(n + 1)}:${hex(i)}`, switchOf(network, to).port(), cards === 'physical');
@@ -139,7 +139,7 @@ function applyBootConfig(host: Host, scenario: Scenario, cluster: Cluster): void
 
 function createClient(network: Network, scenario: Scenario, name: string, n: number): void {
   const { switch: to, addresses, stuck, gateway } = scenario.topology.clients[name]!;
-  const client = new Client(network.world, name, stuck);
+  const client = new Client(network.sim, name, stuck);
   network.clients.set(name, client);
   plug(network, client.host, CLIENT_NIC, to, `02:ba:70:01:${hex(n + 1)}:00`, false);
   for (const text of addresses) addBootAddress(client.host, CLIENT_NIC, text);

@@ -19,7 +19,7 @@ const EVENT_DELAY_MS: Ms = 0.1;
 
 /** The part of a host that its interfaces use. */
 export interface HostAccessForNic {
-  readonly world: SimulationEnvironment;
+  readonly sim: SimulationEnvironment;
   readonly name: string;
   readonly gate: SimulatedFirewallGate;
   readonly deafTo: ReadonlyMap<string, number>;
@@ -92,7 +92,7 @@ export class Nic implements CableEnd {
   /** The packet counters as the kernel reports them. */
   get shown(): { rx: number; tx: number } {
     if (this.countPauseMs === 0) return this;
-    const update = Math.floor(this.host.world.clock.now / this.countPauseMs);
+    const update = Math.floor(this.host.sim.clock.now / this.countPauseMs);
     if (update !== this.#shown.update) this.#shown = { rx: this.rx, tx: this.tx, update };
     return this.#shown;
   }
@@ -117,7 +117,7 @@ export class Nic implements CableEnd {
   }
 
   set admin(admin: boolean) {
-    if (admin !== this.#admin) this.linkChangedAt = this.host.world.clock.now;
+    if (admin !== this.#admin) this.linkChangedAt = this.host.sim.clock.now;
     this.#admin = admin;
     this.cable?.updateCarrier();
     this.lag?.updateCarrier();
@@ -149,10 +149,10 @@ export class Nic implements CableEnd {
   carrierChanged(carrier: boolean): void {
     this.#carrier = carrier;
     this.#carrierChanges++;
-    this.linkChangedAt = this.host.world.clock.now;
-    this.host.world.onTouched?.(this.host.name);
+    this.linkChangedAt = this.host.sim.clock.now;
+    this.host.sim.onTouched?.(this.host.name);
     this.host.onCarrier();
-    const { clock } = this.host.world;
+    const { clock } = this.host.sim;
     const wait = this.physical && this.#admin ? Math.max(0, this.host.linkwatchAt + LINKWATCH_MS - clock.now) : 0;
     clock.after(Math.max(wait, EVENT_DELAY_MS), () => this.#notice());
   }
@@ -160,7 +160,7 @@ export class Nic implements CableEnd {
   #notice(): void {
     if (this.#gone || this.#running === this.#carrier) return;
     this.#running = this.#carrier;
-    if (this.physical) this.host.linkwatchAt = this.host.world.clock.now;
+    if (this.physical) this.host.linkwatchAt = this.host.sim.clock.now;
     this.host.carrierNoticed(this);
   }
 
@@ -169,7 +169,7 @@ export class Nic implements CableEnd {
     if (!this.#admin || !this.#carrier || !outlet?.cable || this.#isTooLong(frame)) return;
     this.tx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'tx' });
-    this.host.world.onSent?.(this.host.name, outlet.name, outlet.cable, frame);
+    this.host.sim.onSent?.(this.host.name, outlet.name, outlet.cable, frame);
     outlet.cable.send(outlet, frame, 0);
   }
 
@@ -177,7 +177,7 @@ export class Nic implements CableEnd {
   transmitBytes(bytes: Uint8Array): void {
     if (!this.host.gate.allowsEgress(bytes)) return;
     const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
-    const { onSpoken } = this.host.world;
+    const { onSpoken } = this.host.sim;
     if (onSpoken && this.#carrier && (etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6))
       onSpoken(this.host.name, bytes);
     this.transmit({ destination: readMac(bytes, 0), source: readMac(bytes, 6), etherType, bytes });
@@ -188,7 +188,7 @@ export class Nic implements CableEnd {
       this.#accept(frame);
       return;
     }
-    this.host.world.clock.after(hops * CABLE_DELAY_MS, () => this.#accept(frame));
+    this.host.sim.clock.after(hops * CABLE_DELAY_MS, () => this.#accept(frame));
   }
 
   #isTooLong(frame: Frame): boolean {

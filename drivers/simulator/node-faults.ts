@@ -68,7 +68,7 @@ export function injectDaemonFault(daemon: Daemon, fault: DaemonFault): HealFault
       daemon.pauseBefore(fault.before, fault.nth, fault.forMs);
       return null;
     case 'freeze-for':
-      daemon.host.world.clock.after(fault.forMs, daemon.freeze());
+      daemon.host.sim.clock.after(fault.forMs, daemon.freeze());
       return null;
   }
 }

@@ -37,7 +37,7 @@ export interface PeriodicRequesterOptions {
 }
 
 export class PeriodicRequester {
-  readonly #world: SimulationEnvironment;
+  readonly #sim: SimulationEnvironment;
   readonly #random: Random;
   readonly #options: PeriodicRequesterOptions;
   #next: Ms = Infinity;
@@ -48,44 +48,44 @@ export class PeriodicRequester {
   #outcome: Outcome | null = null;
   #timer: Timer | undefined;
   #failures = 0;
-  /** Whether the simulated world has changed since the current request was sent. */
+  /** Whether the simulation has changed since the current request was sent. */
   #disturbed = false;
 
-  constructor(world: SimulationEnvironment, random: Random, options: PeriodicRequesterOptions) {
-    this.#world = world;
+  constructor(sim: SimulationEnvironment, random: Random, options: PeriodicRequesterOptions) {
+    this.#sim = sim;
     this.#random = random;
     this.#options = options;
-    world.onChanged(() => this.#worldChanged());
+    sim.onChanged(() => this.#environmentChanged());
   }
 
   start(): void {
-    this.#next = Math.ceil(this.#world.clock.now);
+    this.#next = Math.ceil(this.#sim.clock.now);
     this.#schedule(this.#next);
   }
 
   /** Counts all requests that were due up to the current time. */
   settle(): void {
     if (this.#outcome)
-      this.#count(this.#outcome, Math.floor((this.#world.clock.now - this.#next) / this.#options.everyMs) + 1);
+      this.#count(this.#outcome, Math.floor((this.#sim.clock.now - this.#next) / this.#options.everyMs) + 1);
   }
 
-  #worldChanged(): void {
+  #environmentChanged(): void {
     this.#disturbed = true;
     const outcome = this.#outcome;
     if (!outcome) return;
     this.#outcome = null;
-    this.#count(outcome, Math.ceil((this.#world.clock.now - this.#next) / this.#options.everyMs));
+    this.#count(outcome, Math.ceil((this.#sim.clock.now - this.#next) / this.#options.everyMs));
     this.#schedule(this.#next);
   }
 
   #schedule(at: Ms): void {
     if (this.#timer) this.#timer.cancelled = true;
-    this.#timer = this.#world.clock.at(at, () => this.#simulateRequest());
+    this.#timer = this.#sim.clock.at(at, () => this.#simulateRequest());
   }
 
   #simulateRequest(): void {
-    if (this.#outcome) this.#worldChanged();
-    if (this.#next > this.#world.clock.now) return;
+    if (this.#outcome) this.#environmentChanged();
+    if (this.#next > this.#sim.clock.now) return;
     const outcome: Outcome = { answered: false, chance: 1, counted: [] };
     const trace: PacketTrace = { answered: () => (outcome.answered = true), chance: 1, counted: outcome.counted };
     this.#disturbed = false;
@@ -97,7 +97,7 @@ export class PeriodicRequester {
     this.#next += passed || !this.#options.retry ? this.#options.everyMs : this.#options.retry(this.#failures);
     const repeats = steady && !(this.#options.retry && (!passed || outcome.chance < 1));
     if (repeats) this.#outcome = outcome;
-    this.#schedule(repeats ? this.#world.clock.now + REPEAT_MS : this.#next);
+    this.#schedule(repeats ? this.#sim.clock.now + REPEAT_MS : this.#next);
   }
 
   #count(outcome: Outcome, count: number): void {

@@ -13,9 +13,9 @@ export class MacLocationTracker {
    */
   readonly #cables = new Map<string, object>();
 
-  constructor(world: SimulationEnvironment) {
-    world.onSent = (node, nic, cable, { source: mac }) => {
-      const { now } = world.clock;
+  constructor(sim: SimulationEnvironment) {
+    sim.onSent = (node, nic, cable, { source: mac }) => {
+      const { now } = sim.clock;
       let stays = this.#stays.get(mac);
       if (stays === undefined) this.#stays.set(mac, (stays = []));
       const last = stays.at(-1);

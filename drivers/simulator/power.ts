@@ -21,7 +21,7 @@ export function powerOff(boots: ReadonlyMap<string, () => void>, daemon: Daemon)
     boots.get(host.name)?.();
     host.onBooted();
     const { boot } = host;
-    host.world.clock.after(BOOT_MS, () => {
+    host.sim.clock.after(BOOT_MS, () => {
       if (host.boot === boot) daemon.startSoon();
     });
   };

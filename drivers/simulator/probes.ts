@@ -32,7 +32,7 @@ export function performProbeAction(host: Host, action: ProbeAction, deliver: (in
   const { source, target, nic } = action;
   if (!host.owns(source)) return;
   const answered = (): void =>
-    void host.world.clock.after(ROUND_TRIP_MS, () => deliver({ kind: 'ping-answered', source, target }));
+    void host.sim.clock.after(ROUND_TRIP_MS, () => deliver({ kind: 'ping-answered', source, target }));
   const trace = { answered, chance: null, counted: [] };
   const packet: Packet = { family: ipFamily(target), source, destination: target, what: 'echo', isProbe: true, trace };
   host.send(packet, isLinkLocal(target) ? host.nics.get(nic) : undefined);
@@ -51,7 +51,7 @@ function watchHandshakes(
     else seen.requested ||= destination === address;
   };
   host.taps.add(tap);
-  host.world.clock.after(forMs, () => {
+  host.sim.clock.after(forMs, () => {
     host.taps.delete(tap);
     deliver({ kind: 'handshakes-watched', id, ...seen });
   });
@@ -74,7 +74,7 @@ export function runOutsideCheck(
   { id, withinMs, pkg, address, port }: RunHealthCheckAction & Endpoint & { pkg: Package },
   deliver: (input: HealthCheckResultInput) => void,
 ): void {
-  const { clock } = host.world;
+  const { clock } = host.sim;
   const nth = (pkg.checks ?? []).findIndex(({ target }) => endpointOfCheck(target)?.port === port) + 1;
   let isDone = false;
   const finish = (text: string): void => {

@@ -30,18 +30,18 @@ export class SimulatedProviderCommands implements AgentChannel<FenceAgentAction>
   }
 
   post(action: FenceAgentAction): void {
-    const { clock } = this.#host.world;
+    const { clock } = this.#host.sim;
     if (action.kind === 'run-agent') this.#start(action);
     else clock.after(0, () => this.#finish(action.id, { how: 'ended' }));
   }
 
   #start({ id, environment = {}, withinMs }: RunFenceAgentAction): void {
-    const { world, name, boot } = this.#host;
+    const { sim, name, boot } = this.#host;
     const { BATON_ACTION: action = '', BATON_ADDRESS: address = '', BATON_ROUTE_TABLE: routeTable } = environment;
     const request = { action, address: routeTable === undefined ? address : `${address} in ${routeTable}`, node: name };
-    this.#runs.set(id, { begunAt: world.clock.now, boot });
+    this.#runs.set(id, { begunAt: sim.clock.now, boot });
     this.#provider.onRequest(request);
-    world.clock.after(withinMs, () => this.#finish(id, { how: 'timed-out' }));
+    sim.clock.after(withinMs, () => this.#finish(id, { how: 'timed-out' }));
     this.#whenConnected(id, () =>
       this.#provider.receive(request, ({ code, output }) =>
         this.#whenConnected(id, () => this.#finish(id, { how: 'exited', code }, output)),
@@ -54,13 +54,13 @@ export class SimulatedProviderCommands implements AgentChannel<FenceAgentAction>
     const host = this.#host;
     if (this.#runs.get(id)?.boot !== host.boot) return;
     if (this.#router?.sessionOf(host.name)?.passesTraffic() ?? true) run();
-    else host.world.clock.after(RETRANSMIT_MS, () => this.#whenConnected(id, run));
+    else host.sim.clock.after(RETRANSMIT_MS, () => this.#whenConnected(id, run));
   }
 
   #finish(id: string, outcome: AgentOutcome, output = ''): void {
     const run = this.#runs.get(id);
     if (!run) return;
     this.#runs.delete(id);
-    this.#handleInput({ kind: 'agent-exited', id, outcome, output, tookMs: this.#host.world.clock.now - run.begunAt });
+    this.#handleInput({ kind: 'agent-exited', id, outcome, output, tookMs: this.#host.sim.clock.now - run.begunAt });
   }
 }

@@ -13,7 +13,7 @@ export function connectProvider(network: Network, { topology }: Scenario, cluste
   const entries = clusters.flatMap(({ packages }) => packages.flatMap((pkg) => pkg.providerAddresses ?? []));
   if (entries.length === 0) return;
   const ids = new Map(entries.map((entry) => [entry.label, entry.ids]));
-  const provider = new SimulatedProvider(network.world, topology.provider ?? providerSchema.parse({}), ids);
+  const provider = new SimulatedProvider(network.sim, topology.provider ?? providerSchema.parse({}), ids);
   network.provider = provider;
   // If several route tables have a route to the address, the clients use the first.
   const labels = new Map(entries.toReversed().map((entry) => [entry.address, entry.label]));
@@ -33,7 +33,7 @@ export function trackTranslatedAddresses(host: Host): (node: Node) => void {
       const isRunning = node.state.jobs[name]?.state === 'running';
       if (isRunning === running.has(label) || floatingAddressStrings(node.cluster).includes(label)) continue;
       for (const labels of [running, host.translated]) labels[isRunning ? 'add' : 'delete'](label);
-      host.world.changed();
+      host.sim.changed();
     }
   };
 }

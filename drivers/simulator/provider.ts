@@ -34,16 +34,16 @@ export class SimulatedProvider {
   pendingClaims = 0;
   /** The latest time until which the provider has asked a node to wait. */
   limitedUntil: Ms = -Infinity;
-  readonly #world: SimulationEnvironment;
+  readonly #sim: SimulationEnvironment;
   readonly #random: Random;
   readonly #assigned = new Map<string, string>();
   readonly #faults = new Set<ProviderFault>();
   /** The claims that a `provider-late` fault holds back. */
   #late: ProviderRequest[] = [];
 
-  constructor(world: SimulationEnvironment, delays: SimulatedProvider['delays'], ids: SimulatedProvider['ids']) {
-    this.#world = world;
-    this.#random = world.random.stream('provider');
+  constructor(sim: SimulationEnvironment, delays: SimulatedProvider['delays'], ids: SimulatedProvider['ids']) {
+    this.#sim = sim;
+    this.#random = sim.random.stream('provider');
     this.delays = delays;
     this.ids = ids;
   }
@@ -84,7 +84,7 @@ export class SimulatedProvider {
       if (it.fault === 'provider-fail') return { code: 1, output: '503 Service Unavailable\n' };
       if (it.fault !== 'provider-throttle') continue;
       const seconds = Math.ceil(it.retryAfterMs / 1000);
-      this.limitedUntil = Math.max(this.limitedUntil, this.#world.clock.now + seconds * 1000);
+      this.limitedUntil = Math.max(this.limitedUntil, this.#sim.clock.now + seconds * 1000);
       return { code: RATE_LIMITED_EXIT_CODE, output: `retry-after=${seconds}\n` };
     }
     return null;
@@ -101,7 +101,7 @@ export class SimulatedProvider {
 
   #assign({ address, node }: Omit<ProviderRequest, 'action'>): void {
     this.#assigned.set(address, node);
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   #holderId(address: string): string {
@@ -110,6 +110,6 @@ export class SimulatedProvider {
   }
 
   #after(nominalMs: Ms, extraMs: Ms, run: () => void): void {
-    this.#world.clock.after(nominalMs * this.#random.between(JITTER.from, JITTER.to) + extraMs, run);
+    this.#sim.clock.after(nominalMs * this.#random.between(JITTER.from, JITTER.to) + extraMs, run);
   }
 }

@@ -11,10 +11,10 @@ import type { HealFault } from './wire.js';
 
 export function injectReachabilityFault(network: Network, fault: ReachabilityFault): HealFault {
   const heal = inject(network, fault);
-  network.world.changed();
+  network.sim.changed();
   return () => {
     heal();
-    network.world.changed();
+    network.sim.changed();
   };
 }
 

@@ -19,7 +19,7 @@ export function connectRouter(
   clusterOf: (node: string) => Cluster,
 ): void {
   if (plan === undefined) return;
-  const host = new Host(network.world, 'the router');
+  const host = new Host(network.sim, 'the router');
   for (const [i, [to, addresses]] of Object.entries(plan.ports).entries()) {
     const bridge = network.bridges.get(to);
     if (!bridge) throw new Error(`the topology has no switch "${to}"`);

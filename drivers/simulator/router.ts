@@ -58,7 +58,7 @@ export class SimulatedRouter {
       const others = known.filter((route) => route.session !== session);
       this.#learned.set(address, metric === undefined ? others : [...others, { session, metric }]);
     }
-    this.host.world.changed();
+    this.host.sim.changed();
   }
 
   /** Returns the route with the lowest metric. Among equal routes the oldest wins, as in RFC 5004. */

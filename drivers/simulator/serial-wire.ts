@@ -45,7 +45,7 @@ interface End {
 }
 
 export class SerialWire {
-  readonly #world: SimulationEnvironment;
+  readonly #sim: SimulationEnvironment;
   readonly #baud: number;
   readonly #random: Random;
   readonly #ends: readonly End[];
@@ -53,10 +53,10 @@ export class SerialWire {
   /** The probability that a byte is corrupted, lost, or followed by a spurious byte. */
   noise = 0;
 
-  constructor(world: SimulationEnvironment, baud: number, hosts: readonly [Host, Host]) {
-    this.#world = world;
+  constructor(sim: SimulationEnvironment, baud: number, hosts: readonly [Host, Host]) {
+    this.#sim = sim;
     this.#baud = baud;
-    this.#random = world.random.stream('serial line');
+    this.#random = sim.random.stream('serial line');
     this.#ends = hosts.map((host) => ({ host, isPlugged: true, busyUntil: 0, run: null }));
   }
 
@@ -66,7 +66,7 @@ export class SerialWire {
 
   set isCut(isCut: boolean) {
     this.#isCut = isCut;
-    this.#world.changed();
+    this.#sim.changed();
   }
 
   /** Whether the line can carry data, regardless of noise. */
@@ -98,7 +98,7 @@ export class SerialWire {
   unplug(node: string): () => void {
     const end = this.#endOf(node);
     end.isPlugged = false;
-    this.#world.changed();
+    this.#sim.changed();
     const { run } = end;
     if (run?.isOpen) {
       run.isOpen = false;
@@ -109,7 +109,7 @@ export class SerialWire {
     }
     return () => {
       end.isPlugged = true;
-      this.#world.changed();
+      this.#sim.changed();
     };
   }
 
@@ -123,7 +123,7 @@ export class SerialWire {
     if (end.run !== run) return;
     if (!end.isPlugged) {
       if (reportedError !== GONE) this.#soon(() => run.take({ kind: 'serial-changed', state: 'down', text: GONE }));
-      this.#world.clock.after(RETRY_MS, () => this.#tryOpen(end, run, GONE));
+      this.#sim.clock.after(RETRY_MS, () => this.#tryOpen(end, run, GONE));
       return;
     }
     this.#soon(() => {
@@ -135,7 +135,7 @@ export class SerialWire {
   }
 
   #send(end: End, frame: Uint8Array): void {
-    const { clock } = this.#world;
+    const { clock } = this.#sim;
     const byteMs = (BITS_A_BYTE * 1000) / this.#baud;
     const from = Math.max(clock.now, end.busyUntil);
     if ((from - clock.now) / byteMs > BACKLOG_MAX) return;
@@ -167,6 +167,6 @@ export class SerialWire {
   }
 
   #soon(then: () => void): void {
-    this.#world.clock.after(this.#random.between(NOTICE_MS.from, NOTICE_MS.to), then);
+    this.#sim.clock.after(this.#random.between(NOTICE_MS.from, NOTICE_MS.to), then);
   }
 }

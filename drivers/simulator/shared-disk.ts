@@ -40,7 +40,7 @@ export class SharedDisk {
   slowMs: Ms = 0;
   /** The number of active faults that cut each node off from the disk. */
   readonly #cuts = new Map<string, number>();
-  readonly world: SimulationEnvironment;
+  readonly sim: SimulationEnvironment;
   readonly #random: Random;
   #contents: Contents;
   /** The outdated contents that reads return instead of the current ones, or null if reads are current. */
@@ -48,9 +48,9 @@ export class SharedDisk {
   #frozen = false;
   readonly #held: (() => void)[] = [];
 
-  constructor(world: SimulationEnvironment) {
-    this.world = world;
-    this.#random = world.random.stream('shared disk');
+  constructor(sim: SimulationEnvironment) {
+    this.sim = sim;
+    this.#random = sim.random.stream('shared disk');
     this.#contents = this.#blank();
   }
 
@@ -73,7 +73,7 @@ export class SharedDisk {
 
   /** Calls `go` when the simulated I/O operation completes. */
   io(go: () => void): void {
-    this.world.clock.after(this.#random.between(IO_MS.from, IO_MS.to) + this.slowMs, () => {
+    this.sim.clock.after(this.#random.between(IO_MS.from, IO_MS.to) + this.slowMs, () => {
       if (this.#frozen) this.#held.push(go);
       else go();
     });
@@ -90,7 +90,7 @@ export class SharedDisk {
     if (contents.storageId !== storageId || (contents.blocks[node] === null && !mend)) return null;
     contents.blocks[node] = structuredClone(block);
     contents.documents[node] = structuredClone(document);
-    this.world.changed();
+    this.sim.changed();
     return null;
   }
 
@@ -113,7 +113,7 @@ export class SharedDisk {
   cutOff(node: string): () => void {
     const add = (n: number): void => {
       this.#cuts.set(node, (this.#cuts.get(node) ?? 0) + n);
-      this.world.changed();
+      this.sim.changed();
     };
     add(1);
     return () => add(-1);

@@ -20,7 +20,7 @@ export class AddressOwnerWatcher {
   readonly #translated: readonly string[];
   readonly #watched: readonly string[];
   readonly #routing: Pick<Network, 'provider' | 'router'>;
-  readonly #world: SimulationEnvironment;
+  readonly #sim: SimulationEnvironment;
   readonly #hosts: ReadonlyMap<string, Host>;
   /** Maps each address to the names of the hosts that currently answer for it. */
   readonly #answering = new Map<string, string[]>();
@@ -34,12 +34,12 @@ export class AddressOwnerWatcher {
   #due = false;
 
   constructor(
-    world: SimulationEnvironment,
+    sim: SimulationEnvironment,
     hosts: ReadonlyMap<string, Host>,
     addresses: readonly string[],
     routing: Pick<Network, 'provider' | 'router'> = { provider: null, router: null },
   ) {
-    this.#world = world;
+    this.#sim = sim;
     this.#hosts = hosts;
     this.addresses = addresses;
     this.#routing = routing;
@@ -49,7 +49,7 @@ export class AddressOwnerWatcher {
       this.#answering.set(address, []);
       this.#holders.set(address, new Set());
     }
-    world.onChanged(() => this.#scheduleCheck());
+    sim.onChanged(() => this.#scheduleCheck());
   }
 
   /**
@@ -80,12 +80,12 @@ export class AddressOwnerWatcher {
   }
 
   holds(): OwnershipInterval[] {
-    const now = this.#world.clock.now;
+    const now = this.#sim.clock.now;
     return this.#holds.map((hold) => ({ ...hold, toMs: Math.min(hold.toMs, now) }));
   }
 
   overlaps(): SplitBrainInterval[] {
-    const now = this.#world.clock.now;
+    const now = this.#sim.clock.now;
     return [...this.#overlaps, ...[...this.#open.values()].map((overlap) => ({ ...overlap, toMs: now }))];
   }
 
@@ -96,7 +96,7 @@ export class AddressOwnerWatcher {
   #scheduleCheck(): void {
     if (this.#due) return;
     this.#due = true;
-    this.#world.clock.after(0, () => {
+    this.#sim.clock.after(0, () => {
       this.#due = false;
       this.check();
     });
@@ -125,7 +125,7 @@ export class AddressOwnerWatcher {
   }
 
   #recordOwners(address: string, nodes: string[]): void {
-    const now = this.#world.clock.now;
+    const now = this.#sim.clock.now;
     const under = this.#holds.filter((hold) => hold.address === address && hold.toMs === Infinity);
     for (const hold of under) if (!nodes.includes(hold.node)) hold.toMs = now;
     for (const node of nodes)

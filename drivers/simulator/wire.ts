@@ -1,10 +1,10 @@
 /**
- * Defines what all parts of the simulated world share: the clock, the PRNG and the frames on the wire.
+ * Defines what all parts of the simulation share: the clock, the PRNG and the frames on the wire.
  *
  * Frames from baton and the kernels (poll, ARP, NDP) are real bytes and take time to travel. An application packet
  * (echo, TCP, multicast) travels its whole path instantly, hop by hop through the same cables, tables and caches. Its
  * trace records what it crossed, so a program that sends a thousand requests per second is simulated once, and again
- * only after the world has changed.
+ * only after the simulation has changed.
  */
 import type { decodeArp } from '../../src/core/wire/arp.js';
 import type { decodeNdp } from '../../src/core/wire/ndp.js';

@@ -32,7 +32,7 @@ import * as packages from './placement/packages.js';
 import * as reachability from './reachability/reachability.js';
 import * as takeover from './takeover/takeover.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
-import type { LocalPackageState, NodeContext } from './world.js';
+import type { LocalPackageState, NodeEnvironment } from './environment.js';
 import { PART_KIND } from './wire/part.js';
 
 export interface NodeOptions {
@@ -41,7 +41,7 @@ export interface NodeOptions {
   node: string;
   seal: HmacFunction;
   cipher: Cipher;
-  /** The IDs of the cluster keys at startup. See `NodeContext.keys`. */
+  /** The IDs of the cluster keys at startup. See `NodeEnvironment.keys`. */
   keys: readonly KeyId[];
   /** The ID of this daemon run: 16 hex digits, chosen at random on each start. */
   incarnation: string;
@@ -55,7 +55,7 @@ export interface NodeOptions {
 export interface NodeState {
   random: { seed: number };
   host: Record<string, NicObservation>;
-  /** The NICs that are being reconfigured. See `NodeContext.moving`. */
+  /** The NICs that are being reconfigured. See `NodeEnvironment.moving`. */
   moving: Record<string, number>;
   health: health.HealthState;
   membership: membership.MembershipState;
@@ -63,7 +63,7 @@ export interface NodeState {
   packages: packages.PackagesState;
   takeover: takeover.TakeoverState;
   change: change.ReconfigState;
-  /** The local state of each package. See `NodeContext.jobs`. */
+  /** The local state of each package. See `NodeEnvironment.jobs`. */
   jobs: Record<string, LocalPackageState>;
 }
 
@@ -75,7 +75,7 @@ export class Node {
   readonly state: NodeState;
   /** The options that the node was created with. */
   readonly options: NodeOptions;
-  #world: NodeContext;
+  #env: NodeEnvironment;
   #wasOnlyRecorded = false;
 
   /** Creates a node. If `restored` is given, the node resumes from that snapshot of its state. */
@@ -85,7 +85,7 @@ export class Node {
     const host = restored?.host ?? {};
     const moving = restored?.moving ?? {};
     const jobs = restored?.jobs ?? {};
-    this.#world = {
+    this.#env = {
       cluster: options.cluster,
       self: requireClusterNode(options.cluster, options.node),
       file: restored?.change.file ?? options.file ?? INITIAL_RUNNING_CONFIG,
@@ -105,19 +105,19 @@ export class Node {
       random,
       host,
       moving,
-      health: health.initialState(this.#world, now),
-      membership: membership.initialState(this.#world, now),
-      reachability: reachability.initialState(this.#world, now),
-      packages: packages.initialState(this.#world, now),
-      takeover: takeover.initialState(this.#world, now),
-      change: change.initialState(this.#world.file, now),
+      health: health.initialState(this.#env, now),
+      membership: membership.initialState(this.#env, now),
+      reachability: reachability.initialState(this.#env, now),
+      packages: packages.initialState(this.#env, now),
+      takeover: takeover.initialState(this.#env, now),
+      change: change.initialState(this.#env.file, now),
       jobs,
     };
   }
 
   /** The active configuration. */
   get cluster(): Cluster {
-    return this.#world.cluster;
+    return this.#env.cluster;
   }
 
   /** The IDs of all cluster keys that this node uses to accept and send messages. */
@@ -132,31 +132,31 @@ export class Node {
 
   /** Returns this node's health as it concerns the package. */
   healthFor(pkg: Package): OwnPackageHealth {
-    return ownPackageHealth(this.#world, this.state.health, pkg);
+    return ownPackageHealth(this.#env, this.state.health, pkg);
   }
 
   /** Returns the part of the status that decides whether clients are served, for one package that runs on `node`. */
   serviceFacts(now: Ms, pkg: Package, node: string): ServiceFacts {
     const { state } = this;
-    const world = this.#world;
-    const isHere = node === world.self.name;
-    const result = health.checkResultOnNode(world, state.health, node, pkg.name);
+    const env = this.#env;
+    const isHere = node === env.self.name;
+    const result = health.checkResultOnNode(env, state.health, node, pkg.name);
     const hasFailure = result !== null && (result.passes === false || Boolean(result.failingWeighted));
     const failures = hasFailure
       ? { nodes: { [node]: { health: 'alive' as const, checks: { [pkg.name]: result } } } }
       : undefined;
     return {
       node,
-      netsDown: (clientNetsByPackage(world.cluster)[pkg.name] ?? []).filter(
+      netsDown: (clientNetsByPackage(env.cluster)[pkg.name] ?? []).filter(
         (net) =>
-          health.isNetUp(world, state.health, node, net) === false || isNetStranded(world, state.membership, node, net),
+          health.isNetUp(env, state.health, node, net) === false || isNetStranded(env, state.membership, node, net),
       ),
       checks: failures && packageChecksStatus(failures, pkg),
       priorities: failures && packagePrioritiesStatus(failures, pkg),
       provider: (isHere ? state.jobs : state.membership.peers[node]?.standing?.jobs)?.[pkg.name]?.provider,
       reachability: state.reachability.packages[pkg.name]?.finding,
       hasAlarm: (what) => `${what} ${pkg.name}` in state.packages.alarms,
-      local: isHere ? takeover.localServiceFacts(world, state.takeover, now, pkg) : null,
+      local: isHere ? takeover.localServiceFacts(env, state.takeover, now, pkg) : null,
     };
   }
 
@@ -168,7 +168,7 @@ export class Node {
         at: now,
         event: 'node-started',
         cause: 'started',
-        evidence: { incarnation: this.#world.incarnation },
+        evidence: { incarnation: this.#env.incarnation },
       } as const;
       actions.push({ kind: 'journal', entry });
     } else if (input.kind === 'host-observed') {
@@ -184,8 +184,8 @@ export class Node {
     }
     const { state } = this;
     // Most inputs bring no heartbeat, and setting an array's length costs much more than reading it.
-    if (this.#world.heard.length > 0) this.#world.heard.length = 0;
-    if (this.#world.mail.length > 0) this.#world.mail.length = 0;
+    if (this.#env.heard.length > 0) this.#env.heard.length = 0;
+    if (this.#env.mail.length > 0) this.#env.mail.length = 0;
     if (reachability.isProbeResult(input))
       reachability.recordProbeResult(this.#context(state.reachability, now, actions), input);
     else health.handleInput(this.#context(state.health, now, actions), input);
@@ -205,7 +205,7 @@ export class Node {
   #context<State>(state: State, now: Ms, out: Action[], membershipEvaluated = false): StageContext<State> {
     const { health, membership, reachability, packages, takeover } = this.state;
     return {
-      world: this.#world,
+      env: this.#env,
       state,
       now,
       out,
@@ -222,7 +222,7 @@ export class Node {
   readonly #coordinatorWork = (now: Ms): membership.CoordinatorWork =>
     change.hasOpenRequest(this.state.change)
       ? 'pending'
-      : packages.coordinatorWork(this.#world, this.state.packages, now);
+      : packages.coordinatorWork(this.#env, this.state.packages, now);
 
   /**
    * Records an input that is part of a batch (`batching.ts`), or returns false for any other input. The evaluation
@@ -230,17 +230,17 @@ export class Node {
    */
   #recordWithoutEvaluating(now: Ms, input: Input, out: Action[]): boolean {
     const { state } = this;
-    const world = this.#world;
+    const env = this.#env;
     if ('hasMore' in input) {
       if (input.kind !== 'check-answered') takeover.recordResult(this.#context(state.takeover, now, out), input);
       return true;
     }
     if (input.kind === 'ping-answered' || input.kind === 'handshakes-watched') return true;
-    if (input.kind !== 'datagram-received' || world.mail.length > 0) return false;
+    if (input.kind !== 'datagram-received' || env.mail.length > 0) return false;
     // A peer's report can change the health of a NIC, which is always logged and may call for a failover.
-    if (world.heard.length > 0 && out.some(({ kind }) => kind === 'journal')) return false;
+    if (env.heard.length > 0 && out.some(({ kind }) => kind === 'journal')) return false;
     // A duplicate, or a heartbeat that has only check results, leaves no parts for the later stages.
-    const { node = '', parts = [] } = world.heard[0] ?? {};
+    const { node = '', parts = [] } = env.heard[0] ?? {};
     if (parts.every(({ kind }) => kind === PART_KIND.prerequisites)) {
       packages.exchangePackagePrerequisites(this.#context(state.packages, now, out), input);
       return true;
@@ -256,14 +256,14 @@ export class Node {
    */
   #applyConfig(now: Ms, { cluster, file }: Input & { kind: 'file-taken' }, out: Action[]): void {
     const { state } = this;
-    const before = this.#world.cluster;
-    const world = { ...this.#world, cluster, file, self: requireClusterNode(cluster, this.options.node) };
-    this.#world = world;
+    const before = this.#env.cluster;
+    const env = { ...this.#env, cluster, file, self: requireClusterNode(cluster, this.options.node) };
+    this.#env = env;
     health.applyConfig(this.#context(state.health, now, out), before);
     takeover.applyConfig(this.#context(state.takeover, now, out), before);
     membership.applyConfig(this.#context(state.membership, now, out), state.health, before);
     reachability.applyConfig(this.#context(state.reachability, now, out), before);
-    packages.applyConfig(world, state.packages, before);
+    packages.applyConfig(env, state.packages, before);
   }
 
   /**
@@ -274,7 +274,7 @@ export class Node {
     const exit = actions.findIndex((action) => action.kind === 'exit');
     if (exit < 0 || !(this.state.health.stopping || this.state.membership.restart?.until != null)) return;
     const farewellActions: Action[] = [];
-    health.announceLeaving(this.#world, this.state.health, now, farewellActions);
+    health.announceLeaving(this.#env, this.state.health, now, farewellActions);
     actions.splice(exit, 0, ...farewellActions);
   }
 
@@ -301,33 +301,33 @@ export class Node {
     }
     return actions.filter((action) => {
       if (action.kind === 'send-echo' || action.kind === 'ping-from') return moving[action.nic] === undefined;
-      return action.kind !== 'send-frame' || !takeover.usesOutdatedMac(this.#world, this.state.takeover, action);
+      return action.kind !== 'send-frame' || !takeover.usesOutdatedMac(this.#env, this.state.takeover, action);
     });
   }
 
   /** Returns the latest time at which the node needs a `woke` input, or Infinity if no timer is pending. */
   deadline(): Ms {
     return Math.min(
-      health.deadline(this.#world, this.state.health),
-      membership.deadline(this.#world, this.state.membership),
+      health.deadline(this.#env, this.state.health),
+      membership.deadline(this.#env, this.state.membership),
       reachability.deadline(this.state.reachability),
-      packages.deadline(this.#world, this.state.packages),
-      takeover.deadline(this.#world, this.state.takeover),
+      packages.deadline(this.#env, this.state.packages),
+      takeover.deadline(this.#env, this.state.takeover),
       change.deadline(this.state.change),
     );
   }
 
   status(now: Ms): NodeStatus {
     const { state } = this;
-    const healthStatus = health.status(this.#world, state.health, now);
-    const membershipStatus = membership.status(this.#world, state.membership, now);
+    const healthStatus = health.status(this.#env, state.health, now);
+    const membershipStatus = membership.status(this.#env, state.membership, now);
     const run = packages.status(this.#context(state.packages, now, []));
-    const moved = takeover.status(this.#world, state.takeover, now, membership.clusterState(state.membership));
-    const changed = change.status(this.#world, state.change, state.membership);
+    const moved = takeover.status(this.#env, state.takeover, now, membership.clusterState(state.membership));
+    const changed = change.status(this.#env, state.change, state.membership);
     const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];
     return {
-      cluster: this.#world.cluster.name,
-      node: this.#world.self.name,
+      cluster: this.#env.cluster.name,
+      node: this.#env.self.name,
       now,
       alarms: stages.flatMap((stage) => stage.alarms).sort((a, b) => a.since - b.since),
       nics: healthStatus.nics.map((nic) => ({ carrying: [], ...nic, ...moved.nics[nic.name] })),
@@ -343,7 +343,7 @@ export class Node {
         const programs = moved.programs[pkg.name];
         const drain = moved.drains[pkg.name];
         const lastDrain = moved.lastDrains[pkg.name];
-        const provider = takeover.providerStatus(this.#world, state.takeover.provider, state.membership, now, pkg);
+        const provider = takeover.providerStatus(this.#env, state.takeover.provider, state.membership, now, pkg);
         return {
           ...pkg,
           ...(programs && { programs }),

@@ -39,10 +39,10 @@ export interface RecordedInput {
   /** The same moment on a clock that all of the cluster's recordings share, if there is one (as in the simulator). */
   commonAt?: Ms;
   input: Input;
-  /** The result of each call to `world.seal`, which authenticates a message, in hex. */
+  /** The result of each call to `env.seal`, which authenticates a message, in hex. */
   seals?: string[];
   /**
-   * The result of each decryption (`world.cipher.open`), in hex. Encryption results are not recorded, because they
+   * The result of each decryption (`env.cipher.open`), in hex. Encryption results are not recorded, because they
    * affect no decision.
    */
   opened?: (string | null)[];

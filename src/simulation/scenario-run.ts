@@ -126,7 +126,7 @@ class ScenarioRun {
   readonly #judged: ExpectationResult[] = [];
   #holds: OwnershipInterval[] = [];
   #endedAt: Ms = 0;
-  /** The view of the simulated world for the invariant checkers. It is null in the kernel lab. */
+  /** The view of the simulation for the invariant checkers. It is null in the kernel lab. */
   #scene: SimulatedClusterView | null = null;
   #violated = 0;
 
@@ -158,7 +158,7 @@ class ScenarioRun {
     this.#lab.begin();
   }
 
-  /** Starts the invariant checkers, which inspect the simulated world directly. */
+  /** Starts the invariant checkers, which inspect the simulation directly. */
   #startInvariantChecks(): void {
     if (this.#lab.name !== 'simulator') return;
     const { mildFrom, checkShortcuts } = this.#scenario.always;

@@ -7,7 +7,7 @@ import { decodeNdp } from '../core/wire/ndp.js';
 import { compareVersions, type Placement, type StateVersion } from '../core/membership/cluster-state.js';
 import type { Node } from '../core/node.js';
 import type { Alarm } from '../core/status.js';
-import type { LocalPackageState } from '../core/world.js';
+import type { LocalPackageState } from '../core/environment.js';
 import type { ServiceFault } from '../core/alarm/service-fault.js';
 import { isLeftToOtherSoftware } from '../core/placement/other-software.js';
 import type { PackageAvailabilityPhase } from './service.js';

@@ -24,7 +24,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/lease-config.ts',
-        find: 'return (matchesLocalConfig(world, document) && document?.file?.barred) || NONE;',
+        find: 'return (matchesLocalConfig(env, document) && document?.file?.barred) || NONE;',
         replace: 'return NONE;',
       },
     ],
@@ -60,7 +60,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reconfig/activation.ts',
-        find: 'runsKnownRevision && hasReleasedOldConfigResources(world, takeover, membership.clusterState(membershipState));',
+        find: 'runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.clusterState(membershipState));',
         replace: 'runsKnownRevision;',
       },
     ],
@@ -88,7 +88,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reconfig/proposal.ts',
-        find: 'Math.max(membership.maxLeaseExpiryMs(world, document), change.overMs);',
+        find: 'Math.max(membership.maxLeaseExpiryMs(env, document), change.overMs);',
         replace: 'change.overMs;',
       },
     ],
@@ -182,7 +182,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/lease-config.ts',
-        find: '  if (hasOlderFile(world, document)) return withRevisionSuspended(document, adapted);\n',
+        find: '  if (hasOlderFile(env, document)) return withRevisionSuspended(document, adapted);\n',
         replace: '',
       },
     ],
@@ -196,8 +196,8 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/heartbeat-header.ts',
-        find: 'encodeHeartbeatHeader(standing, packageNames(world)),',
-        replace: 'encodeHeartbeatHeader(standing, Object.keys(world.jobs)),',
+        find: 'encodeHeartbeatHeader(standing, packageNames(env)),',
+        replace: 'encodeHeartbeatHeader(standing, Object.keys(env.jobs)),',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11', 'S15', 'S24', 'L1', 'L3', 'L5'],
@@ -290,7 +290,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/restart.ts',
-        find: '  if (restart?.until !== null || document?.restarts?.[world.self.name] !== world.incarnation) return;\n  if (!isCommitted || lease.end <= now) return;',
+        find: '  if (restart?.until !== null || document?.restarts?.[env.self.name] !== env.incarnation) return;\n  if (!isCommitted || lease.end <= now) return;',
         replace: '  if (restart?.until !== null || document === null || lease.end <= now) return;',
       },
     ],

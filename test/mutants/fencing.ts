@@ -11,7 +11,7 @@ export const FENCING_MUTANTS: readonly Mutant[] = [
       {
         file: FENCING,
         find: '      return FAR_FUTURE;',
-        replace: '      return nodeLostAt(world, state, election, node);',
+        replace: '      return nodeLostAt(env, state, election, node);',
       },
     ],
     caughtBy: ['S27'],

@@ -130,8 +130,8 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/health/admission.ts',
-        find: '  if (!shortConfigDigest(world).startsWith(heartbeat.digest)) {',
-        replace: '  if (!shortConfigDigest(world).startsWith(heartbeat.digest) && now < 0) {',
+        find: '  if (!shortConfigDigest(env).startsWith(heartbeat.digest)) {',
+        replace: '  if (!shortConfigDigest(env).startsWith(heartbeat.digest) && now < 0) {',
       },
     ],
     caughtBy: ['S12'],

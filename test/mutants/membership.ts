@@ -64,8 +64,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/election.ts',
-        find: 'becomeCoordinator(context, newest + maxLeaseExpiryMs(world, document));',
-        replace: 'becomeCoordinator(context, Math.min(now, newest + maxLeaseExpiryMs(world, document)));',
+        find: 'becomeCoordinator(context, newest + maxLeaseExpiryMs(env, document));',
+        replace: 'becomeCoordinator(context, Math.min(now, newest + maxLeaseExpiryMs(env, document)));',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -78,8 +78,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/proposal.ts',
-        find: '  return now >= lostWithLeasesExpiredAt(world, state, election, node);',
-        replace: '  return now >= nodeLostAt(world, state, election, node);',
+        find: '  return now >= lostWithLeasesExpiredAt(env, state, election, node);',
+        replace: '  return now >= nodeLostAt(env, state, election, node);',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -92,7 +92,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/coordinator.ts',
-        find: 'Math.min(leaseMs(timing), majorityLeaseEnd(world, state, election) - now)',
+        find: 'Math.min(leaseMs(timing), majorityLeaseEnd(env, state, election) - now)',
         replace: 'leaseMs(timing)',
       },
     ],
@@ -106,9 +106,9 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/follower.ts',
-        find: '  return packageNames(world).filter((name) => world.jobs[name]?.held ?? true);',
+        find: '  return packageNames(env).filter((name) => env.jobs[name]?.held ?? true);',
         replace:
-          "  return packageNames(world).filter((name) => (world.jobs[name]?.held ?? true) && world.jobs[name]?.state !== 'halting');",
+          "  return packageNames(env).filter((name) => (env.jobs[name]?.held ?? true) && env.jobs[name]?.state !== 'halting');",
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -151,7 +151,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         file: 'src/core/membership/follower.ts',
         find: "    return enqueueMessage(state, node, {\n      kind: 'reply',\n      pre: true,\n      yes: false,\n      term: state.record.term,\n      storageId,\n      round: 0,\n      ageMs: 0,\n    });",
         replace:
-          "    const [version, held] = [clusterStateVersionInRecord(state.durable), packagesWithAddressesOnHost(context.world)];\n    const own = nextMessageSequence(context);\n    return enqueueMessage(state, node, { kind: 'answer', term, echo: { incarnation, sequence }, sequence: own, storageId, version, held });",
+          "    const [version, held] = [clusterStateVersionInRecord(state.durable), packagesWithAddressesOnHost(context.env)];\n    const own = nextMessageSequence(context);\n    return enqueueMessage(state, node, { kind: 'answer', term, echo: { incarnation, sequence }, sequence: own, storageId, version, held });",
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],
@@ -164,7 +164,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/arbiter.ts',
-        find: '  const storageId = randomHexWords(world, 4);\n',
+        find: '  const storageId = randomHexWords(env, 4);\n',
         replace: "  const storageId = 'a'.repeat(32);\n",
       },
     ],
@@ -253,9 +253,9 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/durable.ts',
-        find: '  state.record = { storageId: generateStorageId(world), term: 0,',
+        find: '  state.record = { storageId: generateStorageId(env), term: 0,',
         replace:
-          "  state.record = { storageId: (void generateStorageId, world.self.name.charCodeAt(0).toString(16).padStart(32, '0')), term: 0,",
+          "  state.record = { storageId: (void generateStorageId, env.self.name.charCodeAt(0).toString(16).padStart(32, '0')), term: 0,",
       },
     ],
     caughtBy: ['S1', 'S2', 'S4', 'S9', 'S11'],
@@ -297,8 +297,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/solo.ts',
-        find: '  if (!isAliveWithoutHeartbeats(world, health, name, now) || ',
-        replace: "  if (!isAliveWithoutHeartbeats(world, health, name, now) || name !== '' || ",
+        find: '  if (!isAliveWithoutHeartbeats(env, health, name, now) || ',
+        replace: "  if (!isAliveWithoutHeartbeats(env, health, name, now) || name !== '' || ",
       },
     ],
     caughtBy: ['S1'],

@@ -98,8 +98,8 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/proposal.ts',
-        find: '  return now >= lostWithLeasesExpiredAt(world, state, election, node);',
-        replace: '  return now < 0 * lostWithLeasesExpiredAt(world, state, election, node);',
+        find: '  return now >= lostWithLeasesExpiredAt(env, state, election, node);',
+        replace: '  return now < 0 * lostWithLeasesExpiredAt(env, state, election, node);',
       },
     ],
     caughtBy: ['L1'],

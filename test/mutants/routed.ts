@@ -62,7 +62,7 @@ export const ROUTED_MUTANTS: readonly Mutant[] = [
       {
         file: CLAIM,
         find: 'claim.failures++;',
-        replace: "claim.failures++; context.world.jobs[target.package]!.failure = 'here';",
+        replace: "claim.failures++; context.env.jobs[target.package]!.failure = 'here';",
       },
     ],
     caughtBy: ['S22'],

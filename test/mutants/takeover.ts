@@ -83,9 +83,9 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/stopping.ts',
-        find: '  const { addresses, neighbours, groups } = state.ledger;\n  const homes = primaryNicNames(world.self);',
+        find: '  const { addresses, neighbours, groups } = state.ledger;\n  const homes = primaryNicNames(env.self);',
         replace:
-          '  const { neighbours, groups } = state.ledger;\n  const addresses = Object.values(world.host).flatMap(({ nic, addresses: there }) => there.map((address) => ({ nic, address })));\n  const homes: string[] = [];',
+          '  const { neighbours, groups } = state.ledger;\n  const addresses = Object.values(env.host).flatMap(({ nic, addresses: there }) => there.map((address) => ({ nic, address })));\n  const homes: string[] = [];',
       },
     ],
     caughtBy: ['S6', 'S3', 'S7'],
@@ -140,7 +140,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/switch/adoption.ts',
-        find: '  net.unfinished = known?.plan ? (known.plan.to in world.host ? known.plan.to : known.plan.from) : null;',
+        find: '  net.unfinished = known?.plan ? (known.plan.to in env.host ? known.plan.to : known.plan.from) : null;',
         replace: "  net.unfinished = known?.plan?.to === '' ? '' : null;",
       },
     ],
@@ -154,8 +154,8 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/switch/interface-failover.ts',
-        find: '  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(world);',
-        replace: '  return state.startedAt + 20 * startupGraceMs(world) * Number(net.wasUp);',
+        find: '  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);',
+        replace: '  return state.startedAt + 20 * startupGraceMs(env) * Number(net.wasUp);',
       },
     ],
     caughtBy: ['L2', 'L6'],

@@ -22,7 +22,7 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     plants: 'a daemon accepts a lease that was granted to its previous run',
     because:
       'a heartbeat has to be under way for a whole restart, and to fit the number of an answer of the next daemon',
-    edits: [{ file: 'src/core/membership/lease.ts', find: 'echo.incarnation !== world.incarnation || ', replace: '' }],
+    edits: [{ file: 'src/core/membership/lease.ts', find: 'echo.incarnation !== env.incarnation || ', replace: '' }],
     test: { file: 'test/core/membership/coordinator.test.ts', name: 'a grant for another incarnation' },
   },
   {

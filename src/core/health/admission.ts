@@ -31,7 +31,7 @@ import { LINK_DETAILS_PART_KIND } from '../wire/link-details-report.js';
 import { encodeDraftReport } from '../wire/draft-report.js';
 import { isConfigTransferPart, type HeartbeatPart } from '../wire/part.js';
 import type { Input } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { bridgedNetName } from './bridged.js';
 import {
   sendSessionChallenge,
@@ -67,7 +67,7 @@ import { handleProbePart } from './quality/receiver.js';
 export type DatagramInput = Extract<Input, { kind: 'datagram-received' }>;
 
 export function handleDatagram(context: HealthContext, datagram: DatagramInput): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { bytes } = datagram;
   const bad = validateHeartbeatPrefix(bytes, state.clusterTag);
   if (bad === 'heartbeat-other-cluster') state.otherClusterAt = now;
@@ -75,7 +75,7 @@ export function handleDatagram(context: HealthContext, datagram: DatagramInput):
   const path = findPath(context, datagram);
   if (typeof path === 'string') return countDroppedInput(state, path);
   const peer = state.peers[path.peer]!;
-  const misnamed = validateHeartbeatNames(bytes, peer.node, world.self.name, path.net);
+  const misnamed = validateHeartbeatNames(bytes, peer.node, env.self.name, path.net);
   if (misnamed !== null) return countDroppedInput(state, misnamed);
   const accepted = state.sessions[peer.node]?.accepted ?? '';
   const incarnation = readHeartbeatIncarnation(bytes, accepted);
@@ -102,14 +102,14 @@ export function handleDatagram(context: HealthContext, datagram: DatagramInput):
  * another node or looped back.
  */
 export function handleSerialFrame(context: HealthContext, bytes: Uint8Array): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const path = Object.values(state.paths).find(({ kind }) => kind === 'serial');
   if (path === undefined) return countDroppedInput(state, 'serial-without-line');
   const bad = validateSerialHeartbeat(bytes);
   if (bad !== null) return countDroppedInput(state, bad);
   const peer = state.peers[path.peer]!;
   const incarnation = readSerialIncarnation(bytes);
-  if (incarnation === world.incarnation) {
+  if (incarnation === env.incarnation) {
     state.serial.ownAt = now;
     return countDroppedInput(state, 'serial-looped');
   }
@@ -119,11 +119,11 @@ export function handleSerialFrame(context: HealthContext, bytes: Uint8Array): vo
   const sequence = readSerialSequence(bytes);
   const isPresent = state.sessions[peer.node]?.accepted === incarnation;
   if (isPresent && isReplayed(path.seen, sequence)) return countDroppedInput(state, 'heartbeat-replayed');
-  const channel = { cluster: world.cluster.name, source: peer.node, destination: world.self.name, incarnation };
+  const channel = { cluster: env.cluster.name, source: peer.node, destination: env.self.name, incarnation };
   const text = serialKeyDerivationInfo(channel);
   let plain: Uint8Array | null = null;
   for (const key of acceptedKeys(state)) {
-    plain = decryptSerialHeartbeat(bytes, text, world.cipher, key);
+    plain = decryptSerialHeartbeat(bytes, text, env.cipher, key);
     if (plain !== null) peer.sealedWith = key;
     if (plain !== null) break;
   }
@@ -140,7 +140,7 @@ export function handleSerialFrame(context: HealthContext, bytes: Uint8Array): vo
 
 /** Finds the heartbeat path for a datagram. The NIC's network and both IP addresses must match the configuration. */
 function findPath(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   { nic, to, from }: DatagramInput,
 ): HeartbeatPathState | HealthInputDropReason {
   const net = state.nics[nic]?.net;
@@ -149,27 +149,27 @@ function findPath(
   for (const key in state.paths) {
     const path = state.paths[key]!;
     if (path.to !== from) continue;
-    if (path.from === to && bridgedNetName(world, path.net) === net) return path;
+    if (path.from === to && bridgedNetName(env, path.net) === net) return path;
     known = true;
   }
   return known ? 'heartbeat-wrong-net' : 'heartbeat-unknown-node';
 }
 
 function decryptFromPeer(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   peer: PeerState,
   { net }: HeartbeatPathState,
   incarnation: string,
   bytes: Uint8Array,
 ): Heartbeat | 'heartbeat-key' | 'heartbeat-seal' | 'heartbeat-malformed' {
-  const channel = { cluster: world.cluster.name, source: peer.node, destination: world.self.name, net, incarnation };
-  const read = decryptAndDecodeHeartbeat(bytes, channel, world.cipher, acceptedKeys(state));
+  const channel = { cluster: env.cluster.name, source: peer.node, destination: env.self.name, net, incarnation };
+  const read = decryptAndDecodeHeartbeat(bytes, channel, env.cipher, acceptedKeys(state));
   if (typeof read === 'string') return read;
   peer.sealedWith = read.key;
   return read.beat ?? 'heartbeat-malformed';
 }
 
-function sessionProof({ incarnation }: NodeContext, { accepted, claimed, echo }: Heartbeat): LivenessProof {
+function sessionProof({ incarnation }: NodeEnvironment, { accepted, claimed, echo }: Heartbeat): LivenessProof {
   const namesUs = accepted === incarnation || claimed === incarnation;
   return { namesUs, echoed: accepted === incarnation ? echo.sequence : 0, by: 'beat' };
 }
@@ -179,11 +179,11 @@ function sessionProof({ incarnation }: NodeContext, { accepted, claimed, echo }:
  * still running, rather than being a replay.
  */
 function isRetiredSenderAlive(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   { node }: PeerState,
   heartbeat: ReturnType<typeof decryptFromPeer>,
 ): boolean {
-  return typeof heartbeat !== 'string' && isReplacedPeerDaemonStillAlive(state, node, sessionProof(world, heartbeat));
+  return typeof heartbeat !== 'string' && isReplacedPeerDaemonStillAlive(state, node, sessionProof(env, heartbeat));
 }
 
 function acceptHeartbeat(
@@ -194,9 +194,9 @@ function acceptHeartbeat(
   sequence: number,
   heartbeat: Heartbeat,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const isNewClaim = state.sessions[peer.node]?.claimed !== incarnation;
-  const refused = admitPeerIncarnation(context, peer.node, incarnation, sessionProof(world, heartbeat));
+  const refused = admitPeerIncarnation(context, peer.node, incarnation, sessionProof(env, heartbeat));
   if (refused === 'unproven' && isNewClaim) sendSessionChallenge(context, peer, path);
   if (refused === 'copied') recordClonedPeerDetected(context, peer.node);
   if (refused !== null) return countDroppedInput(state, `heartbeat-${refused}`);
@@ -206,13 +206,13 @@ function acceptHeartbeat(
     handleKeyReport(peer, decodeKeyReport(heartbeat.parts, peer.sealedWith), now);
   }
   recordPathActivity(context, peer, path, sequence, heartbeat);
-  if (!shortConfigDigest(world).startsWith(heartbeat.digest)) {
+  if (!shortConfigDigest(env).startsWith(heartbeat.digest)) {
     peer.otherFileAt = now;
-    for (const part of heartbeat.parts) if (isConfigTransferPart(part)) world.mail.push({ node: peer.node, part });
+    for (const part of heartbeat.parts) if (isConfigTransferPart(part)) env.mail.push({ node: peer.node, part });
     // Rule F9: a peer that already runs this node's draft counts like one that reports it.
-    const { draft } = world.file;
+    const { draft } = env.file;
     if (draft?.digest.startsWith(heartbeat.digest))
-      world.mail.push({ node: peer.node, part: encodeDraftReport(draft.digest) });
+      env.mail.push({ node: peer.node, part: encodeDraftReport(draft.digest) });
     return countDroppedInput(state, 'heartbeat-other-file');
   }
   // If the sender asks for a reply, answer on every path that delivers this heartbeat, because the path that delivered
@@ -224,7 +224,7 @@ function acceptHeartbeat(
   recordPeerHeartbeat(context, peer, isNewest ? heartbeat.left : peer.health === 'left');
   updateHeartbeatPathHealth(context, path);
   dispatchParts(context, peer, incarnation, sequence, heartbeat, isNewest);
-  if (!heartbeat.asks && heartbeat.accepted !== world.incarnation) sendHeartbeat(context, peer, [], path);
+  if (!heartbeat.asks && heartbeat.accepted !== env.incarnation) sendHeartbeat(context, peer, [], path);
   updateHeartbeatDeadlineForPeer(context, peer);
 }
 
@@ -239,13 +239,13 @@ function recordPathActivity(
   sequence: number,
   heartbeat: Heartbeat,
 ): void {
-  const { world, now } = context;
+  const { env, now } = context;
   if (sequence > path.seen.highest + 1) noteLostHeartbeats(context, peer, path, sequence - path.seen.highest - 1);
   markReceived(path.seen, sequence);
   path.heardAt = now;
   path.silentFrom = now;
   const { sequence: echoed, agoMs } = heartbeat.echo;
-  const isOurs = heartbeat.accepted === world.incarnation && echoed > 0 && echoed <= peer.sequence;
+  const isOurs = heartbeat.accepted === env.incarnation && echoed > 0 && echoed <= peer.sequence;
   if (isOurs) path.echoedAt = Math.max(path.echoedAt, now - agoMs);
   if (path.kind === 'private') recordHeartbeatOnPrivatePath(context, peer);
   if (path.state === 'down') updateHeartbeatPathHealth(context, path);
@@ -269,11 +269,11 @@ function dispatchParts(
   heartbeat: Heartbeat,
   isNewest: boolean,
 ): void {
-  const { world, state, now, out } = context;
-  const answersUs = heartbeat.accepted === world.incarnation;
+  const { env, state, now, out } = context;
+  const answersUs = heartbeat.accepted === env.incarnation;
   const parts: HeartbeatPart[] = [];
   for (const part of heartbeat.parts)
-    if (isConfigTransferPart(part)) world.mail.push({ node: peer.node, part });
+    if (isConfigTransferPart(part)) env.mail.push({ node: peer.node, part });
     else if (part.kind >= FIRST_NON_HEALTH_PART_KIND) parts.push(part);
     else if (part.kind === CHECK_REPORT_PART_KIND || part.kind === WEIGHTED_CHECK_REPORT_PART_KIND) {
       if (isNewest) handleCheckReport(context, peer.node, part.bytes, part.kind);
@@ -286,5 +286,5 @@ function dispatchParts(
     } else if (part.kind === LINK_PROBE_PART_KIND) handleProbePart(context, peer.node, part.bytes);
     else if (part.kind === CLOCK_PART_KIND) handleClockReport(state, peer, part, answersUs, now, out);
     else handleLinkReport(context, peer, part);
-  world.heard.push({ node: peer.node, incarnation, sequence, parts });
+  env.heard.push({ node: peer.node, incarnation, sequence, parts });
 }

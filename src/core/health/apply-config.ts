@@ -18,10 +18,10 @@ import { initialState } from './initial-state.js';
 import { nicKey, type HealthContext, type HealthState } from './state.js';
 import { findPackage } from '../lookup.js';
 
-/** Migrates the health state from the configuration `before` to the new one, which is already in `context.world`. */
+/** Migrates the health state from the configuration `before` to the new one, which is already in `context.env`. */
 export function applyConfig(context: HealthContext, before: Cluster): void {
-  const { world, state, now } = context;
-  const fresh = initialState(world, now);
+  const { env, state, now } = context;
+  const fresh = initialState(env, now);
   state.netOf = fresh.netOf;
   migratePeers(context, fresh, before);
   migrateNics(context, fresh, before);
@@ -30,23 +30,22 @@ export function applyConfig(context: HealthContext, before: Cluster): void {
   for (const byNic of [state.macs, state.senders]) retainEntries<unknown>(byNic, (key) => key in state.netOf);
   retainEntries(state.cabling, (_, { nic, from }) => nic in state.nics && from in state.netOf);
   retainConfiguredLinks(context);
-  clearAlarmsForRemovedSubjects(context, namesRemovedFromConfig(before, world.cluster, world.self.name));
+  clearAlarmsForRemovedSubjects(context, namesRemovedFromConfig(before, env.cluster, env.self.name));
   // Clear the standby readiness of each primary NIC, which may have been a standby in the old configuration.
-  for (const { net, primary } of world.self.nets) {
+  for (const { net, primary } of env.self.nets) {
     clearAlarm(context, `unfit ${primary}`, { net, nic: primary });
     const nic = context.state.nics[primary];
     if (nic !== undefined) nic.readiness = [];
   }
   // If the timing settings changed, extend the peers' timeouts, because a pause that was normal under slower settings
   // must not count as a failure.
-  if (!isDeepEqual(before.timing, world.cluster.timing))
-    extendPeerTimeoutsAfterStall(context, before.timing.heartbeatMs);
+  if (!isDeepEqual(before.timing, env.cluster.timing)) extendPeerTimeoutsAfterStall(context, before.timing.heartbeatMs);
   state.keys.reviewAt = now;
   recomputeNextPollDeadline(state);
   scheduleHeartbeats(context);
 }
 
-function migratePeers({ world, state }: HealthContext, fresh: HealthState, before: Cluster): void {
+function migratePeers({ env, state }: HealthContext, fresh: HealthState, before: Cluster): void {
   for (const [key, path] of Object.entries(fresh.paths)) {
     const known = state.paths[key];
     if (known?.kind === path.kind && known.from === path.from && known.to === path.to) fresh.paths[key] = known;
@@ -64,7 +63,7 @@ function migratePeers({ world, state }: HealthContext, fresh: HealthState, befor
     }
     const { paths, hasPrivate, nets, nicCount } = peer;
     // A peer's NICs are identified by their index in the configuration, so map the old indexes to the new ones.
-    const [was, is] = [before, world.cluster].map(({ nodes }) => nodes.find(({ name }) => name === node)!);
+    const [was, is] = [before, env.cluster].map(({ nodes }) => nodes.find(({ name }) => name === node)!);
     const reportedHealth = (nic: string): number => known.nics[configuredNicNames(was!).indexOf(nic)] ?? -1;
     const nics = known.nics.length === 0 ? [] : configuredNicNames(is!).map(reportedHealth);
     const reroute = hasPrivate === known.hasPrivate ? {} : { privateSilentFrom: peer.since, reroutedAt: null };
@@ -74,7 +73,7 @@ function migratePeers({ world, state }: HealthContext, fresh: HealthState, befor
 }
 
 function migrateNics(context: HealthContext, fresh: HealthState, before: Cluster): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const sequence = raiseNicSequenceNumbersToMax(state);
   for (const [name, nic] of Object.entries(fresh.nics)) {
     const known = state.nics[name];
@@ -84,7 +83,7 @@ function migrateNics(context: HealthContext, fresh: HealthState, before: Cluster
   state.nics = fresh.nics;
   for (const [name, net] of Object.entries(fresh.nets)) {
     const known = state.nets[name];
-    const isKept = isDeepEqual(known?.members, net.members) && isDeepEqual(before.timing, world.cluster.timing);
+    const isKept = isDeepEqual(known?.members, net.members) && isDeepEqual(before.timing, env.cluster.timing);
     // Keep a network's monitoring state only if its NICs and timing are unchanged. Otherwise it starts with fast
     // testing of all NICs (full polling), as at startup, because its connectivity and polling rate are unknown.
     if (known !== undefined && isKept) fresh.nets[name] = known;
@@ -93,8 +92,8 @@ function migrateNics(context: HealthContext, fresh: HealthState, before: Cluster
   state.nets = fresh.nets;
 }
 
-function migrateNic({ world, state }: HealthContext, known: NicState, { role, net }: NicState): NicState {
-  const lists = [...world.cluster.nets, ...world.self.nets];
+function migrateNic({ env, state }: HealthContext, known: NicState, { role, net }: NicState): NicState {
+  const lists = [...env.cluster.nets, ...env.self.nets];
   const targets = lists.flatMap((one) => (one.targets ?? []).map(({ address }) => address));
   retainEntries(known.targets, (address) => targets.includes(address));
   for (const byNic of [known.hears, known.expects]) retainEntries<unknown>(byNic, (key) => state.netOf[key] === net);
@@ -109,10 +108,10 @@ function restartNetEvaluation({ state, now }: HealthContext, net: NetState, know
   for (const nic of net.nics) Object.assign(state.nics[nic]!, { windowFrom: now, expects: {} });
 }
 
-function migrateChecks({ world, state }: HealthContext, { checks }: HealthState, before: Cluster): void {
+function migrateChecks({ env, state }: HealthContext, { checks }: HealthState, before: Cluster): void {
   const known = state.checks;
   checks.asked = known.asked;
-  for (const { name, checks: wanted, nodes } of world.cluster.packages) {
+  for (const { name, checks: wanted, nodes } of env.cluster.packages) {
     if (wanted === undefined || !isDeepEqual(wanted, findPackage(before, name)?.checks)) continue;
     checks.failures[name] = known.failures[name]!;
     if (name in checks.own && name in known.own) checks.own[name] = known.own[name]!;

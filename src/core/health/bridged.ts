@@ -4,7 +4,7 @@
  * per bridged network, while addresses, heartbeat paths and packages refer to configured networks.
  */
 import type { Cluster, ClusterNode, Net, PingTarget } from '../../config/cluster.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { pingTargetsOf } from '../routed.js';
 import { memoizeByObject } from '../computed-once.js';
 
@@ -58,23 +58,23 @@ const computeBridgedNets = memoizeByObject((cluster: Cluster): BridgedNets => {
 });
 
 /** Returns the name of the bridged network that contains a configured network. An unknown name is returned unchanged. */
-export function bridgedNetName(world: Pick<NodeContext, 'cluster'>, net: string): string {
-  return computeBridgedNets(world.cluster).nameOf.get(net) ?? net;
+export function bridgedNetName(env: Pick<NodeEnvironment, 'cluster'>, net: string): string {
+  return computeBridgedNets(env.cluster).nameOf.get(net) ?? net;
 }
 
 /** Returns the settings of the bridged network with that name. */
-export function bridgedNetConfig(world: Pick<NodeContext, 'cluster'>, name: string): Net {
-  return computeBridgedNets(world.cluster).nets.get(name)!;
+export function bridgedNetConfig(env: Pick<NodeEnvironment, 'cluster'>, name: string): Net {
+  return computeBridgedNets(env.cluster).nets.get(name)!;
 }
 
 /** Returns the ping targets of a node on a bridged network. Only on a routed network do they differ between nodes. */
-export function targetsOnBridgedNet(world: Pick<NodeContext, 'cluster'>, node: string, name: string): PingTarget[] {
-  const net = bridgedNetConfig(world, name);
-  return net.routed ? pingTargetsOf(world.cluster, node, name) : net.targets;
+export function targetsOnBridgedNet(env: Pick<NodeEnvironment, 'cluster'>, node: string, name: string): PingTarget[] {
+  const net = bridgedNetConfig(env, name);
+  return net.routed ? pingTargetsOf(env.cluster, node, name) : net.targets;
 }
 
 /** Returns whether any network has ping targets, or this node has its own. */
-export function hasPingTargets({ cluster, self }: NodeContext): boolean {
+export function hasPingTargets({ cluster, self }: NodeEnvironment): boolean {
   return (
     cluster.nets.some(({ targets }) => targets.length > 0) || self.nets.some(({ targets }) => targets !== undefined)
   );
@@ -84,15 +84,15 @@ export function hasPingTargets({ cluster, self }: NodeContext): boolean {
  * Returns whether the bridged network contains several configured networks. If so, a NIC's address may belong to a
  * different network than a ping target.
  */
-export function bridgesSeveralConfiguredNets(world: Pick<NodeContext, 'cluster'>, name: string): boolean {
-  return computeBridgedNets(world.cluster).shared.has(name);
+export function bridgesSeveralConfiguredNets(env: Pick<NodeEnvironment, 'cluster'>, name: string): boolean {
+  return computeBridgedNets(env.cluster).shared.has(name);
 }
 
 /**
  * Returns a node's NICs on a bridged network, without duplicates. The primaries come first, and otherwise the
  * configuration order is kept.
  */
-export function nicsOnBridgedNet(world: Pick<NodeContext, 'cluster'>, { nets }: ClusterNode, name: string): string[] {
-  const parts = nets.filter(({ net }) => bridgedNetName(world, net) === name);
+export function nicsOnBridgedNet(env: Pick<NodeEnvironment, 'cluster'>, { nets }: ClusterNode, name: string): string[] {
+  const parts = nets.filter(({ net }) => bridgedNetName(env, net) === name);
   return [...new Set([...parts.map(({ primary }) => primary), ...parts.flatMap(({ standby }) => standby)])];
 }

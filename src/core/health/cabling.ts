@@ -45,10 +45,10 @@ export function recordPollFromOtherNetwork({ state, now, out }: HealthContext, n
  * alarm is raised.
  */
 export function updateCablingAlarms(context: HealthContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { miscabled } = state;
   if (miscabled === null || now < miscabled.lookAt) return;
-  const { pollMs } = world.cluster.timing;
+  const { pollMs } = env.cluster.timing;
   miscabled.lookAt = now + pollMs;
   const over = now - POLLS_UNTIL_EXPIRY * pollMs;
   for (const [key, { at }] of Object.entries(state.cabling)) if (at <= over) delete state.cabling[key];

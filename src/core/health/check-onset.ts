@@ -16,11 +16,11 @@ import {
 const onsetKey = (node: string, name: string, index: number): string => `${node}/${name}/${index}`;
 
 /** Builds the parts for the results that changed within the last `nodeTimeout`, in which every live peer gets a heartbeat. */
-export function buildCheckOnsets({ world, state, now }: HealthContextWithoutActions): HeartbeatPart[] {
-  const from = now - world.cluster.timing.nodeTimeoutMs;
+export function buildCheckOnsets({ env, state, now }: HealthContextWithoutActions): HeartbeatPart[] {
+  const from = now - env.cluster.timing.nodeTimeoutMs;
   if ((state.checks.changedAt ?? NEVER) < from) return [];
   const onsets: CheckOnset[] = [];
-  for (const [i, { name }] of packagesWithChecks(world.cluster).entries())
+  for (const [i, { name }] of packagesWithChecks(env.cluster).entries())
     for (const [check, { passes, change }] of (state.checks.own[name] ?? []).entries())
       if (change !== undefined && change.at >= from)
         onsets.push({ package: i, check, passes: passes === true, agoMs: now - change.onsetAt });
@@ -28,14 +28,14 @@ export function buildCheckOnsets({ world, state, now }: HealthContextWithoutActi
 }
 
 export function handleCheckOnsets(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   node: string,
   bytes: Uint8Array,
 ): void {
   const onsets = decodeCheckOnsets(bytes);
   if (onsets === null) return countDroppedInput(state, 'heartbeat-malformed');
   for (const { package: i, check, passes, agoMs } of onsets) {
-    const pkg = packagesWithChecks(world.cluster)[i];
+    const pkg = packagesWithChecks(env.cluster)[i];
     if (pkg?.checks[check] === undefined) return countDroppedInput(state, 'heartbeat-malformed');
     (state.checks.onsets ??= {})[onsetKey(node, pkg.name, check)] = { passes, at: now - agoMs, heardAt: now };
   }

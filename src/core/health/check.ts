@@ -18,7 +18,7 @@ import {
 import type { HeartbeatPart } from '../wire/part.js';
 import type { Input, Ms } from '../input.js';
 import { logEvent, recordDecision } from '../journal.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { confirmsCrash, retrySoonIfGone } from './check-crash.js';
 import { awaitPeerRecovery, beginRecovery } from './check-recovery.js';
 import { describeCheck } from './check-text.js';
@@ -50,7 +50,7 @@ export function checkRunsOn({ nodes }: HealthCheck, node: string): boolean {
   return nodes?.includes(node) ?? true;
 }
 
-export function initialChecksState({ cluster, self }: NodeContext, now: Ms): AllChecksState {
+export function initialChecksState({ cluster, self }: NodeEnvironment, now: Ms): AllChecksState {
   const mine = packagesWithChecks(cluster).filter(({ nodes }) => nodes.includes(self.name));
   const fresh = (): HealthCheckState => ({
     passes: null,
@@ -73,14 +73,14 @@ export function initialChecksState({ cluster, self }: NodeContext, now: Ms): All
 
 /** Starts all health checks that are due. A check that is still running is not started again. */
 export function runDueChecks(context: HealthContext): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const { checks: all } = state;
   if (now < all.dueAt) return;
-  for (const { name, checks } of packagesWithChecks(world.cluster))
+  for (const { name, checks } of packagesWithChecks(env.cluster))
     for (const [i, checkState] of (all.own[name] ?? []).entries()) {
       if (checkState.asked !== null || now < checkState.dueAt) continue;
       const { target, everyMs, timeoutMs, detectsCrash } = checks[i]!;
-      if (!checkRunsOn(checks[i]!, world.self.name)) {
+      if (!checkRunsOn(checks[i]!, env.self.name)) {
         // A check of other nodes counts as a current pass, so that it never blocks a failover.
         if (checkState.succeededWith !== all.failures[name]) reportAtOnce(context);
         Object.assign(checkState, { passes: true, succeededWith: all.failures[name]!, dueAt: now + everyMs });
@@ -115,18 +115,18 @@ export function runChecksOfVanishedServices({ state, now }: HealthContext, ids: 
 }
 
 export function handleCheckResult(context: HealthContext, answer: Answered): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const found = findRunningCheck(state.checks, answer.id);
   if (found === undefined) return countDroppedInput(state, 'check-unasked');
   const { name, index, one: checkState } = found;
   checkState.asked = null;
   delete checkState.discarded;
   if (answer.result !== 'unknown') {
-    const check = findPackage(world.cluster, name)!.checks![index]!;
+    const check = findPackage(env.cluster, name)!.checks![index]!;
     if (answer.result === 'passes') recordPass(context, name, check, checkState, answer.id);
     else checkState.text = answer.text;
     countResult(context, name, check, checkState, answer);
-    retrySoonIfGone(world.cluster, check, checkState, now);
+    retrySoonIfGone(env.cluster, check, checkState, now);
   }
   state.checks.dueAt = Math.min(state.checks.dueAt, checkState.dueAt);
 }
@@ -161,11 +161,11 @@ function recordPass(
   checkState: HealthCheckState,
   id: number,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   checkState.passedId = id;
   if (checkState.streak?.passes === false) beginRecovery(check, checkState, state.checks.failures[name]!, now);
   if (checkState.succeededWith === checkState.begunWith) return;
-  if (world.cluster.nodes.some((node) => state.checks.told[nicKey(node.name, name)]?.passes === false)) {
+  if (env.cluster.nodes.some((node) => state.checks.told[nicKey(node.name, name)]?.passes === false)) {
     if (awaitPeerRecovery(checkState, now)) return;
     reportAtOnce(context);
   }
@@ -299,7 +299,7 @@ export function passesRequiredChecks({ checks }: Package, verdict: PackageCheckR
 
 /** Returns the health check result of a package on a node, or null if the package has no checks. */
 export function checkResultOnNode(
-  { cluster, self }: NodeContext,
+  { cluster, self }: NodeEnvironment,
   state: HealthState,
   node: string,
   name: string,
@@ -314,7 +314,7 @@ export function checkResultOnNode(
 }
 
 /** Returns this node's effective priority for the package, or null if the package has no `nodePriorities`. */
-export function ownPriority({ self }: NodeContext, state: HealthState, pkg: Package): number | null {
+export function ownPriority({ self }: NodeEnvironment, state: HealthState, pkg: Package): number | null {
   const own = state.checks.own[pkg.name];
   return effectivePriority(pkg, self.name, (check) => own?.[pkg.checks!.indexOf(check)]?.passes ?? null);
 }
@@ -323,9 +323,9 @@ export function ownPriority({ self }: NodeContext, state: HealthState, pkg: Pack
 const resultKeys = memoizeByObject((_: Package) => Object.create(null) as Record<string, string>);
 
 /** Builds the heartbeat parts that report this node's check results for all packages. */
-export function buildCheckReports({ world, state }: HealthContextWithoutActions): HeartbeatPart[] {
-  const verdicts = packagesWithChecks(world.cluster).map(({ name }) =>
-    checkResultOnNode(world, state, world.self.name, name)!,
+export function buildCheckReports({ env, state }: HealthContextWithoutActions): HeartbeatPart[] {
+  const verdicts = packagesWithChecks(env.cluster).map(({ name }) =>
+    checkResultOnNode(env, state, env.self.name, name)!,
   );
   const parts: HeartbeatPart[] = [];
   for (let first = 0; first < verdicts.length; first += MAX_PACKAGES_PER_REPORT)
@@ -338,13 +338,13 @@ export function buildCheckReports({ world, state }: HealthContextWithoutActions)
  * results.
  */
 export function handleCheckReport(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   node: string,
   bytes: Uint8Array,
   kind?: number,
 ): void {
   const report = decodeCheckReport(bytes, kind);
-  const packages = packagesWithChecks(world.cluster);
+  const packages = packagesWithChecks(env.cluster);
   if (report === null || report.first + report.packages.length > packages.length)
     return countDroppedInput(state, 'heartbeat-malformed');
   for (const [i, verdict] of report.packages.entries()) {

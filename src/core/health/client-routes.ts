@@ -48,15 +48,15 @@ const clientPaths = memoizeByObject((cluster: Cluster): readonly ClientPath[] =>
 
 /** `hasDefaultRoute` tells whether any routing table has a default route of the family. */
 export function findMissingRoutes(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   hasDefaultRoute: (family: 4 | 6) => boolean,
 ): MissingRoute[] {
-  return clientPaths(world.cluster).flatMap((path): MissingRoute[] => {
+  return clientPaths(env.cluster).flatMap((path): MissingRoute[] => {
     const { family } = path;
-    const net = world.self.nets.findIndex((own) => own.net === path.net);
-    const own = world.self.nets[net];
+    const net = env.self.nets.findIndex((own) => own.net === path.net);
+    const own = env.self.nets[net];
     if (own === undefined || hasDefaultRoute(family)) return [];
-    const nics = [own.primary, ...own.standby].flatMap((nic) => world.host[nic] ?? []);
+    const nics = [own.primary, ...own.standby].flatMap((nic) => env.host[nic] ?? []);
     if (nics.length === 0) return [];
     // If the addresses are in the node's own subnet and no default route was ever there, the clients may be local too.
     const hasRemoteClients =
@@ -64,7 +64,7 @@ export function findMissingRoutes(
         ([key, known]) => key.startsWith(`${family} `) && nics.some(({ nic }) => known.nics?.includes(nic)),
       ) || path.addresses.every((address) => !nics.some((nic) => isOnLink(nic, address)));
     const mayHaveOtherRoute = nics.some(({ routes }) =>
-      routes.some((route) => mayLeadToClients(world.cluster, route, family)),
+      routes.some((route) => mayLeadToClients(env.cluster, route, family)),
     );
     return [{ net, family, isCutOff: hasRemoteClients && !mayHaveOtherRoute }];
   });

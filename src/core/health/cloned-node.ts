@@ -45,11 +45,8 @@ export function recordClonedPeerDetected(
  * Keeps track of the peer's sequence number as of at least `nodeTimeout` ago. A frame that echoes a later number cannot
  * be a replay.
  */
-export function advanceReplaySequenceThreshold(
-  { world, now }: HealthContextWithoutActions,
-  session: PeerSession,
-): void {
-  if (now - session.markedAt < world.cluster.timing.nodeTimeoutMs) return;
+export function advanceReplaySequenceThreshold({ env, now }: HealthContextWithoutActions, session: PeerSession): void {
+  if (now - session.markedAt < env.cluster.timing.nodeTimeoutMs) return;
   session.settled = session.mark;
   session.mark = session.heard;
   session.markedAt = now;
@@ -60,7 +57,7 @@ export function advanceReplaySequenceThreshold(
  * before a restart, or comes from a live clone of this machine.
  */
 export function handlePollWithOwnName(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   poll: PollFrame,
   mac: string,
 ): void {
@@ -69,7 +66,7 @@ export function handlePollWithOwnName(
     return session?.accepted === incarnation && session.settled > 0 && heard > session.settled;
   });
   if (!isLive) return;
-  const { nodeTimeoutMs } = world.cluster.timing;
+  const { nodeTimeoutMs } = env.cluster.timing;
   const isLaterClone = now - state.startedAt < SECOND_WITHIN * nodeTimeoutMs;
   state.double ??= { at: now, nic: poll.nic, mac, isSecond: isLaterClone, defendedAt: NEVER };
   state.double.at = now;
@@ -81,18 +78,18 @@ export function isLaterClone({ double }: HealthState): boolean {
 }
 
 export function updateClonedNodeAlarms(context: HealthContext): void {
-  const { world, state, now } = context;
-  const over = now - GONE_AFTER * world.cluster.timing.heartbeatMs;
+  const { env, state, now } = context;
+  const over = now - GONE_AFTER * env.cluster.timing.heartbeatMs;
   const { double } = state;
-  const { name } = world.self;
+  const { name } = env.self;
   if (double !== null) {
-    if (!double.isSecond && now - double.defendedAt >= world.cluster.timing.nodeTimeoutMs) {
+    if (!double.isSecond && now - double.defendedAt >= env.cluster.timing.nodeTimeoutMs) {
       double.defendedAt = now;
       defend(context);
     }
     const key = 'node-copied';
     if (double.at > over) {
-      const senders = sendersText(double.nic, world.host[double.nic]?.mac, double.mac);
+      const senders = sendersText(double.nic, env.host[double.nic]?.mac, double.mac);
       const so = double.isSecond
         ? 'The other machine started first, so this one takes no part in the cluster'
         : 'The other machine started later, so the cluster ignores it';
@@ -127,11 +124,11 @@ export function updateClonedNodeAlarms(context: HealthContext): void {
  * Defends this node's heartbeat addresses against a clone by announcing them. This continues after the clone falls
  * silent, until it is certainly gone.
  */
-function defend({ world, state, out }: HealthContext): void {
+function defend({ env, state, out }: HealthContext): void {
   const announced = new Set<string>();
   for (const { kind, net, nic, from, usable } of Object.values(state.paths)) {
-    if (isRoutedNet(world.cluster, net)) continue;
-    const mac = world.host[nic]?.mac;
+    if (isRoutedNet(env.cluster, net)) continue;
+    const mac = env.host[nic]?.mac;
     if (kind === 'serial' || !usable || mac === undefined || announced.has(from)) continue;
     announced.add(from);
     const bytes = ipFamily(from) === 4 ? gratuitousArpRequest(mac, from) : unsolicitedAdvertisement(mac, from, false);

@@ -22,14 +22,14 @@ import {
  * for longer than the normal, slow polling rate explains.
  */
 export function recordPollFrame(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   nic: NicState,
   key: NicKey,
   poll: PollFrame,
 ): boolean {
-  const { pollMs, pollMisses } = world.cluster.timing;
+  const { pollMs, pollMisses } = env.cluster.timing;
   const heard = (nic.hears[key] ??= { at: NEVER, sequence: 0, round: 0, lossNow: 0, lossHeld: 0 });
-  const isNew = now - heard.at > 2 * (pollMs + pollGraceMs(world));
+  const isNew = now - heard.at > 2 * (pollMs + pollGraceMs(env));
   if (poll.kind !== 'answer') {
     const polls = (nic.polls ??= { heard: 0, lost: 0 });
     polls.heard++;
@@ -54,7 +54,7 @@ const LOSS_SILENCE_POLLS = 25;
 
 /** Returns how many poll frames from that sender did not arrive before this one. Call it before `recordPollFrame`. */
 export function countMissingPolls(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   net: NetState,
   nic: NicState,
   key: NicKey,
@@ -62,12 +62,12 @@ export function countMissingPolls(
 ): number {
   const heard = nic.hears[key];
   if (heard === undefined || heard.round === 0 || heard.at < (nic.linkAt ?? NEVER)) return 0;
-  const { pollMs } = world.cluster.timing;
+  const { pollMs } = env.cluster.timing;
   const silentMs = now - heard.at;
   if (silentMs > LOSS_SILENCE_POLLS * pollMs) return 0;
   if (poll.kind !== 'answer' && poll.round > heard.round + 1) return poll.round - heard.round - 1;
   // Answers have no round, but the polling NIC receives every frame of its siblings. Sequence numbers also jump at times.
-  const isSibling = poll.node === world.self.name && nic.nic === net.poller;
+  const isSibling = poll.node === env.self.name && nic.nic === net.poller;
   return isSibling && poll.sequence === heard.sequence + 2 && silentMs > pollMs ? 1 : 0;
 }
 
@@ -82,11 +82,11 @@ const TURNS_MAX = 10;
  * node's NICs receives.
  */
 export function storePeerConnectivityRows(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   net: NetState,
   poll: Pick<PollFrame, 'node' | 'kind' | 'rows'>,
 ): void {
-  const reportedAfter = now - TURNS_MAX * world.cluster.timing.pollMs;
+  const reportedAfter = now - TURNS_MAX * env.cluster.timing.pollMs;
   net.peers[poll.node] = poll.kind === 'full' ? 'full' : 'light';
   for (const row of poll.rows) {
     const { target, lossPermille, heard } = row;
@@ -218,13 +218,13 @@ export interface ConnectivityMatrix {
 }
 
 export function buildConnectivityMatrix(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   net: NetState,
   frames: number,
 ): ConnectivityMatrix {
-  const fullMs = fullPollIntervalMs(world);
+  const fullMs = fullPollIntervalMs(env);
   const windowMs = frames * fullMs;
-  const freshAfter = now - Math.max(windowMs + fullMs, world.cluster.timing.pollMs + pollGraceMs(world));
+  const freshAfter = now - Math.max(windowMs + fullMs, env.cluster.timing.pollMs + pollGraceMs(env));
   const own: Record<NicKey, NicState> = {};
   let windowFrom = NEVER;
   for (const nic of nicsWithCarrier(state, net)) {
@@ -235,7 +235,7 @@ export function buildConnectivityMatrix(
   // Returns whether a NIC's node is in slow (light) polling. Only that node's polling NICs can then be expected to
   // send, and at a quarter of the fast rate.
   const isLight = (of: NicKey): boolean => net.peers[of.slice(0, of.indexOf('/'))] === 'light';
-  const spanOf = (of: NicKey): Ms => frames * (isLight(of) ? world.cluster.timing.pollMs : fullMs);
+  const spanOf = (of: NicKey): Ms => frames * (isLight(of) ? env.cluster.timing.pollMs : fullMs);
   const owesFrames = (of: NicKey): boolean => {
     const sender = state.senders[of];
     return !isLight(of) || sender?.poller === true || sender?.polls === true;
@@ -257,7 +257,7 @@ export function buildConnectivityMatrix(
     const entry = receptionTimesInReport(report)[of];
     if (entry === undefined) return 'unknown';
     const { at, said } = entry;
-    if (said < report.at - TURNS_MAX * (isLight(by) ? world.cluster.timing.pollMs : fullMs)) return 'unknown';
+    if (said < report.at - TURNS_MAX * (isLight(by) ? env.cluster.timing.pollMs : fullMs)) return 'unknown';
     const since = own[of]?.windowFrom ?? windowFrom;
     if (said - at < spanOf(of) && at >= since - fullMs / 2) return 'hears';
     // A peer drops the frames of a restarted daemon until the two have come into contact.

@@ -40,10 +40,10 @@ function isDefault({ destination, type }: Route): boolean {
 
 /** Checks the default routes. It is called on every poll. */
 export function updateDefaultRouteAlarms(context: HealthContext): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const found: Record<string, DefaultRoute[]> = {};
-  for (const nic in world.host)
-    for (const route of defaultRoutesOver(world.host[nic]!)) (found[route.key] ??= []).push(route);
+  for (const nic in env.host)
+    for (const route of defaultRoutesOver(env.host[nic]!)) (found[route.key] ??= []).push(route);
   for (const key in found) state.waysOut[key] ??= { via: [], since: null };
   for (const key in state.waysOut) review(context, key, found[key] ?? []);
   const missing = findMissingRoutes(
@@ -87,11 +87,11 @@ function nameOf(key: string): string {
 }
 
 /** Returns whether the route's gateway is a ping target that answers none of the local NICs with carrier. */
-function isGatewaySilent({ world, state }: HealthContextWithoutActions, { nic, gateway }: DefaultRoute): boolean {
+function isGatewaySilent({ env, state }: HealthContextWithoutActions, { nic, gateway }: DefaultRoute): boolean {
   const net = state.nics[nic] && state.nets[state.nics[nic].net];
-  if (!net || !targetsOnBridgedNet(world, world.self.name, net.name).some(({ address }) => address === gateway))
+  if (!net || !targetsOnBridgedNet(env, env.self.name, net.name).some(({ address }) => address === gateway))
     return false;
   const withCarrier = net.nics.flatMap((name) => (state.nics[name]!.link === 'up' ? state.nics[name]! : []));
   const asked = withCarrier.flatMap(({ targets }) => targets[gateway ?? ''] ?? []);
-  return withCarrier.length > 0 && !asked.some((target) => isTargetAnswering(world, target));
+  return withCarrier.length > 0 && !asked.some((target) => isTargetAnswering(env, target));
 }

@@ -12,9 +12,9 @@ import { pollGraceMs } from './window.js';
  * Returns the time at which the next frame is overdue. It is rounded up to a grid, so that hundreds of networks can be
  * checked in few wake-ups.
  */
-function overdueAt({ world, now }: HealthContextWithoutActions): Ms {
-  const gridMs = pollGraceMs(world) / 10;
-  return Math.ceil((now + world.cluster.timing.pollMs + pollGraceMs(world)) / gridMs) * gridMs;
+function overdueAt({ env, now }: HealthContextWithoutActions): Ms {
+  const gridMs = pollGraceMs(env) / 10;
+  return Math.ceil((now + env.cluster.timing.pollMs + pollGraceMs(env)) / gridMs) * gridMs;
 }
 
 /**
@@ -28,8 +28,8 @@ export function setNextPollFrameDeadline(
   key: NicKey,
   poll: PollFrame,
 ): void {
-  const { world, state } = context;
-  if (poll.node !== world.self.name) followPeerPoller(state, net, key, poll);
+  const { env, state } = context;
+  if (poll.node !== env.self.name) followPeerPoller(state, net, key, poll);
   const counted = poll.kind === 'full' ? poll.poller : poll.kind === 'poll' || nic.nic === net.poller;
   if (net.polling === 'full' || !counted) return;
   const dueAt = overdueAt(context);

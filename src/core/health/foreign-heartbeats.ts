@@ -17,10 +17,10 @@ const AUTH_FAILURES_MIN = 5;
 const STOPPED_AFTER = 15;
 
 export function updateHeartbeatMismatchAlarms(context: HealthContext, peer: PeerState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const lastAt = Math.max(state.otherClusterAt, peer.badSealAt, peer.otherFileAt);
   if (lastAt === NEVER && !hasAlarms(state)) return;
-  const recent = (at: Ms): boolean => now - at < STOPPED_AFTER * world.cluster.timing.heartbeatMs;
+  const recent = (at: Ms): boolean => now - at < STOPPED_AFTER * env.cluster.timing.heartbeatMs;
   const foreign =
     'this node receives heartbeats from another cluster. Check whether two clusters use the same addresses and port';
   if (recent(state.otherClusterAt)) raiseAlarm(context, 'other-cluster', 'other-cluster', foreign);

@@ -1,7 +1,7 @@
 /** Schedules this node's heartbeats and the peer evaluations that run with them. */
 import { unpackNicHealth } from '../wire/nic-report.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { sendPeriodicHeartbeat } from './heartbeat-sender.js';
 import { updateClonedNodeAlarms } from './cloned-node.js';
 import { updateHeartbeatPathHealth } from './path.js';
@@ -20,13 +20,13 @@ const EXACT_PEERS_MAX = 16;
 
 /** Evaluates the peers and sends the heartbeats that are due. */
 export function runHeartbeatTimers(context: HealthContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   // The coordinator's lease rounds keep postponing its periodic heartbeats, so these alarms cannot wait for one.
   updateClonedNodeAlarms(context);
   if (now < state.beatDueAt) return;
   for (const name in state.peers) {
     const peer = state.peers[name]!;
-    if (now < peerDueAt(world, peer)) continue;
+    if (now < peerDueAt(env, peer)) continue;
     updatePeerHealthAndAlarms(context, peer);
     if (now >= peer.dueAt) sendPeriodicHeartbeat(context, peer);
   }
@@ -44,9 +44,9 @@ export function updatePeerHealthAndAlarms(context: HealthContext, peer: PeerStat
 }
 
 /** Recomputes the next heartbeat deadline from all peers. */
-export function scheduleHeartbeats({ world, state }: HealthContextWithoutActions): void {
+export function scheduleHeartbeats({ env, state }: HealthContextWithoutActions): void {
   let dueAt = FAR_FUTURE;
-  for (const name in state.peers) dueAt = Math.min(dueAt, peerDueAt(world, state.peers[name]!));
+  for (const name in state.peers) dueAt = Math.min(dueAt, peerDueAt(env, state.peers[name]!));
   state.beatDueAt = dueAt;
 }
 
@@ -55,15 +55,15 @@ export function scheduleHeartbeats({ world, state }: HealthContextWithoutActions
  * recomputed exactly. In a large one it may be earlier than needed, but never later.
  */
 export function updateHeartbeatDeadlineForPeer(context: HealthContextWithoutActions, peer: PeerState): void {
-  const { world, state } = context;
-  if (world.cluster.nodes.length <= EXACT_PEERS_MAX) scheduleHeartbeats(context);
-  else state.beatDueAt = Math.min(state.beatDueAt, peerDueAt(world, peer));
+  const { env, state } = context;
+  if (env.cluster.nodes.length <= EXACT_PEERS_MAX) scheduleHeartbeats(context);
+  else state.beatDueAt = Math.min(state.beatDueAt, peerDueAt(env, peer));
 }
 
-function peerDueAt(world: NodeContext, peer: PeerState): Ms {
+function peerDueAt(env: NodeEnvironment, peer: PeerState): Ms {
   if (peer.paths.length === 0) return FAR_FUTURE;
-  const reroutes = peer.hasPrivate && peer.reroutedAt === null ? publicHeartbeatFallbackDueAt(world, peer) : FAR_FUTURE;
-  return Math.min(peer.dueAt, nextPeerSilenceTimeoutAt(world, peer), reroutes);
+  const reroutes = peer.hasPrivate && peer.reroutedAt === null ? publicHeartbeatFallbackDueAt(env, peer) : FAR_FUTURE;
+  return Math.min(peer.dueAt, nextPeerSilenceTimeoutAt(env, peer), reroutes);
 }
 
 /**

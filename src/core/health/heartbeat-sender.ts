@@ -16,7 +16,7 @@ import { encodedPartLength, type HeartbeatPart } from '../wire/part.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { KeyId } from '../wire/crypto.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { buildClockReportForHeartbeat } from './clock-rate.js';
 import { keyForReply, buildAcceptedKeysHeartbeatPart, keyForPeer } from './keys.js';
 import { takeDueLinkDetailsReports } from './link-details/reports.js';
@@ -70,7 +70,7 @@ export function sendHeartbeat(
   parts: readonly HeartbeatPart[],
   selection: PathSelection,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const asks = peer.health === 'suspect' && typeof selection === 'string';
   const chosen =
     typeof selection === 'object'
@@ -90,7 +90,7 @@ export function sendHeartbeat(
         sendSerialHeartbeat(context, peer, { ...heartbeat, echo: echoForPath(path, now) }, key);
       else sendOver(context, peer, path, { ...heartbeat, echo: echoForPath(path, now) }, plain, key);
   }
-  const { heartbeatMs } = world.cluster.timing;
+  const { heartbeatMs } = env.cluster.timing;
   // Schedule the next test heartbeat on each public network path half an interval early, because heartbeats are not
   // sent at exact times.
   for (const path of chosen)
@@ -118,9 +118,9 @@ function batches(
   parts: readonly HeartbeatPart[],
   isReply: boolean,
 ): HeartbeatPart[][] {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   let room = Infinity;
-  for (const { net } of chosen) room = Math.min(room, maxPartsLength(world.self.name, peer.node, net));
+  for (const { net } of chosen) room = Math.min(room, maxPartsLength(env.self.name, peer.node, net));
   // Every heartbeat must include the list of cluster keys that this node accepts, because a peer takes its absence to
   // mean that only one key is left.
   const keys = buildAcceptedKeysHeartbeatPart(state);
@@ -144,9 +144,9 @@ function batches(
   // Check results that do not fit get additional heartbeats, but only about once per interval, and not in a reply on a
   // single path, which may be broken.
   const sinceMs = now - (peer.checksSentAt ?? NEVER);
-  const isReportDue = !isReply && sinceMs >= 0.75 * world.cluster.timing.heartbeatMs;
+  const isReportDue = !isReply && sinceMs >= 0.75 * env.cluster.timing.heartbeatMs;
   if (isReportDue) peer.checksSentAt = now;
-  if (isReportDue || sinceMs >= 3 * batchIntervalMs(world.cluster))
+  if (isReportDue || sinceMs >= 3 * batchIntervalMs(env.cluster))
     for (const part of [...buildCheckOnsets(context), ...buildCheckReports(context)])
       if (isReportDue || encodedPartLength(part) <= left) add(part);
   if (!isReply)
@@ -155,14 +155,14 @@ function batches(
 }
 
 function buildHeartbeat(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   peer: PeerState,
   asks: boolean,
   parts: HeartbeatPart[],
 ): Heartbeat {
   const session = state.sessions[peer.node];
   return {
-    digest: shortConfigDigest(world),
+    digest: shortConfigDigest(env),
     asks,
     left: state.leaving,
     rerouted: peer.reroutedAt !== null,
@@ -176,7 +176,7 @@ function buildHeartbeat(
 const digests = memoizeByObject(({ digest }: Cluster) => digest.slice(0, 32).padEnd(32, '0'));
 
 /** Returns the first half of the configuration file's digest. */
-export function shortConfigDigest({ cluster }: NodeContext): string {
+export function shortConfigDigest({ cluster }: NodeEnvironment): string {
   return digests(cluster);
 }
 
@@ -189,10 +189,10 @@ function echoForPath({ heardAt, seen }: HeartbeatPathState, now: Ms): Heartbeat[
 /** Caches each path's outbound channel, which does not change while the daemon runs. */
 const outboundChannels = new WeakMap<HeartbeatPathState, { channel: HeartbeatChannel; text: string }>();
 
-function channelOver(world: NodeContext, path: HeartbeatPathState): { channel: HeartbeatChannel; text: string } {
+function channelOver(env: NodeEnvironment, path: HeartbeatPathState): { channel: HeartbeatChannel; text: string } {
   let found = outboundChannels.get(path);
   if (found === undefined) {
-    const { cluster, self, incarnation } = world;
+    const { cluster, self, incarnation } = env;
     const channel = { cluster: cluster.name, source: self.name, destination: path.peer, net: path.net, incarnation };
     found = { channel, text: channelKeyDerivationInfo(channel) };
     outboundChannels.set(path, found);
@@ -202,7 +202,7 @@ function channelOver(world: NodeContext, path: HeartbeatPathState): { channel: H
 
 /** Encrypts and sends a heartbeat on one path. `plain` is the encoded body, into which this path's echo is written. */
 function sendOver(
-  { world, now, out }: HealthContext,
+  { env, now, out }: HealthContext,
   peer: PeerState,
   path: HeartbeatPathState,
   heartbeat: Heartbeat,
@@ -210,8 +210,8 @@ function sendOver(
   key: KeyId,
 ): void {
   writeHeartbeatEcho(plain, heartbeat.echo);
-  const { channel, text } = channelOver(world, path);
-  const bytes = encryptHeartbeat(channel, text, peer.sequence, plain, world.cipher, key);
+  const { channel, text } = channelOver(env, path);
+  const bytes = encryptHeartbeat(channel, text, peer.sequence, plain, env.cipher, key);
   const { nic, from, to } = path;
   out.push({ kind: 'send-datagram', nic, from, to, bytes, confirms: shouldConfirmNeighbor(path, now) });
 }
@@ -239,8 +239,8 @@ function shouldConfirmNeighbor({ state, locatedAt }: HeartbeatPathState, now: Ms
 
 /** Sends the periodic heartbeat to a peer and schedules the next one. */
 export function sendPeriodicHeartbeat(context: HealthContext, peer: PeerState): void {
-  const { world, now } = context;
-  const { heartbeatMs } = world.cluster.timing;
+  const { env, now } = context;
+  const { heartbeatMs } = env.cluster.timing;
   const everyMs = peer.health === 'suspect' ? heartbeatMs / 4 : heartbeatMs;
   sendHeartbeat(context, peer, [], 'carrying');
   peer.dueAt = peer.dueAt + everyMs > now ? peer.dueAt + everyMs : now + everyMs;
@@ -252,9 +252,9 @@ export function sendPeriodicHeartbeat(context: HealthContext, peer: PeerState): 
  * more than one interval later, so that it is not sent in addition when such messages go out every interval.
  */
 export function sendHeartbeatWithParts(context: HealthContext, peer: PeerState, parts: readonly HeartbeatPart[]): void {
-  const { world, now } = context;
+  const { env, now } = context;
   sendHeartbeat(context, peer, parts, 'carrying');
-  if (peer.health !== 'suspect') peer.dueAt = now + 1.1 * world.cluster.timing.heartbeatMs;
+  if (peer.health !== 'suspect') peer.dueAt = now + 1.1 * env.cluster.timing.heartbeatMs;
   alignPollsWithHeartbeat(context);
 }
 
@@ -263,8 +263,8 @@ export function sendHeartbeatWithParts(context: HealthContext, peer: PeerState, 
  * the peer proves that it is live. Challenges are rate-limited in case old heartbeats are being replayed.
  */
 export function sendSessionChallenge(context: HealthContext, peer: PeerState, path: HeartbeatPathState): void {
-  const { world, now } = context;
-  if (now - peer.challengedAt < world.cluster.timing.heartbeatMs / 8) return;
+  const { env, now } = context;
+  if (now - peer.challengedAt < env.cluster.timing.heartbeatMs / 8) return;
   peer.challengedAt = now;
   sendHeartbeat(context, peer, [], path);
 }

@@ -4,7 +4,7 @@
  */
 import { clusterNameHash } from '../wire/poll.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { bridgedNetName, nicsOnBridgedNet } from './bridged.js';
 import { initialChecksState } from './check.js';
 import { scheduleHeartbeats } from './heartbeat-schedule.js';
@@ -18,12 +18,12 @@ import { fullPollIntervalMs } from './window.js';
 
 const PHASES = 10;
 
-export function initialState(world: NodeContext, now: Ms): HealthState {
+export function initialState(env: NodeEnvironment, now: Ms): HealthState {
   const state: HealthState = {
-    ...initialPeers(world, now),
-    keys: initialKeyState(world, now),
-    serial: initialSerialState(world.self),
-    checks: initialChecksState(world, now),
+    ...initialPeers(env, now),
+    keys: initialKeyState(env, now),
+    serial: initialSerialState(env.self),
+    checks: initialChecksState(env, now),
     words: [],
     stopping: false,
     leaving: false,
@@ -44,31 +44,31 @@ export function initialState(world: NodeContext, now: Ms): HealthState {
     waysOut: {},
     alarms: {},
     decisions: [],
-    clusterTag: clusterNameHash(world.cluster.name),
+    clusterTag: clusterNameHash(env.cluster.name),
     dueAt: FAR_FUTURE,
   };
-  for (const node of world.cluster.nodes)
+  for (const node of env.cluster.nodes)
     for (const part of node.nets)
       for (const nic of [part.primary, ...part.standby])
-        state.netOf[nicKey(node.name, nic)] = bridgedNetName(world, part.net);
-  const primaries = new Set(world.self.nets.map(({ primary }) => primary));
-  const names = new Set(world.self.nets.map(({ net }) => bridgedNetName(world, net)));
+        state.netOf[nicKey(node.name, nic)] = bridgedNetName(env, part.net);
+  const primaries = new Set(env.self.nets.map(({ primary }) => primary));
+  const names = new Set(env.self.nets.map(({ net }) => bridgedNetName(env, net)));
   [...names].forEach((name, i) => {
-    const phaseMs = ((Math.floor(i / NETS_POLLED_SIMULTANEOUSLY) % PHASES) * world.cluster.timing.pollMs) / PHASES;
-    const nics = nicsOnBridgedNet(world, world.self, name);
-    for (const nic of nics) state.nics[nic] = initialNic(world, name, nic, primaries.has(nic), now);
+    const phaseMs = ((Math.floor(i / NETS_POLLED_SIMULTANEOUSLY) % PHASES) * env.cluster.timing.pollMs) / PHASES;
+    const nics = nicsOnBridgedNet(env, env.self, name);
+    for (const nic of nics) state.nics[nic] = initialNic(env, name, nic, primaries.has(nic), now);
     const firstStandby = nics.find((nic) => !primaries.has(nic));
-    state.nets[name] = initialNet(world, name, nics, firstStandby ?? nics[0]!, now + phaseMs);
+    state.nets[name] = initialNet(env, name, nics, firstStandby ?? nics[0]!, now + phaseMs);
   });
   for (const net of Object.values(state.nets)) updatePollDeadlineForNet(state, net);
-  const context = { world, now };
+  const context = { env, now };
   scheduleHeartbeats({ ...context, state });
   return state;
 }
 
-function initialNet(world: NodeContext, name: string, nics: string[], poller: string, now: Ms): NetState {
-  const members = world.cluster.nodes.flatMap((node) =>
-    nicsOnBridgedNet(world, node, name).map((nic) => ({ node: node.name, nic, key: nicKey(node.name, nic) })),
+function initialNet(env: NodeEnvironment, name: string, nics: string[], poller: string, now: Ms): NetState {
+  const members = env.cluster.nodes.flatMap((node) =>
+    nicsOnBridgedNet(env, node, name).map((nic) => ({ node: node.name, nic, key: nicKey(node.name, nic) })),
   );
   return {
     name,
@@ -77,12 +77,12 @@ function initialNet(world: NodeContext, name: string, nics: string[], poller: st
     // Start with fast testing of all NICs (full polling), because nothing is known about the network yet.
     polling: 'full',
     poller,
-    doubtUntil: now + 2 * world.cluster.timing.pollMs,
+    doubtUntil: now + 2 * env.cluster.timing.pollMs,
     askedUntil: NEVER,
-    holdMs: 2 * world.cluster.timing.pollMs,
+    holdMs: 2 * env.cluster.timing.pollMs,
     leftFullAt: NEVER,
     pollDueAt: now,
-    checkDueAt: now + fullPollIntervalMs(world) / 2,
+    checkDueAt: now + fullPollIntervalMs(env) / 2,
     unsettled: false,
     probesPass: false,
     reports: {},
@@ -90,10 +90,10 @@ function initialNet(world: NodeContext, name: string, nics: string[], poller: st
   };
 }
 
-function initialNic(world: NodeContext, net: string, nic: string, primary: boolean, now: Ms): NicState {
+function initialNic(env: NodeEnvironment, net: string, nic: string, primary: boolean, now: Ms): NicState {
   return {
     nic,
-    key: nicKey(world.self.name, nic),
+    key: nicKey(env.self.name, nic),
     net,
     role: primary ? 'primary' : 'standby',
     link: 'unseen',

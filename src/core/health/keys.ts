@@ -12,7 +12,7 @@ import type { HeartbeatPart } from '../wire/part.js';
 import type { Input, Ms } from '../input.js';
 import type { ClusterKeysStatus } from '../status.js';
 import type { KeyId } from '../wire/crypto.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearAlarm, hasAlarms, logEvent, raiseAlarm, recordDecision } from '../journal.js';
 import type { HealthState, HealthContext } from './state.js';
 import type { ClusterKeyRotationState, PeerState } from './peer-state.js';
@@ -33,8 +33,8 @@ const SUBJECT = 'key';
 /** The maximum number of keys that are stored from a peer's report. */
 const KNOWN_MAX = 4;
 
-export function initialKeyState(world: NodeContext, now: Ms): ClusterKeyRotationState {
-  const file = [...world.keys];
+export function initialKeyState(env: NodeEnvironment, now: Ms): ClusterKeyRotationState {
+  const file = [...env.keys];
   return { file, taken: file, since: now, settled: false, readySince: null, leaving: {}, trouble: null, reviewAt: now };
 }
 
@@ -112,10 +112,10 @@ export function handleKeysRead(
   context: HealthContext,
   { keys: found, trouble }: Extract<Input, { kind: 'keys-read' }>,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { keys } = state;
   const bad = found.length === 0 ? (trouble ?? 'the file contains no key') : foreignKeyFileProblem(keys, found);
-  keys.trouble = bad === null ? null : `${world.cluster.key}: ${bad}`;
+  keys.trouble = bad === null ? null : `${env.cluster.key}: ${bad}`;
   keys.reviewAt = now;
   if (bad !== null || found.join() === keys.file.join()) return;
   const evidence = { from: keys.file, to: found };
@@ -132,14 +132,14 @@ export function handleKeysRead(
  * keys valid. An alarm is raised, since a peer may still use a dropped key.
  */
 function dropExcessRemovedKeys(context: HealthContext): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { leaving } = state.keys;
   const surplus = Object.keys(leaving)
     .sort((a, b) => leaving[b]! - leaving[a]!)
     .slice(REMOVED_KEYS_MAX);
   for (const key of surplus) delete leaving[key];
   if (surplus.length === 0) return;
-  const text = `${world.cluster.key} was changed too often, so key ${surplus.join()} is no longer accepted. Wait ten seconds between two changes of the key file`;
+  const text = `${env.cluster.key} was changed too often, so key ${surplus.join()} is no longer accepted. Wait ten seconds between two changes of the key file`;
   raiseAlarm(context, 'key-file-changes', 'key-file', text);
 }
 
@@ -154,10 +154,10 @@ function foreignKeyFileProblem({ file }: ClusterKeyRotationState, found: readonl
 
 /** Advances the key rotation and updates the key alarms, at most once per heartbeat interval. */
 export function advanceKeyRotationAndAlarms(context: HealthContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { keys } = state;
   if (now < keys.reviewAt) return;
-  keys.reviewAt = now + world.cluster.timing.heartbeatMs;
+  keys.reviewAt = now + env.cluster.timing.heartbeatMs;
   for (const key of Object.keys(keys.leaving)) if (now >= keys.leaving[key]!) delete keys.leaving[key];
   if (Object.keys(keys.leaving).length === 0) clearAlarm(context, 'key-file-changes');
   if (keys.trouble !== null) raiseAlarm(context, 'key-file', 'key-file', keys.trouble);
@@ -222,10 +222,10 @@ function canRetireOldKey(state: HealthState, fresh: KeyId): boolean {
 
 /** Raises an alarm if the peer's key file, or this node's, is out of date. */
 function reviewPeerKeys(context: HealthContext, peer: PeerState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { keys } = state;
   const { node } = peer;
-  const { key: path } = world.cluster;
+  const { key: path } = env.cluster;
   const isTime = hasReportedKeys(peer) && now - Math.max(keys.since, peer.keysSince) >= ALARM_AFTER_MS;
   const isOlder = keys.taken.length > 1 && !peer.keys.includes(newest(keys));
   const isNewer = !keys.file.includes(peer.keys.at(-1) ?? newest(keys));

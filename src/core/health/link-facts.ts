@@ -24,9 +24,9 @@ export function nicLoad({ state }: HealthContextWithoutActions, nic: string, way
  * Returns the NIC's switch port as in `switch sw-a, port Gi1/0/7`, or null if it is unknown. `key` is `node/nic`. The
  * ports of a bond are separated by semicolons.
  */
-export function describeSwitchPort({ world, state }: HealthContextWithoutActions, key: string): string | null {
+export function describeSwitchPort({ env, state }: HealthContextWithoutActions, key: string): string | null {
   const [node = '', nic = ''] = key.split('/');
-  const link = node === world.self.name ? state.links.own[nic]?.shared : state.links.peers[node]?.[nic];
+  const link = node === env.self.name ? state.links.own[nic]?.shared : state.links.peers[node]?.[nic];
   const neighbors = [link, ...Object.values(link?.ports ?? {})].flatMap((it) => it?.neighbor ?? []);
   return neighbors.map((it) => `switch ${it.switch}, port ${it.port}`).join('; ') || null;
 }

@@ -41,17 +41,17 @@ const TARGET_STATES: readonly PingTargetState[] = ['not-asked', 'answers', 'sile
  * them over successive heartbeats.
  */
 export function buildLinkReports(context: HealthContextWithoutActions, sequence: number): HeartbeatPart[] {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const parts = [nicReport(context, sequence)];
-  if (hasPingTargets(world)) parts.push(targetReport(context, sequence));
+  if (hasPingTargets(env)) parts.push(targetReport(context, sequence));
   const lossyNets = buildLossyNetsReport(context);
   if (lossyNets !== null) parts.push(lossyNets);
   // The frames that waited during a stall look new. A peer that has yet to receive this node's next poll frame would
   // conclude that everyone else hears their senders, and call its own NIC deaf.
-  if (now - (state.resumedAt ?? NEVER) < world.cluster.timing.pollMs) return parts;
+  if (now - (state.resumedAt ?? NEVER) < env.cluster.timing.pollMs) return parts;
   const inFull: NetState[] = [];
   for (const name in state.nets)
-    if (state.nets[name]!.polling === 'full' && !bridgedNetConfig(world, name).routed) inFull.push(state.nets[name]!);
+    if (state.nets[name]!.polling === 'full' && !bridgedNetConfig(env, name).routed) inFull.push(state.nets[name]!);
   // Report every network on which a fault is being investigated (full polling), as far as space allows, so that
   // networks that fail together are evaluated at the same time.
   for (let i = 0; i < inFull.length; i++) {
@@ -61,8 +61,8 @@ export function buildLinkReports(context: HealthContextWithoutActions, sequence:
   return parts;
 }
 
-function nicReport({ world, state }: HealthContextWithoutActions, sequence: number): HeartbeatPart {
-  const names = configuredNicNames(world.self);
+function nicReport({ env, state }: HealthContextWithoutActions, sequence: number): HeartbeatPart {
+  const names = configuredNicNames(env.self);
   const first = firstInTurn(sequence, names.length, MAX_NICS_PER_REPORT);
   const nics: number[] = [];
   for (let i = first; i < Math.min(names.length, first + MAX_NICS_PER_REPORT); i++) {
@@ -77,12 +77,12 @@ function firstInTurn(sequence: number, count: number, atOnce: number): number {
 }
 
 function targetReport(context: HealthContextWithoutActions, sequence: number): HeartbeatPart {
-  const { world, state } = context;
-  const { nets } = world.self;
+  const { env, state } = context;
+  const { nets } = env.self;
   const first = firstInTurn(sequence, nets.length, MAX_NETS_PER_REPORT);
   const agoMs: Ms[] = [];
   for (let i = first; i < Math.min(nets.length, first + MAX_NETS_PER_REPORT); i++)
-    agoMs.push(answeredAgoMs(context, state.nets[bridgedNetName(world, nets[i]!.net)]!));
+    agoMs.push(answeredAgoMs(context, state.nets[bridgedNetName(env, nets[i]!.net)]!));
   return encodePingTargetReport({ first, agoMs });
 }
 
@@ -98,17 +98,17 @@ function answeredAgoMs({ state, now }: HealthContextWithoutActions, net: NetStat
 }
 
 function connectivityReport(context: HealthContextWithoutActions, net: NetState, turn: number): HeartbeatPart {
-  const { world, state } = context;
+  const { env, state } = context;
   const first = state.nics[net.poller]!;
   const indexes = new Map(net.members.map(({ key }, index) => [key, index]));
   const indexOf = (node: string, nic: string): number => indexes.get(nicKey(node, nic))!;
   const rows = buildConnectivityRows(context, net, first).map((row) => ({
-    member: indexOf(world.self.name, row.nic),
+    member: indexOf(env.self.name, row.nic),
     target: TARGET_STATES.indexOf(row.target),
     lossPermille: row.lossPermille,
     heard: row.heard.map(({ node, nic, agoMs }) => ({ member: indexOf(node, nic), agoMs })),
   }));
-  const index = world.cluster.nets.findIndex(({ name }) => name === net.name);
+  const index = env.cluster.nets.findIndex(({ name }) => name === net.name);
   return encodeConnectivityReport({
     net: index,
     rows: fitsInConnectivityReport(rows) ? rows : [rowInTurn(rows, turn)],
@@ -154,17 +154,17 @@ function handleNicReport(state: HealthState, peer: PeerState, bytes: Uint8Array)
 }
 
 function handleTargetReport(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   peer: PeerState,
   bytes: Uint8Array,
 ): void {
   const decoded = decodePingTargetReport(bytes);
   if (decoded === null) return countDroppedInput(state, 'heartbeat-malformed');
-  const nets = world.cluster.nodes.find(({ name }) => name === peer.node)!.nets;
+  const nets = env.cluster.nodes.find(({ name }) => name === peer.node)!.nets;
   for (let i = 0; i < decoded.agoMs.length; i++) {
     const net = nets[decoded.first + i]?.net;
     const agoMs = decoded.agoMs[i]!;
-    if (net !== undefined && agoMs < AGE_NEVER_OR_TOO_OLD) peer.targetAt[bridgedNetName(world, net)] = now - agoMs;
+    if (net !== undefined && agoMs < AGE_NEVER_OR_TOO_OLD) peer.targetAt[bridgedNetName(env, net)] = now - agoMs;
   }
 }
 
@@ -173,8 +173,8 @@ function handleConnectivityReport(
   peer: PeerState,
   decoded: ConnectivityReport,
 ): void {
-  const { world, state } = context;
-  const net = state.nets[world.cluster.nets[decoded.net]?.name ?? ''];
+  const { env, state } = context;
+  const net = state.nets[env.cluster.nets[decoded.net]?.name ?? ''];
   if (net === undefined) return;
   const rows: ConnectivityRow[] = [];
   for (const { member, target, lossPermille, heard } of decoded.rows) {

@@ -8,7 +8,7 @@
  *   echo-answered, probe replies ─▶ target ──────────┘
  *   woke ─▶ round ─▶ poller (light, full), expectation (a missed poll), evaluation, quality (loss and latency)
  *
- *   datagram-received, serial-received ─▶ admission ─▶ session, path, reroute, peer ─▶ world.heard, link reports
+ *   datagram-received, serial-received ─▶ admission ─▶ session, path, reroute, peer ─▶ env.heard, link reports
  *   woke ─▶ heartbeat timers ─▶ peer (suspect, lost), reroute, path, foreign senders ─▶ heartbeat
  *   message from another stage ─▶ heartbeat
  *
@@ -24,7 +24,7 @@ import { decodePoll, POLL_LENGTH_MAX, readClaimedSenderNic, type PollDropReason 
 import type { PollFrame } from '../wire/poll-content.js';
 import { readMac } from '../wire/mac.js';
 import type { Input, Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { handleDatagram, handleSerialFrame } from './admission.js';
 import { recordPollFromOtherNetwork } from './cabling.js';
 import {
@@ -115,7 +115,7 @@ export { status, type HealthNetStatus, type HealthNicStatus, type HealthStatus }
 const EXACT_NETS_MAX = 16;
 
 /** Returns the time at which this stage must run next, or Infinity if nothing is due. */
-export function deadline(_world: NodeContext, state: HealthState): Ms {
+export function deadline(_env: NodeEnvironment, state: HealthState): Ms {
   const dueAt = Math.min(state.dueAt, state.beatDueAt, state.checks.dueAt);
   return dueAt >= FAR_FUTURE ? Infinity : dueAt;
 }
@@ -130,10 +130,10 @@ export function nicVerdict(state: HealthState, nic: string): NicHealthVerdict {
  * window. The first frames are sent at the next wake-up, which becomes due immediately.
  */
 export function startFullRateNicPolling(context: HealthContext, name?: string): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   for (const net of Object.values(state.nets)) {
-    if (name !== undefined && net.name !== bridgedNetName(world, name)) continue;
-    const windowMs = (world.cluster.timing.pollMisses + 2) * fullPollIntervalMs(world);
+    if (name !== undefined && net.name !== bridgedNetName(env, name)) continue;
+    const windowMs = (env.cluster.timing.pollMisses + 2) * fullPollIntervalMs(env);
     enterFullPolling(context, net, windowMs, 'operator', {});
     net.pollDueAt = now;
     updatePollDeadlineForNet(state, net);
@@ -141,8 +141,8 @@ export function startFullRateNicPolling(context: HealthContext, name?: string): 
 }
 
 function answerPollNow(context: HealthContext, id: number, name: string | undefined): void {
-  const { world, out } = context;
-  const known = world.self.nets.map(({ net }) => net);
+  const { env, out } = context;
+  const known = env.self.nets.map(({ net }) => net);
   if (name !== undefined && !known.includes(name)) {
     const text = `this node has no network named ${name}. Its networks are: ${known.join(', ')}`;
     out.push({ kind: 'answer-operator', id, answer: { ok: false, text } });
@@ -157,7 +157,7 @@ function answerPollNow(context: HealthContext, id: number, name: string | undefi
 }
 
 export function handleInput(context: HealthContext, input: Input): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   switch (input.kind) {
     case 'file-taken':
       pathsChanged(context);
@@ -181,7 +181,7 @@ export function handleInput(context: HealthContext, input: Input): void {
       return;
     }
     case 'counters-read':
-      updateCounters(context, input.counters, world.cluster.timing.pollMs);
+      updateCounters(context, input.counters, env.cluster.timing.pollMs);
       return;
     case 'links-read':
       handleLinksRead(context, input);
@@ -218,7 +218,7 @@ export function handleInput(context: HealthContext, input: Input): void {
       handleStall(context);
       discardUnsteadySamples(context);
       // Repeating hundreds of checks after every short stall would add to the load that caused it.
-      if (input.forMs >= Math.min(20 * batchIntervalMs(world.cluster), world.cluster.timing.nodeTimeoutMs))
+      if (input.forMs >= Math.min(20 * batchIntervalMs(env.cluster), env.cluster.timing.nodeTimeoutMs))
         discardChecksAfterDaemonStall(context);
       extendPeerTimeoutsAfterStall(context, input.forMs);
       scheduleHeartbeats(context);
@@ -270,13 +270,13 @@ function pathsChanged(context: HealthContext): void {
 }
 
 function handleObservation(context: HealthContext, name: string): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const nic = state.nics[name];
   // A macvlan has no health of its own; it shares that of its parent NIC.
   if (nic === undefined) return isMacvlanName(name) ? undefined : countDroppedInput(state, 'unknown-nic');
   updateSharedLinkDetails(context, name);
-  logPortChanges(state, nic, world.host[name]?.ports, now, out);
-  if (applyLinkObservation(nic, world.host[name], now)) linkChanged(context, nic);
+  logPortChanges(state, nic, env.host[name]?.ports, now, out);
+  if (applyLinkObservation(nic, env.host[name], now)) linkChanged(context, nic);
   else updateStandbyNicReadiness(context, state.nets[nic.net]!);
 }
 
@@ -288,7 +288,7 @@ function linkChanged(context: HealthContext, nic: NicState): void {
 }
 
 function handleFrame(context: HealthContext, input: FrameInput): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { bytes } = input;
   const nic = state.nics[input.nic];
   if (nic === undefined) return countDroppedInput(state, 'unknown-nic');
@@ -313,7 +313,7 @@ function handleFrame(context: HealthContext, input: FrameInput): void {
   handlePollKeyReport(context, poll);
   if (poll.net !== nic.net) return recordPollFromOtherNetwork(context, nic, poll);
   if (state.netOf[key] !== nic.net) return countDroppedInput(state, 'poll-unknown-sender');
-  if (poll.node !== world.self.name) state.macs[key] = readMac(bytes, 6);
+  if (poll.node !== env.self.name) state.macs[key] = readMac(bytes, 6);
   if (poll.takesProbes) qualityOf(state).takers[poll.node] = poll.incarnation;
   recordPeerPresence(state, poll);
   handlePoll(context, nic, key, poll);
@@ -334,29 +334,29 @@ function handlePollKeyReport({ state, now }: HealthContextWithoutActions, { node
 }
 
 function readPoll(context: HealthContextWithoutActions, bytes: Uint8Array): PollFrame | PollDropReason {
-  const { world, state } = context;
-  return matchOwnPoll(context, bytes) ?? decodePoll(bytes, state.clusterTag, world.seal, acceptedKeys(state));
+  const { env, state } = context;
+  return matchOwnPoll(context, bytes) ?? decodePoll(bytes, state.clusterTag, env.seal, acceptedKeys(state));
 }
 
 /**
  * Recognizes a frame that is byte for byte one that this node has just sent, and so needs no HMAC check. Most frames on
  * an idle network are of this kind.
  */
-function matchOwnPoll({ world, state }: HealthContextWithoutActions, bytes: Uint8Array): PollFrame | null {
-  const sent = state.nics[readClaimedSenderNic(bytes, world.self.name) ?? '']?.sent;
+function matchOwnPoll({ env, state }: HealthContextWithoutActions, bytes: Uint8Array): PollFrame | null {
+  const sent = state.nics[readClaimedSenderNic(bytes, env.self.name) ?? '']?.sent;
   if (sent == null || bytes.length < sent.text.length) return null;
   for (let i = 0; i < sent.text.length; i++) if (bytes[i] !== sent.text.charCodeAt(i)) return null;
   return sent.poll;
 }
 
 function handlePoll(context: HealthContext, nic: NicState, key: string, poll: PollFrame): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const net = state.nets[nic.net]!;
-  const { pollMs } = world.cluster.timing;
+  const { pollMs } = env.cluster.timing;
   const lost = countMissingPolls(context, net, nic, key, poll);
   if (lost > 0) noteLostFrames(context, nic, key, lost);
   const isNew = recordPollFrame(context, nic, key, poll);
-  const isOwn = poll.node === world.self.name;
+  const isOwn = poll.node === env.self.name;
   if (!isOwn && poll.kind !== 'answer') handleRows(context, net, key, poll);
   if (!isOwn && poll.asks) {
     net.askedUntil = now + 2 * pollMs;
@@ -367,7 +367,7 @@ function handlePoll(context: HealthContext, nic: NicState, key: string, poll: Po
   setNextPollFrameDeadline(context, net, nic, key, poll);
   if (isOwn && poll.kind === 'poll' && poll.nic === net.poller && net.polling === 'light')
     sendPollFrame(context, net, nic, 'answer');
-  if (world.self.nets.length <= EXACT_NETS_MAX) recomputeNextPollDeadline(state);
+  if (env.self.nets.length <= EXACT_NETS_MAX) recomputeNextPollDeadline(state);
   else updatePollDeadlineForNet(state, net);
 }
 
@@ -383,11 +383,11 @@ function handleRows(context: HealthContext, net: NetState, by: string, poll: Pol
  * its own recovery, so it depends on a peer reporting that it receives the NIC again.
  */
 function handleRowsWithMuteNic(context: HealthContext, net: NetState, by: string, poll: PollFrame): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const mute = net.nics.map((name) => state.nics[name]!).filter(({ verdict }) => verdict.reason === 'mute');
   const before = mute.map(({ key }) => lastTimeNodeReceivedFromNic(net, poll.node, key));
   storePeerConnectivityRows(context, net, poll);
-  const longAgo = 2 * (world.cluster.timing.pollMs + pollGraceMs(world));
+  const longAgo = 2 * (env.cluster.timing.pollMs + pollGraceMs(env));
   const again = mute.find(({ key }, i) => lastTimeNodeReceivedFromNic(net, poll.node, key) - before[i]! > longAgo);
   if (again) startFullPollingOnSuspicion(context, net, 'heard-again', { nic: by, heard: again.key });
 }

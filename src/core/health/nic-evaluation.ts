@@ -32,8 +32,8 @@ const FAILURE_FINDINGS: NicFinding[] = ['silent', 'deaf', 'mute', 'unreachable']
  * whether the verdict changed.
  */
 export function evaluateLinkChange(context: HealthContext, nic: NicState): boolean {
-  const { world } = context;
-  const net = bridgedNetConfig(world, nic.net);
+  const { env } = context;
+  const net = bridgedNetConfig(env, nic.net);
   const { link } = nic;
   if (link === 'unseen') return false;
   if (link !== 'up') return setNicVerdict(context, net, nic, 'down', LINK_REASONS[link], LINK_REASONS[link], { link });
@@ -61,11 +61,11 @@ function startWaiting(
  * verdict changed.
  */
 export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): boolean {
-  const { world, state, now } = context;
-  if (bridgedNetConfig(world, net.name).routed) return evaluateRoutedNic(context, net);
-  const frames = missedFramesThreshold(world, worstNetFrameLossRate(context, net));
+  const { env, state, now } = context;
+  if (bridgedNetConfig(env, net.name).routed) return evaluateRoutedNic(context, net);
+  const frames = missedFramesThreshold(env, worstNetFrameLossRate(context, net));
   const hearing = buildConnectivityMatrix(context, net, frames);
-  const windowMs = frames * fullPollIntervalMs(world);
+  const windowMs = frames * fullPollIntervalMs(env);
   let isUnsettled = false;
   for (const nic of nicsWithCarrier(state, net)) {
     const evidence = {
@@ -73,7 +73,7 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       hearing,
       target: pingTargetEvidence(context, net, nic),
       proven: nic.proven,
-      wholeWindow: now - nic.windowFrom >= windowMs + LATE_POLL_TOLERANCE_FRACTION * fullPollIntervalMs(world),
+      wholeWindow: now - nic.windowFrom >= windowMs + LATE_POLL_TOLERANCE_FRACTION * fullPollIntervalMs(env),
     };
     isUnsettled ||=
       evidence.target === 'undecided' && (isAwaitingFirstTargetReply(nic, now) || isAwaitingTargetRequests(nic, now));
@@ -119,8 +119,8 @@ function applyFinding(
   finding: NicFinding,
   evidence: Record<string, unknown>,
 ): boolean {
-  const { world, now } = context;
-  const net = bridgedNetConfig(world, nic.net);
+  const { env, now } = context;
+  const net = bridgedNetConfig(env, nic.net);
   const { health, reason } = nic.verdict;
   switch (finding) {
     case 'undecided':
@@ -133,7 +133,7 @@ function applyFinding(
         return setNicVerdict(context, net, nic, 'down', finding, finding, evidence);
       return (
         markWorking(context, net, nic, finding, evidence) ||
-        isAwaitingRxCounterUpdate(nic, world.cluster.timing.pollMs, now)
+        isAwaitingRxCounterUpdate(nic, env.cluster.timing.pollMs, now)
       );
     case 'split':
     case 'one-way':
@@ -150,13 +150,13 @@ function applyFinding(
  * neither sends nor receives and its receive counter has stalled. Other faults are then only reported.
  */
 function shouldMarkDown(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   net: Net,
   nic: NicState,
   reason: DownReason,
 ): boolean {
   if (net.failureDetection === 'inonly_or_inout') return true;
-  return reason === 'silent' && isRxCounterStalled(nic, world.cluster.timing.pollMs, now);
+  return reason === 'silent' && isRxCounterStalled(nic, env.cluster.timing.pollMs, now);
 }
 
 /** Handles a finding that does not mark the NIC down. A NIC that was down must first wait for its up delay. */
@@ -176,9 +176,9 @@ function markWorking(
 
 /** Marks the NICs up that have received frames for `upDelay`. Returns whether any verdict changed. */
 export function markNicsUpAfterUpDelay(context: HealthContext, net: NetState): boolean {
-  const { world, state, now } = context;
-  const { upDelayMs, routed } = bridgedNetConfig(world, net.name);
-  const { pollMs } = world.cluster.timing;
+  const { env, state, now } = context;
+  const { upDelayMs, routed } = bridgedNetConfig(env, net.name);
+  const { pollMs } = env.cluster.timing;
   let changed = false;
   let waiting = false;
   for (const nic of nicsWithCarrier(state, net)) {
@@ -192,14 +192,14 @@ export function markNicsUpAfterUpDelay(context: HealthContext, net: NetState): b
     }
     // A NIC that is alone on its network receives no test frames from other NICs, but a ping target that answers proves
     // just as well that it works.
-    const needsNoProof = routed === true && targetsOnBridgedNet(world, world.self.name, net.name).length === 0;
+    const needsNoProof = routed === true && targetsOnBridgedNet(env, env.self.name, net.name).length === 0;
     const note =
-      receives || needsNoProof || hasAnsweringPingTarget(world, nic, now)
+      receives || needsNoProof || hasAnsweringPingTarget(env, nic, now)
         ? caveatForLoss(context.state, nic)
         : 'unproven';
     const evidence = { receivingForMs: now - since, upDelayMs };
     changed =
-      setNicVerdict(context, bridgedNetConfig(world, net.name), nic, 'up', note, 'up-delay-over', evidence) || changed;
+      setNicVerdict(context, bridgedNetConfig(env, net.name), nic, 'up', note, 'up-delay-over', evidence) || changed;
   }
   net.unsettled = waiting;
   return changed;

@@ -2,7 +2,7 @@
 import type { HealthCheck, Package } from '../../config/cluster.js';
 import { clientNetsByPackage } from '../client-nets.js';
 import type { HealthReason } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
 import { isNetUp } from './peer-messaging.js';
 import type { HealthState } from './state.js';
@@ -22,17 +22,17 @@ export interface OwnPackageHealth {
 
 const LINK_FAILURES: readonly (HealthReason | undefined)[] = ['carrier', 'admin', 'missing'];
 
-export function ownPackageHealth(world: NodeContext, state: HealthState, pkg: Package): OwnPackageHealth {
-  const { name, nets } = world.self;
-  const used = nets.filter(({ net }) => clientNetsByPackage(world.cluster)[pkg.name]?.includes(net));
-  const result = checkResultOnNode(world, state, name, pkg.name);
+export function ownPackageHealth(env: NodeEnvironment, state: HealthState, pkg: Package): OwnPackageHealth {
+  const { name, nets } = env.self;
+  const used = nets.filter(({ net }) => clientNetsByPackage(env.cluster)[pkg.name]?.includes(net));
+  const result = checkResultOnNode(env, state, name, pkg.name);
   return {
-    isNetDown: used.some(({ net }) => isNetUp(world, state, name, net) === false),
+    isNetDown: used.some(({ net }) => isNetUp(env, state, name, net) === false),
     hasLostLink: used.some(({ primary, standby }) =>
       [primary, ...standby].every((nic) => LINK_FAILURES.includes(state.nics[nic]!.verdict.reason)),
     ),
     failing: result?.failing == null ? null : (pkg.checks?.[result.failing] ?? null),
     areRequiredChecksKnown: result?.passes === false || passesRequiredChecks(pkg, result),
-    priority: ownPriority(world, state, pkg),
+    priority: ownPriority(env, state, pkg),
   };
 }

@@ -6,7 +6,7 @@
 import type { Cause } from '../cause.js';
 import type { ClusterNode } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearAlarm, hasAlarms, raiseAlarm } from '../journal.js';
 import { bridgedNetName } from './bridged.js';
 import { isRoutedNet } from '../routed.js';
@@ -37,16 +37,16 @@ export function heartbeatPathKey(peer: string, net: string): string {
 }
 
 /** Creates the heartbeat paths to all other nodes, in configuration order. */
-export function initialHeartbeatPaths(world: NodeContext, now: Ms): Record<string, HeartbeatPathState> {
+export function initialHeartbeatPaths(env: NodeEnvironment, now: Ms): Record<string, HeartbeatPathState> {
   const paths: Record<string, HeartbeatPathState> = {};
-  for (const node of world.cluster.nodes) {
-    if (node.name === world.self.name) continue;
-    for (const { name, heartbeat } of world.cluster.nets) {
-      const pair = heartbeat === undefined ? null : addressesOn(world.self, node, name);
+  for (const node of env.cluster.nodes) {
+    if (node.name === env.self.name) continue;
+    for (const { name, heartbeat } of env.cluster.nets) {
+      const pair = heartbeat === undefined ? null : addressesOn(env.self, node, name);
       if (heartbeat !== undefined && pair !== null)
         paths[heartbeatPathKey(node.name, name)] = initialPath(node.name, name, heartbeat, pair, now);
     }
-    if (hasSerialLine(world, node))
+    if (hasSerialLine(env, node))
       paths[heartbeatPathKey(node.name, SERIAL_NET_NAME)] = initialPath(
         node.name,
         SERIAL_NET_NAME,
@@ -125,10 +125,10 @@ export function updateHeartbeatPathInterfaces(context: HealthContext): void {
  * Returns the NIC that has the path's local address. During an interface failover two NICs have it, and the one with
  * carrier is chosen.
  */
-function nicWithSourceAddress({ world, state }: HealthContextWithoutActions, path: HeartbeatPathState): string {
+function nicWithSourceAddress({ env, state }: HealthContextWithoutActions, path: HeartbeatPathState): string {
   let found = '';
-  for (const nic of state.nets[bridgedNetName(world, path.net)]?.nics ?? []) {
-    const has = world.host[nic]?.addresses.some(({ local }) => local === path.from) === true;
+  for (const nic of state.nets[bridgedNetName(env, path.net)]?.nics ?? []) {
+    const has = env.host[nic]?.addresses.some(({ local }) => local === path.from) === true;
     if (has && (found === '' || state.nics[nic]!.link === 'up')) found = nic;
   }
   return found;
@@ -145,8 +145,8 @@ export function isActiveHeartbeatPath(peer: PeerState, path: HeartbeatPathState)
 }
 
 /** Returns how long the path may be silent before it counts as down. */
-function pathTimeoutMs(world: NodeContext, peer: PeerState, path: HeartbeatPathState): Ms {
-  const { heartbeatMs } = world.cluster.timing;
+function pathTimeoutMs(env: NodeEnvironment, peer: PeerState, path: HeartbeatPathState): Ms {
+  const { heartbeatMs } = env.cluster.timing;
   return (
     (isActiveHeartbeatPath(peer, path) ? MISSED_HEARTBEATS_MAX : MISSED_CHECKS_MAX * HEARTBEATS_PER_IDLE_PATH_CHECK) *
     heartbeatMs
@@ -155,9 +155,9 @@ function pathTimeoutMs(world: NodeContext, peer: PeerState, path: HeartbeatPathS
 
 /** Updates the path's state. A path is up if heartbeats arrive on it and the peer reports receiving ours. */
 export function updateHeartbeatPathHealth(context: HealthContext, path: HeartbeatPathState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const peer = state.peers[path.peer]!;
-  const timeoutMs = pathTimeoutMs(world, peer, path);
+  const timeoutMs = pathTimeoutMs(env, peer, path);
   const heard = now - path.silentFrom <= timeoutMs;
   const echoed = now - path.echoedAt <= timeoutMs;
   const { usable } = path;
@@ -196,7 +196,7 @@ function setPathState(
 }
 
 function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPathState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (path.state === 'up' && !hasAlarms(state)) return;
   const key = `path-down ${heartbeatPathKey(path.peer, path.net)}`;
   const { net, peer: node } = path;
@@ -204,12 +204,12 @@ function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPat
   const sinceMs = now - Math.max(path.since, peer.since);
   // On an idle path, the peer's acknowledgment comes only with its next periodic test heartbeat. That delays the path
   // at startup and after an interface failover.
-  const isHeard = path.usable && now - path.heardAt <= pathTimeoutMs(world, peer, path);
+  const isHeard = path.usable && now - path.heardAt <= pathTimeoutMs(env, peer, path);
   const awaitsCheck = isHeard && !isActiveHeartbeatPath(peer, path);
   if (
     sinceMs <=
     (HEARTBEATS_UNTIL_PATH_DOWN_ALARM + (awaitsCheck ? HEARTBEATS_PER_IDLE_PATH_CHECK : 0)) *
-      world.cluster.timing.heartbeatMs
+      env.cluster.timing.heartbeatMs
   )
     return;
   const text =
@@ -221,14 +221,14 @@ function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPat
 
 /** Explains why a network path is down, as far as this node can determine. */
 function describePathFailure(context: HealthContextWithoutActions, peer: PeerState, path: HeartbeatPathState): string {
-  const { world, now } = context;
+  const { env, now } = context;
   const { nic, net, usable } = path;
-  const port = `UDP port ${world.cluster.port}`;
+  const port = `UDP port ${env.cluster.port}`;
   if (nic === '') return `no interface of this node has the address ${path.from}`;
   if (!usable) return `interface ${nic} of this node is down`;
-  if (now - path.heardAt <= pathTimeoutMs(world, peer, path))
+  if (now - path.heardAt <= pathTimeoutMs(env, peer, path))
     return `heartbeats from ${peer.node} arrive, but ${peer.node} receives none from this node. Check that its firewall allows ${port}`;
-  if (isRoutedNet(world.cluster, net))
+  if (isRoutedNet(env.cluster, net))
     return `no heartbeats arrive from ${path.to}. Check the routes between the nodes, and that every firewall on the way allows ${port}`;
   if (receivesPollFrames(context, peer.node, net))
     return `poll frames from ${peer.node} do arrive, so the link works. Check that the firewalls of both nodes allow ${port}`;

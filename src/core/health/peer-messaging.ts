@@ -3,7 +3,7 @@ import type { Action } from '../action.js';
 import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import {
   replaceRecurringHeartbeatParts,
   sendFinalHeartbeats,
@@ -40,7 +40,7 @@ export function setRecurringPart(
  * a resend (`isResend`), which also skips the serial line.
  */
 export function sendToPeer(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: HealthState,
   now: Ms,
   node: string,
@@ -50,7 +50,7 @@ export function sendToPeer(
 ): void {
   const peerInfo = state.peers[node];
   if (peerInfo === undefined) return countDroppedInput(state, 'unknown-peer');
-  const context = { world, state, now, out };
+  const context = { env, state, now, out };
   if (isResend) return sendHeartbeat(context, peerInfo, parts, 'nets');
   // Evaluate the peer here, because no periodic heartbeat ever becomes due if a stage sends a message in every
   // interval.
@@ -63,8 +63,8 @@ export function sendToPeer(
  * Announces that this node is stopping on purpose, so that no peer waits for it. Two heartbeats are sent immediately,
  * and all later ones carry the flag too.
  */
-export function announceLeaving(world: NodeContext, state: HealthState, now: Ms, out: Action[]): void {
-  const context = { world, state, now, out };
+export function announceLeaving(env: NodeEnvironment, state: HealthState, now: Ms, out: Action[]): void {
+  const context = { env, state, now, out };
   sendFinalHeartbeats(context);
 }
 
@@ -92,9 +92,9 @@ export function peerInfo(state: HealthState, node: string): PeerView {
  * Returns whether the node has a NIC on the network that is not down, or null if that is unknown. For other nodes, this
  * is based on their last report.
  */
-export function isNetUp(world: NodeContext, state: HealthState, node: string, net: string): boolean | null {
-  if (node !== world.self.name) return isPeerNetUp(state, node, net);
-  const own = world.self.nets.find((part) => part.net === net);
+export function isNetUp(env: NodeEnvironment, state: HealthState, node: string, net: string): boolean | null {
+  if (node !== env.self.name) return isPeerNetUp(state, node, net);
+  const own = env.self.nets.find((part) => part.net === net);
   if (own === undefined) return null;
   return [own.primary, ...own.standby].some((nic) => state.nics[nic]!.verdict.health !== 'down');
 }

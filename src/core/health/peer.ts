@@ -12,7 +12,7 @@ import type { Cause } from '../cause.js';
 import type { ClusterNode, Timing } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import { clearClockRateAlarm, initialClockState } from './clock-rate.js';
 import { initialHeartbeatPaths } from './path.js';
@@ -21,11 +21,11 @@ import { emptyReplayWindow } from './replay.js';
 import { FAR_FUTURE, NEVER, type HealthState, type HealthContext } from './state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 
-export function initialPeers(world: NodeContext, now: Ms): Pick<HealthState, 'peers' | 'paths'> {
-  const paths = initialHeartbeatPaths(world, now);
+export function initialPeers(env: NodeEnvironment, now: Ms): Pick<HealthState, 'peers' | 'paths'> {
+  const paths = initialHeartbeatPaths(env, now);
   const peers: Record<string, PeerState> = {};
-  for (const node of world.cluster.nodes) {
-    if (node.name === world.self.name) continue;
+  for (const node of env.cluster.nodes) {
+    if (node.name === env.self.name) continue;
     const own = Object.entries(paths).filter(([, path]) => path.peer === node.name);
     peers[node.name] = initialPeer(node, own, now);
   }
@@ -95,9 +95,9 @@ export function longestPauseMs({ nodeTimeoutMs }: Timing): Ms {
 
 /** Records that a heartbeat from the peer was accepted. */
 export function recordPeerHeartbeat(context: HealthContext, peer: PeerState, left: boolean): void {
-  const { world, now } = context;
+  const { env, now } = context;
   const gapMs = now - (peer.gapFrom ?? NEVER);
-  if (gapMs <= longestPauseMs(world.cluster.timing)) peer.longestGapMs = Math.max(peer.longestGapMs ?? 0, gapMs);
+  if (gapMs <= longestPauseMs(env.cluster.timing)) peer.longestGapMs = Math.max(peer.longestGapMs ?? 0, gapMs);
   peer.gapFrom = left ? NEVER : now;
   peer.heardAt = now;
   peer.silentFrom = now;
@@ -109,15 +109,15 @@ export function recordPeerHeartbeat(context: HealthContext, peer: PeerState, lef
 export function markSilentPeerSuspectOrLost(context: HealthContext, peer: PeerState): void {
   // The timeouts below are compared with the exact deadline that the wake-up was scheduled for, rather than with the
   // elapsed time, because floating-point subtraction rounds differently from addition.
-  const { world, now } = context;
-  const isDue = (): boolean => now >= nextPeerSilenceTimeoutAt(world, peer);
+  const { env, now } = context;
+  const isDue = (): boolean => now >= nextPeerSilenceTimeoutAt(env, peer);
   if (peer.health === 'alive' && isDue()) setPeerHealth(context, peer, 'suspect', 'silent');
   if (peer.health === 'suspect' && isDue()) setPeerHealth(context, peer, 'lost', 'silent');
 }
 
 /** Returns the time at which continued silence will change the peer's health. */
-export function nextPeerSilenceTimeoutAt(world: NodeContext, { health, silentFrom }: PeerState): Ms {
-  const { nodeTimeoutMs } = world.cluster.timing;
+export function nextPeerSilenceTimeoutAt(env: NodeEnvironment, { health, silentFrom }: PeerState): Ms {
+  const { nodeTimeoutMs } = env.cluster.timing;
   if (health === 'alive') return silentFrom + nodeTimeoutMs / 2;
   return health === 'suspect' ? silentFrom + nodeTimeoutMs : FAR_FUTURE;
 }

@@ -6,7 +6,7 @@
  *   polls      ───┬──────┬──────┬───────┬──   slightly more than `poll` apart, until a heartbeat comes just before one
  */
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { NetState } from './nic-state.js';
 import { FAR_FUTURE, type HealthState, type HealthContextWithoutActions } from './state.js';
 
@@ -23,13 +23,13 @@ const EARLY = 1 / 8;
  */
 const LATE = 1 / 20;
 
-const alignsWithHeartbeats = ({ self, cluster }: NodeContext): boolean =>
+const alignsWithHeartbeats = ({ self, cluster }: NodeEnvironment): boolean =>
   self.nets.length <= NETS_POLLED_SIMULTANEOUSLY && cluster.nodes.length > 1;
 
 /** Makes the polls that are nearly due go out now. Call this after sending a heartbeat. */
-export function alignPollsWithHeartbeat({ world, state, now }: HealthContextWithoutActions): void {
-  const earlyMs = world.cluster.timing.pollMs * EARLY;
-  if (state.dueAt > now + earlyMs || !alignsWithHeartbeats(world)) return;
+export function alignPollsWithHeartbeat({ env, state, now }: HealthContextWithoutActions): void {
+  const earlyMs = env.cluster.timing.pollMs * EARLY;
+  if (state.dueAt > now + earlyMs || !alignsWithHeartbeats(env)) return;
   for (const name in state.nets) {
     const net = state.nets[name]!;
     if (net.polling !== 'light' || net.pollDueAt <= now || net.pollDueAt > now + earlyMs) continue;
@@ -42,9 +42,9 @@ export function alignPollsWithHeartbeat({ world, state, now }: HealthContextWith
  * Returns the interval between two NIC test frames while no fault is suspected (light polling). A heartbeat may bring
  * the next frame forward.
  */
-export function lightPollIntervalMs(world: NodeContext): Ms {
-  const { pollMs } = world.cluster.timing;
-  return alignsWithHeartbeats(world) ? pollMs * (1 + LATE) : pollMs;
+export function lightPollIntervalMs(env: NodeEnvironment): Ms {
+  const { pollMs } = env.cluster.timing;
+  return alignsWithHeartbeats(env) ? pollMs * (1 + LATE) : pollMs;
 }
 
 /** Recomputes the stage's next polling deadline from all of its networks. */

@@ -43,22 +43,22 @@ export function choosePollingNic(state: HealthState, net: NetState): string {
  * (light) polling a newly chosen NIC sends immediately, before any peer misses the frames of the old one.
  */
 export function reselectPollingNic(context: HealthContext, net: NetState): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const poller = choosePollingNic(state, net);
   if (poller === net.poller) return;
   net.poller = poller;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
-    for (const other of net.nics) delete nic.expects[nicKey(world.self.name, other)];
+    for (const other of net.nics) delete nic.expects[nicKey(env.self.name, other)];
   }
   if (net.polling === 'light') sendPollFrame(context, net, state.nics[poller]!, 'poll');
 }
 
 export function sendPollFrame(context: HealthContext, net: NetState, nic: NicState, kind: PollKind): void {
-  const { world, state, now, out } = context;
-  const observed = world.host[nic.nic];
-  if (observed === undefined || nic.link !== 'up' || bridgedNetConfig(world, net.name).routed) return;
-  const destination = kind === 'answer' ? world.host[net.poller]?.mac : POLL_MULTICAST_MAC;
+  const { env, state, now, out } = context;
+  const observed = env.host[nic.nic];
+  if (observed === undefined || nic.link !== 'up' || bridgedNetConfig(env, net.name).routed) return;
+  const destination = kind === 'answer' ? env.host[net.poller]?.mac : POLL_MULTICAST_MAC;
   if (destination === undefined) return;
   nic.sequence++;
   if (kind !== 'answer') nic.round = (nic.round + 1) % 2 ** 32;
@@ -72,17 +72,17 @@ export function sendPollFrame(context: HealthContext, net: NetState, nic: NicSta
     poller: nic.nic === net.poller,
     takesProbes: true,
     ...(state.presence && { presence: state.presence }),
-    incarnation: world.incarnation,
+    incarnation: env.incarnation,
     sequence: nic.sequence,
     round: nic.round,
-    node: world.self.name,
+    node: env.self.name,
     nic: nic.nic,
     net: net.name,
     keys: buildKeyReport(state, key),
     sessions: forPeers ? listPeerSessionsForPollFrame(context, net) : [],
     rows: forPeers ? buildConnectivityRows(context, net, nic) : [],
   };
-  const bytes = encodePoll(poll, world.cluster.name, destination, observed.mac, world.seal, key);
+  const bytes = encodePoll(poll, env.cluster.name, destination, observed.mac, env.seal, key);
   nic.sent = {
     text: String.fromCharCode.apply(null, bytes as unknown as number[]),
     poll: { ...poll, sessions: [], rows: [] },
@@ -95,9 +95,9 @@ export function sendPollFrame(context: HealthContext, net: NetState, nic: NicSta
  * answer in time.
  */
 export function sendLightPolls(context: HealthContext, net: NetState): boolean {
-  const { world, state, now } = context;
-  const { pollMs } = world.cluster.timing;
-  const pollerKey = nicKey(world.self.name, net.poller);
+  const { env, state, now } = context;
+  const { pollMs } = env.cluster.timing;
+  const pollerKey = nicKey(env.self.name, net.poller);
   for (const nic of nicsWithCarrier(state, net)) {
     const hearsPoller = now - (nic.hears[pollerKey]?.at ?? NEVER) < 1.5 * pollMs;
     if (nic.nic === net.poller || !hearsPoller) sendPollFrame(context, net, nic, 'poll');
@@ -117,7 +117,7 @@ export function sendFullPolls(context: HealthContext, net: NetState): void {
  * this node itself keeps it on.
  */
 export function enterFullPolling(
-  { world, state, now, out }: HealthContext,
+  { env, state, now, out }: HealthContext,
   net: NetState,
   forMs: Ms,
   cause: Cause,
@@ -127,7 +127,7 @@ export function enterFullPolling(
   if (net.polling === 'full') return;
   net.polling = 'full';
   net.pollDueAt = now;
-  net.checkDueAt = now + fullPollIntervalMs(world) / 2;
+  net.checkDueAt = now + fullPollIntervalMs(env) / 2;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     nic.windowFrom = now;
@@ -148,8 +148,8 @@ export function startFullPollingOnSuspicion(
   cause: Cause,
   evidence: Record<string, unknown>,
 ): void {
-  const { world, now } = context;
-  const { pollMs } = world.cluster.timing;
+  const { env, now } = context;
+  const { pollMs } = env.cluster.timing;
   if (net.polling === 'light') {
     const close = now - net.leftFullAt < 50 * pollMs;
     net.holdMs = close ? Math.min(2 * net.holdMs, 50 * pollMs) : 2 * pollMs;
@@ -161,17 +161,17 @@ export function startFullPollingOnSuspicion(
  * Returns from fast testing of all NICs to normal, slow polling, and expects a next test frame for each pair of NICs
  * that currently works.
  */
-export function leaveFullPolling({ world, state, now, out }: HealthContext, net: NetState): void {
-  const { pollMs } = world.cluster.timing;
+export function leaveFullPolling({ env, state, now, out }: HealthContext, net: NetState): void {
+  const { pollMs } = env.cluster.timing;
   net.polling = 'light';
   net.leftFullAt = now;
   net.pollDueAt = now;
-  const dueAt = now + pollMs + 2 * pollGraceMs(world);
-  const recently = now - pollMs - pollGraceMs(world);
-  const pollerKey = nicKey(world.self.name, net.poller);
+  const dueAt = now + pollMs + 2 * pollGraceMs(env);
+  const recently = now - pollMs - pollGraceMs(env);
+  const pollerKey = nicKey(env.self.name, net.poller);
   for (const nic of nicsWithCarrier(state, net)) {
     for (const [key, heard] of Object.entries(nic.hears)) {
-      const own = key.startsWith(`${world.self.name}/`);
+      const own = key.startsWith(`${env.self.name}/`);
       const counted = own ? nic.nic === net.poller || key === pollerKey : state.senders[key]?.poller === true;
       if (counted && heard.at > recently) nic.expects[key] = dueAt;
     }

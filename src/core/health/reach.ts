@@ -1,6 +1,6 @@
 /** Determines whether this node or a peer can reach anything outside the cluster. */
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { bridgedNetName, hasPingTargets, targetsOnBridgedNet } from './bridged.js';
 import { hasRxCounterMoved } from './counter.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
@@ -11,9 +11,9 @@ import { isNetUp } from './peer-messaging.js';
  * Returns whether a ping target answers through any local NIC, or null if no targets are configured. If `now` is given,
  * only recent replies count.
  */
-export function reachesPingTarget(world: NodeContext, state: HealthState, now?: Ms): boolean | null {
-  if (!hasPingTargets(world)) return null;
-  return Object.values(state.nics).some((nic) => hasAnsweringPingTarget(world, nic, now));
+export function reachesPingTarget(env: NodeEnvironment, state: HealthState, now?: Ms): boolean | null {
+  if (!hasPingTargets(env)) return null;
+  return Object.values(state.nics).some((nic) => hasAnsweringPingTarget(env, nic, now));
 }
 
 /** Returns whether any ping target has replied after that time. */
@@ -22,10 +22,10 @@ export function hasTargetRepliedSince({ nics }: HealthState, since: Ms): boolean
 }
 
 /** Returns whether a NIC that has ping targets has a link. It is true if no targets are configured. */
-export function hasLinkTowardTargets(world: NodeContext, { nics }: HealthState): boolean {
-  if (!hasPingTargets(world)) return true;
+export function hasLinkTowardTargets(env: NodeEnvironment, { nics }: HealthState): boolean {
+  if (!hasPingTargets(env)) return true;
   return Object.values(nics).some(
-    ({ link, net }) => link === 'up' && targetsOnBridgedNet(world, world.self.name, net).length > 0,
+    ({ link, net }) => link === 'up' && targetsOnBridgedNet(env, env.self.name, net).length > 0,
   );
 }
 
@@ -37,15 +37,15 @@ export type ClientReachability = 'none' | 'doubtful' | 'well';
 
 /** Returns how well a node reaches clients on a network. Without evidence to the contrary, the result is `well`. */
 export function clientReachability(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: HealthState,
   node: string,
   net: string,
   now: Ms,
 ): ClientReachability {
-  if (isNetUp(world, state, node, net) === false) return 'none';
-  const context = { world, state, now };
-  return (node === world.self.name ? hasOutsideTraffic(context, net) : peerReachesTarget(context, node, net))
+  if (isNetUp(env, state, node, net) === false) return 'none';
+  const context = { env, state, now };
+  return (node === env.self.name ? hasOutsideTraffic(context, net) : peerReachesTarget(context, node, net))
     ? 'well'
     : 'doubtful';
 }
@@ -54,26 +54,26 @@ export function clientReachability(
  * Returns whether a ping target answers this node on the network. If the network has no targets, any received frame is
  * enough.
  */
-function hasOutsideTraffic({ world, state, now }: HealthContextWithoutActions, net: string): boolean {
-  const bridged = bridgedNetName(world, net);
+function hasOutsideTraffic({ env, state, now }: HealthContextWithoutActions, net: string): boolean {
+  const bridged = bridgedNetName(env, net);
   const nics = (state.nets[bridged]?.nics ?? []).map((name) => state.nics[name]!);
-  if (targetsOnBridgedNet(world, world.self.name, bridged).length > 0)
-    return nics.some((nic) => hasAnsweringPingTarget(world, nic));
-  return nics.some((nic) => nic.link === 'up' && hasRxCounterMoved(nic, silenceMs(world), now));
+  if (targetsOnBridgedNet(env, env.self.name, bridged).length > 0)
+    return nics.some((nic) => hasAnsweringPingTarget(env, nic));
+  return nics.some((nic) => nic.link === 'up' && hasRxCounterMoved(nic, silenceMs(env), now));
 }
 
 /**
  * Returns whether a peer reports that a ping target answers it. Peers report only on targets, so the result is true on
  * a network without any.
  */
-function peerReachesTarget({ world, state, now }: HealthContextWithoutActions, node: string, net: string): boolean {
-  const bridged = bridgedNetName(world, net);
-  if (targetsOnBridgedNet(world, node, bridged).length === 0) return true;
+function peerReachesTarget({ env, state, now }: HealthContextWithoutActions, node: string, net: string): boolean {
+  const bridged = bridgedNetName(env, net);
+  if (targetsOnBridgedNet(env, node, bridged).length === 0) return true;
   const answeredAt = state.peers[node]?.targetAt[bridged] ?? NEVER;
-  return now - answeredAt <= silenceMs(world) + world.cluster.timing.nodeTimeoutMs;
+  return now - answeredAt <= silenceMs(env) + env.cluster.timing.nodeTimeoutMs;
 }
 
 /** Returns how long silence must last before it counts as evidence. */
-function silenceMs({ cluster: { timing } }: NodeContext): Ms {
+function silenceMs({ cluster: { timing } }: NodeEnvironment): Ms {
   return (timing.pollMisses + 1) * timing.pollMs;
 }

@@ -1,7 +1,7 @@
 /** Updates whether each standby NIC would work if it were needed now and, if not, the reasons. */
 import type { NodeNet } from '../../config/cluster.js';
 import type { NicObservation } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import { isMovableAddress } from '../movable-address.js';
 import type { NetState, NicState } from './nic-state.js';
@@ -10,11 +10,11 @@ import { verdictLabel, describeNicHealth } from './verdict.js';
 import type { HealthContext } from './state.js';
 
 export function updateStandbyNicReadiness(context: HealthContext, net: NetState): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     if (nic.role === 'primary' || nic.link === 'unseen') continue;
-    const why = notReadyReasons(world, nic);
+    const why = notReadyReasons(env, nic);
     if (why.join() === nic.readiness.join()) continue;
     const from = describeReadiness(nic.readiness);
     nic.readiness = why;
@@ -43,20 +43,18 @@ function describeReadiness(why: string[]): string {
 }
 
 /** Returns the reasons why a standby is not ready, across all networks that it serves. */
-function notReadyReasons(world: NodeContext, nic: NicState): string[] {
+function notReadyReasons(env: NodeEnvironment, nic: NicState): string[] {
   const { health, reason } = nic.verdict;
   // One missed test frame does not make the standby unready, because the fast testing that follows decides within one
   // measurement window whether the NIC has failed.
   const why = health === 'up' || reason === 'missed' ? [] : [verdictLabel(nic.verdict)];
-  const standby = world.host[nic.nic];
+  const standby = env.host[nic.nic];
   if (standby === undefined) return why;
-  const served = world.self.nets.filter((part) => part.standby.includes(nic.nic));
-  for (const part of served) why.push(...mismatchesWithPrimary(world, part, standby));
+  const served = env.self.nets.filter((part) => part.standby.includes(nic.nic));
+  for (const part of served) why.push(...mismatchesWithPrimary(env, part, standby));
   // An address is unexpected only if it belongs to none of the networks that the standby serves.
-  const [first = [], ...rest] = served.map((part) => foreignAddresses(part, world.host[part.primary], standby));
-  const foreign = first.filter(
-    (address) => rest.every((each) => each.includes(address)) && !isVirtualIp(world, address),
-  );
+  const [first = [], ...rest] = served.map((part) => foreignAddresses(part, env.host[part.primary], standby));
+  const foreign = first.filter((address) => rest.every((each) => each.includes(address)) && !isVirtualIp(env, address));
   if (foreign.length > 0) why.push(`it has an unexpected address (${foreign.join(', ')})`);
   return [...new Set(why)];
 }
@@ -65,15 +63,15 @@ function notReadyReasons(world: NodeContext, nic: NicState): string[] {
  * Returns whether the address is a virtual IP. Those are not reported as unexpected on a standby NIC, because baton
  * adds and removes them itself, and during a failback one stays there a moment longer than the node's own address.
  */
-function isVirtualIp({ cluster }: NodeContext, address: string): boolean {
+function isVirtualIp({ cluster }: NodeEnvironment, address: string): boolean {
   return cluster.packages.some(({ resources }) =>
     resources.some((it) => it.kind === 'address' && it.address.address === address),
   );
 }
 
-function mismatchesWithPrimary(world: NodeContext, file: NodeNet, standby: NicObservation): string[] {
+function mismatchesWithPrimary(env: NodeEnvironment, file: NodeNet, standby: NicObservation): string[] {
   const why: string[] = [];
-  const primary = world.host[file.primary];
+  const primary = env.host[file.primary];
   if (primary !== undefined) why.push(...differences(primary, standby));
   const carried = [...(primary?.addresses ?? []), ...file.addresses.map((it) => ({ ...it, local: it.address }))];
   if (carried.some(({ family, local }) => family === 6 && !isLinkLocal(local))) why.push(...withoutIpv6(standby));

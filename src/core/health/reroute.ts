@@ -6,7 +6,7 @@
  */
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import type { PeerState } from './peer-state.js';
 import { arePrivatePathsLossy } from './quality/caveat.js';
@@ -24,8 +24,8 @@ export function usesPublicHeartbeatFallback(peer: PeerState): boolean {
  * Returns the time at which the peer's private paths will have been silent for too long. It applies only while
  * heartbeats are not rerouted.
  */
-export function publicHeartbeatFallbackDueAt(world: NodeContext, peer: PeerState): Ms {
-  return peer.privateSilentFrom + SILENT_INTERVALS * world.cluster.timing.heartbeatMs;
+export function publicHeartbeatFallbackDueAt(env: NodeEnvironment, peer: PeerState): Ms {
+  return peer.privateSilentFrom + SILENT_INTERVALS * env.cluster.timing.heartbeatMs;
 }
 
 /**
@@ -33,8 +33,8 @@ export function publicHeartbeatFallbackDueAt(world: NodeContext, peer: PeerState
  * have been stable for long enough, and one of them is clean.
  */
 export function recordHeartbeatOnPrivatePath(context: HealthContext, peer: PeerState): void {
-  const { world, state, now } = context;
-  const { heartbeatMs } = world.cluster.timing;
+  const { env, state, now } = context;
+  const { heartbeatMs } = env.cluster.timing;
   if (now - peer.privateSilentFrom > SILENT_INTERVALS * heartbeatMs) peer.privateRunFrom = now;
   peer.privateSilentFrom = Math.max(peer.privateSilentFrom, now);
   if (peer.reroutedAt === null || now - peer.privateRunFrom < RECOVERY_INTERVALS * heartbeatMs) return;
@@ -51,9 +51,9 @@ export function recordHeartbeatOnPrivatePath(context: HealthContext, peer: PeerS
  * that has just begun, in which case a heartbeat is due immediately.
  */
 export function fallBackToPublicPathsIfDue(context: HealthContext, peer: PeerState): boolean {
-  const { world, now } = context;
+  const { env, now } = context;
   if (!peer.hasPrivate) return false;
-  const begins = peer.reroutedAt === null && now >= publicHeartbeatFallbackDueAt(world, peer);
+  const begins = peer.reroutedAt === null && now >= publicHeartbeatFallbackDueAt(env, peer);
   if (begins) {
     peer.reroutedAt = now;
     peer.privateRunFrom = now;
@@ -74,11 +74,11 @@ export function resetPublicPathTimers({ state, now }: HealthContextWithoutAction
 }
 
 function reviewAlarm(context: HealthContext, peer: PeerState): void {
-  const { world, now } = context;
+  const { env, now } = context;
   if (peer.health !== 'alive') return clearAlarm(context, alarmKey(peer), { peer: peer.node });
   if (peer.reroutedAt === null) return;
   const forMs = now - Math.max(peer.privateSilentFrom, peer.since);
-  if (forMs < ALARM_INTERVALS * world.cluster.timing.heartbeatMs) return;
+  if (forMs < ALARM_INTERVALS * env.cluster.timing.heartbeatMs) return;
   if (!peer.rerouteTold) logReroute(context, peer, 'private', 'public', 'silent', { forMs });
   peer.rerouteTold = true;
   const text = `${peer.node} cannot be reached over any dedicated heartbeat link, so heartbeats now use the public network`;

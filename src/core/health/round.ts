@@ -73,13 +73,13 @@ function nextLightPoll({ state, now }: HealthContextWithoutActions): Ms {
  * is due. This network brings its next poll forward to that time, so that a single wake-up serves both from then on.
  */
 function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
-  const { world, now } = context;
+  const { env, now } = context;
   const misses = now >= net.checkDueAt ? collectOverduePolls(context, net) : [];
   if (misses.length > 0) return handleMissedPolls(context, net, misses);
   if (now < net.pollDueAt) return;
-  net.pollDueAt = Math.min(next, nextDue(net.pollDueAt, lightPollIntervalMs(world), now));
+  net.pollDueAt = Math.min(next, nextDue(net.pollDueAt, lightPollIntervalMs(env), now));
   // On a routed network, the evidence against a NIC comes with the peers' heartbeats, which start no full polling.
-  if (bridgedNetConfig(world, net.name).routed && evaluateRoutedNic(context, net)) handleNicHealthChange(context, net);
+  if (bridgedNetConfig(env, net.name).routed && evaluateRoutedNic(context, net)) handleNicHealthChange(context, net);
   if (sendLightPolls(context, net)) {
     startFullPollingOnSuspicion(context, net, 'target-missed', {});
     return;
@@ -92,11 +92,11 @@ function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
  * fast rate for one measurement window.
  */
 function handleMissedPolls(context: HealthContext, net: NetState, misses: MissedPoll[]): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const evidence = { missed: misses.map(({ nic, of }) => `${nic.key} received no poll frame from ${of}`) };
   startFullPollingOnSuspicion(context, net, 'missed', evidence);
-  const { pollMs } = world.cluster.timing;
-  const receivesNothing = (nic: NicState): boolean => now - nic.heardAnyAt >= pollMs + pollGraceMs(world) / 2;
+  const { pollMs } = env.cluster.timing;
+  const receivesNothing = (nic: NicState): boolean => now - nic.heardAnyAt >= pollMs + pollGraceMs(env) / 2;
   for (const { nic, of } of misses) {
     const sibling = Object.values(state.nics).find(({ key }) => key === of);
     // Suspect the receiving NIC if it receives nothing at all. If it still receives other senders, suspect the silent
@@ -106,17 +106,17 @@ function handleMissedPolls(context: HealthContext, net: NetState, misses: Missed
     // A lossy NIC is expected to miss frames, and each miss would add two events.
     if (suspect.verdict.reason === 'lossy') continue;
     const about = { ...evidence, heardAgoMs: now - suspect.heardAnyAt };
-    setNicVerdict(context, bridgedNetConfig(world, net.name), suspect, 'suspect', 'missed', 'missed', about);
+    setNicVerdict(context, bridgedNetConfig(env, net.name), suspect, 'suspect', 'missed', 'missed', about);
   }
 }
 
 function wakeFull(context: HealthContext, net: NetState): void {
-  const { world, now, out } = context;
-  const fullMs = fullPollIntervalMs(world);
+  const { env, now, out } = context;
+  const fullMs = fullPollIntervalMs(env);
   if (now >= net.checkDueAt) {
     const before = out.length;
     const isUnsettled = evaluateNicHealthOnNet(context, net);
-    if (isUnsettled) net.doubtUntil = Math.max(net.doubtUntil, now + (world.cluster.timing.pollMisses + 2) * fullMs);
+    if (isUnsettled) net.doubtUntil = Math.max(net.doubtUntil, now + (env.cluster.timing.pollMisses + 2) * fullMs);
     if (out.length > before) handleNicHealthChange(context, net);
     net.checkDueAt = FAR_FUTURE;
   }

@@ -11,13 +11,13 @@ import { pingTargetState, targetAnsweredPeer } from './target.js';
  * have failed, and a failover would gain nothing.
  */
 export function diagnoseRoutedNic(context: HealthContextWithoutActions, net: NetState, nic: NicState): NicFinding {
-  const { world, state } = context;
-  const hasNoTargets = (node: string): boolean => targetsOnBridgedNet(world, node, net.name).length === 0;
-  if (hasNoTargets(world.self.name)) return 'up';
+  const { env, state } = context;
+  const hasNoTargets = (node: string): boolean => targetsOnBridgedNet(env, node, net.name).length === 0;
+  if (hasNoTargets(env.self.name)) return 'up';
   const targets = pingTargetState(context, net, nic);
   if (targets !== 'silent') return targets === 'answers' ? 'up' : 'undecided';
   const isUpByCarrier = (node: string): boolean =>
-    state.peers[node]?.health === 'alive' && hasNoTargets(node) && isNetUp(world, state, node, net.name) === true;
+    state.peers[node]?.health === 'alive' && hasNoTargets(node) && isNetUp(env, state, node, net.name) === true;
   return targetAnsweredPeer(context, nic) || net.members.some(({ node }) => isUpByCarrier(node))
     ? 'unreachable'
     : 'unproven';

@@ -14,7 +14,7 @@ import { isConfigTransferPart, PART_KIND, type HeartbeatPart } from '../wire/par
 import { serialFrameLength } from '../wire/serial.js';
 import { serialKeyDerivationInfo, encryptSerialHeartbeat, serialHeartbeatLength } from '../wire/serial-heartbeat.js';
 import type { Input, Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { KeyId } from '../wire/crypto.js';
 import {
   countDroppedInput,
@@ -42,8 +42,8 @@ export function initialSerialState(self: ClusterNode): SerialState {
 }
 
 /** Returns whether this node and the peer both have a serial line and are the only nodes in the cluster. */
-export function hasSerialLine(world: NodeContext, peer: ClusterNode): boolean {
-  return world.self.serial !== undefined && peer.serial !== undefined && world.cluster.nodes.length === 2;
+export function hasSerialLine(env: NodeEnvironment, peer: ClusterNode): boolean {
+  return env.self.serial !== undefined && peer.serial !== undefined && env.cluster.nodes.length === 2;
 }
 
 export function handleSerialChanged(
@@ -57,26 +57,26 @@ export function handleSerialChanged(
 
 /** Sends a heartbeat in its compact form on the serial line, if the line has capacity now. */
 export function sendSerialHeartbeat(
-  { world, state, now, out }: HealthContext,
+  { env, state, now, out }: HealthContext,
   peer: PeerState,
   heartbeat: Heartbeat,
   key: KeyId,
 ): void {
   const short = { ...heartbeat, parts: heartbeat.parts.filter(isForLine) };
-  const lineMs = (serialFrameLength(serialHeartbeatLength(short)) * BITS_PER_BYTE * 1000) / world.self.serial!.baud;
+  const lineMs = (serialFrameLength(serialHeartbeatLength(short)) * BITS_PER_BYTE * 1000) / env.self.serial!.baud;
   const waitMs = Math.max(0, state.serial.freeAt - now);
-  if (!hasRoom(world, short.parts, waitMs)) return countDroppedInput(state, 'serial-busy');
+  if (!hasRoom(env, short.parts, waitMs)) return countDroppedInput(state, 'serial-busy');
   state.serial.freeAt = now + waitMs + SHARE * lineMs;
-  const { incarnation } = world;
+  const { incarnation } = env;
   const text = serialKeyDerivationInfo({
-    cluster: world.cluster.name,
-    source: world.self.name,
+    cluster: env.cluster.name,
+    source: env.self.name,
     destination: peer.node,
     incarnation,
   });
   out.push({
     kind: 'send-serial',
-    bytes: encryptSerialHeartbeat(incarnation, text, peer.sequence, short, world.cipher, key),
+    bytes: encryptSerialHeartbeat(incarnation, text, peer.sequence, short, env.cipher, key),
   });
 }
 
@@ -97,15 +97,15 @@ function isForLine(part: HeartbeatPart): boolean {
  * Returns whether the serial line has capacity for the heartbeat. Heartbeats with chunks of a large cluster state are
  * let through at random, so that each chunk eventually arrives and none delays the other messages.
  */
-function hasRoom(world: NodeContext, parts: readonly HeartbeatPart[], waitMs: Ms): boolean {
-  const { heartbeatMs } = world.cluster.timing;
+function hasRoom(env: NodeEnvironment, parts: readonly HeartbeatPart[], waitMs: Ms): boolean {
+  const { heartbeatMs } = env.cluster.timing;
   if (!parts.some(({ kind }) => kind === PART_KIND.piece)) return waitMs <= heartbeatMs;
-  return waitMs <= heartbeatMs / 4 && world.random() < 0.5;
+  return waitMs <= heartbeatMs / 4 && env.random() < 0.5;
 }
 
 /** Returns the alarm text for a serial line that is down. */
-export function describeSerialFailure({ world, state }: HealthContextWithoutActions, path: HeartbeatPathState): string {
-  const { device, baud } = world.self.serial!;
+export function describeSerialFailure({ env, state }: HealthContextWithoutActions, path: HeartbeatPathState): string {
+  const { device, baud } = env.self.serial!;
   const line = `the serial line ${device} (${baud} baud)`;
   if (!state.serial.isUp) return `${line} to ${path.peer} is down: ${state.serial.text}`;
   if (state.serial.ownAt > path.heardAt)

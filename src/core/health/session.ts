@@ -11,7 +11,7 @@
  * - Within one incarnation, each sending NIC's sequence number only increases.
  */
 import type { PollFrame, PollSession } from '../wire/poll-content.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { advanceReplaySequenceThreshold } from './cloned-node.js';
 import { resetPeerHeartbeatState } from './peer.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
@@ -40,9 +40,9 @@ export function admitPollFrame(
   key: NicKey,
   poll: PollFrame,
 ): PollSessionDropReason | null {
-  const { world, state, now } = context;
-  if (poll.node === world.self.name) {
-    if (poll.incarnation !== world.incarnation) return 'poll-foreign-incarnation';
+  const { env, state, now } = context;
+  if (poll.node === env.self.name) {
+    if (poll.incarnation !== env.incarnation) return 'poll-foreign-incarnation';
     if (poll.nic === nic.nic) return 'poll-loop';
     return admitSequence(context, nic, key, poll);
   }
@@ -57,15 +57,15 @@ export function admitPollFrame(
   session.wordAt = now;
   // Begin tracking the sequence number that separates replays from live frames only with a frame that names this daemon
   // instance. Any other frame may be a replay from before this daemon started, and its number would be too low.
-  if (session.mark > 0 || poll.sessions.some((it) => namesUs(world, it)))
+  if (session.mark > 0 || poll.sessions.some((it) => namesUs(env, it)))
     advanceReplaySequenceThreshold(context, session);
   return null;
 }
 
 function admitFrame(context: HealthContextWithoutActions, poll: PollFrame): SessionRejection | null {
-  const { world, state } = context;
+  const { env, state } = context;
   const { node, incarnation, sequence, sessions } = poll;
-  const ours = sessions.find((it) => namesUs(world, it));
+  const ours = sessions.find((it) => namesUs(env, it));
   const proof: LivenessProof = { namesUs: ours !== undefined, echoed: ours?.heard ?? 0, by: 'frame' };
   const refused = admitPeerIncarnation(context, node, incarnation, proof);
   const session = state.sessions[node]!;
@@ -73,7 +73,7 @@ function admitFrame(context: HealthContextWithoutActions, poll: PollFrame): Sess
   return refused;
 }
 
-function namesUs({ self, incarnation }: NodeContext, session: PollSession): boolean {
+function namesUs({ self, incarnation }: NodeEnvironment, session: PollSession): boolean {
   return session.node === self.name && session.incarnation === incarnation;
 }
 
@@ -93,7 +93,7 @@ export interface LivenessProof {
 }
 
 export function admitPeerIncarnation(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   node: string,
   incarnation: string,
   proof: LivenessProof,
@@ -114,7 +114,7 @@ export function admitPeerIncarnation(
   }
   if (!isBack && (!proof.namesUs || (accepted !== '' && !isLater(proof, session.claimedFrom)))) return 'unproven';
   if (accepted !== '' && state.peers[node]?.health !== 'left') {
-    const { heartbeatMs, nodeTimeoutMs } = world.cluster.timing;
+    const { heartbeatMs, nodeTimeoutMs } = env.cluster.timing;
     const isCopied = isBack || session.livesBeside;
     if (now - session.wordAt < (isCopied ? nodeTimeoutMs : LIVE_WITHIN_INTERVALS * heartbeatMs))
       return isCopied ? 'copied' : 'unproven';
@@ -201,14 +201,14 @@ function forgetPeer(state: HealthState, node: string): void {
  * replayed to another.
  */
 function admitSequence(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   nic: NicState,
   key: NicKey,
   poll: PollFrame,
 ): PollSessionDropReason | null {
   const sender = (state.senders[key] ??= { mark: 0, markedAt: now, settled: 0, poller: false, polls: false });
   if (poll.sequence <= (nic.hears[key]?.sequence ?? 0) || poll.sequence <= sender.settled) return 'poll-stale';
-  if (poll.sequence > sender.mark && now - sender.markedAt >= world.cluster.timing.pollMs) {
+  if (poll.sequence > sender.mark && now - sender.markedAt >= env.cluster.timing.pollMs) {
     sender.settled = sender.mark;
     sender.mark = poll.sequence;
     sender.markedAt = now;
@@ -221,14 +221,14 @@ function admitSequence(
  * instance and any new one that has yet to prove that it is live.
  */
 export function listPeerSessionsForPollFrame(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   net: NetState,
 ): PollSession[] {
   const sessions: PollSession[] = [];
-  let last = world.self.name;
+  let last = env.self.name;
   for (const { node } of net.members) {
     // The NICs of one node are adjacent in the list, so comparing with the previous entry skips duplicates.
-    if (node === last || node === world.self.name) continue;
+    if (node === last || node === env.self.name) continue;
     last = node;
     const session = state.sessions[node];
     if (session === undefined) continue;

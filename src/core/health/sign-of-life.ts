@@ -5,7 +5,7 @@
  */
 import type { Ms } from '../input.js';
 import type { NodePresence, PollFrame } from '../wire/poll-content.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import { bridgedNetName } from './bridged.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
@@ -38,10 +38,10 @@ function framesOutlastHeartbeats(
   return frame - Math.max(heardAt, otherFileAt, silentFrom) > byMs && isFresh(context, frame);
 }
 
-function isFresh({ world, now }: HealthContextWithoutActions, frame: Ms): boolean {
+function isFresh({ env, now }: HealthContextWithoutActions, frame: Ms): boolean {
   const {
     cluster: { timing },
-  } = world;
+  } = env;
   return now - frame <= timing.nodeTimeoutMs + 2 * timing.pollMs;
 }
 
@@ -50,19 +50,19 @@ function isFresh({ world, now }: HealthContextWithoutActions, frame: Ms): boolea
  * filters IP traffic.
  */
 export function receivesPollFrames(context: HealthContextWithoutActions, node: string, net: string): boolean {
-  const { world, state } = context;
-  return isFresh(context, lastFrameAt(state, node, [bridgedNetName(world, net)]));
+  const { env, state } = context;
+  return isFresh(context, lastFrameAt(state, node, [bridgedNetName(env, net)]));
 }
 
 /** Returns whether the node's poll frames show that it is alive although none of its heartbeats arrive. */
-export function isAliveWithoutHeartbeats(world: NodeContext, state: HealthState, node: string, now: Ms): boolean {
+export function isAliveWithoutHeartbeats(env: NodeEnvironment, state: HealthState, node: string, now: Ms): boolean {
   const peer = state.peers[node];
   if (peer === undefined || peer.health === 'alive' || peer.health === 'left') return false;
   // The node counts as alive if its test frames continue for two heartbeat intervals after its last heartbeat. That
   // margin must exceed one lost heartbeat, but must end before the node counts as lost, or two nodes would briefly
   // serve at once.
-  const context = { world, state, now };
-  return framesOutlastHeartbeats(context, lastFrameAt(state, node), peer, 2 * world.cluster.timing.heartbeatMs);
+  const context = { env, state, now };
+  return framesOutlastHeartbeats(context, lastFrameAt(state, node), peer, 2 * env.cluster.timing.heartbeatMs);
 }
 
 const NO_PRESENCE: NodePresence = { isNewcomer: false, isServing: false };
@@ -95,18 +95,18 @@ export function peerReachesNoTarget({ nets }: HealthState, node: string): boolea
  * something blocks them.
  */
 export function updateBlockedHeartbeatAlarm(context: HealthContext, peer: PeerState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { node, health } = peer;
   const key = `heartbeats-blocked ${node}`;
   const isThere = health === 'alive' || health === 'left' || peer.paths.length === 0;
   // The other nodes send no heartbeats to a node that was removed from the cluster.
   const nets =
-    isThere || world.file.leftWith !== undefined
+    isThere || env.file.leftWith !== undefined
       ? []
       : peer.paths.flatMap((path) =>
-          state.paths[path]!.kind === 'serial' ? [] : [bridgedNetName(world, state.paths[path]!.net)],
+          state.paths[path]!.kind === 'serial' ? [] : [bridgedNetName(env, state.paths[path]!.net)],
         );
-  const { nodeTimeoutMs } = world.cluster.timing;
+  const { nodeTimeoutMs } = env.cluster.timing;
   if (nets.length === 0 || !framesOutlastHeartbeats(context, lastFrameAt(state, node, nets), peer, nodeTimeoutMs)) {
     peer.onlyFramesFrom = null;
     return clearAlarm(context, key, { peer: node });
@@ -116,6 +116,6 @@ export function updateBlockedHeartbeatAlarm(context: HealthContext, peer: PeerSt
   if (now - peer.onlyFramesFrom < nodeTimeoutMs) return;
   const text =
     `${node} is running, because its poll frames arrive, but its heartbeats do not. Either a firewall on one of the nodes blocks UDP port ` +
-    `${world.cluster.port}, or ${node} is configured with a different port`;
+    `${env.cluster.port}, or ${node} is configured with a different port`;
   raiseAlarm(context, key, 'heartbeats-blocked', text, { peer: node });
 }

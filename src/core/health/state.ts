@@ -6,7 +6,7 @@
 import type { MissingRoute } from '../wire/health-flags.js';
 import type { HealthInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { Ms } from '../input.js';
 import type { NodePresence } from '../wire/poll-content.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
@@ -175,7 +175,7 @@ export interface HealthState {
 
 /** The health stage's context at one moment, for functions that emit no actions. */
 export interface HealthContextWithoutActions {
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly state: HealthState;
   readonly now: Ms;
 }

@@ -10,7 +10,7 @@ import type {
   HeartbeatPathStatus,
   PeerStatus,
 } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { bridgedNetConfig, bridgedNetName } from './bridged.js';
 import { receptionTimesInReport } from './connectivity.js';
 import { keysStatus } from './keys.js';
@@ -38,14 +38,14 @@ export interface HealthStatus {
   keys: ClusterKeysStatus;
 }
 
-export function status(world: NodeContext, state: HealthState, now: Ms): HealthStatus {
+export function status(env: NodeEnvironment, state: HealthState, now: Ms): HealthStatus {
   const nets = Object.values(state.nets);
-  const context = { world, state, now };
+  const context = { env, state, now };
   return {
     alarms: Object.values(state.alarms),
     decisions: state.decisions,
     nics: nets.flatMap((net) => net.nics.map((name) => nicStatus(context, net, state.nics[name]!))),
-    nets: world.self.nets.map(({ net }) => netStatus(context, net)),
+    nets: env.self.nets.map(({ net }) => netStatus(context, net)),
     peers: Object.values(state.peers).map((peer) => peerStatus(context, peer)),
     paths: Object.values(state.paths).map((path) => pathStatus(state, path)),
     dropped: state.dropped,
@@ -58,18 +58,18 @@ export function status(world: NodeContext, state: HealthState, now: Ms): HealthS
  * it.
  */
 function netStatus(context: HealthContextWithoutActions, name: string): HealthNetStatus {
-  const { world, state } = context;
-  const net = state.nets[bridgedNetName(world, name)]!;
-  const { routed } = bridgedNetConfig(world, net.name);
+  const { env, state } = context;
+  const net = state.nets[bridgedNetName(env, name)]!;
+  const { routed } = bridgedNetConfig(env, net.name);
   const quality = linkQualityStatus(context, net);
   return { name, ...(routed && { routed }), polling: net.polling, hearing: matrix(context, net), quality };
 }
 
 function peerStatus(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   { node, health, since, nics, clock }: PeerState,
 ): PeerStatus {
-  const self = world.cluster.nodes.find(({ name }) => name === node);
+  const self = env.cluster.nodes.find(({ name }) => name === node);
   const names = self === undefined ? [] : configuredNicNames(self);
   const reported = names.flatMap((nic, i): [string, string][] => {
     const packed = nics[i] ?? -1;
@@ -100,22 +100,20 @@ function pathStatus(state: HealthState, { peer, net, kind, state: is }: Heartbea
  * longer, so that it covers as many polls as during fast (full) polling.
  */
 function shownMs(context: HealthContextWithoutActions, net: NetState): Ms {
-  const { world } = context;
-  const { pollMs, pollMisses } = world.cluster.timing;
-  if (net.polling === 'light') return pollMisses * pollMs + pollGraceMs(world);
-  return (
-    missedFramesThreshold(world, worstNetFrameLossRate(context, net)) * fullPollIntervalMs(world) + pollGraceMs(world)
-  );
+  const { env } = context;
+  const { pollMs, pollMisses } = env.cluster.timing;
+  if (net.polling === 'light') return pollMisses * pollMs + pollGraceMs(env);
+  return missedFramesThreshold(env, worstNetFrameLossRate(context, net)) * fullPollIntervalMs(env) + pollGraceMs(env);
 }
 
 function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: NicState): HealthNicStatus {
-  const { world } = context;
+  const { env } = context;
   const hearing = matrix(context, net);
   const { health, reason, since, holdUntil, loss } = nic.verdict;
   const heldUntil = Math.max(holdUntil, loss?.heldUntil ?? NEVER);
   const hears = hearing.filter((pair) => pair.to === nic.key).map((pair) => [pair.from, pair.agoMs]);
   const heardBy = hearing.filter((pair) => pair.from === nic.key).map((pair) => [pair.to, pair.agoMs]);
-  const nets = world.self.nets.filter(({ primary, standby }) => [primary, ...standby].includes(nic.nic));
+  const nets = env.self.nets.filter(({ primary, standby }) => [primary, ...standby].includes(nic.nic));
   const names = nets.map((part) => part.net);
   const link = context.state.links.own[nic.nic];
   return {
@@ -127,7 +125,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     ...(reason === undefined ? {} : { reason }),
     since,
     ...(heldUntil > context.now && heldUntil < FAR_FUTURE && { heldUntil }),
-    poller: nic.nic === net.poller && !bridgedNetConfig(world, net.name).routed,
+    poller: nic.nic === net.poller && !bridgedNetConfig(env, net.name).routed,
     rxPackets: Math.max(0, nic.rxPackets),
     txPackets: Math.max(0, nic.txPackets),
     polls: { heard: 0, lost: 0, ...nic.polls },
@@ -141,12 +139,12 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
 }
 
 function targetsStatus(context: HealthContextWithoutActions, nic: NicState): NicStatus['targets'] {
-  const { world, now } = context;
+  const { env, now } = context;
   const shown: NicStatus['targets'] = {};
   for (const [address, target] of Object.entries(nic.targets)) {
     const everAnswered = target.answeredAt !== NEVER;
     shown[address] = {
-      answers: nic.link === 'up' && isTargetAnswering(world, target, now),
+      answers: nic.link === 'up' && isTargetAnswering(env, target, now),
       ...(everAnswered ? { agoMs: now - target.answeredAt } : {}),
       ...(target.roundTripMs === undefined ? {} : { roundTripMs: target.roundTripMs }),
       ...(areArpOrNdpProbesFiltered(context, nic, target) ? { note: 'probe-blocked' as const } : {}),

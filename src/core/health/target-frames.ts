@@ -11,7 +11,7 @@ import type { Address, NicObservation } from '../input.js';
 import { arpProbe } from '../wire/arp.js';
 import { formatIp, ipBytes, linkLocalAddressOfMac, samePrefix } from '../wire/ip.js';
 import { neighborProbeFrame, neighborSolicitationFrame } from '../wire/ndp.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 
 const IFA_F_TENTATIVE = 0x40;
 /** The longest IPv4 prefix whose first address belongs to no host. */
@@ -61,11 +61,11 @@ const virtualIps = memoizeByObject(
  * because a request from it would need a lease.
  */
 export function ownSenderAddress(
-  world: NodeContext,
+  env: NodeEnvironment,
   addresses: readonly Address[],
   target: string,
 ): string | undefined {
-  const own = addresses.filter(({ family, local }) => family === 4 && !virtualIps(world.cluster).has(local));
+  const own = addresses.filter(({ family, local }) => family === 4 && !virtualIps(env.cluster).has(local));
   return (own.find(({ local, prefixLength }) => samePrefix(local, target, prefixLength)) ?? own[0])?.local;
 }
 
@@ -73,7 +73,7 @@ export function ownSenderAddress(
  * Returns an IPv4 sender address that belongs to no host: the address of the target's subnet or, if that is unknown, one
  * of the link-local addresses that RFC 3927 section 2.1 reserves. Some targets ignore such a sender.
  */
-export function unownedSenderAddress({ cluster, host }: NodeContext, target: string): string {
+export function unownedSenderAddress({ cluster, host }: NodeEnvironment, target: string): string {
   const known = [
     ...Object.values(host).flatMap(({ addresses }) => addresses.map((it) => ({ ...it, address: it.local }))),
     ...cluster.nodes.flatMap(({ nets }) => nets.flatMap(({ addresses }) => addresses)),

@@ -15,7 +15,7 @@
 import type { Address, Ms, NicObservation } from '../input.js';
 import { arpRequest } from '../wire/arp.js';
 import { ipFamily, samePrefix, UNSPECIFIED_V4 } from '../wire/ip.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { bridgedNetConfig, bridgesSeveralConfiguredNets, targetsOnBridgedNet } from './bridged.js';
 import type { NetState, NicState, PingTargetTracker, RequestPace, RequestSender } from './nic-state.js';
 import { isUnderTest, recordWitnessRequest } from './quality/witness.js';
@@ -60,16 +60,16 @@ interface Request {
 
 /** Sends the network's due requests. Returns whether a target that had been answering has just missed a reply. */
 export function probePingTargets(context: HealthContext, net: NetState): boolean {
-  const { world, state, now } = context;
-  const configured = targetsOnBridgedNet(world, world.self.name, net.name);
+  const { env, state, now } = context;
+  const configured = targetsOnBridgedNet(env, env.self.name, net.name);
   if (configured.length === 0) return false;
   let missed = false;
   const pathsByNic: Path[][] = [];
   // All misses are counted first, because the requests of a NIC without an address depend on those of the holder.
   for (const nic of nicsWithCarrier(state, net)) {
-    const observed = world.host[nic.nic];
+    const observed = env.host[nic.nic];
     if (observed === undefined) continue;
-    if (nic.nic in world.moving) {
+    if (nic.nic in env.moving) {
       discardPendingRequests(nic);
       continue;
     }
@@ -77,7 +77,7 @@ export function probePingTargets(context: HealthContext, net: NetState): boolean
     // which must still get its time to be answered.
     const paths = configured
       .map(({ address }): Path => ({ nic, observed, address, target: (nic.targets[address] ??= newTracker(now)) }))
-      .filter(({ target }) => now - target.askedAt >= fullPollIntervalMs(world) / 2);
+      .filter(({ target }) => now - target.askedAt >= fullPollIntervalMs(env) / 2);
     for (const path of paths) missed = closeRound(context, net, path) || missed;
     pathsByNic.push(paths);
   }
@@ -113,7 +113,7 @@ function discardPendingRequests(nic: NicState): void {
 
 /** Evaluates the previous round's requests. Returns whether a target that had been answering has just missed a reply. */
 function closeRound(context: HealthContext, net: NetState, path: Path): boolean {
-  const { world, now } = context;
+  const { env, now } = context;
   const { nic, target } = path;
   const isMissed = target.askedAt > Math.max(target.answeredAt, target.missedAt ?? NEVER);
   if (isMissed) {
@@ -122,10 +122,10 @@ function closeRound(context: HealthContext, net: NetState, path: Path): boolean 
   }
   delete target.waitingPace;
   const isFirstMiss = isMissed && target.missed === 1 && target.answeredAt > NEVER && !target.isDormant;
-  if (bridgedNetConfig(world, net.name).routed) return isFirstMiss;
+  if (bridgedNetConfig(env, net.name).routed) return isFirstMiss;
   if (target.isPingPending) noteUnansweredPing(context, path, { isTargetAlive: target.missed === 0 });
   const silentMs = now - Math.max(target.since, lastKnownAnswerAt(target));
-  if (target.missed >= world.cluster.timing.pollMisses && silentMs >= RESOLVED_WITHIN) {
+  if (target.missed >= env.cluster.timing.pollMisses && silentMs >= RESOLVED_WITHIN) {
     target.isDormant = true;
     delete target.isResolved;
   }
@@ -151,12 +151,12 @@ function noteUnansweredPing(
 }
 
 /** Follows the NIC's change between holding an address and having none. */
-function updateRole({ world, now }: HealthContext, net: NetState, { nic, observed, address, target }: Path): void {
-  const byProbe = !canPing(world, nic, observed, address);
+function updateRole({ env, now }: HealthContext, net: NetState, { nic, observed, address, target }: Path): void {
+  const byProbe = !canPing(env, nic, observed, address);
   if (byProbe === target.byProbe) return;
   // When a NIC loses its address, a target that was already silent continues to count as silent.
   if (byProbe)
-    target.owesProbes = target.answeredAt !== NEVER && (net.probesPass || !isTargetAnswering(world, target, now));
+    target.owesProbes = target.answeredAt !== NEVER && (net.probesPass || !isTargetAnswering(env, target, now));
   else delete target.isDormant;
   target.byProbe = byProbe;
   delete target.isResolved;
@@ -164,26 +164,29 @@ function updateRole({ world, now }: HealthContext, net: NetState, { nic, observe
   delete target.followsHolder;
 }
 
-function canPing(world: NodeContext, nic: NicState, observed: NicObservation, target: string): boolean {
+function canPing(env: NodeEnvironment, nic: NicState, observed: NicObservation, target: string): boolean {
   const family = ipFamily(target);
-  return observed.addresses.some((it) => it.family === family && isUsableSource(world, nic, it, target));
+  return observed.addresses.some((it) => it.family === family && isUsableSource(env, nic, it, target));
 }
 
 /**
  * Returns whether the address can be the source of an echo request to the target. A reply to an address of another
  * configured network would come through a router, or not at all.
  */
-function isUsableSource(world: NodeContext, nic: NicState, { local, prefixLength }: Address, target: string): boolean {
+function isUsableSource(
+  env: NodeEnvironment,
+  nic: NicState,
+  { local, prefixLength }: Address,
+  target: string,
+): boolean {
   if (isLinkLocal(local)) return false;
-  return (
-    !bridgesSeveralConfiguredNets(world, nic.net) || isLinkLocal(target) || samePrefix(local, target, prefixLength)
-  );
+  return !bridgesSeveralConfiguredNets(env, nic.net) || isLinkLocal(target) || samePrefix(local, target, prefixLength);
 }
 
 /** Sends one NIC's requests. The targets take turns where the rate limit does not allow a request to each. */
 function sendRound(context: HealthContext, net: NetState, paths: Path[]): void {
-  const { world, now } = context;
-  if (bridgedNetConfig(world, net.name).routed) return paths.forEach((path) => sendPing(context, path));
+  const { env, now } = context;
+  if (bridgedNetConfig(env, net.name).routed) return paths.forEach((path) => sendPing(context, path));
   const taken: Partial<Record<RequestPace, true>> = {};
   for (const path of paths.sort((a, b) => (a.target.requestedAt ?? NEVER) - (b.target.requestedAt ?? NEVER))) {
     const { target } = path;
@@ -198,20 +201,20 @@ function sendRound(context: HealthContext, net: NetState, paths: Path[]): void {
       if (takesTurns) taken[pace] = true;
     }
     // An answer does not grow old while baton itself withholds the next request.
-    if (target.askedAt < now && target.missed === 0 && isTargetAnswering(world, target, now)) target.presumedAt = now;
+    if (target.askedAt < now && target.missed === 0 && isTargetAnswering(env, target, now)) target.presumedAt = now;
   }
 }
 
 /** Returns how fast a target should be asked that needs ARP or NDP requests. */
 function paceFor(context: HealthContext, net: NetState, { nic, target }: Path): RequestPace {
-  const { world, now } = context;
+  const { env, now } = context;
   const isFull = net.polling === 'full';
   if (target.isDormant) {
-    const isDecisive = isFull && !hasAnsweringPingTarget(world, nic, now) && targetAnswersElsewhere(context, net, nic);
+    const isDecisive = isFull && !hasAnsweringPingTarget(env, nic, now) && targetAnswersElsewhere(context, net, nic);
     if (!isDecisive) return 'idle';
   }
   const isInDoubt = target.missed > 0 || target.isDormant || target.isOutdated;
-  return isFull && isInDoubt && target.missed <= world.cluster.timing.pollMisses ? 'urgent' : 'steady';
+  return isFull && isInDoubt && target.missed <= env.cluster.timing.pollMisses ? 'urgent' : 'steady';
 }
 
 /** Sends a holder's ping if one is due, and returns the request that it needs in addition or instead. */
@@ -254,7 +257,7 @@ function sendPing(context: HealthContext, { nic, address, target }: Path): void 
 
 /** Returns the request of a NIC that has no address to ping from. */
 function planWithoutAddress(context: HealthContext, net: NetState, path: Path): Request | null {
-  const { world, now } = context;
+  const { env, now } = context;
   const { nic, address, target } = path;
   const holder = holderFor(context, path);
   const isIpv4 = ipFamily(address) === 4;
@@ -265,7 +268,7 @@ function planWithoutAddress(context: HealthContext, net: NetState, path: Path): 
   const isHolderSilent = missed >= 2 && missed >= probesNeeded(context, net, [holder.target]) - 2;
   if (!isHolderSilent && !isDormant) {
     target.followsHolder = true;
-    const isRoutine = net.polling === 'light' && target.missed === 0 && isTargetAnswering(world, target, now);
+    const isRoutine = net.polling === 'light' && target.missed === 0 && isTargetAnswering(env, target, now);
     return { pace: isRoutine ? 'idle' : paceFor(context, net, path), waitsForHolder: isIpv4 };
   }
   if (target.followsHolder) target.isOutdated = true;
@@ -287,18 +290,18 @@ function mayDifferFromHolder(
   holder: Path,
   { isHolderSilent }: { isHolderSilent: boolean },
 ): boolean {
-  const { world, now } = context;
+  const { env, now } = context;
   const heardAt = nic.hears[holder.nic.key]?.at ?? NEVER;
-  if (now - heardAt > world.cluster.timing.pollMs + pollGraceMs(world)) return true;
-  const reachesOther = Object.values(holder.nic.targets).some((it) => it.missed === 0 && isTargetAnswering(world, it));
+  if (now - heardAt > env.cluster.timing.pollMs + pollGraceMs(env)) return true;
+  const reachesOther = Object.values(holder.nic.targets).some((it) => it.missed === 0 && isTargetAnswering(env, it));
   if (!isHolderSilent || reachesOther) return false;
   return net.polling === 'full' || targetAnswersElsewhere(context, net, holder.nic);
 }
 
 /** Returns the paths from this node's other NICs on the network to the same target. */
-function siblingPaths({ world, state }: HealthContext, of: NicState, address: string): Path[] {
+function siblingPaths({ env, state }: HealthContext, of: NicState, address: string): Path[] {
   return state.nets[of.net]!.nics.flatMap((name): Path | [] => {
-    const [nic, observed] = [state.nics[name]!, world.host[name]];
+    const [nic, observed] = [state.nics[name]!, env.host[name]];
     const target = nic.targets[address];
     return nic === of || observed === undefined || target === undefined ? [] : { nic, observed, address, target };
   });
@@ -306,8 +309,8 @@ function siblingPaths({ world, state }: HealthContext, of: NicState, address: st
 
 /** Returns the path of another NIC that can ping the target, preferably one that gets answers. */
 function holderFor(context: HealthContext, { nic, address }: Path): Path | undefined {
-  const { world } = context;
-  const holders = siblingPaths(context, nic, address).filter((it) => canPing(world, it.nic, it.observed, address));
+  const { env } = context;
+  const holders = siblingPaths(context, nic, address).filter((it) => canPing(env, it.nic, it.observed, address));
   const linked = holders.filter((it) => it.nic.link === 'up');
   return linked.find(({ target }) => target.missed === 0 && !target.isDormant) ?? linked[0] ?? holders[0];
 }
@@ -329,12 +332,12 @@ function isLimited(context: HealthContext, path: Path): boolean {
 
 /** Chooses the sender address of an ARP request that does not follow a reply to a holder. */
 function chooseSender(context: HealthContext, path: Path): { sender: RequestSender; address: string } {
-  const { world } = context;
+  const { env } = context;
   const { byProbe } = path.target;
   // A broadcast from a borrowed address would mislead every host on the network.
   const source = !byProbe ? path : macOf(context, path) === undefined ? undefined : holderFor(context, path);
-  const address = source && ownSenderAddress(world, source.observed.addresses, path.address);
-  if (address === undefined) return { sender: 'unowned', address: unownedSenderAddress(world, path.address) };
+  const address = source && ownSenderAddress(env, source.observed.addresses, path.address);
+  if (address === undefined) return { sender: 'unowned', address: unownedSenderAddress(env, path.address) };
   return { sender: byProbe ? 'borrowed' : 'own', address };
 }
 
@@ -365,14 +368,14 @@ function sendRequest(context: HealthContext, path: Path, pace: RequestPace, { is
 
 /** Sends the requests of this node's other NICs that must directly follow the target's reply through `nic`. */
 export function followUpTargetReply(context: HealthContext, nic: NicState, address: string): void {
-  const { world, now } = context;
+  const { env, now } = context;
   const target = nic.targets[address];
-  if (target === undefined || nic.nic in world.moving) return;
+  if (target === undefined || nic.nic in env.moving) return;
   const isProof = !target.byProbe && now - target.askedAt <= FRESH_REPLY_MS;
   const needsRepair = target.byProbe && target.sender === 'borrowed';
   if (!isProof && !needsRepair) return;
   for (const path of siblingPaths(context, nic, address)) {
-    if (path.nic.link !== 'up' || path.nic.nic in world.moving) continue;
+    if (path.nic.link !== 'up' || path.nic.nic in env.moving) continue;
     const { byProbe, waitingPace } = path.target;
     if (needsRepair && !byProbe) sendRequest(context, path, 'repair');
     else if (isProof && waitingPace !== undefined) {

@@ -4,7 +4,7 @@ import { decodeEthernet, readEtherType, ETHERTYPE_ARP } from '../wire/ethernet.j
 import { decodeNdp } from '../wire/ndp.js';
 import type { PingTargetState } from '../wire/poll-content.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { countDroppedInput, NEVER, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState, PingTargetTracker } from './nic-state.js';
 import { recordWitnessReply } from './quality/witness.js';
@@ -31,7 +31,7 @@ const IGNORED_PING_DECAY = 1 / 25;
  * enough to affect a verdict.
  */
 export function recordTargetReply(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   nic: NicState,
   address: string,
   to: 'echo' | 'probe',
@@ -56,7 +56,7 @@ export function recordTargetReply(
   if (to === 'echo') recordEchoReply(target);
   else if (target.sender === 'unowned') target.answersUnowned = true;
   else if (target.byProbe && target.sender !== 'borrowed') target.owesProbes = state.nets[nic.net]!.probesPass = true;
-  return isFirst || missed >= world.cluster.timing.pollMisses;
+  return isFirst || missed >= env.cluster.timing.pollMisses;
 }
 
 /** Trust in a target's pings grows with each reply, so that an occasional lost one is forgotten. */
@@ -74,7 +74,7 @@ function recordEchoReply(target: PingTargetTracker): void {
  * records the target's MAC address.
  */
 export function readTargetReply(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   nic: NicState,
   bytes: Uint8Array,
 ): string | null {
@@ -86,7 +86,7 @@ export function readTargetReply(
   const claim = readClaim(frame.etherType, frame.payload);
   if (claim === null || !(claim.address in nic.targets)) return null;
   // Any other frame proves only that the inbound direction works.
-  const isAnswer = claim.isReply && frame.destination === world.host[nic.nic]?.mac;
+  const isAnswer = claim.isReply && frame.destination === env.host[nic.nic]?.mac;
   if (isAnswer || net.targetMacs === undefined) (net.targetMacs ??= {})[claim.address] = claim.mac ?? frame.source;
   return isAnswer ? claim.address : null;
 }
@@ -118,28 +118,28 @@ export function capPingTargetMissCounts(nic: NicState): void {
  * frames and a target answers another NIC.
  */
 export function areArpOrNdpProbesFiltered(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   nic: NicState,
   target: PingTargetTracker,
 ): boolean {
   if (!target.byProbe || target.owesProbes || nic.heardAnyAt === NEVER) return false;
-  if (target.missed < world.cluster.timing.pollMisses && !target.isDormant) return false;
+  if (target.missed < env.cluster.timing.pollMisses && !target.isDormant) return false;
   return state.nets[nic.net]!.nics.some(
-    (name) => name !== nic.nic && hasAnsweringPingTarget(world, state.nics[name]!, now),
+    (name) => name !== nic.nic && hasAnsweringPingTarget(env, state.nics[name]!, now),
   );
 }
 
 /** Returns whether any ping target answers through the NIC. Without `now`, the latest result counts however old it is. */
-export function hasAnsweringPingTarget(world: NodeContext, nic: NicState, now?: Ms): boolean {
-  return nic.link === 'up' && Object.values(nic.targets).some((target) => isTargetAnswering(world, target, now));
+export function hasAnsweringPingTarget(env: NodeEnvironment, nic: NicState, now?: Ms): boolean {
+  return nic.link === 'up' && Object.values(nic.targets).some((target) => isTargetAnswering(env, target, now));
 }
 
 /**
  * Returns whether a ping target is answering. With `now`, the last reply must also be recent: a target that was not
  * probed lately, during a stall or without carrier, has few misses but may be dead.
  */
-export function isTargetAnswering(world: NodeContext, target: PingTargetTracker, now?: Ms): boolean {
-  const { pollMs, pollMisses } = world.cluster.timing;
+export function isTargetAnswering(env: NodeEnvironment, target: PingTargetTracker, now?: Ms): boolean {
+  const { pollMs, pollMisses } = env.cluster.timing;
   if (target.answeredAt === NEVER || target.isDormant || target.isOutdated) return false;
   const isRecent = now === undefined || now - lastKnownAnswerAt(target) <= (pollMisses + 1) * pollMs;
   return target.missed < pollMisses && isRecent;
@@ -152,11 +152,11 @@ export function lastKnownAnswerAt({ answeredAt, presumedAt }: PingTargetTracker)
 
 /** Returns the state of the NIC's ping targets. */
 export function pingTargetState(context: HealthContextWithoutActions, net: NetState, nic: NicState): PingTargetState {
-  const { world, now } = context;
+  const { env, now } = context;
   const asked: PingTargetTracker[] = [];
   for (const address in nic.targets) {
     const target = nic.targets[address]!;
-    if (isTargetAnswering(world, target, now)) return 'answers';
+    if (isTargetAnswering(env, target, now)) return 'answers';
     if (isSilenceEvidence(target) && !isStillResolving(target, now)) asked.push(target);
   }
   if (asked.length === 0) return 'not-asked';
@@ -173,12 +173,12 @@ export function reportedPingTargetState(
   net: NetState,
   nic: NicState,
 ): PingTargetState {
-  const { world, now } = context;
+  const { env, now } = context;
   const state = pingTargetState(context, net, nic);
   if (state !== 'answers' || net.polling === 'light') return state;
   const latest = Object.values(nic.targets).reduce((at, it) => Math.max(at, it.answeredAt), nic.windowFrom);
   const isPresumed = Object.values(nic.targets).some(({ presumedAt = NEVER }) => presumedAt > latest);
-  return isPresumed && now - latest > world.cluster.timing.pollMisses * fullPollIntervalMs(world) ? 'not-asked' : state;
+  return isPresumed && now - latest > env.cluster.timing.pollMisses * fullPollIntervalMs(env) ? 'not-asked' : state;
 }
 
 /** Returns whether the target's silence counts as evidence. */
@@ -201,10 +201,10 @@ export function isAwaitingFirstTargetReply(nic: NicState, now: Ms): boolean {
  * may have losses of its own.
  */
 export function probesNeeded(context: HealthContextWithoutActions, net: NetState, asked: PingTargetTracker[]): number {
-  const { world } = context;
+  const { env } = context;
   const both = 1 - (1 - worstNetFrameLossRate(context, net)) ** 2;
   const loss = asked.reduce((worst, target) => Math.max(worst, target.lossHeld), both);
-  return Math.max(world.cluster.timing.pollMisses + 1, missedFramesThreshold(world, loss));
+  return Math.max(env.cluster.timing.pollMisses + 1, missedFramesThreshold(env, loss));
 }
 
 /**
@@ -212,8 +212,8 @@ export function probesNeeded(context: HealthContextWithoutActions, net: NetState
  * the target works. An earlier answer does not count, or a failure of the whole network would mark down the NIC that
  * noticed it first.
  */
-export function targetAnsweredPeer({ world, state, now }: HealthContextWithoutActions, nic: NicState): boolean {
-  const { pollMs, nodeTimeoutMs } = world.cluster.timing;
+export function targetAnsweredPeer({ env, state, now }: HealthContextWithoutActions, nic: NicState): boolean {
+  const { pollMs, nodeTimeoutMs } = env.cluster.timing;
   const lastAnswer = Object.values(nic.targets).reduce((latest, it) => Math.max(latest, lastKnownAnswerAt(it)), NEVER);
   const after = Math.max(lastAnswer + 2 * pollMs, now - nodeTimeoutMs - pollMs);
   for (const name in state.peers) if ((state.peers[name]!.targetAt[nic.net] ?? NEVER) > after) return true;
@@ -222,10 +222,10 @@ export function targetAnsweredPeer({ world, state, now }: HealthContextWithoutAc
 
 /** Returns whether a ping target answers through another NIC on the network, on any node. */
 export function targetAnswersElsewhere(context: HealthContextWithoutActions, net: NetState, nic: NicState): boolean {
-  const { world, state, now } = context;
-  const freshAfter = now - 2 * world.cluster.timing.pollMs;
+  const { env, state, now } = context;
+  const freshAfter = now - 2 * env.cluster.timing.pollMs;
   return (
-    net.nics.some((name) => name !== nic.nic && hasAnsweringPingTarget(world, state.nics[name]!, now)) ||
+    net.nics.some((name) => name !== nic.nic && hasAnsweringPingTarget(env, state.nics[name]!, now)) ||
     targetAnsweredPeer(context, nic) ||
     Object.values(net.reports).some((report) => report.target === 'answers' && report.at >= freshAfter)
   );

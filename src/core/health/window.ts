@@ -6,7 +6,7 @@
  * p^n, and n is chosen so that this is below `FALSE_ALARM`. The rate is the worst that any pair of NICs on the network
  * shows in either direction, because one bad cable affects every pair that includes it.
  */
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { Ms } from '../input.js';
 import type { NetState, NicState, PollReceptionFromSender, LossEstimate } from './nic-state.js';
 import type { HealthContextWithoutActions } from './state.js';
@@ -24,19 +24,19 @@ const FORGET = 0.5 ** (1 / 500);
  * Returns the interval between test frames while a fault is suspected (full polling), when they are sent at four times
  * the normal rate.
  */
-export function fullPollIntervalMs(world: NodeContext): Ms {
-  return world.cluster.timing.pollMs / 4;
+export function fullPollIntervalMs(env: NodeEnvironment): Ms {
+  return env.cluster.timing.pollMs / 4;
 }
 
 /** Returns how late a test frame may be during normal, slow polling before it counts as missed. */
-export function pollGraceMs(world: NodeContext): Ms {
-  return fullPollIntervalMs(world);
+export function pollGraceMs(env: NodeEnvironment): Ms {
+  return fullPollIntervalMs(env);
 }
 
 /** Returns how many consecutive frames must be missing to prove a failure at that loss rate. */
-export function missedFramesThreshold(world: NodeContext, loss: number): number {
+export function missedFramesThreshold(env: NodeEnvironment, loss: number): number {
   const p = Math.min(LOSS_MAX, Math.max(LOSS_MIN, loss));
-  return Math.max(world.cluster.timing.pollMisses, Math.ceil(Math.log(FALSE_ALARM) / Math.log(p)));
+  return Math.max(env.cluster.timing.pollMisses, Math.ceil(Math.log(FALSE_ALARM) / Math.log(p)));
 }
 
 /**
@@ -56,14 +56,14 @@ export function updateLossEstimate(loss: LossEstimate, lost: number, lostMax: nu
  * began and may be the faulty NIC.
  */
 function pairLoss(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   nic: NicState,
   reception: PollReceptionFromSender,
 ): number {
   if (reception.at < nic.windowFrom) return reception.lossHeld;
-  const fullMs = fullPollIntervalMs(world);
+  const fullMs = fullPollIntervalMs(env);
   const missing = Math.floor((now - reception.at - fullMs / 2) / fullMs);
-  if (missing < 1 || missing >= world.cluster.timing.pollMisses) return reception.lossHeld;
+  if (missing < 1 || missing >= env.cluster.timing.pollMisses) return reception.lossHeld;
   return Math.max(reception.lossHeld, 1 - (1 - reception.lossNow) * (1 - GAIN) ** missing);
 }
 
@@ -92,13 +92,13 @@ export function worstRecordedFrameLossRate(nic: NicState): number {
  * at the fast rate (full polling).
  */
 export function worstNetFrameLossRate(context: HealthContextWithoutActions, net: NetState): number {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   let worst = 0;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     if (nic.link === 'up') worst = Math.max(worst, worstNicFrameLossRate(context, nic));
   }
-  const freshAfter = now - 10 * world.cluster.timing.pollMs;
+  const freshAfter = now - 10 * env.cluster.timing.pollMs;
   for (const report of Object.values(net.reports))
     if (report.at > freshAfter) worst = Math.max(worst, report.lossPermille / 1000);
   return worst;

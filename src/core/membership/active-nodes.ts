@@ -11,7 +11,7 @@ export const packageCountsByNode = memoizeByObject(({ placements }: ClusterState
   return counts;
 });
 
-export function runsAnyPackage({ world: { jobs } }: MembershipContextWithoutActions): boolean {
+export function runsAnyPackage({ env: { jobs } }: MembershipContextWithoutActions): boolean {
   for (const name in jobs) if (jobs[name]!.state === 'running') return true;
   return false;
 }

@@ -7,7 +7,7 @@ import { isDeepEqual } from '../equality.js';
 import { retainEntries } from '../removed-names.js';
 import type { HealthState } from '../health/state.js';
 import { runsRevision } from '../revision.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearMembershipAlarm } from './alarm.js';
 import { initialArbiterState } from './arbiter.js';
 import { handleCoordinatorDeparture } from './election.js';
@@ -18,27 +18,27 @@ import { publishHeartbeatHeader } from './heartbeat-header.js';
 
 /**
  * Migrates the membership state from the old configuration `before` to the new one, which is already in
- * `context.world`.
+ * `context.env`.
  */
 export function applyConfig(context: MembershipContext, health: HealthState, before: Cluster): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (state.kind === 'off') return;
   state.now = now;
-  if (!keepsLease(world, state, before)) {
+  if (!keepsLease(env, state, before)) {
     if (state.election.role !== 'follower') becomeFollower(context);
     state.lease = { ...state.lease, end: NEVER };
     state.grants = [];
   }
-  state.kind = membershipKind(world, state.record.document);
-  const nodes = otherNodeNames(world);
+  state.kind = membershipKind(env, state.record.document);
+  const nodes = otherNodeNames(env);
   if (state.coordinator !== null && !nodes.includes(state.coordinator))
     handleCoordinatorDeparture(context, state.coordinator);
   for (const byNode of [state.peers, state.pieces, state.fencing.nodes])
-    retainEntries<unknown>(byNode, (node) => node === world.self.name || nodes.includes(node));
+    retainEntries<unknown>(byNode, (node) => node === env.self.name || nodes.includes(node));
   state.outbox = state.outbox.filter(({ to }) => nodes.includes(to));
   if (state.append !== null && !nodes.includes(state.append.node)) state.append = null;
   if (state.election.role === 'coordinator') state.election.roundWanted = true;
-  if (!isDeepEqual(before.fenceAgents, world.cluster.fenceAgents)) delete state.fencing.traits;
+  if (!isDeepEqual(before.fenceAgents, env.cluster.fenceAgents)) delete state.fencing.traits;
   migrateArbiter(context, before);
   // Rebuild the heartbeat header now. It depends on the order of the packages in the file, so no heartbeat may carry
   // the old one.
@@ -52,17 +52,17 @@ export function applyConfig(context: MembershipContext, health: HealthState, bef
  * node that skipped a revision, or rolled back on its own for lack of a coordinator (rule F7), does not know which
  * addresses have changed owner.
  */
-function keepsLease({ cluster, file }: NodeContext, { record }: MembershipState, before: Cluster): boolean {
+function keepsLease({ cluster, file }: NodeEnvironment, { record }: MembershipState, before: Cluster): boolean {
   if (before.digest === cluster.digest) return true;
   const applied = record.document?.file;
   return applied?.before?.digest === before.digest && runsRevision(file, applied);
 }
 
 function migrateArbiter(context: MembershipContext, before: Cluster): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const arbiterOf = ({ quorum }: Cluster): unknown => (typeof quorum === 'object' ? quorum.arbiter : undefined);
-  if (isDeepEqual(arbiterOf(before), arbiterOf(world.cluster))) return;
-  const fresh = initialArbiterState(world);
+  if (isDeepEqual(arbiterOf(before), arbiterOf(env.cluster))) return;
+  const fresh = initialArbiterState(env);
   // Continue the request numbering, so that a late answer from the old arbiter cannot match a request to the new one.
   state.arbiter = fresh && { ...fresh, sequence: state.arbiter?.sequence ?? 0 };
   for (const what of ['foreign', 'lost', 'restored', 'unreachable'] as const)

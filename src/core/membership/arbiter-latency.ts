@@ -6,7 +6,7 @@
  *   0                                        400                                            700          948
  */
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { policyForSkippingArbiterWrite } from './arbiter-yield.js';
 import { ARBITER_VOTER_NAME } from './cluster-state.js';
 import { leaseMs } from './lease-duration.js';
@@ -23,29 +23,29 @@ import {
 const ROUND_TRIPS_TO_WIN = 3;
 
 /** Rule A9: returns how long a request may take. An acknowledgment counts from its send time, so lateness is safe. */
-export function arbiterTimeoutMs({ cluster }: NodeContext): Ms {
+export function arbiterTimeoutMs({ cluster }: NodeEnvironment): Ms {
   return cluster.timing.nodeTimeoutMs;
 }
 
 /** Returns whether an acknowledgment would revive an expired lease so briefly that the addresses would flap. */
-export function isAckTooLateToServe({ world, state, now }: MembershipContextWithoutActions, sentAt: Ms): boolean {
-  const { timing } = world.cluster;
+export function isAckTooLateToServe({ env, state, now }: MembershipContextWithoutActions, sentAt: Ms): boolean {
+  const { timing } = env.cluster;
   return now >= state.lease.end && sentAt + leaseMs(timing) - now < timing.heartbeatMs;
 }
 
-function slowFromMs({ cluster }: NodeContext): Ms {
+function slowFromMs({ cluster }: NodeEnvironment): Ms {
   return cluster.timing.heartbeatMs / 2;
 }
 
 /** Returns whether the last answer took more than half a heartbeat interval. */
-export function wasLastAnswerSlow(world: NodeContext, { tookMs = 0 }: ArbiterState): boolean {
-  return tookMs > slowFromMs(world);
+export function wasLastAnswerSlow(env: NodeEnvironment, { tookMs = 0 }: ArbiterState): boolean {
+  return tookMs > slowFromMs(env);
 }
 
 /** Returns whether the last answer was slow, or the next one will be. */
-export function isArbiterSlow({ world, state, now }: MembershipContextWithoutActions): boolean {
+export function isArbiterSlow({ env, state, now }: MembershipContextWithoutActions): boolean {
   const arbiter = state.arbiter!;
-  return wasLastAnswerSlow(world, arbiter) || now - (arbiter.question?.at ?? now) > slowFromMs(world);
+  return wasLastAnswerSlow(env, arbiter) || now - (arbiter.question?.at ?? now) > slowFromMs(env);
 }
 
 /** Returns whether the arbiter is slow, and its vote and this node's own are a majority. */
@@ -71,8 +71,8 @@ export function isRacingOwnLease(context: MembershipContextWithoutActions): bool
 
 /** Rule A10: removes the random part of the election timeout, which is needless while no third node can campaign. */
 export function hastenElection(context: MembershipContextWithoutActions): void {
-  const { world, state, now } = context;
-  const earliest = state.heardAt + minElectionTimeoutMs(world);
+  const { env, state, now } = context;
+  const earliest = state.heardAt + minElectionTimeoutMs(env);
   if (now < earliest && isRacingOwnLease(context)) state.electAt = Math.min(state.electAt, earliest);
 }
 
@@ -81,12 +81,12 @@ export function hastenElection(context: MembershipContextWithoutActions): void {
  * may still have clients writes early enough to keep its lease.
  */
 export function writePolicyForLatency(
-  world: NodeContext,
+  env: NodeEnvironment,
   arbiter: ArbiterState,
 ): ReturnType<typeof policyForSkippingArbiterWrite> {
-  const policy = policyForSkippingArbiterWrite(world, arbiter);
+  const policy = policyForSkippingArbiterWrite(env, arbiter);
   const { tookMs = 0, reach } = arbiter;
-  if (policy.counts === 'nodes' || !wasLastAnswerSlow(world, arbiter)) return policy;
+  if (policy.counts === 'nodes' || !wasLastAnswerSlow(env, arbiter)) return policy;
   if (reach !== 'doubtful') return { ...policy, freshMs: policy.freshMs + ROUND_TRIPS_TO_WIN * tookMs };
-  return { ...policy, freshMs: Math.min(policy.freshMs, leaseMs(world.cluster.timing) - tookMs - slowFromMs(world)) };
+  return { ...policy, freshMs: Math.min(policy.freshMs, leaseMs(env.cluster.timing) - tookMs - slowFromMs(env)) };
 }

@@ -20,20 +20,20 @@ import {
  * Remembers the coordinator's state when its majority lease expires. A coordinator that has had no majority since it was
  * elected or resumed does not resume, or an arbiter that can only be read would let it remain coordinator.
  */
-export function suspendOffice({ world, state }: MembershipContextWithoutActions, election: CoordinatorState): void {
+export function suspendOffice({ env, state }: MembershipContextWithoutActions, election: CoordinatorState): void {
   const { arbiter, record, heardAt } = state;
-  if (arbiter === null || majorityLeaseEnd(world, state, election) <= election.since) return;
+  if (arbiter === null || majorityLeaseEnd(env, state, election) <= election.since) return;
   const version = clusterStateVersionInRecord(record);
-  arbiter.suspended = { election, term: record.term, version, heardAt, digest: world.cluster.digest };
+  arbiter.suspended = { election, term: record.term, version, heardAt, digest: env.cluster.digest };
 }
 
 /** Returns whether this node has stepped down, and has since seen no other term, state, coordinator or configuration. */
-export function hasSuspendedOffice({ world, state }: MembershipContextWithoutActions): boolean {
+export function hasSuspendedOffice({ env, state }: MembershipContextWithoutActions): boolean {
   const { arbiter, record, heardAt, election } = state;
   const suspended = arbiter?.suspended;
   if (suspended === undefined || election.role === 'coordinator' || suspended.term !== record.term) return false;
   if (compareVersions(suspended.version, clusterStateVersionInRecord(record)) !== 0) return false;
-  return suspended.heardAt === heardAt && suspended.digest === world.cluster.digest;
+  return suspended.heardAt === heardAt && suspended.digest === env.cluster.digest;
 }
 
 /** Resumes if possible. The caller has already adopted any higher term or newer state from the arbiter's answer. */

@@ -13,7 +13,7 @@ import { checkResultOnNode, clientReachability, type ClientReachability } from '
 import type { HealthState } from '../health/state.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import {
   replyTimeoutMs,
   minElectionTimeoutMs,
@@ -52,18 +52,18 @@ export function bestClientReachInOwnPartition(
   context: MembershipContextWithoutActions,
   health: HealthState,
 ): ClientReachability {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { orders } = state.record.document ?? {};
   const isEligible = (node: string): boolean =>
     orders?.haltedNodes.includes(node) !== true &&
     orders?.removedNodes.includes(node) !== true &&
-    (node === world.self.name || isInSamePartition(context, node));
+    (node === env.self.name || isInSamePartition(context, node));
   let best = 0;
-  for (const { nodes, nets, checked } of packageScopes(world.cluster)) {
+  for (const { nodes, nets, checked } of packageScopes(env.cluster)) {
     for (const node of nodes) {
       if (!isEligible(node)) continue;
-      const reaches = nets.map((net) => clientReachability(world, health, node, net, now));
-      if (checked !== null) reaches.push(reachOfService(world, health, node, checked));
+      const reaches = nets.map((net) => clientReachability(env, health, node, net, now));
+      if (checked !== null) reaches.push(reachOfService(env, health, node, checked));
       best = Math.max(best, Math.min(...reaches.map((reach) => RANKS.indexOf(reach)), 2));
       if (best === 2) return 'well';
     }
@@ -72,8 +72,8 @@ export function bestClientReachInOwnPartition(
 }
 
 /** A node that fails a required check, such as a database replica, cannot serve however good its network is. */
-function reachOfService(world: NodeContext, health: HealthState, node: string, pkg: Package): ClientReachability {
-  const failing = checkResultOnNode(world, health, node, pkg.name)?.failing ?? null;
+function reachOfService(env: NodeEnvironment, health: HealthState, node: string, pkg: Package): ClientReachability {
+  const failing = checkResultOnNode(env, health, node, pkg.name)?.failing ?? null;
   if (failing === null) return 'well';
   return pkg.checks![failing]!.required ? 'none' : 'doubtful';
 }
@@ -82,10 +82,10 @@ function reachOfService(world: NodeContext, health: HealthState, node: string, p
  * Returns whether this node is in contact with the peer. A coordinator can tell from the first missing reply, long
  * before the peer counts as lost.
  */
-function isInSamePartition({ world, state, now }: MembershipContextWithoutActions, node: string): boolean {
+function isInSamePartition({ env, state, now }: MembershipContextWithoutActions, node: string): boolean {
   const { election, peers } = state;
   if (election.role !== 'coordinator') return peers[node]?.health === 'alive';
-  return now - (election.answered[node]?.at ?? -Infinity) < replyTimeoutMs(world);
+  return now - (election.answered[node]?.at ?? -Infinity) < replyTimeoutMs(env);
 }
 
 /**
@@ -93,11 +93,11 @@ function isInSamePartition({ world, state, now }: MembershipContextWithoutAction
  * `counts` says whether only the nodes' acknowledgments count, or the arbiter's too.
  */
 export function policyForSkippingArbiterWrite(
-  world: NodeContext,
+  env: NodeEnvironment,
   { reach }: ArbiterState,
 ): { counts: 'all' | 'nodes'; freshMs: Ms } {
-  if (reach === 'well') return { counts: 'nodes', freshMs: replyTimeoutMs(world) };
-  return { counts: 'all', freshMs: GAP_HEARTBEATS * world.cluster.timing.heartbeatMs };
+  if (reach === 'well') return { counts: 'nodes', freshMs: replyTimeoutMs(env) };
+  return { counts: 'all', freshMs: GAP_HEARTBEATS * env.cluster.timing.heartbeatMs };
 }
 
 /**
@@ -106,13 +106,13 @@ export function policyForSkippingArbiterWrite(
  * would let it win the arbiter's vote back from the node that serves.
  */
 export function isArbiterUnusedByCoordinators(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   { record, since }: ArbiterObservation,
 ): boolean {
   const { term, votedFor } = state.record;
   // No other node leads a term that this node stood in or led, unless this node has followed one since (rule H2).
-  const hasClaim = votedFor?.name === world.self.name || state.coordinator === world.self.name;
+  const hasClaim = votedFor?.name === env.self.name || state.coordinator === env.self.name;
   const isOwn = record.term === term && hasClaim && state.append?.term !== term;
-  if (state.arbiter?.reach === 'well' || isOwn) return now - since >= minElectionTimeoutMs(world);
-  return now - Math.max(since, state.heardAt) >= world.cluster.timing.nodeTimeoutMs;
+  if (state.arbiter?.reach === 'well' || isOwn) return now - since >= minElectionTimeoutMs(env);
+  return now - Math.max(since, state.heardAt) >= env.cluster.timing.nodeTimeoutMs;
 }

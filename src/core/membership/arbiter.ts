@@ -4,7 +4,7 @@
  * again.
  */
 import type { Input, Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { advanceCommit, recordAck } from './commit.js';
 import {
   arbiterTimeoutMs,
@@ -66,8 +66,8 @@ export function canArbiterVote({ arbiter }: MembershipState): boolean {
   return arbiter === null || arbiter.lostWrites < 2;
 }
 
-export function initialArbiterState(world: NodeContext): ArbiterState | null {
-  const { quorum } = world.cluster;
+export function initialArbiterState(env: NodeEnvironment): ArbiterState | null {
+  const { quorum } = env.cluster;
   if (typeof quorum !== 'object' || quorum.arbiter === undefined) return null;
   return {
     disk: quorum.arbiter.kind === 'disk' ? initialDiskArbiterState() : null,
@@ -91,7 +91,7 @@ export function initialArbiterState(world: NodeContext): ArbiterState | null {
 }
 
 export function sendArbiterRequest(
-  { world, now, out }: MembershipContext,
+  { env, now, out }: MembershipContext,
   arbiter: ArbiterState,
   request: ArbiterRequest,
   purpose: PendingArbiterRequest['purpose'],
@@ -100,7 +100,7 @@ export function sendArbiterRequest(
   arbiter.question = { id, at: now, request, purpose };
   arbiter.askedAt = now;
   if (!isRead(request)) arbiter.triedAt = now;
-  out.push({ kind: 'ask-arbiter', id, request, withinMs: arbiterTimeoutMs(world) });
+  out.push({ kind: 'ask-arbiter', id, request, withinMs: arbiterTimeoutMs(env) });
 }
 
 function isRead({ ask }: ArbiterRequest): boolean {
@@ -131,12 +131,12 @@ export function wouldArbiterGrantVote(context: MembershipContextWithoutActions):
 }
 
 function needsAnotherRead(context: MembershipContextWithoutActions, seenSince: Ms): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   const arbiter = state.arbiter!;
   // A node that is cut off would begin terms that it cannot win, and depose the coordinator when it returns.
-  if (arbiter.missed > 0 || arbiter.answeredAt < state.heardAt + replyTimeoutMs(world)) return true;
+  if (arbiter.missed > 0 || arbiter.answeredAt < state.heardAt + replyTimeoutMs(env)) return true;
   // Rule A9: a slow arbiter seems idle between two answers even while a coordinator writes, so two answers must agree.
-  return isTieBreakerReadTooOld(context) || (wasLastAnswerSlow(world, arbiter) && arbiter.answeredAt <= seenSince);
+  return isTieBreakerReadTooOld(context) || (wasLastAnswerSlow(env, arbiter) && arbiter.answeredAt <= seenSince);
 }
 
 /**
@@ -144,19 +144,19 @@ function needsAnotherRead(context: MembershipContextWithoutActions, seenSince: M
  * tie-breaker may be far away, so an earlier read can have missed the first write of a coordinator that lost only its
  * link to this node. Campaigning on that read would be safe, but would cause a needless failover.
  */
-function isTieBreakerReadTooOld({ world, state }: MembershipContextWithoutActions): boolean {
-  if (!hasTieBreaker(world)) return false;
+function isTieBreakerReadTooOld({ env, state }: MembershipContextWithoutActions): boolean {
+  if (!hasTieBreaker(env)) return false;
   const { question, askedAt, answeredAt } = state.arbiter!;
-  return (question === null ? askedAt : answeredAt) < state.heardAt + minElectionTimeoutMs(world);
+  return (question === null ? askedAt : answeredAt) < state.heardAt + minElectionTimeoutMs(env);
 }
 
-export function hasTieBreaker({ cluster: { quorum } }: NodeContext): boolean {
+export function hasTieBreaker({ cluster: { quorum } }: NodeEnvironment): boolean {
   return typeof quorum === 'object' && quorum.arbiter?.kind === 'baton';
 }
 
 /** Returns the time at which a request is abandoned, because the driver has not even reported its timeout. */
-function abandonAt(world: NodeContext, { at }: PendingArbiterRequest): Ms {
-  return at + arbiterTimeoutMs(world) + replyTimeoutMs(world);
+function abandonAt(env: NodeEnvironment, { at }: PendingArbiterRequest): Ms {
+  return at + arbiterTimeoutMs(env) + replyTimeoutMs(env);
 }
 
 /** Rule A9: returns whether a write may replace the outstanding request. A disk performs one request after the other. */
@@ -166,13 +166,13 @@ function mayOvertakeRead(context: MembershipContextWithoutActions, { question, s
 
 /** Sends the next arbiter request, if one is due. */
 export function sendNextArbiterRequestIfDue(context: MembershipContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { arbiter, election } = state;
   if (arbiter === null) return;
   countVoteAsAck(context, arbiter);
   noteChange(context, arbiter);
   hastenElection(context);
-  if (arbiter.question !== null && now >= abandonAt(world, arbiter.question)) {
+  if (arbiter.question !== null && now >= abandonAt(env, arbiter.question)) {
     arbiter.question = null;
     arbiter.missed++;
   }
@@ -207,7 +207,7 @@ function requestVote(
   election: Extract<MembershipState['election'], { role: 'candidate' }>,
   arbiter: ArbiterState,
 ): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { term } = state.record;
   const self = selfVoter(context);
   const { seen } = arbiter;
@@ -216,7 +216,7 @@ function requestVote(
   election.askedArbiter = true;
   const purpose = { for: 'vote', term, seenAt: seen.since, retryAt: state.electAt } as const;
   // Rule A9: another attempt would begin a new term, in which the answer no longer counts.
-  state.electAt = Math.max(state.electAt, now + arbiterTimeoutMs(world));
+  state.electAt = Math.max(state.electAt, now + arbiterTimeoutMs(env));
   const request: ArbiterRequest =
     arbiter.disk === null
       ? { ask: 'write', expect: seen.stamp, record: recordWithVote(context, seen.record) }
@@ -286,7 +286,7 @@ function requestAck(context: MembershipContext, election: CoordinatorState, arbi
   return true;
 }
 
-function needsAck({ world, state, now }: MembershipContextWithoutActions, election: CoordinatorState): boolean {
+function needsAck({ env, state, now }: MembershipContextWithoutActions, election: CoordinatorState): boolean {
   const { document, term } = state.record;
   const { seen, lostWrites, triedAt } = state.arbiter!;
   if (document === null || !seen || seen.record.term > term) return false;
@@ -295,12 +295,12 @@ function needsAck({ world, state, now }: MembershipContextWithoutActions, electi
   const arbiter = arbiterVoterKey(state);
   const own = arbiter === null ? undefined : election.acked[arbiter];
   // The arbiter's last acknowledgment is still fresh, so the next one can wait for the next heartbeat.
-  if (own !== undefined && now - own.sentAt < world.cluster.timing.heartbeatMs) return false;
+  if (own !== undefined && now - own.sentAt < env.cluster.timing.heartbeatMs) return false;
   const testEveryMs =
-    state.diskTest && hasTieBreaker(world) ? TIE_BREAKER_WRITE_INTERVAL_MS : ARBITER_WRITE_INTERVAL_MAX_MS;
+    state.diskTest && hasTieBreaker(env) ? TIE_BREAKER_WRITE_INTERVAL_MS : ARBITER_WRITE_INTERVAL_MAX_MS;
   if (own !== undefined && now - own.sentAt >= testEveryMs) return true;
-  if (lostWrites > 0 && now - triedAt >= world.cluster.timing.nodeTimeoutMs) return true;
-  const { counts, freshMs } = writePolicyForLatency(world, state.arbiter!);
+  if (lostWrites > 0 && now - triedAt >= env.cluster.timing.nodeTimeoutMs) return true;
+  const { counts, freshMs } = writePolicyForLatency(env, state.arbiter!);
   return !isQuorum(
     document.voters,
     (voter) => (counts === 'all' || isNode(voter)) && now - (election.acked[voter]?.sentAt ?? NEVER) < freshMs,
@@ -317,13 +317,13 @@ export function initializeArbiter(
   of: (storageId: string) => ClusterState,
   purpose: PendingArbiterRequest['purpose'],
 ): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { disk } = arbiter;
   if (disk !== null) {
     const role = state.election.role === 'coordinator' ? 'coordinator' : 'none';
     return sendArbiterRequest(context, arbiter, buildDiskWrite(context, disk, role, of(disk.storageId)), purpose);
   }
-  const storageId = randomHexWords(world, 4);
+  const storageId = randomHexWords(env, 4);
   const record = { storageId, term: state.record.term, votedFor: null, document: of(storageId), beat: 0 };
   sendArbiterRequest(context, arbiter, { ask: 'create', record }, purpose);
 }
@@ -333,13 +333,13 @@ export function initializeArbiter(
  * change, and as often as possible once the coordinator has been silent for 1.5 heartbeat intervals.
  */
 function nextReadAt(context: MembershipContextWithoutActions, arbiter: ArbiterState): Ms {
-  const { world, state } = context;
-  const steadyStateAt = arbiter.askedAt + world.cluster.timing.nodeTimeoutMs;
+  const { env, state } = context;
+  const steadyStateAt = arbiter.askedAt + env.cluster.timing.nodeTimeoutMs;
   if (state.election.role === 'coordinator') return steadyStateAt;
   // With a slow arbiter, a read before the election timeout would only delay the request that counts.
   const eagerAt = isArbiterSlow(context)
-    ? state.heardAt + minElectionTimeoutMs(world)
-    : Math.min(state.heardAt + replyTimeoutMs(world), readAfterChangeAt(world, arbiter));
+    ? state.heardAt + minElectionTimeoutMs(env)
+    : Math.min(state.heardAt + replyTimeoutMs(env), readAfterChangeAt(env, arbiter));
   return Math.min(steadyStateAt, Math.max(eagerAt, arbiter.pauseUntil));
 }
 
@@ -347,21 +347,21 @@ function nextReadAt(context: MembershipContextWithoutActions, arbiter: ArbiterSt
  * Rule A4: returns the time of the next read after a change, at doubling intervals. A write that this node first saw
  * after the coordinator had failed would count from then, and delay the failover by up to 1.5 heartbeat intervals.
  */
-function readAfterChangeAt({ cluster }: NodeContext, { lastChange, askedAt }: ArbiterState): Ms {
+function readAfterChangeAt({ cluster }: NodeEnvironment, { lastChange, askedAt }: ArbiterState): Ms {
   if (lastChange === undefined) return FAR_FUTURE;
   return lastChange.at + Math.max(cluster.timing.heartbeatMs / 4, 2 * (askedAt - lastChange.at));
 }
 
 /** Returns the times at which an arbiter request may become due. */
 export function arbiterDeadlines(context: MembershipContextWithoutActions): Ms[] {
-  const { world, state } = context;
+  const { env, state } = context;
   const { arbiter, election } = state;
   if (arbiter === null) return [];
   const { question } = arbiter;
-  if (question !== null && !mayOvertakeRead(context, arbiter)) return [abandonAt(world, question)];
-  const deadlines = [question === null ? nextReadAt(context, arbiter) : abandonAt(world, question), arbiter.pauseUntil];
+  if (question !== null && !mayOvertakeRead(context, arbiter)) return [abandonAt(env, question)];
+  const deadlines = [question === null ? nextReadAt(context, arbiter) : abandonAt(env, question), arbiter.pauseUntil];
   if (election.role === 'coordinator') {
-    const { freshMs } = writePolicyForLatency(world, arbiter);
+    const { freshMs } = writePolicyForLatency(env, arbiter);
     deadlines.push(...Object.values(election.acked).map(({ sentAt }) => sentAt + freshMs));
   }
   return deadlines;
@@ -372,7 +372,7 @@ export function handleArbiterAnswer(
   context: MembershipContext,
   { id, answer: given }: Extract<Input, { kind: 'arbiter-answered' }>,
 ): PendingArbiterRequest | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { arbiter } = state;
   const question = arbiter?.question;
   if (!arbiter || !question || question.id !== id) return null;
@@ -383,7 +383,7 @@ export function handleArbiterAnswer(
     state.electAt = Math.min(state.electAt, question.purpose.retryAt ?? FAR_FUTURE);
   // A request that has timed out has already waited longer than the pause.
   const pauseFrom = answer.outcome === 'unknown' ? question.at : now;
-  if (answer.outcome !== 'done' || wasRead) arbiter.pauseUntil = pauseFrom + world.cluster.timing.heartbeatMs / 4;
+  if (answer.outcome !== 'done' || wasRead) arbiter.pauseUntil = pauseFrom + env.cluster.timing.heartbeatMs / 4;
   if (answer.outcome === 'unknown') {
     arbiter.missed++;
     arbiter.trouble = { why: answer.why ?? null, text: answer.text };
@@ -403,7 +403,7 @@ export function handleArbiterAnswer(
     arbiter.missed++;
     arbiter.trouble = { why: 'stale', text: back };
     arbiter.seen = null;
-    arbiter.pauseUntil = now + world.cluster.timing.heartbeatMs / 4;
+    arbiter.pauseUntil = now + env.cluster.timing.heartbeatMs / 4;
     return null;
   }
   arbiter.answeredAt = now;
@@ -412,7 +412,7 @@ export function handleArbiterAnswer(
   // Reset the count of failed writes only for an etcd arbiter, because reading a disk arbiter shows whether a write
   // arrived. A follower never needs to write to etcd, so a successful read resets its count too.
   const hasCoordinator =
-    state.election.role !== 'coordinator' && now - state.coordinatorHeardAt < world.cluster.timing.nodeTimeoutMs;
+    state.election.role !== 'coordinator' && now - state.coordinatorHeardAt < env.cluster.timing.nodeTimeoutMs;
   if (arbiter.disk === null && (!wasRead || hasCoordinator)) arbiter.lostWrites = 0;
   arbiter.trouble = null;
   arbiter.missing = answer.outcome === 'missing';

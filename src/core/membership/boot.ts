@@ -64,11 +64,11 @@ export function endBootWaitIfLeased(context: MembershipContext): void {
  * not wait.
  */
 export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): string[] {
-  const { world, state } = context;
-  if (!state.hasBooted || world.cluster.nodes.length === 1) return [];
+  const { env, state } = context;
+  if (!state.hasBooted || env.cluster.nodes.length === 1) return [];
   const forced = nodesForcedWithoutThisNode(context, document);
   if (forced.length > 0) return forced;
-  const configured = [...eligibleNodeNames(world, document), ...(state.arbiter === null ? [] : [ARBITER_VOTER_NAME])];
+  const configured = [...eligibleNodeNames(env, document), ...(state.arbiter === null ? [] : [ARBITER_VOTER_NAME])];
   const unheard = configured.filter((name) => !isHeard(context, name));
   const isOnlyVoter = isQuorum(document.voters, (voter) => voter === selfVoterKey(context));
   // Half is enough if others vote too, so that two nodes of three can start while their arbiter is down.
@@ -86,8 +86,8 @@ export function nodesForcedWithoutThisNode(
   );
 }
 
-function isHeard({ world, state }: MembershipContextWithoutActions, name: string): boolean {
+function isHeard({ env, state }: MembershipContextWithoutActions, name: string): boolean {
   if (name === ARBITER_VOTER_NAME) return isArbiterReached(state);
   const peer = state.peers[name];
-  return name === world.self.name || (peer?.health === 'alive' && peer.standing !== null);
+  return name === env.self.name || (peer?.health === 'alive' && peer.standing !== null);
 }

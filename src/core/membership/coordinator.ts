@@ -58,7 +58,7 @@ export function becomeCoordinator(
   oldLeasesEnd: Ms,
   document = context.state.record.document,
 ): CoordinatorState {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   state.election = {
     role: 'coordinator',
     since: now,
@@ -82,7 +82,7 @@ export function becomeCoordinator(
     pieced: {},
   };
   state.tries = 0;
-  state.coordinator = world.self.name;
+  state.coordinator = env.self.name;
   state.coordinatorHeardAt = now;
   state.append = null;
   state.answerOwed = false;
@@ -98,7 +98,7 @@ export function handleAppendReply(
   { node, incarnation }: { node: string; incarnation: string },
   message: AppendReplyMessage,
 ): MembershipInputDropReason | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { term, echo, sequence, storageId, version, held } = message;
   if (term > state.record.term) {
     followHigherTerm(context, term);
@@ -108,7 +108,7 @@ export function handleAppendReply(
   const sentAt = sentAtForSequence(state, echo.sequence);
   // Rule C2: the reply must belong to the current term and to this run of the daemon.
   if (election.role !== 'coordinator' || term !== state.record.term) return 'answer-other-term';
-  if (echo.incarnation !== world.incarnation || sentAt === undefined) return 'answer-unasked';
+  if (echo.incarnation !== env.incarnation || sentAt === undefined) return 'answer-unasked';
   recordAck(election, voterKey({ name: node, storageId }), sentAt, version);
   const known = election.answered[node];
   // Keep only the node's newest reply. A reply from a different daemon run (`incarnation`) must be newer, because the
@@ -122,14 +122,14 @@ export function handleAppendReply(
 
 /** Rule D1: counts the acknowledgment toward the majority lease only. The node has stored nothing, and gets no lease. */
 export function handleEarlyAck(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   node: string,
   { term, echo, storageId }: EarlyAckMessage,
 ): MembershipInputDropReason | null {
   const { election, record } = state;
   const sentAt = sentAtForSequence(state, echo.sequence);
   if (election.role !== 'coordinator' || term !== record.term) return 'answer-other-term';
-  if (sentAt === undefined || echo.incarnation !== world.incarnation) return 'answer-unasked';
+  if (sentAt === undefined || echo.incarnation !== env.incarnation) return 'answer-unasked';
   recordAck(election, voterKey({ name: node, storageId }), sentAt, BLANK_VERSION);
   return null;
 }
@@ -145,11 +145,11 @@ function grant(
   echo: { incarnation: string; sequence: number },
   version: StateVersion,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { document, term } = state.record;
-  const { timing } = world.cluster;
-  if (!document || !mayGrantLeases(world, election, document) || !mayActAsCoordinator(context)) return;
-  const durationMs = Math.min(leaseMs(timing), majorityLeaseEnd(world, state, election) - now);
+  const { timing } = env.cluster;
+  if (!document || !mayGrantLeases(env, election, document) || !mayActAsCoordinator(context)) return;
+  const durationMs = Math.min(leaseMs(timing), majorityLeaseEnd(env, state, election) - now);
   if (durationMs < timing.heartbeatMs / 2 || !fencingAllowsLeaseGrant(context, node)) return;
   invalidateFencingOnLeaseGrant(state, node);
   election.leaseBounds[node] = Math.max(
@@ -179,16 +179,16 @@ function grant(
 export function sendAppendRound(
   context: MembershipContextWithoutActions,
   election: CoordinatorState,
-  first = otherNodeNames(context.world),
+  first = otherNodeNames(context.env),
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (state.record.document === null || !mayActAsCoordinator(context)) return;
   election.roundAt = now;
   election.roundWanted = false;
   election.round = nextMessageSequence(context);
   // A partial round must not postpone the retransmission, or many moves in a row would keep the other nodes waiting.
-  const isWhole = first.length === otherNodeNames(world).length;
-  election.repeatAt = Math.min(isWhole ? FAR_FUTURE : election.repeatAt, now + retransmitMs(world));
+  const isWhole = first.length === otherNodeNames(env).length;
+  election.repeatAt = Math.min(isWhole ? FAR_FUTURE : election.repeatAt, now + retransmitMs(env));
   state.answeredAt = now;
   recordAck(election, selfVoterKey(context), now, clusterStateVersionInRecord(state.durable));
   for (const node of first) append(context, election, node);
@@ -199,11 +199,10 @@ export function sendAppendRound(
  * or start an election.
  */
 function repeat(context: MembershipContextWithoutActions, election: CoordinatorState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (!mayActAsCoordinator(context)) return;
-  election.repeatAt = now + retransmitMs(world);
-  for (const node of otherNodeNames(world))
-    if (owesAnswer(state, election, node)) append(context, election, node, true);
+  election.repeatAt = now + retransmitMs(env);
+  for (const node of otherNodeNames(env)) if (owesAnswer(state, election, node)) append(context, election, node, true);
 }
 
 function owesAnswer(state: MembershipState, election: CoordinatorState, node: string): boolean {
@@ -221,10 +220,10 @@ function append(
   node: string,
   isResend = false,
 ): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { document, term } = state.record;
   if (document === null) return;
-  const { heartbeatMs } = world.cluster.timing;
+  const { heartbeatMs } = env.cluster.timing;
   const knows = compareVersions(election.answered[node]?.version ?? BLANK_VERSION, document.version) >= 0;
   const enclosed =
     knows || !isReachable(state, node)
@@ -264,14 +263,14 @@ function encloseState(
 
 /** Runs the coordinator's time-driven work. */
 export function runCoordinator(context: MembershipContext, election: CoordinatorState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   // With `quorum: none`, a node takes office before its term is stored. Its first round cannot begin until then.
   if (state.kind === 'solo' && state.durable?.term !== state.record.term) election.since = now;
   if (now >= stepDownAt(context, election)) {
     suspendOffice(context, election);
     return becomeFollower(context);
   }
-  if (election.roundWanted || now >= election.roundAt + world.cluster.timing.heartbeatMs) {
+  if (election.roundWanted || now >= election.roundAt + env.cluster.timing.heartbeatMs) {
     sendAppendRound(context, election);
     startVoterChangeIfDue(context, election);
   } else if (now >= election.repeatAt) repeat(context, election);
@@ -301,12 +300,12 @@ export function runCoordinator(context: MembershipContext, election: Coordinator
  * needed.
  */
 function endHandovers(context: MembershipContext, election: CoordinatorState): void {
-  const { world, state } = context;
+  const { env, state } = context;
   if (election.given.length === 0) return;
   const document = clusterStateIfChangeable(context);
   if (document === null) return;
   const runs = (name: string, node: string): boolean =>
-    (node === world.self.name ? world.jobs : state.peers[node]?.standing?.jobs)?.[name]?.state === 'running';
+    (node === env.self.name ? env.jobs : state.peers[node]?.standing?.jobs)?.[name]?.state === 'running';
   const done = withoutFinishedHandovers(election, document, runs);
   if (done !== null) appendClusterState(context, election, done, 'settled');
 }
@@ -327,29 +326,29 @@ function endRelays(context: MembershipContext, election: CoordinatorState): void
  * configuration are gone.
  */
 function switchToLocalConfig(context: MembershipContext, election: CoordinatorState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { document } = state.record;
   if (
     document === null ||
-    !needsAdaptingToLocalConfig(world, document) ||
+    !needsAdaptingToLocalConfig(env, document) ||
     now < election.oldLeasesEnd ||
     !isRecordOnDisk(state)
   )
     return;
   if (compareVersions(election.committed, document.version) !== 0) return;
   if (
-    nodesStillInMaintenance(world, state, document).length > 0 ||
+    nodesStillInMaintenance(env, state, document).length > 0 ||
     document.restarts ||
-    isConfigRevisionPendingLocally(world, state)
+    isConfigRevisionPendingLocally(env, state)
   )
     return;
-  appendClusterState(context, election, adaptClusterStateToLocalConfig(world, document), 'cluster-file');
+  appendClusterState(context, election, adaptClusterStateToLocalConfig(env, document), 'cluster-file');
 }
 
 /** Rule Q3: returns the time at which this coordinator steps down unless a majority replies again. */
-export function stepDownAt({ world, state }: MembershipContextWithoutActions, election: CoordinatorState): Ms {
-  const firstRoundEnd = election.since + FIRST_ROUND_FRACTION * world.cluster.timing.nodeTimeoutMs;
-  return Math.max(majorityLeaseEnd(world, state, election), firstRoundEnd);
+export function stepDownAt({ env, state }: MembershipContextWithoutActions, election: CoordinatorState): Ms {
+  const firstRoundEnd = election.since + FIRST_ROUND_FRACTION * env.cluster.timing.nodeTimeoutMs;
+  return Math.max(majorityLeaseEnd(env, state, election), firstRoundEnd);
 }
 
 /**
@@ -357,9 +356,9 @@ export function stepDownAt({ world, state }: MembershipContextWithoutActions, el
  * become free to move (rule C6).
  */
 export function coordinatorDeadlines(context: MembershipContextWithoutActions, election: CoordinatorState): Ms[] {
-  const { world, state } = context;
-  const isOwed = otherNodeNames(world).some((node) => owesAnswer(state, election, node));
-  const nextRoundAt = election.roundAt + world.cluster.timing.heartbeatMs;
+  const { env, state } = context;
+  const isOwed = otherNodeNames(env).some((node) => owesAnswer(state, election, node));
+  const nextRoundAt = election.roundAt + env.cluster.timing.heartbeatMs;
   const deadlines = [
     nextRoundAt,
     isOwed ? election.repeatAt : FAR_FUTURE,
@@ -371,9 +370,9 @@ export function coordinatorDeadlines(context: MembershipContextWithoutActions, e
 }
 
 function followMaintenance(context: MembershipContext, election: CoordinatorState): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const document = state.record.document?.orders.kept ? clusterStateIfChangeable(context) : null;
-  const orders = document && overridesForNextMaintenancePhase(world, state, document);
+  const orders = document && overridesForNextMaintenancePhase(env, state, document);
   if (orders) appendClusterState(context, election, { ...document, orders }, 'kept');
 }
 

@@ -25,16 +25,16 @@ const LONG_ABSENCE_MS: Ms = 600_000;
 
 /** The voters stay as they are if no remaining node runs a package, so that any majority can start the cluster again. */
 export function borrowDepartingVotes(context: MembershipContext, election: CoordinatorState): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { document } = state.record;
   if (election.needsDepartingVotes) election.needsDepartingVotes = false;
   if (state.kind !== 'voting' || document === null || state.leaving) return;
-  const departing = otherNodeNames(world).filter((name) => isDeparting(state, name));
+  const departing = otherNodeNames(env).filter((name) => isDeparting(state, name));
   if (departing.length === 0 || reachesMajority(context, document, departing)) return;
   // An older daemon would not wait for the change.
   if (!departing.every((name) => state.peers[name]!.abilities.keepsServing)) return;
   if (mayBeSiteShutdown(context, document, departing)) return;
-  const names = eligibleNodeNames(world, document).filter((name) => !departing.includes(name));
+  const names = eligibleNodeNames(env, document).filter((name) => !departing.includes(name));
   const staying = answering(context, election).filter(({ name }) => names.includes(name));
   if (!staying.some(({ name }) => packageCountsByNode(document).has(name))) return;
   election.needsDepartingVotes = true;

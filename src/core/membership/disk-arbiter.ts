@@ -36,7 +36,7 @@ import {
   type DiskArbiterLocalState,
   type MembershipContextWithoutActions,
 } from './state.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 
 type DiskWriteRequest = Extract<DiskRequest, { ask: 'put' }>;
 type Blocks = ArbiterDiskReadResult['blocks'];
@@ -67,19 +67,19 @@ export function buildDiskWrite(
   document: ClusterState,
   term = context.state.record.term,
 ): DiskWriteRequest {
-  const { world, state } = context;
+  const { env, state } = context;
   disk.writes++;
   if (role === 'coordinator') disk.beat++;
   if (role === 'candidate') disk.stoodIn = term;
   const { beat, writes } = disk;
-  const block: ArbiterDiskBlock = { term, role, beat, run: runOf(world), writes, version: document.version };
+  const block: ArbiterDiskBlock = { term, role, beat, run: runOf(env), writes, version: document.version };
   // A voter that has lost no state may repair its damaged block, because it stored the content locally before writing
   // it (rule P1).
   const mend = state.record.document !== null && isVoter(state.record.document.voters, selfVoter(context));
   return { ask: 'put', storageId: disk.storageId, block, document, mend };
 }
 
-function runOf({ incarnation }: NodeContext): string {
+function runOf({ incarnation }: NodeEnvironment): string {
   return incarnation.padStart(16, '0').slice(0, 16);
 }
 
@@ -96,9 +96,9 @@ export function writeToRefreshOwnDiskBlock(
   context: MembershipContextWithoutActions,
   arbiter: ArbiterState,
 ): DiskWriteRequest | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { disk, lostWrites, triedAt } = arbiter;
-  const own = disk?.blocks[world.self.name];
+  const own = disk?.blocks[env.self.name];
   const { election, record } = state;
   if (!disk || record.document === null || !isRecordOnDisk(state)) return null;
   // A node may always rewrite its own damaged block, whatever the other blocks show, because it knows what the block
@@ -107,7 +107,7 @@ export function writeToRefreshOwnDiskBlock(
   const mayWrite = newest !== null && compareVersions(clusterStateVersionInRecord(record), newest) >= 0;
   if (own !== null && !mayWrite) return null;
   const self = selfVoter(context);
-  const { nodeTimeoutMs } = world.cluster.timing;
+  const { nodeTimeoutMs } = env.cluster.timing;
   const mayTry = now >= triedAt + nodeTimeoutMs;
   if (!own) {
     if (!mayTry || !isVoter(record.document.voters, self)) return null;
@@ -168,12 +168,12 @@ function unclear(why: ArbiterFailureReason, text: string): DiskWriteResult & { i
  * stays the same as long as no other node has written to the disk as coordinator (rule A4).
  */
 export function diskReadToArbiterResponse(
-  { world, now }: MembershipContextWithoutActions,
+  { env, now }: MembershipContextWithoutActions,
   arbiter: ArbiterState,
   { request }: PendingArbiterRequest,
   given: ArbiterDiskReadResult,
 ): ArbiterRegisterResponse {
-  const self = world.self.name;
+  const self = env.self.name;
   const view = parseView(given);
   const disk = (arbiter.disk ??= initialDiskArbiterState());
   if (view === null) return { outcome: 'unknown', text: 'the data on the arbiter disk is invalid', why: 'damaged' };

@@ -30,9 +30,9 @@ const ALARM = 'ran-twice';
 
 /** Looks for double runs, passes them on, and updates the alarms. It must run before this step's reply is sent. */
 export function reviewDoubleRuns(context: MembershipContext): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { document } = state.record;
-  const packages = exclusivePackages(world.cluster);
+  const packages = exclusivePackages(env.cluster);
   if (document === null || packages.size === 0) return;
   const runs = (state.doubleRuns ??= { lastRuns: {}, unrecorded: {}, noted: {} });
   for (const name of packages.keys()) {
@@ -50,14 +50,14 @@ export function reviewDoubleRuns(context: MembershipContext): void {
 
 /** Returns both nodes, once, if this node had to kill its programs because the package had moved away (rule X6). */
 function findOwnOverlap(
-  { world }: MembershipContextWithoutActions,
+  { env }: MembershipContextWithoutActions,
   { noted }: DoubleRunState,
   name: string,
 ): string[] | null {
-  const other = world.jobs[name]?.ranBeside;
+  const other = env.jobs[name]?.ranBeside;
   if (other === undefined || compareVersions(other.epoch, noted[name] ?? BLANK_VERSION) <= 0) return null;
   noted[name] = other.epoch;
-  return [world.self.name, other.node];
+  return [env.self.name, other.node];
 }
 
 /**
@@ -80,14 +80,14 @@ function findOverlapWithForce(
 }
 
 function noteCurrentRun(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   { lastRuns }: DoubleRunState,
   { placements, version }: ClusterState,
   name: string,
 ): void {
   const node = placements[name]?.node ?? '';
   const peer = state.peers[node];
-  const jobs = node === world.self.name ? world.jobs : peer?.health === 'alive' ? peer.standing?.jobs : undefined;
+  const jobs = node === env.self.name ? env.jobs : peer?.health === 'alive' ? peer.standing?.jobs : undefined;
   const isStarted = jobs?.[name]?.state === 'starting' || jobs?.[name]?.state === 'running';
   if (isStarted && (lastRuns[name]?.node !== node || lastRuns[name].version !== version))
     lastRuns[name] = { node, version };

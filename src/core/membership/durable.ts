@@ -4,7 +4,7 @@
  * only what rules D1 and D2 allow.
  */
 import type { Input, Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import {
   compareVersions,
@@ -43,7 +43,7 @@ export function parseDurableRecord(value: unknown): DurableRecord | null {
 
 /** Loads the durable record at daemon startup. Without a valid record, the node becomes a new voter (rule P2). */
 export function restoreDurableRecord(context: MembershipContext, input: Extract<Input, { kind: 'started' }>): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const found = parseDurableRecord(input.durable);
   if (found !== null) {
     state.record = found;
@@ -51,7 +51,7 @@ export function restoreDurableRecord(context: MembershipContext, input: Extract<
     return;
   }
   state.wasBlank = true;
-  state.record = { storageId: generateStorageId(world), term: 0, votedFor: null, document: null };
+  state.record = { storageId: generateStorageId(env), term: 0, votedFor: null, document: null };
   store(context);
   const damaged = input.damaged || input.durable !== null;
   const cause = damaged ? 'record-damaged' : 'no-record';
@@ -87,7 +87,7 @@ export function isRecordOnDisk(state: MembershipState): boolean {
  * stored it (Ongaro 2014 section 10.2.1). A failing or hanging disk still silences the coordinator, so that another is
  * elected, unless rule D2 applies.
  */
-export function mayActAsCoordinator({ world, state }: MembershipContextWithoutActions): boolean {
+export function mayActAsCoordinator({ env, state }: MembershipContextWithoutActions): boolean {
   const { durable, record, storing, alarms, election } = state;
   if (durable === null || durable.term !== record.term) return false;
   if (durable.votedFor?.name !== record.votedFor?.name || durable.votedFor?.storageId !== record.votedFor?.storageId)
@@ -95,17 +95,17 @@ export function mayActAsCoordinator({ world, state }: MembershipContextWithoutAc
   if (election.role === 'coordinator' && election.outlastsDisk) return true;
   // After a failed write, stay silent until one succeeds, because each retry may hang as well.
   if (alarms['state-not-stored'] !== undefined) return false;
-  const limitMs = Math.max(world.cluster.timing.nodeTimeoutMs, slowDiskAllowanceMs(world, state));
+  const limitMs = Math.max(env.cluster.timing.nodeTimeoutMs, slowDiskAllowanceMs(env, state));
   return storing.every(({ at }) => state.now - at < limitMs);
 }
 
 /** Rule D3: returns how long the next steps of an election may take if every disk is as slow as this node's. */
-function slowDiskAllowanceMs({ cluster }: NodeContext, { writeTookMs = 0 }: MembershipState): Ms {
+function slowDiskAllowanceMs({ cluster }: NodeEnvironment, { writeTookMs = 0 }: MembershipState): Ms {
   return 3 * Math.min(writeTookMs, SLOW_WRITE_MAX_TIMEOUTS * cluster.timing.nodeTimeoutMs);
 }
 
 export function handleDurableWriteResult(
-  { world, state, now, out }: MembershipContext,
+  { env, state, now, out }: MembershipContext,
   { id, failed }: Extract<Input, { kind: 'persisted' }>,
 ): void {
   const done = state.storing.filter((storing) => storing.id <= id);
@@ -116,9 +116,9 @@ export function handleDurableWriteResult(
     state.storedId = done.at(-1)!.id;
     state.writeTookMs = now - done.at(-1)!.at;
     if (state.election.role === 'candidate')
-      state.electAt = Math.max(state.electAt, now + slowDiskAllowanceMs(world, state));
+      state.electAt = Math.max(state.electAt, now + slowDiskAllowanceMs(env, state));
     // A vote has only now left this node, and the candidate needs a moment to count it.
-    else state.electAt = Math.max(state.electAt, now + Math.min(state.writeTookMs, minElectionTimeoutMs(world)));
+    else state.electAt = Math.max(state.electAt, now + Math.min(state.writeTookMs, minElectionTimeoutMs(env)));
     clearMembershipAlarm(state, 'state-not-stored', now, out);
     return;
   }

@@ -32,9 +32,9 @@ const RETRY_BACKOFF_FACTOR = 1.5;
  * if its record is not on disk yet, or if it is a clone whose vote belongs to another machine (`isClone`).
  */
 export function campaignIfDue(context: MembershipContextWithoutActions, isClone: boolean): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (now < state.electAt || state.election.role === 'coordinator') return;
-  state.electAt = now + randomBetween(world, 0.6, 1.5) * retryMs(context);
+  state.electAt = now + randomBetween(env, 0.6, 1.5) * retryMs(context);
   const { document, term } = state.record;
   // A node that ran with `quorum: none` may have been one side of a split brain, and only an operator knows which side
   // is right.
@@ -57,9 +57,9 @@ function undecidedCandidacy({ election }: MembershipState): CandidateState | und
  * Returns the delay between election attempts. It grows with each failure, so that a candidate has time to win even
  * with slow disks and machines.
  */
-function retryMs({ world, state }: MembershipContextWithoutActions): Ms {
-  const promise = minElectionTimeoutMs(world);
-  const longest = Math.max(promise, world.cluster.timing.nodeTimeoutMs);
+function retryMs({ env, state }: MembershipContextWithoutActions): Ms {
+  const promise = minElectionTimeoutMs(env);
+  const longest = Math.max(promise, env.cluster.timing.nodeTimeoutMs);
   return Math.min(promise * RETRY_BACKOFF_FACTOR ** state.tries, longest);
 }
 
@@ -81,12 +81,12 @@ export function isWaitingForPeersAfterBoot(context: MembershipContextWithoutActi
 }
 
 function requestVotes(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   { pre, term, round }: Pick<VoteRequestMessage, 'pre' | 'term' | 'round'>,
 ): void {
   const version = clusterStateVersionInRecord(state.record);
   const { storageId } = state.record;
-  for (const node of otherNodeNames(world))
+  for (const node of otherNodeNames(env))
     enqueueMessage(state, node, { kind: 'ask', pre, term, version, storageId, round });
 }
 
@@ -95,11 +95,11 @@ function isUpToDate(state: MembershipState, version: VoteRequestMessage['version
 }
 
 /** Returns whether a coordinator is active, as far as this voter knows. */
-function hasActiveCoordinator({ world, state, now }: MembershipContextWithoutActions): boolean {
+function hasActiveCoordinator({ env, state, now }: MembershipContextWithoutActions): boolean {
   // Rule O4: another coordinator would rely on a lease that does not bind this node's gate.
   if (state.unleased !== undefined) return true;
-  if (now - state.heardAt < minElectionTimeoutMs(world)) return true;
-  return state.election.role === 'coordinator' && now < majorityLeaseEnd(world, state, state.election);
+  if (now - state.heardAt < minElectionTimeoutMs(env)) return true;
+  return state.election.role === 'coordinator' && now < majorityLeaseEnd(env, state, state.election);
 }
 
 export function handleVoteRequest(context: MembershipContext, node: string, message: VoteRequestMessage): void {
@@ -138,11 +138,11 @@ function handlePreVoteRequest(
   node: string,
   message: VoteRequestMessage,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { term, version, round } = message;
   // Rule D3: the reply would wait for the disk, and could then disturb the election that this node is storing.
   if (!isRecordOnDisk(state)) return;
-  const { heartbeatMs } = world.cluster.timing;
+  const { heartbeatMs } = env.cluster.timing;
   const { election } = state;
   let yes =
     term > state.record.term &&
@@ -151,10 +151,10 @@ function handlePreVoteRequest(
     isUpToDate(state, version);
   if (yes && election.role === 'pre-candidate' && now - election.since < heartbeatMs / 2) {
     const order = compareVersions(version, clusterStateVersionInRecord(state.record));
-    if (order < 0 || (order === 0 && node > world.self.name)) yes = false;
+    if (order < 0 || (order === 0 && node > env.self.name)) yes = false;
     else state.election = { role: 'follower' };
   }
-  if (yes) state.electAt = Math.max(state.electAt, now + randomBetween(world, 0.5, 1) * minElectionTimeoutMs(world));
+  if (yes) state.electAt = Math.max(state.electAt, now + randomBetween(env, 0.5, 1) * minElectionTimeoutMs(env));
   const { record } = state;
   enqueueMessage(state, node, {
     kind: 'reply',
@@ -168,14 +168,14 @@ function handlePreVoteRequest(
 }
 
 export function handleVoteReply(context: MembershipContext, node: string, message: VoteReplyMessage): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { pre, yes, term, storageId, round, ageMs } = message;
   if (term > state.record.term) return followHigherTerm(context, term);
   const { election } = state;
   const voter = voterKey({ name: node, storageId });
   if (pre) {
     if (yes && election.role === 'pre-candidate' && round === election.round) election.yes[voter] = true;
-    if (!yes && round > 0 && now - ageMs > state.heardAt + minElectionTimeoutMs(world))
+    if (!yes && round > 0 && now - ageMs > state.heardAt + minElectionTimeoutMs(env))
       state.peerAnsweredCoordinatorAt = now - ageMs;
     return;
   }
@@ -190,7 +190,7 @@ export function handleVoteReply(context: MembershipContext, node: string, messag
  * coordinator.
  */
 export function tallyVotes(context: MembershipContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { election } = state;
   const { document, term } = state.record;
   if (document === null) return;
@@ -208,7 +208,7 @@ export function tallyVotes(context: MembershipContext): void {
     // Compute when the previous coordinator's leases expire from the latest contact with it that any voter reports
     // (rule E8). Use all votes and not only a quorum, because it is unknown which voter that coordinator relied on.
     const newest = Math.max(...Object.values(election.votes));
-    becomeCoordinator(context, newest + maxLeaseExpiryMs(world, document));
+    becomeCoordinator(context, newest + maxLeaseExpiryMs(env, document));
   }
 }
 
@@ -217,9 +217,9 @@ export function tallyVotes(context: MembershipContext): void {
  * elect another immediately.
  */
 export function handleCoordinatorDeparture(context: MembershipContextWithoutActions, node: string): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (state.coordinator !== node || state.election.role === 'coordinator') return;
-  state.heardAt = Math.min(state.heardAt, now - minElectionTimeoutMs(world));
-  state.electAt = Math.min(state.electAt, now + randomBetween(world, 0, 0.25) * minElectionTimeoutMs(world));
+  state.heardAt = Math.min(state.heardAt, now - minElectionTimeoutMs(env));
+  state.electAt = Math.min(state.electAt, now + randomBetween(env, 0, 0.25) * minElectionTimeoutMs(env));
   if (state.election.role !== 'follower') becomeFollower(context);
 }

@@ -5,7 +5,7 @@
 import { memoizeByObject } from '../computed-once.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { Placement } from './cluster-state.js';
 import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
 import { safeWaitForLeaseExpiryMs } from './lease-duration.js';
@@ -24,7 +24,11 @@ export const exclusivePackages = memoizeByObject(
 );
 
 /** Returns whether an exclusive package is placed on that node and is not confirmed to be released there. */
-export function holdsExclusiveStorage({ cluster }: NodeContext, { record }: MembershipState, node: string): boolean {
+export function holdsExclusiveStorage(
+  { cluster }: NodeEnvironment,
+  { record }: MembershipState,
+  node: string,
+): boolean {
   for (const name of exclusivePackages(cluster).keys()) {
     const placement = record.document?.placements[name];
     if (placement?.node === node && !placement.isLetGo) return true;
@@ -62,7 +66,7 @@ export function watchdogTimeoutForPlacement(cluster: Cluster, name: string): Pic
  * Rule X1c: returns the time by which an owner whose leases expire at `leasesEnd` has either been reset by its watchdog
  * or released everything.
  */
-export function watchdogResetAt({ cluster }: NodeContext, { watchdogMs }: Placement, leasesEnd: Ms): Ms {
+export function watchdogResetAt({ cluster }: NodeEnvironment, { watchdogMs }: Placement, leasesEnd: Ms): Ms {
   return watchdogMs === undefined
     ? FAR_FUTURE
     : leasesEnd + safeWaitForLeaseExpiryMs(WATCHDOG_TIMEOUTS_UNTIL_REBOOT * watchdogMs, cluster.timing);
@@ -72,14 +76,18 @@ export function watchdogResetAt({ cluster }: NodeContext, { watchdogMs }: Placem
  * Rule X2: describes a node that may still have the package although it is not placed there. Returns null if there is
  * none.
  */
-export function describeNodeStillUsingStorage(world: NodeContext, state: MembershipState, name: string): string | null {
+export function describeNodeStillUsingStorage(
+  env: NodeEnvironment,
+  state: MembershipState,
+  name: string,
+): string | null {
   const { document } = state.record;
-  if (document === null || !exclusivePackages(world.cluster).has(name)) return null;
+  if (document === null || !exclusivePackages(env.cluster).has(name)) return null;
   const { node: holder = null, isLetGo } = document.placements[name] ?? {};
-  for (const { name: node } of world.cluster.nodes) {
+  for (const { name: node } of env.cluster.nodes) {
     const peer = state.peers[node];
-    const job = node === world.self.name ? world.jobs[name] : peer?.standing?.jobs[name];
-    const isHeard = node === world.self.name || peer?.health === 'alive' || peer?.health === 'suspect';
+    const job = node === env.self.name ? env.jobs[name] : peer?.standing?.jobs[name];
+    const isHeard = node === env.self.name || peer?.health === 'alive' || peer?.health === 'suspect';
     const cut = document.fences?.[node]?.cut;
     // A node that sends heartbeats has power, even if it was recorded as powered off.
     if (job?.held === false || cut === 'storage' || (cut === 'power' && !isHeard)) continue;
@@ -103,11 +111,11 @@ export function manualFenceHint(node: string): string {
 }
 
 /** Describes what an exclusive package is waiting for while its owner is unreachable. */
-export function describeWaitForStorageRelease(world: NodeContext, placement: Placement, node: string): string {
-  const conditions = storageFenceAgentNames(world.cluster, node).map((agent) => `is fenced by ${agent}`);
+export function describeWaitForStorageRelease(env: NodeEnvironment, placement: Placement, node: string): string {
+  const conditions = storageFenceAgentNames(env.cluster, node).map((agent) => `is fenced by ${agent}`);
   if (placement.watchdogMs !== undefined)
     conditions.push(
-      `is reset by its watchdog, ${Math.ceil(watchdogResetAt(world, placement, 0) / 1000)} s after its lease expires`,
+      `is reset by its watchdog, ${Math.ceil(watchdogResetAt(env, placement, 0) / 1000)} s after its lease expires`,
     );
   const waits =
     conditions.length > 0

@@ -6,7 +6,7 @@ import type { Action } from '../action.js';
 import type { FenceAgent } from '../../config/cluster.js';
 import { logEvent, lastOutputLineAsErrorSuffix, describeAgentOutcome, recordDecision } from '../journal.js';
 import type { AgentOutcome, Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { holdsExclusiveStorage, storageFenceAgentNames } from './exclusive.js';
 import {
   fenceAgentName,
@@ -29,20 +29,20 @@ const RETRY_MAX_MS: Ms = 60_000;
 const OVERDUE_MS: Ms = 2000;
 
 export interface FencingContext {
-  world: NodeContext;
+  env: NodeEnvironment;
   state: MembershipState;
   election: CoordinatorState;
   now: Ms;
   out: Action[];
 }
 
-export function packagesPlacedOn({ world, state }: FencingContext, node: string) {
+export function packagesPlacedOn({ env, state }: FencingContext, node: string) {
   const placements = state.record.document?.placements ?? {};
-  return world.cluster.packages.filter(({ name }) => placements[name]?.node === node);
+  return env.cluster.packages.filter(({ name }) => placements[name]?.node === node);
 }
 
 export function fenceAgentIndexes(
-  { cluster }: NodeContext,
+  { cluster }: NodeEnvironment,
   { fencing }: MembershipState,
   node: string,
   does: FenceOperation['does'],
@@ -64,8 +64,8 @@ export function beginFenceOperation(
   cause: FenceOperation['cause'],
   dueAt: Ms,
 ): void {
-  const { world, state, now } = context;
-  const agents = fenceAgentIndexes(world, state, node, does, cause === 'operator');
+  const { env, state, now } = context;
+  const agents = fenceAgentIndexes(env, state, node, does, cause === 'operator');
   const by = does === 'unfence' ? (state.record.document?.fences?.[node]?.by ?? null) : null;
   const fence: FenceOperation = {
     does,
@@ -92,21 +92,17 @@ export function beginFenceOperation(
     'begun',
     `${node} ${does === 'fence' ? 'is being fenced' : 'is being unfenced'}`,
     {
-      agents: agents.map((i) => fenceAgentName(world.cluster.fenceAgents[i]!)),
+      agents: agents.map((i) => fenceAgentName(env.cluster.fenceAgents[i]!)),
       ...(dueAt > now && { afterMs: dueAt - now }),
     },
   );
   if (fence.phase === 'waiting' && now >= dueAt) runNextFenceAgent(context, node, fence);
 }
 
-export function runNextFenceAgent(
-  { world, state, now, out }: FencingContext,
-  node: string,
-  fence: FenceOperation,
-): void {
+export function runNextFenceAgent({ env, state, now, out }: FencingContext, node: string, fence: FenceOperation): void {
   const { fencing } = state;
   const index = fence.agents[fence.at]!;
-  const agent = world.cluster.fenceAgents[index]!;
+  const agent = env.cluster.fenceAgents[index]!;
   const traits = fencing.traits?.[index];
   const id = `fence ${++fencing.runs}`;
   fence.phase = 'running';
@@ -116,7 +112,7 @@ export function runNextFenceAgent(
   if (fence.isGranted) delete fence.cut;
   fence.isGranted = false;
   const action = effectiveFenceAction(agent, traits);
-  const options = buildFenceAgentRun(world.cluster, agent, fence.does === 'fence' ? action : 'on', node, traits);
+  const options = buildFenceAgentRun(env.cluster, agent, fence.does === 'fence' ? action : 'on', node, traits);
   fence.withinMs = options.withinMs;
   out.push({ kind: 'run-agent', id, ...options });
 }
@@ -128,9 +124,9 @@ export function handleFenceAgentResult(
   outcome: AgentOutcome,
   output: string,
 ): void {
-  const { world, now } = context;
+  const { env, now } = context;
   const index = fence.agents[fence.at]!;
-  const agent = world.cluster.fenceAgents[index]!;
+  const agent = env.cluster.fenceAgents[index]!;
   const isDone = outcome.how === 'exited' && outcome.code === 0;
   const evidence = {
     agent: fenceAgentName(agent),
@@ -169,7 +165,7 @@ export function handleFenceAgentResult(
     index === fence.by ||
     (cut === 'storage' && context.state.record.document?.fences?.[node]?.cut === cut);
   if (!isDone && fence.does === 'unfence' && isFatal) return scheduleRetry(fence, now);
-  fence.at = isDone || effect !== 'gate' ? fence.at + 1 : indexAfterGuardedAgent(world, fence);
+  fence.at = isDone || effect !== 'gate' ? fence.at + 1 : indexAfterGuardedAgent(env, fence);
   fence.phase = 'waiting';
   fence.dueAt = now;
   if (fence.at < fence.agents.length) return;
@@ -180,7 +176,7 @@ export function handleFenceAgentResult(
 
 /** Returns the reason why this agent's success does not complete the fencing, or null if it does. */
 function whyFencingIncomplete(
-  { world, state }: FencingContext,
+  { env, state }: FencingContext,
   node: string,
   fence: FenceOperation,
   agent: FenceAgent,
@@ -188,8 +184,8 @@ function whyFencingIncomplete(
   if (agent.cuts === 'storage')
     return fence.at === fence.agents.length - 1 ? null : 'the node is still connected to the network';
   if (fenceAgentEffectOnAddresses(agent) !== 'node') return 'that agent does not isolate the node';
-  const awaitsCut = fence.cut === undefined && holdsExclusiveStorage(world, state, node);
-  return awaitsCut && storageFenceAgentNames(world.cluster, node).length > 0
+  const awaitsCut = fence.cut === undefined && holdsExclusiveStorage(env, state, node);
+  return awaitsCut && storageFenceAgentNames(env.cluster, node).length > 0
     ? 'the node still has access to the storage'
     : null;
 }
@@ -198,7 +194,7 @@ function whyFencingIncomplete(
  * Returns the position in the list of fence agents at which to continue after a heuristic agent has failed. Such an
  * agent only tests whether fencing may proceed, so the next agent that would really fence is skipped.
  */
-function indexAfterGuardedAgent({ cluster }: NodeContext, { agents, at }: FenceOperation): number {
+function indexAfterGuardedAgent({ cluster }: NodeEnvironment, { agents, at }: FenceOperation): number {
   const gated = agents.findIndex(
     (index, i) => i > at && fenceAgentEffectOnAddresses(cluster.fenceAgents[index]!) !== 'gate',
   );
@@ -227,6 +223,9 @@ export function logFenceEvent(
 }
 
 /** Returns the time from which a running agent counts as timed out. */
-export function fenceAgentOverdueAt({ cluster }: NodeContext, { agents, at, begunAt, withinMs }: FenceOperation): Ms {
+export function fenceAgentOverdueAt(
+  { cluster }: NodeEnvironment,
+  { agents, at, begunAt, withinMs }: FenceOperation,
+): Ms {
   return begunAt + (withinMs ?? cluster.fenceAgents[agents[at]!]?.timeoutMs ?? 0) + OVERDUE_MS;
 }

@@ -7,7 +7,7 @@
  */
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { ClusterState, FenceRecord } from './cluster-state.js';
 import type { MembershipStatus } from '../status.js';
 import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
@@ -19,7 +19,7 @@ import { findPackage } from '../lookup.js';
  * Returns the time until which heartbeats from a fenced node may predate the fencing. Trusting them would make the node
  * seem to return and fail again, so that it would be fenced again while booting.
  */
-export function distrustFencedHeartbeatsUntil({ cluster }: NodeContext, { changedAt }: FenceOperation): Ms {
+export function distrustFencedHeartbeatsUntil({ cluster }: NodeEnvironment, { changedAt }: FenceOperation): Ms {
   return changedAt + cluster.timing.nodeTimeoutMs;
 }
 
@@ -40,12 +40,12 @@ export function unfencedNodeBootGraceEnd(
 }
 
 /** Rules C4 and C6c: returns false while the node is being fenced, because it must get no lease then. */
-export function fencingAllowsLeaseGrant({ world, state, now }: MembershipContextWithoutActions, node: string): boolean {
+export function fencingAllowsLeaseGrant({ env, state, now }: MembershipContextWithoutActions, node: string): boolean {
   const { fencing } = state;
   const fence = fencing.nodes[node];
   if (fence?.does !== 'fence') return true;
   if (fence.phase === 'running') return false;
-  return fence.phase !== 'done' || now >= distrustFencedHeartbeatsUntil(world, fence);
+  return fence.phase !== 'done' || now >= distrustFencedHeartbeatsUntil(env, fence);
 }
 
 /** Rule C6c: records that the node was granted a lease, which invalidates any earlier fencing. */
@@ -58,17 +58,17 @@ export function invalidateFencingOnLeaseGrant({ fencing }: MembershipState, node
  * Rule C6c: returns whether the node was successfully fenced by an operation that began after its last grant, with no
  * grant since. Cutting only its storage does not count, because it still answers clients.
  */
-export function isFenced({ world, state }: MembershipContextWithoutActions, node: string): boolean {
+export function isFenced({ env, state }: MembershipContextWithoutActions, node: string): boolean {
   const fence = state.fencing.nodes[node];
   if (fence?.does !== 'fence' || fence.phase !== 'done' || fence.isGranted) return false;
-  return fence.by === null || world.cluster.fenceAgents[fence.by]?.cuts !== 'storage';
+  return fence.by === null || env.cluster.fenceAgents[fence.by]?.cuts !== 'storage';
 }
 
 /**
  * Returns whether the gate (baton's nftables rules) blocks the virtual IPs of a node without a lease. That is no
  * protection with `quorum: none`, where each node grants its own lease.
  */
-function isGated({ cluster }: NodeContext, { kind }: MembershipState): boolean {
+function isGated({ cluster }: NodeEnvironment, { kind }: MembershipState): boolean {
   return kind === 'voting' && cluster.fence === 'gate';
 }
 
@@ -81,27 +81,27 @@ function hasMac({ resources }: Package): boolean {
 }
 
 /** Returns whether the package must stay on a lost node until that node is fenced, provided that it has fence agents. */
-export function needsFence(world: NodeContext, state: MembershipState, candidate: Package): boolean {
-  return hasMac(candidate) || !isGated(world, state);
+export function needsFence(env: NodeEnvironment, state: MembershipState, candidate: Package): boolean {
+  return hasMac(candidate) || !isGated(env, state);
 }
 
 /**
  * Returns whether the package's addresses may move only after the node is fenced. If the node's nftables gate blocks
  * them without a lease, they wait only until each fence agent has been tried once.
  */
-export function waitsForFence(world: NodeContext, state: MembershipState, name: string, node: string): boolean {
-  const candidate = findPackage(world.cluster, name);
+export function waitsForFence(env: NodeEnvironment, state: MembershipState, name: string, node: string): boolean {
+  const candidate = findPackage(env.cluster, name);
   if (candidate === undefined || state.peers[node]?.health === 'left') return false;
-  if (fenceAgentsForNode(world.cluster, node).length === 0 || !needsFence(world, state, candidate)) return false;
+  if (fenceAgentsForNode(env.cluster, node).length === 0 || !needsFence(env, state, candidate)) return false;
   const fence = state.fencing.nodes[node];
   const hadRound =
     fence?.does === 'fence' && (fence.failures > 0 || (fence.phase === 'done' && fence.cut === 'storage'));
-  return !(isGated(world, state) && hadRound);
+  return !(isGated(env, state) && hadRound);
 }
 
 /** Returns the fencing status of each node, from the coordinator's own operations or else from the cluster state. */
-export function fenceStatuses({ world, state }: MembershipContextWithoutActions): MembershipStatus['fences'] {
-  const { cluster } = world;
+export function fenceStatuses({ env, state }: MembershipContextWithoutActions): MembershipStatus['fences'] {
+  const { cluster } = env;
   const { fencing, record } = state;
   const marked = record.document?.fences ?? {};
   const known = Object.keys(fencing.nodes).filter((node) => !isUnfenced(fencing.nodes[node]!));
@@ -156,7 +156,11 @@ const LOSER_DELAY_MS: Ms = 5000;
  * each other. The node with more packages goes first, and on a tie the one listed first in the configuration. The other
  * does not even make itself coordinator before the delay is over.
  */
-export function fenceRaceDelayMs({ cluster, self }: NodeContext, { kind, record }: MembershipState, node: string): Ms {
+export function fenceRaceDelayMs(
+  { cluster, self }: NodeEnvironment,
+  { kind, record }: MembershipState,
+  node: string,
+): Ms {
   if (kind !== 'solo' || fenceAgentsForNode(cluster, node).length === 0) return 0;
   const placed = Object.values(record.document?.placements ?? {});
   const [mine, its] = [self.name, node].map((name) => placed.filter((one) => one.node === name).length) as [
@@ -175,10 +179,10 @@ type Markable = Pick<ClusterState, 'fences' | 'placements' | 'orders'>;
  * fenced or due to be.
  */
 function desiredFenceRecords(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   { fences: present, placements, orders }: Markable,
 ): ClusterState['fences'] {
-  const { self } = world;
+  const { self } = env;
   const { fencing } = state;
   const removed = orders.removedNodes.filter((name) => Object.values(placements).every(({ node }) => node !== name));
   const marked: Record<string, FenceRecord> = { ...present };

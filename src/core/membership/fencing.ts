@@ -55,21 +55,21 @@ const STARTUP_GRACE_MS: Ms = 10_000;
  * `mayJudgeSilence` is set.
  */
 export function advanceFenceOperations(context: MembershipContext, mayJudgeSilence: boolean): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const { election, fencing, record } = state;
   // Return early only if no fencing is on record. Even without fence agents, an operator may have confirmed that a node
   // is off, and that confirmation must expire with the coordinator's term.
   const isIdle = Object.keys(fencing.nodes).length === 0 && record.document?.fences === undefined;
-  if (world.cluster.fenceAgents.length === 0 && isIdle) return;
+  if (env.cluster.fenceAgents.length === 0 && isIdle) return;
   if (election.role !== 'coordinator' || fencing.term !== record.term) abandon(context);
   if (election.role !== 'coordinator') return watchAsFollower(context);
   if (election.committed.term !== record.term) return;
   fencing.dueSince = null;
-  const asCoordinator: FencingContext = { world, state, election, now, out };
-  for (const node of otherNodeNames(world)) advanceNode(asCoordinator, node, mayJudgeSilence);
+  const asCoordinator: FencingContext = { env, state, election, now, out };
+  for (const node of otherNodeNames(env)) advanceNode(asCoordinator, node, mayJudgeSilence);
   // Process this node's own fencing state too, because a node that was cut off from its disks can be elected, and an
   // operator can unfence the coordinator itself.
-  const self = world.self.name;
+  const self = env.self.name;
   const isUnfencing = fencing.nodes[self]?.phase === 'waiting';
   if (isUnfencing || record.document?.fences?.[self]?.cut === 'storage')
     advanceNode(asCoordinator, self, mayJudgeSilence);
@@ -97,15 +97,15 @@ function abandon({ state, now, out }: MembershipContext): void {
  * Raises an alarm on a node that is not the coordinator while another node remains unfenced. Only the coordinator knows
  * the reason.
  */
-function watchAsFollower({ world, state, now, out }: MembershipContext): void {
+function watchAsFollower({ env, state, now, out }: MembershipContext): void {
   const { fencing, record } = state;
   const marked = Object.entries(record.document?.fences ?? {});
   const due = marked.filter(
-    ([node, { state: is }]) => is === 'due' && fenceAgentsForNode(world.cluster, node).length > 0,
+    ([node, { state: is }]) => is === 'due' && fenceAgentsForNode(env.cluster, node).length > 0,
   );
   fencing.dueSince = due.length === 0 ? null : (fencing.dueSince ?? now);
   if (fencing.dueSince === null) clearMembershipAlarm(state, 'fencing-failed', now, out);
-  else if (now - fencing.dueSince >= 2 * world.cluster.timing.nodeTimeoutMs) {
+  else if (now - fencing.dueSince >= 2 * env.cluster.timing.nodeTimeoutMs) {
     const names = due.map(([node]) => node).join(', ');
     const who = state.coordinator ?? 'none at present';
     raiseMembershipAlarm(
@@ -122,17 +122,16 @@ function watchAsFollower({ world, state, now, out }: MembershipContext): void {
  * Returns the time at which changed fence records get a commit of their own. They wait for one heartbeat interval
  * first, in case they can be committed together with a placement change.
  */
-function recordFencesAt({ world, state }: FencingContext): Ms {
+function recordFencesAt({ env, state }: FencingContext): Ms {
   const newest = Math.max(...Object.values(state.fencing.nodes).map((fence) => fence.changedAt));
-  return newest + world.cluster.timing.heartbeatMs;
+  return newest + env.cluster.timing.heartbeatMs;
 }
 
 function advanceNode(context: FencingContext, node: string, mayJudgeSilence: boolean): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const known = state.fencing.nodes[node];
   if (known?.phase === 'running') {
-    if (now >= fenceAgentOverdueAt(world, known))
-      handleFenceAgentResult(context, node, known, { how: 'timed-out' }, '');
+    if (now >= fenceAgentOverdueAt(env, known)) handleFenceAgentResult(context, node, known, { how: 'timed-out' }, '');
     return;
   }
   const isDue = mayStartFencing(context, node, known) && isToBeFenced(context, node);
@@ -158,11 +157,11 @@ function nextAgentAt(context: FencingContext, node: string, { does, dueAt }: Fen
  * Returns the time from which the node has been silent for `nodeTimeout`, if nothing more arrives. `nodeLostAt` alone
  * does not prove that: it counts from the node's last answer, and is shorter under a new coordinator.
  */
-function earliestFenceAt({ world, state, election }: FencingContext, node: string): Ms {
-  const { nodeTimeoutMs } = world.cluster.timing;
+function earliestFenceAt({ env, state, election }: FencingContext, node: string): Ms {
+  const { nodeTimeoutMs } = env.cluster.timing;
   // Until the old leases end, the node may have been in contact with the previous coordinator, the other voters or the
   // arbiter. If it were rebooted sooner, it could also get a lease from that coordinator and mount the storage again.
-  const lostAt = Math.max(nodeLostAt(world, state, election, node), election.oldLeasesEnd);
+  const lostAt = Math.max(nodeLostAt(env, state, election, node), election.oldLeasesEnd);
   const { health, heardAt, steadyAt } = state.peers[node] ?? { health: 'unheard', heardAt: NEVER, steadyAt: NEVER };
   switch (health) {
     case 'lost':
@@ -191,16 +190,16 @@ function mayStartFencing({ state, now }: FencingContext, node: string, known: Fe
  * Returns whether the node is lost according to rule C6b: silent for `nodeTimeout`, or since a new coordinator's
  * election. A node that stopped cleanly also counts if it may still use exclusive storage.
  */
-function isSilent({ world, state, election, now }: FencingContext, node: string): boolean {
-  if (node === world.self.name) return false;
-  const hasLeft = state.peers[node]?.health === 'left' && !holdsExclusiveStorage(world, state, node);
-  return !hasLeft && now >= nodeLostAt(world, state, election, node);
+function isSilent({ env, state, election, now }: FencingContext, node: string): boolean {
+  if (node === env.self.name) return false;
+  const hasLeft = state.peers[node]?.health === 'left' && !holdsExclusiveStorage(env, state, node);
+  return !hasLeft && now >= nodeLostAt(env, state, election, node);
 }
 
 function isToBeFenced(context: FencingContext, node: string): boolean {
-  const { world, state, election, now } = context;
-  if (fenceAgentsForNode(world.cluster, node).length === 0 || !isSilent(context, node)) return false;
-  if (now < earliestFenceAt(context, node) || now >= majorityLeaseEnd(world, state, election)) return false;
+  const { env, state, election, now } = context;
+  if (fenceAgentsForNode(env.cluster, node).length === 0 || !isSilent(context, node)) return false;
+  if (now < earliestFenceAt(context, node) || now >= majorityLeaseEnd(env, state, election)) return false;
   if (isRemoved(context, node) || hasOtherFile(context, node)) return false;
   if (state.record.document !== null && isPlacementFrozen(state.record.document.orders)) return false;
   const placed = packagesPlacedOn(context, node);
@@ -210,7 +209,7 @@ function isToBeFenced(context: FencingContext, node: string): boolean {
   // A node that sends heartbeats but does not answer, or was never seen, is fenced only if nothing else can release its
   // packages.
   if (health === 'alive' || (health === 'unheard' && !isDue))
-    return holdsExclusiveStorage(world, state, node) || placed.some((each) => needsFence(world, state, each));
+    return holdsExclusiveStorage(env, state, node) || placed.some((each) => needsFence(env, state, each));
   return placed.length > 0 || state.kind === 'solo' || isDue;
 }
 
@@ -244,9 +243,9 @@ function isRemoved(context: FencingContext, node: string): boolean {
  * Returns the time at which to start fencing the node. With `quorum: none`, one node waits so that the two do not fence
  * each other, but a node that has made itself coordinator has already waited.
  */
-function fenceStartAt({ world, state, now }: FencingContext, node: string): Ms {
-  const context = fenceRaceDelayMs(world, state, node);
-  const silentSince = (state.peers[node]?.heardAt ?? now) + world.cluster.timing.nodeTimeoutMs;
+function fenceStartAt({ env, state, now }: FencingContext, node: string): Ms {
+  const context = fenceRaceDelayMs(env, state, node);
+  const silentSince = (state.peers[node]?.heardAt ?? now) + env.cluster.timing.nodeTimeoutMs;
   return context === 0 ? now : Math.max(now, silentSince + context);
 }
 
@@ -255,21 +254,20 @@ function fenceStartAt({ world, state, now }: FencingContext, node: string): Ms {
  * placed on it.
  */
 function isBack(context: FencingContext, node: string): boolean {
-  const { world, state, now } = context;
-  const { health, standing } =
-    node === world.self.name ? { health: 'alive', standing: world } : (state.peers[node] ?? {});
+  const { env, state, now } = context;
+  const { health, standing } = node === env.self.name ? { health: 'alive', standing: env } : (state.peers[node] ?? {});
   const fence = state.fencing.nodes[node];
-  if (fence !== undefined && now < distrustFencedHeartbeatsUntil(world, fence)) return false;
+  if (fence !== undefined && now < distrustFencedHeartbeatsUntil(env, fence)) return false;
   if (health !== 'alive' || !standing || isSilent(context, node)) return false;
   const placed = packagesPlacedOn(context, node).map(({ name }) => name);
-  return packageNames(world).every((name) => standing.jobs[name]?.held === false || placed.includes(name));
+  return packageNames(env).every((name) => standing.jobs[name]?.held === false || placed.includes(name));
 }
 
 function isToBeUnfenced(context: FencingContext, node: string): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   const mark = state.record.document?.fences?.[node];
   if (mark === undefined || !isBack(context, node)) return false;
-  const by = mark.by === undefined ? undefined : world.cluster.fenceAgents[mark.by];
+  const by = mark.by === undefined ? undefined : env.cluster.fenceAgents[mark.by];
   if (by === undefined || !canUnfenceRemotely(by, state.fencing.traits?.[mark.by!])) return true;
   return by.unfence === 'heard';
 }
@@ -287,27 +285,27 @@ function giveUp(context: FencingContext, node: string, fence: FenceOperation): v
 
 /** Handles the result of a fence agent. */
 export function handleFenceAgentExited(
-  { world, state, now, out }: MembershipContext,
+  { env, state, now, out }: MembershipContext,
   { id, outcome, output }: Extract<Input, { kind: 'agent-exited' }>,
 ): void {
   const { election } = state;
   const found = Object.entries(state.fencing.nodes).find(([, { run }]) => run === id);
   // Drop the result of an agent that was started in an earlier term as coordinator.
   if (found === undefined || election.role !== 'coordinator') return countDroppedInput(state, 'agent-unknown');
-  handleFenceAgentResult({ world, state, election, now, out }, found[0], found[1], outcome, output);
+  handleFenceAgentResult({ env, state, election, now, out }, found[0], found[1], outcome, output);
 }
 
-function reviewAlarms({ world, state, now, out }: FencingContext): void {
+function reviewAlarms({ env, state, now, out }: FencingContext): void {
   const failing = (does: FenceOperation['does']): [string, FenceOperation][] =>
     Object.entries(state.fencing.nodes).filter(
       ([, fence]) => fence.does === does && fence.failures > 0 && fence.phase !== 'done',
     );
   const fenceFailures = failing('fence').map(([node, { text }]) => {
     const placements = state.record.document?.placements ?? {};
-    const waiting = packageNames(world).filter(
+    const waiting = packageNames(env).filter(
       (name) =>
         placements[name]?.node === node &&
-        (exclusivePackages(world.cluster).has(name) || waitsForFence(world, state, name, node)),
+        (exclusivePackages(env.cluster).has(name) || waitsForFence(env, state, name, node)),
     );
     return `${node} could not be fenced: ${text}${waiting.length > 0 ? `. Until it is fenced, ${waiting.join(', ')} cannot fail over. ${manualFenceHint(node)}` : ''}`;
   });
@@ -323,12 +321,12 @@ function reviewAlarms({ world, state, now, out }: FencingContext): void {
  * silent.
  */
 export function hasNodeAwaitingFencing(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   election: CoordinatorState,
 ): boolean {
-  if (world.cluster.fenceAgents.length === 0 || election.committed.term !== state.record.term) return false;
-  const context: FencingContext = { world, state, election, now, out: [] };
-  return otherNodeNames(world).some((node) => {
+  if (env.cluster.fenceAgents.length === 0 || election.committed.term !== state.record.term) return false;
+  const context: FencingContext = { env, state, election, now, out: [] };
+  return otherNodeNames(env).some((node) => {
     const fence = state.fencing.nodes[node];
     if (mayStartFencing(context, node, fence)) return isToBeFenced(context, node);
     const isBetweenAgents = fence?.does === 'fence' && (fence.phase === 'waiting' || fence.phase === 'failed');
@@ -338,12 +336,12 @@ export function hasNodeAwaitingFencing(
 
 /** Returns the times at which fencing work becomes due without any input. */
 export function fencingDeadlines(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   election: CoordinatorState,
 ): Ms[] {
-  if (world.cluster.fenceAgents.length === 0 || state.fencing.term !== state.record.term) return [];
-  const context: FencingContext = { world, state, election, now, out: [] };
-  return otherNodeNames(world).flatMap((node) => {
+  if (env.cluster.fenceAgents.length === 0 || state.fencing.term !== state.record.term) return [];
+  const context: FencingContext = { env, state, election, now, out: [] };
+  return otherNodeNames(env).flatMap((node) => {
     const fence = state.fencing.nodes[node];
     if (fence === undefined || fence.phase === 'done') {
       const silent = earliestFenceAt(context, node);
@@ -353,10 +351,10 @@ export function fencingDeadlines(
         silent,
         recordFencesAt(context),
         unfencedNodeBootGraceEnd(state, node, fence),
-        ...(isHeard ? [distrustFencedHeartbeatsUntil(world, fence)] : []),
+        ...(isHeard ? [distrustFencedHeartbeatsUntil(env, fence)] : []),
       ];
     }
-    return [fence.phase === 'running' ? fenceAgentOverdueAt(world, fence) : nextAgentAt(context, node, fence)];
+    return [fence.phase === 'running' ? fenceAgentOverdueAt(env, fence) : nextAgentAt(context, node, fence)];
   });
 }
 
@@ -364,16 +362,16 @@ export function fencingDeadlines(
  * Records an operator's confirmation that the node is off, which counts like a fence agent's success. Returns the
  * reason for a refusal, or null.
  */
-export function confirmFencedByOperator({ world, state, now, out }: MembershipContext, node: string): string | null {
+export function confirmFencedByOperator({ env, state, now, out }: MembershipContext, node: string): string | null {
   const { election } = state;
   if (election.role !== 'coordinator') return 'this node is no longer the coordinator. Try again';
-  const context: FencingContext = { world, state, election, now, out };
+  const context: FencingContext = { env, state, election, now, out };
   const { run } = state.fencing.nodes[node] ?? { run: null };
   if (run !== null) out.push({ kind: 'end-agent', id: run });
   beginFenceOperation(context, node, 'fence', 'operator', now + 1);
   const fence = state.fencing.nodes[node]!;
   fence.phase = 'done';
-  if (exclusivePackages(world.cluster).size > 0) fence.cut = 'power';
+  if (exclusivePackages(env.cluster).size > 0) fence.cut = 'power';
   logFenceEvent(context, node, fence, 'done', `an operator confirmed that ${node} is powered off`, {});
   return null;
 }
@@ -385,7 +383,7 @@ export function confirmFencedByOperator({ world, state, now, out }: MembershipCo
 function mayHaveOldMounts(context: FencingContext, node: string): boolean {
   const mark = context.state.record.document?.fences?.[node];
   if (mark?.cut !== 'storage' || isBack(context, node)) return false;
-  const wasTurnedOff = mark.by === undefined || context.world.cluster.fenceAgents[mark.by]?.cuts === 'power';
+  const wasTurnedOff = mark.by === undefined || context.env.cluster.fenceAgents[mark.by]?.cuts === 'power';
   return !(mark.state === 'done' && wasTurnedOff && isSilent(context, node));
 }
 
@@ -393,14 +391,14 @@ function mayHaveOldMounts(context: FencingContext, node: string): boolean {
  * Starts to unfence a node at an operator's request, whether or not it is reachable. Returns the reason for a refusal,
  * or null.
  */
-export function unfence({ world, state, now, out }: MembershipContext, node: string): string | null {
+export function unfence({ env, state, now, out }: MembershipContext, node: string): string | null {
   const { election } = state;
   if (election.role !== 'coordinator') return 'this node is no longer the coordinator. Try again';
-  if (fenceAgentIndexes(world, state, node, 'unfence', true).length === 0)
+  if (fenceAgentIndexes(env, state, node, 'unfence', true).length === 0)
     return `${node} has no fence agent that the coordinator can use to unfence it`;
   if (state.fencing.nodes[node]?.phase === 'running')
     return `a fence agent is still running for ${node}. Try again in a moment`;
-  const context: FencingContext = { world, state, election, now, out };
+  const context: FencingContext = { env, state, election, now, out };
   if (mayHaveOldMounts(context, node))
     return `${node} may still have the shared storage mounted, so its storage access stays blocked. Reboot ${node} first`;
   beginFenceOperation(context, node, 'unfence', 'operator', now);

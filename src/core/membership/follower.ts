@@ -8,7 +8,7 @@ import {
   decodeMembershipMessage,
 } from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { compareVersions, newerVersion, parseClusterState, type ClusterState } from './cluster-state.js';
 import { adoptClusterState, isRecordOnDisk } from './durable.js';
 import { becomeFollower, followHigherTerm, resetElectionTimer } from './role.js';
@@ -74,9 +74,9 @@ export function handleAppend(
  * Rule D1: keeps the coordinator in office while a slow or failing disk holds up the reply. The coordinator repeats its
  * append until the reply arrives, so no timer is needed.
  */
-function acknowledgeEarly({ world, state, now }: MembershipContext, node: string, echo: AnsweredMessageId): void {
+function acknowledgeEarly({ env, state, now }: MembershipContext, node: string, echo: AnsweredMessageId): void {
   const { durable, record, storing, alarms } = state;
-  const isLate = now - (storing[0]?.at ?? now) >= retransmitMs(world) || alarms['state-not-stored'] !== undefined;
+  const isLate = now - (storing[0]?.at ?? now) >= retransmitMs(env) || alarms['state-not-stored'] !== undefined;
   if (!isLate || durable?.term !== record.term) return;
   enqueueWithoutWaitingForDisk(state, node, {
     kind: 'early-ack',
@@ -147,14 +147,14 @@ function adoptFoundingState(context: MembershipContext, document: ClusterState):
  * Returns the packages that have or may have a floating address in the kernel. A package that has not been checked yet
  * counts as held.
  */
-export function packagesWithAddressesOnHost(world: NodeContext): string[] {
-  return packageNames(world).filter((name) => world.jobs[name]?.held ?? true);
+export function packagesWithAddressesOnHost(env: NodeEnvironment): string[] {
+  return packageNames(env).filter((name) => env.jobs[name]?.held ?? true);
 }
 
 /** Returns whether `names` lists exactly the packages that this node holds. */
-export function matchesPackagesHeldLocally(world: NodeContext, names: readonly string[]): boolean {
+export function matchesPackagesHeldLocally(env: NodeEnvironment, names: readonly string[]): boolean {
   let at = 0;
-  for (const name of packageNames(world)) if ((world.jobs[name]?.held ?? true) && names[at++] !== name) return false;
+  for (const name of packageNames(env)) if ((env.jobs[name]?.held ?? true) && names[at++] !== name) return false;
   return at === names.length;
 }
 
@@ -162,8 +162,8 @@ export function matchesPackagesHeldLocally(world: NodeContext, names: readonly s
  * Returns whether a package that the last reply reported as held has been released. If so, the coordinator is notified
  * immediately (rule C6a).
  */
-function hasReleasedPackage({ world, state }: MembershipContextWithoutActions): boolean {
-  return state.saidHeld.some((name) => world.jobs[name]?.held === false);
+function hasReleasedPackage({ env, state }: MembershipContextWithoutActions): boolean {
+  return state.saidHeld.some((name) => env.jobs[name]?.held === false);
 }
 
 /**
@@ -171,18 +171,18 @@ function hasReleasedPackage({ world, state }: MembershipContextWithoutActions): 
  * disk.
  */
 export function sendAppendReply(context: MembershipContextWithoutActions): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { append } = state;
   if (append === null || append.term !== state.record.term || state.election.role !== 'follower') return;
   const isNew = state.answerOwed || hasReleasedPackage(context);
   if (!isRecordOnDisk(state) || !(isNew || now >= nextReplyRetransmitAt(context))) return;
   // After two nodes were coordinators at once, the one that steps down replies to the other only when it has removed
   // all its floating addresses.
-  if (state.yields && packagesWithAddressesOnHost(world).some((name) => !world.jobs[name]?.isUnreachable)) return;
+  if (state.yields && packagesWithAddressesOnHost(env).some((name) => !env.jobs[name]?.isUnreachable)) return;
   state.yields = false;
   state.answerOwed = false;
   state.ungrantedSince = now;
-  state.saidHeld = packagesWithAddressesOnHost(world);
+  state.saidHeld = packagesWithAddressesOnHost(env);
   const sequence = nextMessageSequence(context);
   const { node, incarnation, sequence: appendSequence, term } = append;
   const message: MembershipMessage = {
@@ -198,23 +198,23 @@ export function sendAppendReply(context: MembershipContextWithoutActions): void 
 }
 
 /** Returns how long to wait for a reply to an append, or for a grant after a reply, before the message counts as lost. */
-export function retransmitMs({ cluster }: NodeContext): Ms {
+export function retransmitMs({ cluster }: NodeEnvironment): Ms {
   return cluster.timing.heartbeatMs / 4;
 }
 
 /** Returns the time at which to repeat the reply because no grant has arrived. Repeats stop when the next round is due. */
-export function nextReplyRetransmitAt({ world, state }: MembershipContextWithoutActions): Ms {
+export function nextReplyRetransmitAt({ env, state }: MembershipContextWithoutActions): Ms {
   const { ungrantedSince, heardAt } = state;
-  const at = (ungrantedSince ?? FAR_FUTURE) + retransmitMs(world);
-  return at < heardAt + world.cluster.timing.heartbeatMs ? at : FAR_FUTURE;
+  const at = (ungrantedSince ?? FAR_FUTURE) + retransmitMs(env);
+  return at < heardAt + env.cluster.timing.heartbeatMs ? at : FAR_FUTURE;
 }
 
 /**
  * Returns the sequence number for an append or reply that is sent now, and records the time. Records older than one
  * lease duration are useless and are discarded.
  */
-export function nextMessageSequence({ world, state, now }: MembershipContextWithoutActions): number {
-  const oldest = now - leaseMs(world.cluster.timing);
+export function nextMessageSequence({ env, state, now }: MembershipContextWithoutActions): number {
+  const oldest = now - leaseMs(env.cluster.timing);
   while (state.sent.length > 0 && state.sent[0]!.at < oldest) state.sent.shift();
   const sequence = ++state.sequence;
   state.sent.push({ sequence, at: now });

@@ -1,6 +1,6 @@
 /** Forms a new cluster, and lets an operator force a cluster to run without its majority (rule P3). */
 import type { Cause } from '../cause.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { arbiterVoterKey, initializeArbiter, canArbiterVote } from './arbiter.js';
 import { endBootWait, votersAwaitedAfterBoot } from './boot.js';
 import { localConfigDigestAndLeaseExpiry } from './lease-config.js';
@@ -36,62 +36,61 @@ const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], re
  * Returns the nodes that prevent a new cluster from being formed, because they are absent or already have a cluster
  * state.
  */
-export function nodesBlockingFormation({ world, state }: MembershipContextWithoutActions): string[] {
-  return otherNodeNames(world).filter((node) => {
+export function nodesBlockingFormation({ env, state }: MembershipContextWithoutActions): string[] {
+  return otherNodeNames(env).filter((node) => {
     const { health, standing } = state.peers[node] ?? {};
     return health !== 'alive' || !standing || standing.version.term >= 0;
   });
 }
 
-export function initialClusterState(world: NodeContext, version: StateVersion, voters: Voter[]): ClusterState {
+export function initialClusterState(env: NodeEnvironment, version: StateVersion, voters: Voter[]): ClusterState {
   const nowhere = { node: null, epoch: version, state: 'run' as const };
-  const placements = Object.fromEntries(packageNames(world).map((name) => [name, nowhere]));
+  const placements = Object.fromEntries(packageNames(env).map((name) => [name, nowhere]));
   return {
     version,
     voters: { next: voters },
     placements,
     orders: NO_ORDERS,
-    ...localConfigDigestAndLeaseExpiry(world),
+    ...localConfigDigestAndLeaseExpiry(env),
   };
 }
 
 /** Forms the cluster if this node has the lowest name, every node is present and has no state, and the arbiter is empty. */
 export function formClusterIfAllPresent(context: MembershipContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (state.record.document !== null || !isRecordOnDisk(state)) return;
-  if (otherNodeNames(world).some((node) => node < world.self.name) || nodesBlockingFormation(context).length > 0)
-    return;
+  if (otherNodeNames(env).some((node) => node < env.self.name) || nodesBlockingFormation(context).length > 0) return;
   const voters = presentVoters(context);
   const { arbiter } = state;
   if (arbiter === null) {
-    adoptClusterState(context, initialClusterState(world, { term: 0, revision: 0 }, voters));
+    adoptClusterState(context, initialClusterState(env, { term: 0, revision: 0 }, voters));
     return logClusterFormed(context, 'all-present');
   }
   if (!arbiter.missing || arbiter.question !== null || now < arbiter.pauseUntil) return;
   const first = (storageId: string): ClusterState =>
-    initialClusterState(world, { term: 0, revision: 0 }, [...voters, { name: ARBITER_VOTER_NAME, storageId }]);
+    initialClusterState(env, { term: 0, revision: 0 }, [...voters, { name: ARBITER_VOTER_NAME, storageId }]);
   // Write the first cluster state to the arbiter. This node then adopts it from the arbiter's answer, like every other
   // node that reads it.
   initializeArbiter(context, arbiter, first, { for: 'formation' });
 }
 
-export function logClusterFormed({ world, state, now, out }: MembershipContext, cause: Cause): void {
+export function logClusterFormed({ env, state, now, out }: MembershipContext, cause: Cause): void {
   const { document } = state.record;
   const voters = document?.voters.next.map(({ name }) => name) ?? [];
   const evidence = {
     version: formatStateVersion(clusterStateVersionInRecord(state.record)),
     voters,
-    by: world.self.name,
+    by: env.self.name,
   };
   out.push({ kind: 'journal', entry: { at: now, event: 'formed', cause, evidence } });
-  state.electAt = Math.min(state.electAt, now + world.cluster.timing.heartbeatMs);
+  state.electAt = Math.min(state.electAt, now + env.cluster.timing.heartbeatMs);
 }
 
 /** Returns the eligible voters that are present: this node and the live peers that have not been removed. */
 function presentVoters(context: MembershipContextWithoutActions): Voter[] {
-  const { world, state } = context;
+  const { env, state } = context;
   const removed = state.record.document?.orders.removedNodes ?? [];
-  const peers = otherNodeNames(world).flatMap((name) => {
+  const peers = otherNodeNames(env).flatMap((name) => {
     const { health, standing } = state.peers[name] ?? {};
     return health === 'alive' && standing ? [{ name, storageId: standing.storageId }] : [];
   });
@@ -104,12 +103,12 @@ function presentVoters(context: MembershipContextWithoutActions): Voter[] {
  * Sends the first cluster state to its voters that have no state yet. Every node that has it does so until there is a
  * coordinator.
  */
-export function distributeInitialState({ world, state, now }: MembershipContextWithoutActions): void {
+export function distributeInitialState({ env, state, now }: MembershipContextWithoutActions): void {
   const document = state.durable?.document;
   if (!document || document.version.revision !== 0 || state.election.role === 'coordinator' || !isRecordOnDisk(state))
     return;
   if (now < state.spreadAt) return;
-  const { heartbeatMs } = world.cluster.timing;
+  const { heartbeatMs } = env.cluster.timing;
   for (const { name, storageId } of document.voters.next) {
     const { health, standing } = state.peers[name] ?? {};
     if (health !== 'alive' || standing?.storageId !== storageId || standing.version.term >= 0) continue;
@@ -125,18 +124,18 @@ export function distributeInitialState({ world, state, now }: MembershipContextW
 const UNELECTED_TIMEOUTS = 10;
 
 /** Returns the reason why the cluster may not be force-started now, or null if it may. */
-export function whyForceStartIsRefused({ world, state, now }: MembershipContextWithoutActions): string | null {
-  const { nodeTimeoutMs } = world.cluster.timing;
+export function whyForceStartIsRefused({ env, state, now }: MembershipContextWithoutActions): string | null {
+  const { nodeTimeoutMs } = env.cluster.timing;
   const { election, coordinator } = state;
   const hasCoordinator =
     election.role !== 'coordinator' && now - (coordinator === null ? NEVER : state.coordinatorHeardAt) < nodeTimeoutMs;
-  if (hasCoordinator || (election.role === 'coordinator' && now < majorityLeaseEnd(world, state, election)))
-    return `--force is not needed: the cluster has a quorum, and ${coordinator ?? world.self.name} is its coordinator`;
+  if (hasCoordinator || (election.role === 'coordinator' && now < majorityLeaseEnd(env, state, election)))
+    return `--force is not needed: the cluster has a quorum, and ${coordinator ?? env.self.name} is its coordinator`;
   if (state.kind === 'solo')
     return '--force has no effect with "quorum: none": a node starts on its own as soon as it reaches a ping target';
   if (!isRecordOnDisk(state))
     return 'the state directory cannot be written. Free some space or repair the file system first';
-  const newer = otherNodeNames(world).find((name) => {
+  const newer = otherNodeNames(env).find((name) => {
     const { health, standing } = state.peers[name] ?? {};
     return (
       health === 'alive' && standing && compareVersions(standing.version, clusterStateVersionInRecord(state.record)) > 0
@@ -160,10 +159,10 @@ export function withQuorum(document: ClusterState): ClusterState {
  * the reason for a refusal, or null.
  */
 export function forceClusterState(context: MembershipContext): string | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const refusal = whyForceStartIsRefused(context);
   if (refusal !== null) return refusal;
-  const { nodeTimeoutMs } = world.cluster.timing;
+  const { nodeTimeoutMs } = env.cluster.timing;
   const stored = state.record.document;
   const wasHeldBack =
     now < state.patientUntil || (stored !== null && votersAwaitedAfterBoot(context, stored).length > 0);
@@ -182,7 +181,7 @@ export function forceClusterState(context: MembershipContext): string | null {
   if (document !== null && document.alone !== true && isQuorum(document.voters, isPresent)) {
     const names = voters
       .map(({ name }) => name)
-      .filter((name) => name !== world.self.name && name !== ARBITER_VOTER_NAME);
+      .filter((name) => name !== env.self.name && name !== ARBITER_VOTER_NAME);
     return hasWaited && names.length > 0
       ? `no coordinator was elected although this node can reach ${names.join(', ')}. Run baton status there to see whether the state directory is writable, or stop batond there and repeat this command`
       : null;
@@ -194,7 +193,7 @@ export function forceClusterState(context: MembershipContext): string | null {
   adoptClusterState(
     context,
     document === null
-      ? initialClusterState(world, version, voters)
+      ? initialClusterState(env, version, voters)
       : { ...withQuorum(document), version, voters: { next: voters }, lentVoters: undefined },
   );
   logClusterFormed(context, 'forced');

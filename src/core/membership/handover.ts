@@ -59,11 +59,11 @@ function handovers({ state }: MembershipContextWithoutActions): readonly Handove
  * Every known node must support prepared moves, because any of them may become coordinator. `quorum: none` is excluded,
  * because either node may continue alone in the middle of the move.
  */
-export function canPrepareHandover({ world, state }: MembershipContextWithoutActions, name: string): boolean {
-  const candidate = findPackage(world.cluster, name);
-  if (state.kind !== 'voting' || candidate === undefined || needsFence(world, state, candidate)) return false;
+export function canPrepareHandover({ env, state }: MembershipContextWithoutActions, name: string): boolean {
+  const candidate = findPackage(env.cluster, name);
+  if (state.kind !== 'voting' || candidate === undefined || needsFence(env, state, candidate)) return false;
   if (candidate.resources.some(({ kind }) => kind !== 'address')) return false;
-  return otherNodeNames(world).every((node) => {
+  return otherNodeNames(env).every((node) => {
     const { standing = null, abilities } = state.peers[node] ?? {};
     return standing === null || abilities?.handsOver === true;
   });
@@ -144,9 +144,9 @@ export function advanceHandovers(
   election: CoordinatorState,
   hasReleased: (name: string, giver: string) => boolean,
 ): string[] {
-  const { world, state } = context;
+  const { env, state } = context;
   const hasStored = (node: string | null, version: StateVersion): boolean => {
-    if (node === world.self.name) return isRecordOnDisk(state);
+    if (node === env.self.name) return isRecordOnDisk(state);
     const stored = election.answered[node ?? '']?.version;
     return stored !== undefined && compareVersions(stored, version) >= 0;
   };
@@ -176,7 +176,7 @@ export function advanceHandovers(
   if (due.length === 0) return [];
   election.prepared = [...election.prepared, ...prepared];
   election.given = [...election.given, ...given];
-  return otherNodeNames(world).filter((node) => due.includes(node));
+  return otherNodeNames(env).filter((node) => due.includes(node));
 }
 
 /**

@@ -7,7 +7,7 @@ import { isDeepEqual, type DecisionInputs } from '../equality.js';
 import { peerInfo as peerOf, setRecurringParts } from '../health/monitor.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { HealthState } from '../health/state.js';
-import type { AcceptedHeartbeat } from '../world.js';
+import type { AcceptedHeartbeat } from '../environment.js';
 import { mayActAsCoordinator } from './durable.js';
 import { localHealthFlags } from './node-fitness.js';
 import {
@@ -26,8 +26,8 @@ import { compareVersions, type ClusterState } from './cluster-state.js';
  * disk.
  */
 export function publishHeartbeatHeader(context: MembershipContextWithoutActions, health: HealthState): void {
-  const { world, state } = context;
-  const healthFlags = localHealthFlags(world, state);
+  const { env, state } = context;
+  const healthFlags = localHealthFlags(env, state);
   if (state.durable === null) {
     // A new voter whose disk cannot be written has no stored state, so it can report only its health flags.
     if (healthFlags.cannotStore) setRecurringParts(health, encodeHealthFlags(healthFlags));
@@ -46,17 +46,17 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   if (healthFlags.newcomerForS !== undefined) facts.push('newcomer', healthFlags.newcomerForS);
   if (healthFlags.missingRoutes) facts.push(healthFlags.missingRoutes);
   if (state.relayError !== undefined) facts.push('no relay');
-  for (const name in world.jobs) {
-    const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null, provider } = world.jobs[name]!;
+  for (const name in env.jobs) {
+    const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null, provider } = env.jobs[name]!;
     facts.push(name, as, epoch, held, isBusy, isUnclean, failure);
     if (provider) facts.push(provider);
   }
   if (isDeepEqual(facts, state.words)) return;
   state.words = facts;
-  const standing: HeartbeatHeader = { storageId, term, role, version, leaving: state.leaving, jobs: world.jobs };
+  const standing: HeartbeatHeader = { storageId, term, role, version, leaving: state.leaving, jobs: env.jobs };
   setRecurringParts(health, [
-    encodeHeartbeatHeader(standing, packageNames(world)),
-    encodeCapabilities(world.version, state.relayError !== undefined),
+    encodeHeartbeatHeader(standing, packageNames(env)),
+    encodeCapabilities(env.version, state.relayError !== undefined),
     ...encodeHealthFlags(healthFlags),
   ]);
 }
@@ -75,11 +75,11 @@ export function initialMembershipPeer(): MembershipState['peers'][string] {
 
 /** Copies the peers' health from the health stage. Returns the nodes that have just announced that they are stopping. */
 export function syncPeerHealthAndListLeaving(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   health: HealthState,
 ): string[] {
   const gone: string[] = [];
-  for (const name of otherNodeNames(world)) {
+  for (const name of otherNodeNames(env)) {
     const current = peerOf(health, name);
     const known = (state.peers[name] ??= initialMembershipPeer());
     if (current.health === 'left' && known.health !== 'left') gone.push(name);
@@ -101,8 +101,8 @@ export function syncPeerHealthAndListLeaving(
 }
 
 /** Returns whether every peer's health is the same as in this stage's last step. */
-export function isPeerHealthUnchanged({ world, state }: MembershipContextWithoutActions, health: HealthState): boolean {
-  for (const name of otherNodeNames(world)) if (state.peers[name]?.health !== peerOf(health, name).health) return false;
+export function isPeerHealthUnchanged({ env, state }: MembershipContextWithoutActions, health: HealthState): boolean {
+  for (const name of otherNodeNames(env)) if (state.peers[name]?.health !== peerOf(health, name).health) return false;
   return true;
 }
 
@@ -113,7 +113,7 @@ export function isPeerHealthUnchanged({ world, state }: MembershipContextWithout
 const decodeHeaderCached = memoizeByObject(decodeHeartbeatHeader);
 
 export function handleHeartbeatHeader(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   heartbeat: AcceptedHeartbeat,
 ): void {
   const part = heartbeat.parts.find(({ kind }) => kind === PART_KIND.standing);
@@ -123,7 +123,7 @@ export function handleHeartbeatHeader(
   if (part !== undefined || healthFlags !== NO_HEALTH_FLAGS) peer.healthFlags = healthFlags;
   if (part === undefined) return;
   peer.abilities = decodeCapabilities(heartbeat.parts);
-  const standing = decodeHeaderCached(part, packageNames(world));
+  const standing = decodeHeaderCached(part, packageNames(env));
   if (standing === null) countDroppedInput(state, 'standing-malformed');
   else peer.standing = withOmittedEpochs(standing, heartbeat.node, state.record.document);
 }

@@ -8,36 +8,36 @@ import { hasLinkTowardTargets, hasTargetRepliedSince, isAliveWithoutHeartbeats }
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { isRoutedNet } from '../routed.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { isServingBesideNewcomer } from './newcomer.js';
 import { NEVER, otherNodeNames, type MembershipContextWithoutActions, type MembershipPeer } from './state.js';
 
 /** The silence after which a node may serve without a lease. An ordinary failover is over by then, and never probes. */
-function longSilenceMs({ cluster }: NodeContext): Ms {
+function longSilenceMs({ cluster }: NodeEnvironment): Ms {
   return 2 * cluster.timing.nodeTimeoutMs;
 }
 
-export function peerOf({ world, state }: MembershipContextWithoutActions): MembershipPeer | undefined {
-  return state.peers[otherNodeNames(world)[0] ?? ''];
+export function peerOf({ env, state }: MembershipContextWithoutActions): MembershipPeer | undefined {
+  return state.peers[otherNodeNames(env)[0] ?? ''];
 }
 
 /** Rule O1: records whether this node knows that its peer is gone, and that it is not itself the one that is cut off. */
 export function updateLastNode(context: MembershipContextWithoutActions, health: HealthState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const peer = peerOf(context);
   const mayWait = state.isLastNode === true || isServingBesideNewcomer(context, health);
-  if (mayWait && isAliveWithoutHeartbeats(world, health, otherNodeNames(world)[0] ?? '', now))
+  if (mayWait && isAliveWithoutHeartbeats(env, health, otherNodeNames(env)[0] ?? '', now))
     state.peerReturningSince ??= now;
   else delete state.peerReturningSince;
   if (peer?.health === 'alive' || peer?.health === 'suspect') return void delete state.isLastNode;
   // Rule O5: the previous daemon was the last node, or it would not have served without a lease.
-  if (state.lease.term < 0 && Object.values(world.jobs).some(({ wasUnleased }) => wasUnleased)) {
+  if (state.lease.term < 0 && Object.values(env.jobs).some(({ wasUnleased }) => wasUnleased)) {
     state.unleased ??= 'on';
     state.isLastNode = true;
   }
   if (state.isLastNode) return;
   const heardAt = Math.max(peer?.heardAt ?? NEVER, peer?.otherFileAt ?? NEVER, state.startedAt);
-  const lostAt = heardAt + world.cluster.timing.nodeTimeoutMs;
+  const lostAt = heardAt + env.cluster.timing.nodeTimeoutMs;
   if (peer === undefined || peer.health === 'left' || hasTargetRepliedSince(health, lostAt)) state.isLastNode = true;
 }
 
@@ -47,10 +47,10 @@ export function updateLastNode(context: MembershipContextWithoutActions, health:
  * that address resolution can take, because only heartbeats show which node came first (rule O9).
  */
 export function isAwaitingReturningPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (state.peerReturningSince === undefined) return false;
   const timeouts = isServingBesideNewcomer(context, health) ? 1.5 : 0.5;
-  return now - state.peerReturningSince < timeouts * world.cluster.timing.nodeTimeoutMs;
+  return now - state.peerReturningSince < timeouts * env.cluster.timing.nodeTimeoutMs;
 }
 
 /** Rule O1: returns whether this node may lead although no ping target answers. Without a link, it serves nobody. */
@@ -58,18 +58,17 @@ export function mayLeadWithoutTarget(context: MembershipContextWithoutActions, h
   return (
     context.state.isLastNode === true &&
     !isPeerRunningUnheard(context, health) &&
-    hasLinkTowardTargets(context.world, health)
+    hasLinkTowardTargets(context.env, health)
   );
 }
 
 /** Returns whether the peer's daemon runs, although its heartbeats are blocked or belong to another configuration. */
 function isPeerRunningUnheard(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  const { world, now } = context;
+  const { env, now } = context;
   const peer = peerOf(context);
   if (peer === undefined) return false;
   return (
-    now - peer.otherFileAt < longSilenceMs(world) ||
-    isAliveWithoutHeartbeats(world, health, otherNodeNames(world)[0]!, now)
+    now - peer.otherFileAt < longSilenceMs(env) || isAliveWithoutHeartbeats(env, health, otherNodeNames(env)[0]!, now)
   );
 }
 
@@ -77,7 +76,7 @@ function isPeerRunningUnheard(context: MembershipContextWithoutActions, health: 
 export function mayPeerBeLeading(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const peer = peerOf(context);
   if (peer?.health === 'alive' && peer.standing?.role === 'coordinator') return true;
-  return isPeerRunningUnheard(context, health) || !hasLinkTowardTargets(context.world, health);
+  return isPeerRunningUnheard(context, health) || !hasLinkTowardTargets(context.env, health);
 }
 
 function canProbeOnNet(cluster: Cluster, net: string): boolean {
@@ -100,20 +99,20 @@ const canProbeSharedPackages = memoizeByObject((cluster: Cluster): boolean =>
  * never heard returns with a new daemon, which probes before its first start of a package.
  */
 export function isPeerGoneAndWillProbe(context: MembershipContextWithoutActions): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const peer = peerOf(context);
   if (peer === undefined) return true;
-  if (!canProbeSharedPackages(world.cluster) || (peer.standing !== null && !peer.abilities.keepsServing)) return false;
+  if (!canProbeSharedPackages(env.cluster) || (peer.standing !== null && !peer.abilities.keepsServing)) return false;
   if (peer.health === 'left' || state.unleased === 'on') return true;
-  return now - Math.max(peer.heardAt, state.startedAt) >= longSilenceMs(world);
+  return now - Math.max(peer.heardAt, state.startedAt) >= longSilenceMs(env);
 }
 
 /** Rule O7: returns whether the peer's kernel may be answering for the virtual IPs without a lease. */
 export function mayPeerServeUnleased(context: MembershipContextWithoutActions): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const peer = state.kind === 'solo' ? peerOf(context) : undefined;
-  if (peer === undefined || world.cluster.fence !== 'gate' || !canProbeSharedPackages(world.cluster)) return false;
-  if (now - peer.heardAt >= longSilenceMs(world)) return true;
+  if (peer === undefined || env.cluster.fence !== 'gate' || !canProbeSharedPackages(env.cluster)) return false;
+  if (now - peer.heardAt >= longSilenceMs(env)) return true;
   // The flag also marks an announced restart, for which the coordinator waits instead (rule U2).
   return peer.healthFlags.outlastsLease === true && state.record.document?.restarts === undefined;
 }

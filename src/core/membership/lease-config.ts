@@ -12,7 +12,7 @@
 import type { Timing } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { compareRevisions, revisionNumber, runsRevision, type Revision, type ConfigTextId } from '../revision.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
 import { watchdogTimeoutForPlacement } from './exclusive.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from './lease-duration.js';
@@ -26,7 +26,7 @@ function leaseExpiryBoundMs(timing: Timing): Ms {
 
 export function localConfigDigestAndLeaseExpiry({
   cluster,
-}: NodeContext): Required<Pick<ClusterState, 'digest' | 'overMs'>> {
+}: NodeEnvironment): Required<Pick<ClusterState, 'digest' | 'overMs'>> {
   return { digest: cluster.digest, overMs: leaseExpiryBoundMs(cluster.timing) };
 }
 
@@ -34,7 +34,7 @@ export function localConfigDigestAndLeaseExpiry({
  * Returns the cluster state without the placements, orders and locks of anything that this node's configuration no
  * longer lists.
  */
-export function withoutRemovedPackages({ cluster }: NodeContext, document: ClusterState): ClusterState {
+export function withoutRemovedPackages({ cluster }: NodeEnvironment, document: ClusterState): ClusterState {
   const named = new Set(cluster.packages.map(({ name }) => name));
   const ofNamed = <T>(all: Record<string, T>): Record<string, T> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => named.has(name)));
@@ -50,10 +50,10 @@ export function withoutRemovedPackages({ cluster }: NodeContext, document: Clust
  * Returns the cluster state adapted to this node's configuration. If revisions are in use, that configuration becomes
  * the next revision, so that all nodes activate it, unless it is older than the cluster state's revision (rule F15).
  */
-export function adaptClusterStateToLocalConfig(world: NodeContext, stored: ClusterState): ClusterState {
+export function adaptClusterStateToLocalConfig(env: NodeEnvironment, stored: ClusterState): ClusterState {
   const document = withRevisionResumed(stored);
-  const { packages, fence } = world.cluster;
-  const { orders, placements } = withoutRemovedPackages(world, document);
+  const { packages, fence } = env.cluster;
+  const { orders, placements } = withoutRemovedPackages(env, document);
   delete orders.kept;
   // If the new configuration no longer allows a package on its node, remove the placement, since that node stops
   // serving when its lease expires. With `fence: none` nothing blocks its addresses then, so the node has to confirm
@@ -68,34 +68,34 @@ export function adaptClusterStateToLocalConfig(world: NodeContext, stored: Clust
   // the longer timeout.
   for (const [name, { watchdogMs: before, ...placement }] of Object.entries(placements)) {
     if (before === undefined) continue;
-    const { watchdogMs } = watchdogTimeoutForPlacement(world.cluster, name);
+    const { watchdogMs } = watchdogTimeoutForPlacement(env.cluster, name);
     placements[name] = watchdogMs ? { ...placement, watchdogMs: Math.max(before, watchdogMs) } : placement;
   }
-  const adapted = { ...document, ...localConfigDigestAndLeaseExpiry(world), placements, orders };
-  if (hasOlderFile(world, document)) return withRevisionSuspended(document, adapted);
-  const resumes = stored.file?.suspended !== undefined && runsRevision(world.file, stored.file);
-  return resumes ? adapted : { ...adapted, ...ownRevision(world, document) };
+  const adapted = { ...document, ...localConfigDigestAndLeaseExpiry(env), placements, orders };
+  if (hasOlderFile(env, document)) return withRevisionSuspended(document, adapted);
+  const resumes = stored.file?.suspended !== undefined && runsRevision(env.file, stored.file);
+  return resumes ? adapted : { ...adapted, ...ownRevision(env, document) };
 }
 
 /** Returns whether a coordinator has to adapt the cluster state to its configuration. */
-export function needsAdaptingToLocalConfig(world: NodeContext, document: ClusterState): boolean {
-  if (!matchesLocalConfig(world, document)) return true;
-  return document.file?.suspended !== undefined && !hasOlderFile(world, document);
+export function needsAdaptingToLocalConfig(env: NodeEnvironment, document: ClusterState): boolean {
+  if (!matchesLocalConfig(env, document)) return true;
+  return document.file?.suspended !== undefined && !hasOlderFile(env, document);
 }
 
 /**
  * Returns whether this node's file precedes the cluster state's revision. That includes a node that rolled back on its
  * own (rule F7) from a revision that then passed its probation.
  */
-function hasOlderFile({ file }: NodeContext, { file: applied }: ClusterState): boolean {
+function hasOlderFile({ file }: NodeEnvironment, { file: applied }: ClusterState): boolean {
   if (applied === undefined) return false;
   const order = compareRevisions(applied, file.revision);
   return order > 0 || (order === 0 && file.departs === 'went-back' && applied.trial === undefined);
 }
 
 /** Rule F15: returns the revision in whose place the cluster serves with this node's older file, or null. */
-export function suspendedRevision(world: NodeContext, { record: { document } }: MembershipState): Revision | null {
-  if (document?.file?.suspended === undefined || needsAdaptingToLocalConfig(world, document)) return null;
+export function suspendedRevision(env: NodeEnvironment, { record: { document } }: MembershipState): Revision | null {
+  if (document?.file?.suspended === undefined || needsAdaptingToLocalConfig(env, document)) return null;
   const { number, since, id } = document.file;
   return { number, since, id };
 }
@@ -113,7 +113,7 @@ export function nextConfigRevision(
   return { number, since: { term: version.term, revision: version.revision + 1 }, id };
 }
 
-function ownRevision({ file, self }: NodeContext, document: ClusterState): Pick<ClusterState, 'file'> {
+function ownRevision({ file, self }: NodeEnvironment, document: ClusterState): Pick<ClusterState, 'file'> {
   if (file.revision === null && document.file === undefined) return {};
   const revision = nextConfigRevision(document, file.revision, file.id);
   const why = file.departs === 'went-back' && { why: 'no coordinator could be elected with the new configuration' };
@@ -124,14 +124,14 @@ function ownRevision({ file, self }: NodeContext, document: ClusterState): Pick<
  * Rule F4: returns the addresses that a configuration change moves to another package, and that this node may not bring
  * up yet. The list is empty on a node that still runs the previous configuration.
  */
-export function addressesBlockedByConfigChange(world: NodeContext, document: ClusterState | null): readonly string[] {
-  return (matchesLocalConfig(world, document) && document?.file?.barred) || NONE;
+export function addressesBlockedByConfigChange(env: NodeEnvironment, document: ClusterState | null): readonly string[] {
+  return (matchesLocalConfig(env, document) && document?.file?.barred) || NONE;
 }
 
 const NONE: readonly string[] = [];
 
 /** Returns whether leases granted under this cluster state belong to this node's configuration. */
-export function matchesLocalConfig({ cluster }: NodeContext, document: ClusterState | null): boolean {
+export function matchesLocalConfig({ cluster }: NodeEnvironment, document: ClusterState | null): boolean {
   return document?.digest === cluster.digest;
 }
 
@@ -141,20 +141,19 @@ export function matchesLocalConfig({ cluster }: NodeContext, document: ClusterSt
  * previous file's leases last.
  */
 export function mayGrantLeases(
-  world: NodeContext,
+  env: NodeEnvironment,
   { committed, before }: { committed: StateVersion; before: ClusterState | null },
   document: ClusterState | null,
 ): boolean {
-  if (document === null || committed.term !== document.version.term || !matchesLocalConfig(world, document))
-    return false;
-  return matchesLocalConfig(world, before) || compareVersions(committed, document.version) >= 0;
+  if (document === null || committed.term !== document.version.term || !matchesLocalConfig(env, document)) return false;
+  return matchesLocalConfig(env, before) || compareVersions(committed, document.version) >= 0;
 }
 
 /**
  * Returns the time after which leases under this cluster state have certainly expired. It is computed for both the
  * state's configuration and this node's, and the longer time is used.
  */
-export function maxLeaseExpiryMs({ cluster }: NodeContext, document: ClusterState | null): Ms {
+export function maxLeaseExpiryMs({ cluster }: NodeEnvironment, document: ClusterState | null): Ms {
   return Math.max(leaseExpiryBoundMs(cluster.timing), document?.overMs ?? 0);
 }
 
@@ -162,7 +161,7 @@ export function maxLeaseExpiryMs({ cluster }: NodeContext, document: ClusterStat
  * Returns whether the cluster state names a revision that this node has yet to activate. A coordinator first tries to
  * fetch it.
  */
-export function isConfigRevisionPendingLocally(world: NodeContext, { record, forgone }: MembershipState): boolean {
+export function isConfigRevisionPendingLocally(env: NodeEnvironment, { record, forgone }: MembershipState): boolean {
   const { document } = record;
-  return document !== null && hasOlderFile(world, document) && compareRevisions(document.file, forgone) !== 0;
+  return document !== null && hasOlderFile(env, document) && compareRevisions(document.file, forgone) !== 0;
 }

@@ -5,7 +5,7 @@
 import type { MembershipInputDropReason } from '../cause.js';
 import type { LeaseGrantMessage } from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { sentAtForSequence, adoptClusterStateFromMessage } from './follower.js';
 import { compareVersions, newerVersion, type ClusterState, type StateVersion } from './cluster-state.js';
 import { commitVersionToReportToNode, desiredPackageStateOnNode } from './handover.js';
@@ -22,11 +22,11 @@ export function handleLeaseGrant(
   context: MembershipContext,
   message: LeaseGrantMessage,
 ): MembershipInputDropReason | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { term, echo, durationMs, need, committed } = message;
   if (term !== state.record.term || state.election.role === 'coordinator') return 'grant-other-term';
   const sentAt = sentAtForSequence(state, echo.sequence);
-  if (echo.incarnation !== world.incarnation || sentAt === undefined) return 'grant-unasked';
+  if (echo.incarnation !== env.incarnation || sentAt === undefined) return 'grant-unasked';
   state.ungrantedSince = null;
   if (echo.sequence > (state.departureUnseenSince ?? Infinity)) delete state.departureUnseenSince;
   state.grantTookMs = now - sentAt;
@@ -70,31 +70,30 @@ export function currentLeaseEnd(context: MembershipContextWithoutActions): Ms | 
  * Rule O2: returns the end of the lease that a sole voter grants itself while it is out of office. It advances in steps,
  * so that it does not cause an evaluation for every input.
  */
-function selfGrantedLeaseEnd({ world, now }: MembershipContextWithoutActions): Ms {
-  const stepMs = leaseMs(world.cluster.timing) / 2;
+function selfGrantedLeaseEnd({ env, now }: MembershipContextWithoutActions): Ms {
+  const stepMs = leaseMs(env.cluster.timing) / 2;
   return (Math.floor(now / stepMs) + 2) * stepMs;
 }
 
 /** Rule N3: returns the packages that this node may serve now, each with the epoch of its placement. */
 export function servablePackages(context: MembershipContextWithoutActions): Record<string, StateVersion> {
-  const { world, state } = context;
+  const { env, state } = context;
   const durable = state.durable?.document;
   const newest = state.record.document;
   if (!durable || !newest || currentLeaseEnd(context) === null) return {};
   const { lease } = state;
   const may: Record<string, StateVersion> = {};
   for (const [name, placement] of placementEntries(durable)) {
-    const stored = desiredPackageStateOnNode(placement, world.self.name);
-    const latest = desiredPackageStateOnNode(newest.placements[name], world.self.name);
+    const stored = desiredPackageStateOnNode(placement, env.self.name);
+    const latest = desiredPackageStateOnNode(newest.placements[name], env.self.name);
     if (stored === null || latest === null || compareVersions(stored.epoch, latest.epoch) !== 0) continue;
     const { epoch, state: ordered } = stored;
     if (ordered === 'halt' || latest.state === 'halt') {
-      if (isRunning(world, name, epoch) && !(ordered === 'halt' && isKnownCommitted(context, newest)))
-        may[name] = epoch;
+      if (isRunning(env, name, epoch) && !(ordered === 'halt' && isKnownCommitted(context, newest))) may[name] = epoch;
       continue;
     }
     const isGranted = lease.term === durable.version.term && compareVersions(epoch, lease.committed) <= 0;
-    if (isGranted || isServing(world, name, epoch)) may[name] = epoch;
+    if (isGranted || isServing(env, name, epoch)) may[name] = epoch;
   }
   return may;
 }
@@ -120,20 +119,20 @@ export function isEpochKnownCommitted(context: MembershipContextWithoutActions, 
 function isCommittedInTerm(context: MembershipContextWithoutActions, term: number, version: StateVersion): boolean {
   const { election, lease } = context.state;
   if (election.role === 'coordinator')
-    return compareVersions(commitVersionToReportToNode(context, election, context.world.self.name), version) >= 0;
+    return compareVersions(commitVersionToReportToNode(context, election, context.env.self.name), version) >= 0;
   return lease.term === term && compareVersions(lease.committed, version) >= 0;
 }
 
-function isRunning(world: NodeContext, name: string, epoch: StateVersion): boolean {
-  return world.jobs[name]?.state !== 'suspended' && isServing(world, name, epoch);
+function isRunning(env: NodeEnvironment, name: string, epoch: StateVersion): boolean {
+  return env.jobs[name]?.state !== 'suspended' && isServing(env, name, epoch);
 }
 
 /**
  * Returns whether the package started under this epoch and has not stopped since. A suspended package counts, because
  * it resumes.
  */
-function isServing(world: NodeContext, name: string, epoch: StateVersion): boolean {
-  const job = world.jobs[name];
+function isServing(env: NodeEnvironment, name: string, epoch: StateVersion): boolean {
+  const job = env.jobs[name];
   if (!job?.epoch || compareVersions(job.epoch, epoch) !== 0) return false;
   return job.state === 'starting' || job.state === 'running' || job.state === 'suspended';
 }

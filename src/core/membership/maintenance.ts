@@ -5,7 +5,7 @@
  *   beginning ──committed──▶ on ──baton cluster run──▶ ending ──every owner's gate follows its lease again──▶ over
  */
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
 import type { MembershipState } from './state.js';
 
@@ -28,14 +28,14 @@ export function maintenanceLeaseEnd(now: Ms): Ms {
  * Rule K2: returns whether maintenance mode is on. The coordinator writes the phase `on` only after the phase
  * `beginning` is committed, so a node can trust its stored copy without waiting for another commit.
  */
-export function isInMaintenance({ cluster }: NodeContext, { record, durable }: MembershipState): boolean {
+export function isInMaintenance({ cluster }: NodeEnvironment, { record, durable }: MembershipState): boolean {
   if (record.document?.orders.kept?.phase !== 'on' || record.document.digest !== cluster.digest) return false;
   return durable?.document?.orders.kept?.phase === 'on';
 }
 
 /** Returns the packages that this node may keep serving during maintenance, each with the epoch of its placement. */
 export function packagesServedInMaintenance(
-  { self }: NodeContext,
+  { self }: NodeEnvironment,
   { record }: MembershipState,
 ): Record<string, StateVersion> {
   const here = Object.entries(record.document!.placements).filter(
@@ -67,7 +67,7 @@ export function mayNodeGateBeOpenPastLease(document: ClusterState | null, node: 
  * in every heartbeat.
  */
 export function mayOwnGateStayOpenPastLease(
-  { jobs, self }: NodeContext,
+  { jobs, self }: NodeEnvironment,
   { record, unleased }: MembershipState,
 ): boolean {
   const isExempt = unleased !== undefined || mayNodeGateBeOpenPastLease(record.document, self.name);
@@ -79,14 +79,14 @@ export function mayOwnGateStayOpenPastLease(
  * this cluster state and report that its virtual IPs are again blocked when its lease expires.
  */
 export function nodesStillInMaintenance(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   { orders, placements, version }: ClusterState,
 ): string[] {
   return (orders.kept?.nodes ?? []).filter((node) => {
     if (Object.values(placements).every((placement) => placement.node !== node)) return false;
-    if (hasLostPower(world, state, node)) return false;
-    if (node === world.self.name) return mayOwnGateStayOpenPastLease(world, state);
+    if (hasLostPower(env, state, node)) return false;
+    if (node === env.self.name) return mayOwnGateStayOpenPastLease(env, state);
     const { standing, healthFlags } = state.peers[node] ?? {};
     return !standing || compareVersions(standing.version, version) < 0 || healthFlags!.outlastsLease === true;
   });
@@ -96,7 +96,7 @@ export function nodesStillInMaintenance(
  * Returns whether a fence agent powered the node off, or an operator confirmed that it is off. Such a node cannot still
  * be serving without a lease.
  */
-function hasLostPower({ cluster }: NodeContext, { fencing }: MembershipState, node: string): boolean {
+function hasLostPower({ cluster }: NodeEnvironment, { fencing }: MembershipState, node: string): boolean {
   const fence = fencing.nodes[node];
   if (fence?.does !== 'fence' || fence.phase !== 'done' || fence.isGranted) return false;
   return fence.by === null || cluster.fenceAgents[fence.by]?.cuts === 'power';
@@ -107,14 +107,14 @@ function hasLostPower({ cluster }: NodeContext, { fencing }: MembershipState, no
  * changes.
  */
 export function overridesForNextMaintenancePhase(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   document: ClusterState,
 ): ClusterState['orders'] | null {
   const { kept, ...orders } = document.orders;
   if (kept === undefined || kept.phase === 'on') return null;
   if (kept.phase === 'beginning') return { ...orders, kept: { ...kept, phase: 'on' } };
-  const nodes = nodesStillInMaintenance(world, state, document);
+  const nodes = nodesStillInMaintenance(env, state, document);
   if (nodes.length === 0) return orders;
   return nodes.length < kept.nodes.length ? { ...orders, kept: { ...kept, nodes } } : null;
 }

@@ -27,7 +27,7 @@ import { type Input, type Ms, isNicTrafficInput } from '../input.js';
 import { PROVIDER_RUN_PREFIX } from '../provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../relay.js';
 import type { Alarm, DecisionExplanation, MembershipStatus } from '../status.js';
-import type { AcceptedHeartbeat, NodeContext } from '../world.js';
+import type { AcceptedHeartbeat, NodeEnvironment } from '../environment.js';
 import { buildMembershipStatus, logMembershipChanges, membershipStatusChangeTimes } from './status.js';
 import {
   sendAppendReply,
@@ -132,9 +132,9 @@ export interface MembershipStageStatus {
   dropped: Record<string, number>;
 }
 
-export function initialState(world: NodeContext, now: Ms): MembershipState {
+export function initialState(env: NodeEnvironment, now: Ms): MembershipState {
   return {
-    kind: membershipKind(world, null),
+    kind: membershipKind(env, null),
     started: false,
     startedAt: now,
     dropped: {},
@@ -171,7 +171,7 @@ export function initialState(world: NodeContext, now: Ms): MembershipState {
     outbox: [],
     pieces: {},
     peers: {},
-    arbiter: initialArbiterState(world),
+    arbiter: initialArbiterState(env),
     fencing: initialFencingState(),
     leaving: false,
     words: [],
@@ -190,7 +190,7 @@ export interface MembershipInputContext extends MembershipContext {
 
 /** Handles one input. Returns false if the input did not concern this stage and nothing has changed. */
 export function handleInput(context: MembershipInputContext, input: Input): boolean {
-  const { world, state, now, health } = context;
+  const { env, state, now, health } = context;
   if (state.kind === 'off') return false;
   state.now = now;
   if (!state.started && input.kind !== 'started') return false;
@@ -198,9 +198,9 @@ export function handleInput(context: MembershipInputContext, input: Input): bool
   if (isNicTrafficInput(input)) return false;
   let hasReleased = false;
   // The set of held packages rarely changes, so check before rebuilding it.
-  if (!matchesPackagesHeldLocally(world, state.held)) {
-    hasReleased = hasReleasedPackage(world, state);
-    state.held = packagesWithAddressesOnHost(world);
+  if (!matchesPackagesHeldLocally(env, state.held)) {
+    hasReleased = hasReleasedPackage(env, state);
+    state.held = packagesWithAddressesOnHost(env);
   }
   switch (input.kind) {
     case 'started':
@@ -240,17 +240,17 @@ export function handleInput(context: MembershipInputContext, input: Input): bool
       break;
     default:
       // Most inputs do not concern this stage.
-      if (world.heard.length === 0 && !hasReleased) return false;
+      if (env.heard.length === 0 && !hasReleased) return false;
   }
   for (const node of syncPeerHealthAndListLeaving(context, health)) handleCoordinatorDeparture(context, node);
-  for (const heartbeat of world.heard) handleHeartbeat(context, heartbeat);
+  for (const heartbeat of env.heard) handleHeartbeat(context, heartbeat);
   reconcile(context, input);
   return true;
 }
 
 function handleStarted(context: MembershipContext, input: Extract<Input, { kind: 'started' }>): void {
-  const { world, state, now } = context;
-  const { quorum } = world.cluster;
+  const { env, state, now } = context;
+  const { quorum } = env.cluster;
   state.started = true;
   state.startedAt = now;
   state.heardAt = now;
@@ -265,14 +265,14 @@ function handleStarted(context: MembershipContext, input: Extract<Input, { kind:
 
 /** Rule U1: asks the cluster to wait for this daemon, which is about to restart. Returns false if that is not possible. */
 function requestRestartGrace(context: MembershipContext, health: HealthState): boolean {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   if (state.unleased === 'on') return false;
-  if (state.leaving || state.restart || currentLeaseEnd(context) === null || !mayGrantRestartGrace(world, state))
+  if (state.leaving || state.restart || currentLeaseEnd(context) === null || !mayGrantRestartGrace(env, state))
     return false;
   state.restart = { until: null };
   publishHeartbeatHeader(context, health);
   if (state.election.role !== 'coordinator' && state.coordinator !== null)
-    sendToPeer(world, health, now, state.coordinator, [], out);
+    sendToPeer(env, health, now, state.coordinator, [], out);
   return true;
 }
 
@@ -280,9 +280,9 @@ function requestRestartGrace(context: MembershipContext, health: HealthState): b
  * Handles this daemon's own stall. Silence during the stall is no evidence against any peer, but this node's lease and
  * ages keep running.
  */
-function handleStall({ world, state, now }: MembershipContextWithoutActions, forMs: Ms): void {
+function handleStall({ env, state, now }: MembershipContextWithoutActions, forMs: Ms): void {
   if (state.diskTest?.isWriting) state.diskTest.dueAt += forMs;
-  state.electAt = Math.max(state.electAt, now + world.cluster.timing.heartbeatMs);
+  state.electAt = Math.max(state.electAt, now + env.cluster.timing.heartbeatMs);
   const { election } = state;
   if (election.role !== 'coordinator') return;
   for (const status of Object.values(election.answered)) status.at = Math.min(now, status.at + forMs);
@@ -291,12 +291,12 @@ function handleStall({ world, state, now }: MembershipContextWithoutActions, for
 }
 
 function handleHeartbeat(context: MembershipContext, heartbeat: AcceptedHeartbeat): void {
-  const { world, state } = context;
+  const { env, state } = context;
   handleHeartbeatHeader(context, heartbeat);
   outbidNewcomer(context, heartbeat.node);
   for (const part of heartbeat.parts) {
     if (!isMembershipMessagePart(part)) continue;
-    const message = decodeMembershipMessage(part, packageNames(world));
+    const message = decodeMembershipMessage(part, packageNames(env));
     if (message === null) countDroppedInput(state, 'dialogue-malformed');
     else handleMessage(context, heartbeat, message);
   }
@@ -329,8 +329,8 @@ function handleMessage(context: MembershipContext, heartbeat: AcceptedHeartbeat,
 }
 
 /** Returns whether this node has released a package since this stage's last step. */
-function hasReleasedPackage(world: NodeContext, state: MembershipState): boolean {
-  for (const name of state.held) if (world.jobs[name]?.held === false) return true;
+function hasReleasedPackage(env: NodeEnvironment, state: MembershipState): boolean {
+  for (const name of state.held) if (env.jobs[name]?.held === false) return true;
   return false;
 }
 
@@ -345,15 +345,15 @@ function hasPeerHealthChanged(context: MembershipContextWithoutActions, health: 
 
 /** Does all work that the current state calls for. */
 function reconcile(context: MembershipInputContext, input: Input): void {
-  const { world, state, now, health } = context;
+  const { env, state, now, health } = context;
   const work = (): CoordinatorWork => context.coordinatorWork?.(now) ?? 'pending';
-  state.kind = membershipKind(world, state.record.document);
+  state.kind = membershipKind(env, state.record.document);
   retryFailedDurableRecordWrite(context);
   applyPendingGrants(context);
   if (state.arbiter !== null) state.arbiter.reach = bestClientReachInOwnPartition(context, health);
   // Decide that a peer is silent only on a timer wake-up, when all queued messages have been processed.
   const mayJudgeSilence = input.kind === 'woke';
-  const mustNotLead = isLaterClone(health) || world.file.leftWith !== undefined;
+  const mustNotLead = isLaterClone(health) || env.file.leftWith !== undefined;
   if (mustNotLead && state.election.role !== 'follower') becomeFollower(context);
   if (state.kind === 'solo') electCoordinatorWithoutQuorum(context, health, mayJudgeSilence && !mustNotLead);
   else {
@@ -397,10 +397,10 @@ function reconcile(context: MembershipInputContext, input: Input): void {
  * now.
  */
 function scheduleNextStep(context: MembershipContextWithoutActions, judged: boolean): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { election } = state;
   const deadlines = [state.retryAt, ...arbiterDeadlines(context), ...membershipStatusChangeTimes(context)];
-  deadlines.push(...healthFlagDeadlines(world, state));
+  deadlines.push(...healthFlagDeadlines(env, state));
   if (election.role === 'follower') deadlines.push(nextReplyRetransmitAt(context), nextOfferAt(context));
   if (state.durable?.document?.version.revision === 0) deadlines.push(state.spreadAt);
   if (election.role === 'coordinator')
@@ -417,22 +417,22 @@ function scheduleNextStep(context: MembershipContextWithoutActions, judged: bool
     silenceDeadlines.push(at);
     // This node may lead without its peer as soon as a ping target answers. No input signals that, so check once per
     // heartbeat interval.
-    if (now >= at) state.dueAt = Math.min(state.dueAt, now + world.cluster.timing.heartbeatMs);
+    if (now >= at) state.dueAt = Math.min(state.dueAt, now + env.cluster.timing.heartbeatMs);
   }
   for (const at of silenceDeadlines) if (at > now || !judged) state.dueAt = Math.min(state.dueAt, Math.max(at, now));
 }
 
-export function deadline(world: NodeContext, state: MembershipState): Ms {
+export function deadline(env: NodeEnvironment, state: MembershipState): Ms {
   if (state.kind === 'off' || !state.started) return Infinity;
   // The takeover stage, which runs later in the step, has released a package. The coordinator and placement must learn
   // of that immediately.
-  if (hasReleasedPackage(world, state)) return state.now;
+  if (hasReleasedPackage(env, state)) return state.now;
   return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
 }
 
-export function status(world: NodeContext, state: MembershipState, now: Ms): MembershipStageStatus {
+export function status(env: NodeEnvironment, state: MembershipState, now: Ms): MembershipStageStatus {
   const { alarms, decisions, dropped } = state;
-  const context = { world, state, now };
+  const context = { env, state, now };
   return { membership: buildMembershipStatus(context), alarms: Object.values(alarms), decisions, dropped };
 }
 
@@ -441,17 +441,17 @@ export function status(world: NodeContext, state: MembershipState, now: Ms): Mem
  * without a lease.
  */
 export function packagesAllowedToServe(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   now: Ms,
 ): Record<string, StateVersion> {
-  const context = { world, state, now };
+  const context = { env, state, now };
   return servablePackages(context);
 }
 
 /** Returns the local time until which this node may serve, or null if it has no valid lease. */
-export function leaseEnd(world: NodeContext, state: MembershipState, now: Ms): Ms | null {
-  const context = { world, state, now };
+export function leaseEnd(env: NodeEnvironment, state: MembershipState, now: Ms): Ms | null {
+  const context = { env, state, now };
   return currentLeaseEnd(context);
 }
 
@@ -469,27 +469,27 @@ export function knownCoordinator(state: MembershipState): string | null {
  * Returns the committed cluster state if it may be changed now. Returns null if this node is not the coordinator or a
  * proposal is in progress (rules C3, E9).
  */
-export function changeableClusterState(world: NodeContext, state: MembershipState, now: Ms): ClusterState | null {
-  const context = { world, state, now };
+export function changeableClusterState(env: NodeEnvironment, state: MembershipState, now: Ms): ClusterState | null {
+  const context = { env, state, now };
   return clusterStateIfChangeable(context);
 }
 
 /** Returns the time until which the cluster state, leases and releases stay unchanged if no input arrives. */
-export function membershipUnchangedUntil(world: NodeContext, state: MembershipState, now: Ms): Ms {
+export function membershipUnchangedUntil(env: NodeEnvironment, state: MembershipState, now: Ms): Ms {
   const { election } = state;
-  const leaseEnd = election.role === 'coordinator' ? majorityLeaseEnd(world, state, election) : FAR_FUTURE;
-  return Math.min(deadline(world, state), leaseEnd > now ? leaseEnd : FAR_FUTURE);
+  const leaseEnd = election.role === 'coordinator' ? majorityLeaseEnd(env, state, election) : FAR_FUTURE;
+  return Math.min(deadline(env, state), leaseEnd > now ? leaseEnd : FAR_FUTURE);
 }
 
 /** Rule C6c: records an operator's confirmation that the node is off. Returns the reason for a refusal, or null. */
 export function confirmNodePoweredOff(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   now: Ms,
   node: string,
   out: Action[],
 ): string | null {
-  const context = { world, state, now, out };
+  const context = { env, state, now, out };
   const refused = confirmFencedByOperator(context, node);
   // The node's packages may now be free to move, which the next step finds out.
   state.dueAt = now;
@@ -498,13 +498,13 @@ export function confirmNodePoweredOff(
 
 /** Has the fence agents unfence the node, whether or not it is reachable. Returns the reason for a refusal, or null. */
 export function unfenceNode(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   now: Ms,
   node: string,
   out: Action[],
 ): string | null {
-  const context = { world, state, now, out };
+  const context = { env, state, now, out };
   const refused = unfence(context, node);
   scheduleNextStep(context, false);
   return refused;
@@ -515,14 +515,14 @@ export function unfenceNode(
  * is not yet free to move (rules C6, C7) keeps its placement, and that part of the change is counted as dropped.
  */
 export function proposeStateChange(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   now: Ms,
   change: ClusterStateChange,
   cause: Cause,
   out: Action[],
 ): StateVersion | null {
-  const context = { world, state, now, out };
+  const context = { env, state, now, out };
   const version = proposeChange(context, change, cause);
   // This stage has already run in this step, so the proposal is sent in the next one.
   if (version !== null) state.dueAt = now;
@@ -534,7 +534,7 @@ export function proposeStateChange(
  * `changeableClusterState` returns a state.
  */
 export function proposeClusterState(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   now: Ms,
   next: ClusterState,
@@ -542,7 +542,7 @@ export function proposeClusterState(
   out: Action[],
 ): void {
   if (state.election.role !== 'coordinator') return;
-  appendClusterState({ world, state, now, out }, state.election, next, cause);
+  appendClusterState({ env, state, now, out }, state.election, next, cause);
   state.dueAt = now;
 }
 
@@ -566,8 +566,8 @@ export function markThisNodeAsStopping(state: MembershipState, now: Ms): void {
 }
 
 /** Returns whether this stopping node has yet to pass on the coordinator's role (rule H2) or its vote (rule V5). */
-export function isStillNeededByPeers(world: NodeContext, state: MembershipState, now: Ms): boolean {
-  const context = { world, state, now };
+export function isStillNeededByPeers(env: NodeEnvironment, state: MembershipState, now: Ms): boolean {
+  const context = { env, state, now };
   return isPassingRole(context) || isVoteStillNeeded(context);
 }
 
@@ -576,13 +576,13 @@ export function isStillNeededByPeers(world: NodeContext, state: MembershipState,
  * whether that is possible. Returns the reason for a refusal, or null.
  */
 export function forceStartCluster(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   now: Ms,
   dryRun: boolean,
   out: Action[],
 ): string | null {
-  const context = { world, state, now, out };
+  const context = { env, state, now, out };
   const refusal = dryRun ? whyForceStartIsRefused(context) : forceClusterState(context);
   scheduleNextStep(context, false);
   return refusal;

@@ -1,6 +1,6 @@
 /** Answers the later stages' questions about how far a package's move has come, and which moves are allowed. */
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { StateVersion } from './cluster-state.js';
 import { canPrepareHandover, mayNewOwnerHaveStartedPackage } from './handover.js';
 import { isEpochKnownCommitted } from './lease.js';
@@ -9,19 +9,19 @@ import { isRelayed } from './relayed-move.js';
 import type { MembershipState } from './state.js';
 
 /** Returns whether the package may be placed on a node other than its current one (rule C6). */
-export function isPackageReleasedByOwner(world: NodeContext, state: MembershipState, now: Ms, name: string): boolean {
-  const context = { world, state, now };
+export function isPackageReleasedByOwner(env: NodeEnvironment, state: MembershipState, now: Ms, name: string): boolean {
+  const context = { env, state, now };
   return isPackageFreeToMove(context, name);
 }
 
 /** Rule C7: returns whether the package may keep running on its current node until its new node is ready. */
 export function mayServeUntilNewNodeIsReady(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   now: Ms,
   name: string,
 ): boolean {
-  const context = { world, state, now };
+  const context = { env, state, now };
   return canPrepareHandover(context, name);
 }
 
@@ -38,7 +38,7 @@ export function sourceNodeOfRevertibleMove(state: MembershipState, name: string)
 
 /** Rule M7: returns the source node of a relayed move if the package may return there now, and null otherwise. */
 export function sourceNodeOfFailedRelay(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   now: Ms,
   name: string,
@@ -46,10 +46,10 @@ export function sourceNodeOfFailedRelay(
   const { election, record } = state;
   const placement = record.document?.placements[name];
   if (!isRelayed(placement) || election.role !== 'coordinator') return null;
-  return isReleasedByDestination({ world, state, now }, election, name, placement) ? placement.giver.node : null;
+  return isReleasedByDestination({ env, state, now }, election, name, placement) ? placement.giver.node : null;
 }
 
 /** Returns whether this node knows that the placement with this epoch, in its newest cluster state, is committed. */
-export function isEpochCommitted(world: NodeContext, state: MembershipState, now: Ms, epoch: StateVersion): boolean {
-  return isEpochKnownCommitted({ world, state, now }, epoch);
+export function isEpochCommitted(env: NodeEnvironment, state: MembershipState, now: Ms, epoch: StateVersion): boolean {
+  return isEpochKnownCommitted({ env, state, now }, epoch);
 }

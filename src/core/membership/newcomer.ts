@@ -16,8 +16,8 @@ const AGE_ERROR_MS: Ms = 2000;
 const FAILOVER_TIMEOUTS = 2;
 
 /** Returns whether this node leads, and has started a package. */
-function isServing({ world, state }: MembershipContextWithoutActions): boolean {
-  return state.election.role === 'coordinator' && Object.values(world.jobs).some((job) => job.state !== 'halted');
+function isServing({ env, state }: MembershipContextWithoutActions): boolean {
+  return state.election.role === 'coordinator' && Object.values(env.jobs).some((job) => job.state !== 'halted');
 }
 
 /**
@@ -25,14 +25,14 @@ function isServing({ world, state }: MembershipContextWithoutActions): boolean {
  * the peer is not enough, because the peer may not have received this node's report yet.
  */
 export function updateNewcomerStatus(context: MembershipContext, health: HealthState): void {
-  const { world, state } = context;
-  if (state.peers[otherNodeNames(world)[0] ?? '']?.standing?.term === state.record.term) endNewcomerStatus(context);
+  const { env, state } = context;
+  if (state.peers[otherNodeNames(env)[0] ?? '']?.standing?.term === state.record.term) endNewcomerStatus(context);
   setOwnPresence(health, { isNewcomer: state.newcomer !== undefined, isServing: isServing(context) });
 }
 
 /** Returns whether the heartbeat header that has just arrived comes from a newcomer that must not displace this node. */
 export function mustOutbidNewcomer(context: MembershipContextWithoutActions, node: string): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { election, newcomer } = state;
   const peer = state.peers[node];
   const ageS = peer?.healthFlags.newcomerForS;
@@ -43,17 +43,17 @@ export function mustOutbidNewcomer(context: MembershipContextWithoutActions, nod
   const peerBootedAt = now - 1000 * ageS;
   // Of two newcomers, at most one may find that it came first, or they would outbid each other indefinitely.
   if (newcomer !== undefined) return servingSince < peerBootedAt - AGE_ERROR_MS;
-  return servingSince < peerBootedAt + FAILOVER_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
+  return servingSince < peerBootedAt + FAILOVER_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
 }
 
 /**
  * Returns whether this newcomer must leave the lead to an online peer that runs a package. That peer reports itself as
  * a follower while it stores its higher term.
  */
-export function mustAwaitServingPeer({ world, state, now }: MembershipContextWithoutActions): boolean {
-  const peer = state.peers[otherNodeNames(world)[0] ?? ''];
+export function mustAwaitServingPeer({ env, state, now }: MembershipContextWithoutActions): boolean {
+  const peer = state.peers[otherNodeNames(env)[0] ?? ''];
   if (state.newcomer === undefined || !peer?.standing) return false;
-  if (now - peer.aliveAt >= FAILOVER_TIMEOUTS * world.cluster.timing.nodeTimeoutMs) return false;
+  if (now - peer.aliveAt >= FAILOVER_TIMEOUTS * env.cluster.timing.nodeTimeoutMs) return false;
   return Object.values(peer.standing.jobs).some((job) => job.state === 'running');
 }
 
@@ -65,7 +65,7 @@ export function yieldingNewcomer(
   context: MembershipContextWithoutActions,
   health: HealthState,
 ): 'self' | 'peer' | null {
-  const peer = peerPresence(health, otherNodeNames(context.world)[0] ?? '');
+  const peer = peerPresence(health, otherNodeNames(context.env)[0] ?? '');
   if (peer.isNewcomer === (context.state.newcomer !== undefined)) return null;
   if (peer.isNewcomer) return isServing(context) ? 'peer' : null;
   return peer.isServing ? 'self' : null;
@@ -73,6 +73,6 @@ export function yieldingNewcomer(
 
 /** Returns whether the poll frames show a newcomer that serves as well as this node. */
 export function isServingBesideNewcomer(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  const peer = peerPresence(health, otherNodeNames(context.world)[0] ?? '');
+  const peer = peerPresence(health, otherNodeNames(context.env)[0] ?? '');
   return peer.isNewcomer && peer.isServing && isServing(context);
 }

@@ -7,7 +7,7 @@ import { hasLostDefaultRoute } from '../health/default-route.js';
 import type { HealthState } from '../health/state.js';
 import type { NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { canArbiterVote } from './arbiter.js';
 import { mayOwnGateStayOpenPastLease } from './maintenance.js';
@@ -21,30 +21,30 @@ const LEASE_LOSS_LIMIT = 3;
  */
 const WINDOW_TIMEOUTS = 10;
 
-function windowMs({ cluster }: NodeContext): Ms {
+function windowMs({ cluster }: NodeEnvironment): Ms {
   return WINDOW_TIMEOUTS * cluster.timing.nodeTimeoutMs;
 }
 
 /** Records that this node's lease has just expired. */
-export function recordLeaseLoss({ world, state, now }: MembershipContextWithoutActions): void {
-  const counted = losesLease(world, state) ? state.lapses : state.lapses.filter((at) => now - at < windowMs(world));
+export function recordLeaseLoss({ env, state, now }: MembershipContextWithoutActions): void {
+  const counted = losesLease(env, state) ? state.lapses : state.lapses.filter((at) => now - at < windowMs(env));
   state.lapses = [...counted, now].slice(-LEASE_LOSS_LIMIT);
 }
 
 /** Returns whether this node keeps losing its lease. It counts as healthy again after a whole window without a loss. */
-function losesLease(world: NodeContext, { lapses, now }: MembershipState): boolean {
-  return lapses.length === LEASE_LOSS_LIMIT && now - lapses.at(-1)! < windowMs(world);
+function losesLease(env: NodeEnvironment, { lapses, now }: MembershipState): boolean {
+  return lapses.length === LEASE_LOSS_LIMIT && now - lapses.at(-1)! < windowMs(env);
 }
 
 /** Returns whether this node cannot write its durable record. A write that hangs counts as a failure. */
-function cannotStore({ cluster }: NodeContext, { alarms, storing, now }: MembershipState): boolean {
+function cannotStore({ cluster }: NodeEnvironment, { alarms, storing, now }: MembershipState): boolean {
   if (alarms['state-not-stored'] !== undefined) return true;
   return storing.length > 0 && now - storing[0]!.at >= cluster.timing.nodeTimeoutMs / 2;
 }
 
-export function localHealthFlags(world: NodeContext, state: MembershipState): NodeHealthFlags {
-  const flags: NodeHealthFlags = { cannotStore: cannotStore(world, state), losesLease: losesLease(world, state) };
-  if (mayOwnGateStayOpenPastLease(world, state)) flags.outlastsLease = true;
+export function localHealthFlags(env: NodeEnvironment, state: MembershipState): NodeHealthFlags {
+  const flags: NodeHealthFlags = { cannotStore: cannotStore(env, state), losesLease: losesLease(env, state) };
+  if (mayOwnGateStayOpenPastLease(env, state)) flags.outlastsLease = true;
   if (state.restart !== undefined) flags.asksForTime = true;
   if (state.seeksRole) flags.seeksRole = true;
   if (state.election.role === 'coordinator' && state.election.needsDepartingVotes) flags.needsDepartingVotes = true;
@@ -55,7 +55,7 @@ export function localHealthFlags(world: NodeContext, state: MembershipState): No
   return flags;
 }
 
-export function collectFailedTests({ world, state }: MembershipContextWithoutActions, health: HealthState): void {
+export function collectFailedTests({ env, state }: MembershipContextWithoutActions, health: HealthState): void {
   if (health.missingRoutes) state.missingRoutes = health.missingRoutes;
   else if (state.missingRoutes) delete state.missingRoutes;
   if (state.diskTest === undefined) return;
@@ -64,32 +64,32 @@ export function collectFailedTests({ world, state }: MembershipContextWithoutAct
   if (!canArbiterVote(state)) failed.push('arbiter');
   if (hasLostDefaultRoute(health, 4)) failed.push('ipv4-route');
   if (hasLostDefaultRoute(health, 6)) failed.push('ipv6-route');
-  if (world.cluster.packages.some((pkg) => pkg.providerAddresses && world.jobs[pkg.name]?.failsProviderTest))
+  if (env.cluster.packages.some((pkg) => pkg.providerAddresses && env.jobs[pkg.name]?.failsProviderTest))
     failed.push('provider');
   if (failed.length > 0) state.failedTests = failed;
   else if (state.failedTests) delete state.failedTests;
 }
 
 /** Returns the failing readiness tests of this node and of the peers that are online. Nodes without any are left out. */
-export function failedTestsByNode(world: NodeContext, state: MembershipState): Record<string, ReadinessTest[]> {
-  const found = state.failedTests ? { [world.self.name]: state.failedTests } : {};
+export function failedTestsByNode(env: NodeEnvironment, state: MembershipState): Record<string, ReadinessTest[]> {
+  const found = state.failedTests ? { [env.self.name]: state.failedTests } : {};
   for (const [node, { health, healthFlags }] of Object.entries(state.peers))
     if (health === 'alive' && healthFlags.failedTests) found[node] = healthFlags.failedTests;
   return found;
 }
 
-export function updateSlowNodeAlarm({ world, state, now, out }: MembershipContext): void {
-  if (!losesLease(world, state)) return clearMembershipAlarm(state, 'node-slow', now, out);
-  const seconds = Math.round(windowMs(world) / 1000);
+export function updateSlowNodeAlarm({ env, state, now, out }: MembershipContext): void {
+  if (!losesLease(env, state)) return clearMembershipAlarm(state, 'node-slow', now, out);
+  const seconds = Math.round(windowMs(env) / 1000);
   const trip = state.grantTookMs === null ? '' : `; the last renewal took ${Math.round(state.grantTookMs)} ms`;
   const text = `this node keeps losing its lease (at least ${LEASE_LOSS_LIMIT} times within ${seconds} s${trip}). The node or its network is too slow, so it gets no packages while another node is healthy`;
   raiseMembershipAlarm(state, 'node-slow', text, now, out);
 }
 
 /** Returns the times at which the health flags can change without any input. */
-export function healthFlagDeadlines(world: NodeContext, { lapses, storing }: MembershipState): Ms[] {
+export function healthFlagDeadlines(env: NodeEnvironment, { lapses, storing }: MembershipState): Ms[] {
   const deadlines: Ms[] = [];
-  if (lapses.length === LEASE_LOSS_LIMIT) deadlines.push(lapses.at(-1)! + windowMs(world));
-  if (storing.length > 0) deadlines.push(storing[0]!.at + world.cluster.timing.nodeTimeoutMs / 2);
+  if (lapses.length === LEASE_LOSS_LIMIT) deadlines.push(lapses.at(-1)! + windowMs(env));
+  if (storing.length > 0) deadlines.push(storing[0]!.at + env.cluster.timing.nodeTimeoutMs / 2);
   return deadlines;
 }

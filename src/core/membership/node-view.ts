@@ -5,7 +5,7 @@ import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth, PeerStatus } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { BLANK_VERSION, isAfterForce } from './cluster-state.js';
 import { describeWaitForStorageRelease, exclusivePackages, manualFenceHint } from './exclusive.js';
 import { isFenced, fencingAllowsLeaseGrant, waitsForFence } from './fence.js';
@@ -53,16 +53,16 @@ export interface CoordinatorViewOfNode {
 }
 
 export function buildCoordinatorViewOfNode(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   _health: HealthState,
   now: Ms,
   node: string,
 ): CoordinatorViewOfNode {
   const restart = state.record.document?.restarts?.[node] !== undefined && { isRestarting: true as const };
-  if (node === world.self.name) {
-    const { incarnation, jobs } = world;
-    const { cannotStore, losesLease, failedTests, missingRoutes } = localHealthFlags(world, state);
+  if (node === env.self.name) {
+    const { incarnation, jobs } = env;
+    const { cannotStore, losesLease, failedTests, missingRoutes } = localHealthFlags(env, state);
     const stores = !cannotStore || (state.election.role === 'coordinator' && state.election.outlastsDisk === true);
     const own = { stores, keepsLease: !losesLease, answers: true, hasStored: true };
     return {
@@ -73,7 +73,7 @@ export function buildCoordinatorViewOfNode(
       ...own,
       ...restart,
       failedTests,
-      ...(missingRoutes && { missingRoutes: withNetNames(world, node, missingRoutes) }),
+      ...(missingRoutes && { missingRoutes: withNetNames(env, node, missingRoutes) }),
       jobs,
     };
   }
@@ -85,14 +85,14 @@ export function buildCoordinatorViewOfNode(
   };
   const { election } = state;
   // A fenced node counts as lost immediately, because there is no need to wait for it.
-  const context = { world, state, now };
+  const context = { env, state, now };
   const isOff = health !== 'left' && election.role === 'coordinator' && isFenced(context, node);
   const { leaving = false, jobs = {} } = standing ?? {};
   const isBeingShut = election.role === 'coordinator' && !fencingAllowsLeaseGrant(context, node);
   const reported = { stores: !healthFlags.cannotStore, keepsLease: !healthFlags.losesLease };
   const known =
     election.role === 'coordinator'
-      ? { answers: now < nodeLostAt(world, state, election, node), hasStored: hasStoredCommittedState(election, node) }
+      ? { answers: now < nodeLostAt(env, state, election, node), hasStored: hasStoredCommittedState(election, node) }
       : { answers: true, hasStored: true };
   return {
     health: isOff ? 'lost' : health,
@@ -101,25 +101,29 @@ export function buildCoordinatorViewOfNode(
     isBeingShut,
     ...reported,
     failedTests: healthFlags.failedTests,
-    ...(healthFlags.missingRoutes && { missingRoutes: withNetNames(world, node, healthFlags.missingRoutes) }),
+    ...(healthFlags.missingRoutes && { missingRoutes: withNetNames(env, node, healthFlags.missingRoutes) }),
     ...known,
-    ...(health === 'suspect' && leaseEndOfSuspect(world, state, node)),
+    ...(health === 'suspect' && leaseEndOfSuspect(env, state, node)),
     ...(!isOff && restart),
     jobs,
   };
 }
 
-function withNetNames({ cluster }: NodeContext, node: string, routes: readonly MissingRoute[]): NamedMissingRoute[] {
+function withNetNames(
+  { cluster }: NodeEnvironment,
+  node: string,
+  routes: readonly MissingRoute[],
+): NamedMissingRoute[] {
   const nets = cluster.nodes.find(({ name }) => name === node)?.nets;
   return routes.map((route) => ({ ...route, net: nets?.[route.net]?.net ?? '' }));
 }
 
-function leaseEndOfSuspect(world: NodeContext, state: MembershipState, node: string): { leaseEndsAt: Ms } | null {
+function leaseEndOfSuspect(env: NodeEnvironment, state: MembershipState, node: string): { leaseEndsAt: Ms } | null {
   const { election } = state;
   if (election.role !== 'coordinator' || mayServeAfterLeaseExpires(state, node)) return null;
   // A node is fenced only if it is lost while it has packages, so they must not leave it before then.
-  if (fenceAgentsForNode(world.cluster, node).length > 0) return null;
-  return { leaseEndsAt: lostWithLeasesExpiredAt(world, state, election, node) - world.cluster.timing.marginMs };
+  if (fenceAgentsForNode(env.cluster, node).length > 0) return null;
+  return { leaseEndsAt: lostWithLeasesExpiredAt(env, state, election, node) - env.cluster.timing.marginMs };
 }
 
 /** Returns a peer's baton version and whether it is restarting, for the status output. */
@@ -135,32 +139,32 @@ export function peerVersionStatus(
 }
 
 /** Returns the peers that run a version of baton without support for locks and maintenance mode. */
-export function nodesWithoutLockSupport(world: NodeContext, { peers }: MembershipState): string[] {
-  return otherNodeNames(world).filter((node) => peers[node]?.standing && !peers[node].abilities.obeysLocks);
+export function nodesWithoutLockSupport(env: NodeEnvironment, { peers }: MembershipState): string[] {
+  return otherNodeNames(env).filter((node) => peers[node]?.standing && !peers[node].abilities.obeysLocks);
 }
 
 /** Describes the fencing that the package's failover is waiting for. Returns null if it is not waiting for any. */
-export function describeFenceWait(world: NodeContext, state: MembershipState, now: Ms, name: string): string | null {
+export function describeFenceWait(env: NodeEnvironment, state: MembershipState, now: Ms, name: string): string | null {
   const placement = state.record.document?.placements[name];
   const node = placement?.node ?? null;
-  const context = { world, state, now };
-  if (node === null || node === world.self.name || isPackageFreeToMove(context, name)) return null;
+  const context = { env, state, now };
+  if (node === null || node === env.self.name || isPackageFreeToMove(context, name)) return null;
   const health = state.peers[node]?.health;
   if (health === 'alive' || placement!.isLetGo) return null;
   if (mayServeAfterLeaseExpires(state, node))
     return `${node} may still be serving the package, because maintenance mode lets it serve without a lease. ${manualFenceHint(node)}`;
-  if (exclusivePackages(world.cluster).has(name)) return describeWaitForStorageRelease(world, placement!, node);
-  if (!waitsForFence(world, state, name, node)) return null;
+  if (exclusivePackages(env.cluster).has(name)) return describeWaitForStorageRelease(env, placement!, node);
+  if (!waitsForFence(env, state, name, node)) return null;
   if (health === 'unheard' && state.kind === 'solo')
     return `${node} has not been seen since this node started. ${manualFenceHint(node)}`;
-  return `failover waits until ${node} is fenced by ${fenceAgentsForNode(world.cluster, node).map(fenceAgentName).join(' or ')}`;
+  return `failover waits until ${node} is fenced by ${fenceAgentsForNode(env.cluster, node).map(fenceAgentName).join(' or ')}`;
 }
 
 /** Returns whether `mayBeServedElsewhere` can be true for any package, so that the peers' reports have to be followed. */
-export function mayHaveSplitBrain(world: NodeContext, { kind, record: { document } }: MembershipState): boolean {
+export function mayHaveSplitBrain(env: NodeEnvironment, { kind, record: { document } }: MembershipState): boolean {
   if (kind === 'solo') return true;
   if (document === null || !isAfterForce(document.version, BLANK_VERSION)) return false;
-  return otherNodeNames(world).some((node) => !document.voters.next.some(({ name }) => name === node));
+  return otherNodeNames(env).some((node) => !document.voters.next.some(({ name }) => name === node));
 }
 
 /**
@@ -168,11 +172,11 @@ export function mayHaveSplitBrain(world: NodeContext, { kind, record: { document
  * peer is unreachable or reports that it holds the package, but only with `quorum: none`, or if a forced start has left
  * the peer out, because it may then belong to a second quorum.
  */
-export function mayBeServedElsewhere(world: NodeContext, state: MembershipState, { name, nodes }: Package): boolean {
+export function mayBeServedElsewhere(env: NodeEnvironment, state: MembershipState, { name, nodes }: Package): boolean {
   const { document } = state.record;
   const forced = state.kind === 'voting' && document && isAfterForce(document.version, BLANK_VERSION) ? document : null;
   if (state.kind !== 'solo' && forced === null) return false;
-  return otherNodeNames(world).some((node) => {
+  return otherNodeNames(env).some((node) => {
     if (forced?.voters.next.some((voter) => voter.name === node)) return false;
     const { health, standing } = state.peers[node] ?? { health: 'unheard', standing: null };
     if (!nodes.includes(node) || health === 'left') return false;

@@ -60,11 +60,11 @@ export function inlineOrChunkClusterState(
 }
 
 /** Sends the queued messages whose state has reached the disk. */
-export function flushOutbox({ world, state, now, out }: MembershipContext, health: HealthState): void {
+export function flushOutbox({ env, state, now, out }: MembershipContext, health: HealthState): void {
   const { outbox, storedId } = state;
   if (outbox.length === 0) return;
   state.outbox = outbox.filter(({ after }) => after > storedId).slice(-WAITING_MAX);
-  const packages = packageNames(world);
+  const packages = packageNames(env);
   const ready = outbox.filter(({ after }) => after <= storedId);
   const parts: HeartbeatPart[] = [];
   for (const [i, { to, message, again }] of ready.entries()) {
@@ -74,6 +74,6 @@ export function flushOutbox({ world, state, now, out }: MembershipContext, healt
     // The header may need a datagram of its own, so it is sent only once for all chunks of a state.
     const next = ready[i + 1];
     if (message.kind === 'piece' && next?.message.kind === 'piece' && next.to === to) continue;
-    sendToPeer(world, health, now, to, parts.splice(0), out, again);
+    sendToPeer(env, health, now, to, parts.splice(0), out, again);
   }
 }

@@ -1,7 +1,7 @@
 /** Determines what the coordinator may change, and when a package is free to move to another node (rules C3, C6, C7). */
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { matchesLocalConfig } from './lease-config.js';
 import { hasStoredVersion, latestPossibleLeaseExpiry, majorityLeaseEnd } from './role.js';
 import { appendClusterState } from './commit.js';
@@ -60,14 +60,14 @@ export interface ClusterStateChange {
  * Rules C3 and E9: returns the cluster state if the coordinator may change it now, and null otherwise. No proposal may
  * be in progress, a state of its own term must be committed, and its majority lease must be valid.
  */
-export function clusterStateIfChangeable({ world, state, now }: MembershipContextWithoutActions): ClusterState | null {
+export function clusterStateIfChangeable({ env, state, now }: MembershipContextWithoutActions): ClusterState | null {
   const { election, record } = state;
   if (election.role !== 'coordinator' || record.document === null || !isRecordOnDisk(state)) return null;
-  if (!matchesLocalConfig(world, record.document)) return null;
+  if (!matchesLocalConfig(env, record.document)) return null;
   // Rule O4: no other node gets a vote or a package until the kernel has confirmed an ordinary lease.
   if (state.unleased === 'ending') return null;
   if (compareVersions(election.committed, record.document.version) !== 0) return null;
-  return now < majorityLeaseEnd(world, state, election) ? record.document : null;
+  return now < majorityLeaseEnd(env, state, election) ? record.document : null;
 }
 
 /** Rule C6: returns whether the package may be placed on a node other than its current one. */
@@ -75,7 +75,7 @@ export function isPackageFreeToMove(context: MembershipContextWithoutActions, na
   const { election, record } = context.state;
   if (election.role !== 'coordinator' || record.document === null) return false;
   const placement = record.document.placements[name];
-  if (describeNodeStillUsingStorage(context.world, context.state, name) !== null) return false;
+  if (describeNodeStillUsingStorage(context.env, context.state, name) !== null) return false;
   if (!placement || placement.node === null || placement.isLetGo) return true;
   const { node, state: ordered, giver } = placement;
   if (giver !== undefined && !isPackageReleasedByNode(context, election, name, giver.node, 'halt')) return false;
@@ -109,14 +109,14 @@ export function isPackageReleasedByNode(
   node: string,
   ordered: Placement['state'],
 ): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   if (ordered === 'halt' && hasConfirmedRelease(context, election, node, name)) return true;
-  if (node === world.self.name || mayUseStorage(context, election, node, name)) return false;
+  if (node === env.self.name || mayUseStorage(context, election, node, name)) return false;
   if (isFenced(context, node)) return true;
   if (mayServeAfterLeaseExpires(state, node)) return false;
   // A node is fenced only if it has packages, and never while it is suspect, so they must not leave it before then.
-  if (state.peers[node]?.health === 'suspect' && fenceAgentsForNode(world.cluster, node).length > 0) return false;
-  return !waitsForFence(world, state, name, node) && isLostWithLeasesExpired(context, election, node);
+  if (state.peers[node]?.health === 'suspect' && fenceAgentsForNode(env.cluster, node).length > 0) return false;
+  return !waitsForFence(env, state, name, node) && isLostWithLeasesExpired(context, election, node);
 }
 
 /**
@@ -124,27 +124,27 @@ export function isPackageReleasedByNode(
  * package.
  */
 function hasConfirmedRelease(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   election: CoordinatorState,
   node: string,
   name: string,
 ): boolean {
-  if (node === world.self.name) return isRecordOnDisk(state) && world.jobs[name]?.held === false;
+  if (node === env.self.name) return isRecordOnDisk(state) && env.jobs[name]?.held === false;
   return hasStoredCommittedState(election, node) && !isListed(election.answered[node]!.held, name);
 }
 
 /** Rule X1: returns whether a node that has not confirmed the release may still be using the package's storage. */
 function mayUseStorage(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   election: CoordinatorState,
   node: string,
   name: string,
 ): boolean {
-  if (!exclusivePackages(world.cluster).has(name) || isCutOffFromStorage(state, node)) return false;
+  if (!exclusivePackages(env.cluster).has(name) || isCutOffFromStorage(state, node)) return false;
   // The watchdog gives no guarantee here, because a daemon that stops during maintenance disarms it.
   if (mayServeAfterLeaseExpires(state, node)) return true;
   return (
-    now < watchdogResetAt(world, state.record.document!.placements[name]!, latestPossibleLeaseExpiry(election, node))
+    now < watchdogResetAt(env, state.record.document!.placements[name]!, latestPossibleLeaseExpiry(election, node))
   );
 }
 
@@ -153,7 +153,7 @@ function mayUseStorage(
  * they are next started.
  */
 export function recordReleasedPackages(context: MembershipContext, election: CoordinatorState): void {
-  const exclusive = exclusivePackages(context.world.cluster);
+  const exclusive = exclusivePackages(context.env.cluster);
   const document = exclusive.size === 0 ? null : clusterStateIfChangeable(context);
   if (document === null) return;
   const gone = Object.entries(document.placements).filter(
@@ -177,26 +177,26 @@ export function hasStoredCommittedState(election: CoordinatorState, node: string
 
 /** Rule C6b: returns whether the node is lost and every lease that any coordinator granted to it has expired. */
 function isLostWithLeasesExpired(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   election: CoordinatorState,
   node: string,
 ): boolean {
-  return now >= lostWithLeasesExpiredAt(world, state, election, node);
+  return now >= lostWithLeasesExpiredAt(env, state, election, node);
 }
 
 /** Returns the time at which rule C6b frees the node's packages if it sends no further reply. */
 export function lostWithLeasesExpiredAt(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   election: CoordinatorState,
   node: string,
 ): Ms {
-  return Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));
+  return Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(env, state, election, node));
 }
 
 /** Returns the time at which the node counts as lost if it sends no further reply. */
-export function nodeLostAt(world: NodeContext, state: MembershipState, election: CoordinatorState, node: string): Ms {
-  const { nodeTimeoutMs, heartbeatMs } = world.cluster.timing;
+export function nodeLostAt(env: NodeEnvironment, state: MembershipState, election: CoordinatorState, node: string): Ms {
+  const { nodeTimeoutMs, heartbeatMs } = env.cluster.timing;
   const { health, aliveAt, heardAt } = state.peers[node] ?? { health: 'unheard', aliveAt: NEVER, heardAt: NEVER };
   const restartedAt = restartGraceEndsAt(state, election, node);
   if (health === 'left') return Math.max(election.since, restartedAt);
@@ -214,16 +214,16 @@ export function nodeLostAt(world: NodeContext, state: MembershipState, election:
  * Returns the next time at which a lost node's package may become free to move merely because time has passed (rule
  * C6b).
  */
-export function nextPackageReleaseAt({ world, state, now }: MembershipContextWithoutActions): Ms {
+export function nextPackageReleaseAt({ env, state, now }: MembershipContextWithoutActions): Ms {
   const { election, record } = state;
   if (election.role !== 'coordinator' || record.document === null) return FAR_FUTURE;
   const deadlines = nodesWithPlacements(record.document)
-    .filter((node) => node !== world.self.name)
-    .map((node) => lostWithLeasesExpiredAt(world, state, election, node));
-  for (const name of exclusivePackages(world.cluster).keys()) {
+    .filter((node) => node !== env.self.name)
+    .map((node) => lostWithLeasesExpiredAt(env, state, election, node));
+  for (const name of exclusivePackages(env.cluster).keys()) {
     const placement = record.document.placements[name];
     if (placement?.node != null)
-      deadlines.push(watchdogResetAt(world, placement, latestPossibleLeaseExpiry(election, placement.node)));
+      deadlines.push(watchdogResetAt(env, placement, latestPossibleLeaseExpiry(election, placement.node)));
   }
   return earliestFutureTime(now, deadlines);
 }
@@ -242,7 +242,7 @@ export function proposeChange(
   { placements = {}, reasons = {}, orders }: ClusterStateChange,
   cause: Cause,
 ): StateVersion | null {
-  const { world, state } = context;
+  const { env, state } = context;
   const document = clusterStateIfChangeable(context);
   if (document === null || state.election.role !== 'coordinator') {
     countDroppedInput(state, 'proposal-untimely');
@@ -259,7 +259,7 @@ export function proposeChange(
     }
   }
   const changed = { ...document, placements: next, orders: orders ?? document.orders };
-  const content = withFenceRecords(context, withPlacementReasons(world.cluster, document, changed, reasons));
+  const content = withFenceRecords(context, withPlacementReasons(env.cluster, document, changed, reasons));
   if (JSON.stringify(content) === JSON.stringify(document)) return null;
   return appendClusterState(context, state.election, content, cause);
 }
@@ -273,7 +273,7 @@ function watchdogFor(
   name: string,
   present: Placement | undefined,
 ): Pick<Placement, 'watchdogMs'> {
-  if (isPackageFreeToMove(context, name)) return watchdogTimeoutForPlacement(context.world.cluster, name);
+  if (isPackageFreeToMove(context, name)) return watchdogTimeoutForPlacement(context.env.cluster, name);
   return present?.watchdogMs === undefined ? {} : { watchdogMs: present.watchdogMs };
 }
 
@@ -286,10 +286,10 @@ function resolvePlacement(
   { node, state: ordered, giver }: DesiredPlacement,
   epoch: StateVersion,
 ): Placement | null {
-  const { world } = context;
+  const { env } = context;
   const present = document.placements[name];
-  if (!isListed(packageNames(world), name)) return null;
-  if (node !== null && !world.cluster.nodes.some((it) => it.name === node)) return null;
+  if (!isListed(packageNames(env), name)) return null;
+  if (node !== null && !env.cluster.nodes.some((it) => it.name === node)) return null;
   // A stop during a relayed move also ends the relay, unless the request still names the source node.
   if (isRelayed(present) && present.node === node && ordered === 'halt')
     return { ...present, state: 'halt', giver: { ...present.giver, relay: giver?.relay ?? 'halt' } };

@@ -6,7 +6,7 @@
  */
 import type { Cluster } from '../../config/cluster.js';
 import type { ConfigChangeImpact } from '../revision.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { compareVersions, type ClusterState } from './cluster-state.js';
 import { appendClusterState } from './commit.js';
 import { withQuorum } from './formation.js';
@@ -23,22 +23,22 @@ import {
 import { desiredVoters, startVoterChange } from './voters.js';
 
 /** Rule F12: returns whether other nodes may rely on this node not to lead alone. */
-export function isBoundToQuorum({ self }: NodeContext, document: ClusterState | null): boolean {
+export function isBoundToQuorum({ self }: NodeEnvironment, document: ClusterState | null): boolean {
   return document !== null && (document.alone !== true || (document.toQuorum?.leader ?? self.name) !== self.name);
 }
 
 /** Rules F10 and F12: returns the rules that a node with this configuration and cluster state follows. */
-export function membershipKind(world: NodeContext, document: ClusterState | null): MembershipState['kind'] {
-  const { cluster, file, self } = world;
+export function membershipKind(env: NodeEnvironment, document: ClusterState | null): MembershipState['kind'] {
+  const { cluster, file, self } = env;
   if (cluster.packages.length === 0) return 'off';
-  const isBound = isBoundToQuorum(world, document);
+  const isBound = isBoundToQuorum(env, document);
   // A rollback that began before the node was bound can finish afterward.
   if (cluster.quorum === 'none') return isBound && file.departs === 'went-back' ? 'voting' : 'solo';
   return !isBound && document?.toQuorum?.nodes.includes(self.name) ? 'solo' : 'voting';
 }
 
 /** Returns whether the configuration has a quorum that is not in force yet. */
-export function isSwitchingToQuorum({ cluster }: NodeContext, document: ClusterState | null): boolean {
+export function isSwitchingToQuorum({ cluster }: NodeEnvironment, document: ClusterState | null): boolean {
   return cluster.quorum !== 'none' && document?.toQuorum !== undefined;
 }
 
@@ -56,11 +56,11 @@ export function withQuorumSwitch(
 
 /** Rule F11: returns why the nodes and the arbiter could not take up their votes now, or null if they could. */
 export function whyQuorumIsNotReady(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   { answered }: CoordinatorState,
 ): string | null {
-  const { nodeTimeoutMs } = world.cluster.timing;
-  const absent = otherNodeNames(world).find(
+  const { nodeTimeoutMs } = env.cluster.timing;
+  const absent = otherNodeNames(env).find(
     (node) => state.peers[node]?.health !== 'alive' || now - (answered[node]?.at ?? -Infinity) >= nodeTimeoutMs,
   );
   if (absent !== undefined) return `${absent} did not come online, and a new quorum needs all of its nodes`;
@@ -77,9 +77,9 @@ export function whyQuorumIsNotReady(
 
 /** Takes the coordinator's next step in a switch to or from a quorum, if one is due. */
 export function advanceQuorumSwitch(context: MembershipContext, election: CoordinatorState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const newest = state.record.document;
-  if (state.kind !== 'solo' || (newest?.alone && !isSwitchingToQuorum(world, newest))) return;
+  if (state.kind !== 'solo' || (newest?.alone && !isSwitchingToQuorum(env, newest))) return;
   const document = clusterStateIfChangeable(context);
   if (document === null) return;
   const { toQuorum, file } = document;
@@ -93,7 +93,7 @@ export function advanceQuorumSwitch(context: MembershipContext, election: Coordi
     return;
   const voters = desiredVoters(context, election);
   if (voters === null || !doAllNodesAgree(context, election, document)) return;
-  const leader = world.self.name;
+  const leader = env.self.name;
   if (toQuorum.leader !== leader)
     appendClusterState(context, election, { ...document, toQuorum: { ...toQuorum, leader } }, 'voters-differ');
   else {
@@ -104,7 +104,7 @@ export function advanceQuorumSwitch(context: MembershipContext, election: Coordi
 
 /** Rule F13: returns whether every node has stored the cluster state, and has nothing left from a split brain. */
 function doAllNodesAgree(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   election: CoordinatorState,
   { version, placements }: ClusterState,
 ): boolean {
@@ -112,8 +112,8 @@ function doAllNodesAgree(
     held.every((name) => placements[name]?.node === node || placements[name]?.giver?.node === node);
   return (
     state.unleased === undefined &&
-    holdsOnlyItsOwn(world.self.name, state.held) &&
-    otherNodeNames(world).every(
+    holdsOnlyItsOwn(env.self.name, state.held) &&
+    otherNodeNames(env).every(
       (node) => hasStoredVersion(election, node, version) && holdsOnlyItsOwn(node, election.answered[node]!.held),
     )
   );

@@ -1,5 +1,5 @@
 /** Determines which voters this node can reach now, and whether they are a majority. */
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { canArbiterVote } from './arbiter.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from './cluster-state.js';
 import { isQuorum } from './quorum.js';
@@ -15,8 +15,8 @@ export function reachesMajority(
 }
 
 /** Returns the voters that are absent, and the arbiter if it can be read but not written. */
-export function unavailableVoters({ world, state }: MembershipContextWithoutActions, document: ClusterState): string[] {
-  return [...absentVoters(world, state, document), ...(canArbiterVote(state) ? [] : [ARBITER_VOTER_NAME])];
+export function unavailableVoters({ env, state }: MembershipContextWithoutActions, document: ClusterState): string[] {
+  return [...absentVoters(env, state, document), ...(canArbiterVote(state) ? [] : [ARBITER_VOTER_NAME])];
 }
 
 export function allBut(names: readonly string[]): (voter: VoterKey) => boolean {
@@ -27,12 +27,12 @@ export function allBut(names: readonly string[]): (voter: VoterKey) => boolean {
  * Returns the voters that are unreachable or whose storage ID differs from the one in the cluster state. During a voter
  * change, both the old and the new voters are considered.
  */
-export function absentVoters(world: NodeContext, state: MembershipState, { voters }: ClusterState): string[] {
+export function absentVoters(env: NodeEnvironment, state: MembershipState, { voters }: ClusterState): string[] {
   const absent = [...voters.next, ...(voters.previous ?? [])]
     .filter(({ name, storageId }) => {
       if (name === ARBITER_VOTER_NAME)
         return state.arbiter?.seen?.record.storageId !== storageId || !isArbiterReached(state);
-      if (name === world.self.name) return storageId !== state.record.storageId;
+      if (name === env.self.name) return storageId !== state.record.storageId;
       const { health, standing } = state.peers[name] ?? {};
       return health !== 'alive' || standing?.storageId !== storageId;
     })

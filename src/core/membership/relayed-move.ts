@@ -5,7 +5,7 @@
 import { routedNetOf } from '../routed.js';
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { ClusterState, MoveSource, Placement } from './cluster-state.js';
 import { lastRelayPathFailure } from './relay-paths.js';
 import { otherNodeNames, type MembershipState } from './state.js';
@@ -34,7 +34,7 @@ export function withoutFinishedRelays(
 }
 
 /** Returns why the configuration rules out a relayed move of the package, or null if it allows one. */
-function whyConfigForbidsRelay({ cluster }: NodeContext, pkg: Package): string | null {
+function whyConfigForbidsRelay({ cluster }: NodeEnvironment, pkg: Package): string | null {
   const addresses = pkg.resources.filter((resource) => resource.kind === 'address');
   if (cluster.fence !== 'gate') return `the cluster is configured with "fence: ${cluster.fence}"`;
   if (pkg.exclusive === true) return 'the package is exclusive';
@@ -60,15 +60,15 @@ const namesWithDependents = memoizeByObject(
  * Returns why a move between these nodes cannot be relayed, or null if it can. Every known node must support relays,
  * because any of them may become the coordinator. Only the given nodes need the kernel features.
  */
-function whyNodesCannotRelay(world: NodeContext, state: MembershipState, nodes: readonly string[]): string | null {
-  for (const node of otherNodeNames(world)) {
+function whyNodesCannotRelay(env: NodeEnvironment, state: MembershipState, nodes: readonly string[]): string | null {
+  for (const node of otherNodeNames(env)) {
     const peer = state.peers[node];
     if (peer?.standing && !peer.abilities.knowsRelays) return `${node} runs baton ${peer.abilities.version}`;
     if (peer?.abilities.kernelRefusesRelays && nodes.includes(node))
       return `the kernel of ${node} lacks the nftables features for forwarding`;
   }
-  if (state.relayError === undefined || !nodes.includes(world.self.name)) return null;
-  return `the kernel of ${world.self.name} lacks the nftables features for forwarding (${state.relayError})`;
+  if (state.relayError === undefined || !nodes.includes(env.self.name)) return null;
+  return `the kernel of ${env.self.name} lacks the nftables features for forwarding (${state.relayError})`;
 }
 
 /** Returns whether the node's daemon has rules M8 and M9, and can end a drain on request. They came with baton 0.4.0. */
@@ -77,23 +77,23 @@ export function knowsDrainControl({ peers }: MembershipState, node: string): boo
 }
 
 export function canRelayMove(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: MembershipState,
   pkg: Package,
   nodes: readonly string[],
 ): boolean {
-  return whyConfigForbidsRelay(world, pkg) === null && whyNodesCannotRelay(world, state, nodes) === null;
+  return whyConfigForbidsRelay(env, pkg) === null && whyNodesCannotRelay(env, state, nodes) === null;
 }
 
 /**
  * Returns why the package's planned moves are not relayed although an operator would expect that, because it has only
  * addresses or asks for a drain. Returns null otherwise.
  */
-export function describeMoveFallback(world: NodeContext, state: MembershipState, pkg: Package): string | null {
-  const forbidden = whyConfigForbidsRelay(world, pkg);
+export function describeMoveFallback(env: NodeEnvironment, state: MembershipState, pkg: Package): string | null {
+  const forbidden = whyConfigForbidsRelay(env, pkg);
   if (forbidden !== null) return pkg.drainMs === undefined ? null : forbidden;
   if (pkg.nodes.length < 2) return null;
   const failed = lastRelayPathFailure(state, pkg);
   const tested = failed ? `at the last move from ${failed.path.from} to ${failed.path.to}, ${failed.failure}` : null;
-  return whyNodesCannotRelay(world, state, pkg.nodes) ?? tested;
+  return whyNodesCannotRelay(env, state, pkg.nodes) ?? tested;
 }

@@ -7,7 +7,7 @@
  */
 import { MAX_CLOCK_RATE_ERROR } from '../wire/clock.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { compareVersions, type ClusterState } from './cluster-state.js';
 import { mayOwnGateStayOpenPastLease } from './maintenance.js';
 import { hasStoredVersion, latestPossibleLeaseExpiry } from './role.js';
@@ -32,11 +32,11 @@ const OBSERVER_WAIT_MS: Ms = (DAEMON_RESTART_GRACE_MS * (1 + MAX_CLOCK_RATE_ERRO
  * `fence: gate`, because only those nftables rules can be told to pass traffic for that long. Every node must also
  * support restarts, because any of them may become coordinator meanwhile.
  */
-export function mayGrantRestartGrace(world: NodeContext, state: MembershipState): boolean {
+export function mayGrantRestartGrace(env: NodeEnvironment, state: MembershipState): boolean {
   const { document } = state.record;
-  if (world.cluster.fence !== 'gate' || document?.digest !== world.cluster.digest) return false;
+  if (env.cluster.fence !== 'gate' || document?.digest !== env.cluster.digest) return false;
   if (document.orders.kept !== undefined || document.file?.barred !== undefined) return false;
-  return otherNodeNames(world).every(
+  return otherNodeNames(env).every(
     (node) => state.peers[node]?.abilities.awaitsRestarts === true || document.orders.removedNodes.includes(node),
   );
 }
@@ -57,11 +57,11 @@ export function updatedPendingDaemonRestarts(
   election: CoordinatorState,
   document: ClusterState,
 ): Record<string, string> | null {
-  const { world, state } = context;
+  const { env, state } = context;
   const listed = Object.entries(document.restarts ?? {});
   const going = listed.filter(([node, run]) => !isOver(context, election, document, node, run));
   const asking = askingNodes(context).filter(([node, run]) => document.restarts?.[node] !== run);
-  const given = asking.length > 0 && mayGrantRestartGrace(world, state) ? asking : [];
+  const given = asking.length > 0 && mayGrantRestartGrace(env, state) ? asking : [];
   return going.length === listed.length && given.length === 0 ? null : Object.fromEntries([...going, ...given]);
 }
 
@@ -73,10 +73,10 @@ export function hasPendingDaemonRestarts({ state }: MembershipContextWithoutActi
 }
 
 /** Returns the nodes that request a restart grace period, each with its daemon's incarnation. */
-function askingNodes({ world, state }: MembershipContextWithoutActions): [string, string][] {
+function askingNodes({ env, state }: MembershipContextWithoutActions): [string, string][] {
   const peers = Object.entries(state.peers).filter(([, it]) => it.health === 'alive' && it.healthFlags.asksForTime);
   const asking = peers.map(([node, { incarnation }]): [string, string] => [node, incarnation]);
-  return state.restart === undefined ? asking : [...asking, [world.self.name, world.incarnation]];
+  return state.restart === undefined ? asking : [...asking, [env.self.name, env.incarnation]];
 }
 
 /**
@@ -84,13 +84,13 @@ function askingNodes({ world, state }: MembershipContextWithoutActions): [string
  * any moment, so only a later run can end it early.
  */
 function isOver(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   election: CoordinatorState,
   document: ClusterState,
   node: string,
   run: string,
 ): boolean {
-  if (node === world.self.name) return run !== world.incarnation && !mayOwnGateStayOpenPastLease(world, state);
+  if (node === env.self.name) return run !== env.incarnation && !mayOwnGateStayOpenPastLease(env, state);
   if (now >= restartGraceEndsAt(state, election, node)) return true;
   const peer = state.peers[node];
   if (!peer?.standing || peer.incarnation === run) return false;
@@ -109,15 +109,14 @@ export function withPendingDaemonRestarts(document: ClusterState, restarts: Reco
  * other node, so that node must have stored the state too.
  */
 export function extendLeaseForRestart(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   isCommitted: boolean,
 ): void {
   const { restart, election, lease } = state;
   const { document } = state.record;
-  if (restart?.until !== null || document?.restarts?.[world.self.name] !== world.incarnation) return;
+  if (restart?.until !== null || document?.restarts?.[env.self.name] !== env.incarnation) return;
   if (!isCommitted || lease.end <= now) return;
   const decidesAlone = state.kind === 'solo' && election.role === 'coordinator';
-  if (decidesAlone && !otherNodeNames(world).every((node) => hasStoredVersion(election, node, document.version)))
-    return;
+  if (decidesAlone && !otherNodeNames(env).every((node) => hasStoredVersion(election, node, document.version))) return;
   restart.until = lease.end + DAEMON_RESTART_GRACE_MS;
 }

@@ -38,24 +38,24 @@ const RETRY_TIMEOUTS = 300;
 
 /** Rule H1: returns whether this follower should ask for the role. */
 export function shouldSeekRole(context: MembershipContextWithoutActions): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { document } = state.record;
   if (state.election.role !== 'follower' || state.coordinator === null || document === null) return false;
   const counts = packageCountsByNode(document);
-  if (!counts.has(world.self.name) || counts.has(state.coordinator) || !runsAnyPackage(context)) return false;
+  if (!counts.has(env.self.name) || counts.has(state.coordinator) || !runsAnyPackage(context)) return false;
   if (state.leaving || state.restart || now < (state.roleTaken?.retryAt ?? NEVER)) return false;
-  const { cannotStore, losesLease } = localHealthFlags(world, state);
+  const { cannotStore, losesLease } = localHealthFlags(env, state);
   return !cannotStore && !losesLease && (state.kind === 'solo' || reachesMajority(context, document));
 }
 
 /** Returns the node with the most packages among those that ask for the role, if this coordinator has no package. */
-function chooseSuccessor({ world, state }: MembershipContextWithoutActions): string | null {
+function chooseSuccessor({ env, state }: MembershipContextWithoutActions): string | null {
   const { document } = state.record;
   if (state.election.role !== 'coordinator' || document === null) return null;
   const counts = packageCountsByNode(document);
-  if (counts.has(world.self.name)) return null;
+  if (counts.has(env.self.name)) return null;
   let best: string | null = null;
-  for (const name of otherNodeNames(world)) {
+  for (const name of otherNodeNames(env)) {
     const peer = state.peers[name];
     if (peer?.health !== 'alive' || !peer.healthFlags.seeksRole) continue;
     if ((counts.get(name) ?? 0) > (counts.get(best ?? '') ?? 0)) best = name;
@@ -70,15 +70,15 @@ export function isPassingRole(context: MembershipContextWithoutActions): boolean
 
 /** Rule H2: passes the role on if a node asks for it and nothing is in progress, and repeats that message. */
 export function transferRoleIfDue(context: MembershipContext, work: () => CoordinatorWork): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { election } = state;
   if (election.role !== 'coordinator') return repeatOffer(context);
-  if (state.roleTaken && election.inheritedLeaseEnd !== undefined && now < majorityLeaseEnd(world, state, election))
+  if (state.roleTaken && election.inheritedLeaseEnd !== undefined && now < majorityLeaseEnd(env, state, election))
     state.roleTaken.retryAt = NEVER;
   const to = chooseSuccessor(context);
   if (to === null || !hasJustRenewed(context, election, to) || !isNothingInProgress(context, election)) return;
   const quietMs = now - (election.proposedAt ?? election.since);
-  if (state.leaving ? work() === 'pending' : quietMs < world.cluster.timing.nodeTimeoutMs || work() !== 'none') return;
+  if (state.leaving ? work() === 'pending' : quietMs < env.cluster.timing.nodeTimeoutMs || work() !== 'none') return;
   const { incarnation, sequence } = election.answered[to]!;
   const { term } = state.record;
   updateCoordinatorLease(context, election);
@@ -93,23 +93,23 @@ export function transferRoleIfDue(context: MembershipContext, work: () => Coordi
 }
 
 /** With fresh leases, there is time for an election if the transfer is lost. */
-function hasJustRenewed({ world, state, now }: MembershipContext, election: CoordinatorState, node: string): boolean {
-  const { timing } = world.cluster;
+function hasJustRenewed({ env, state, now }: MembershipContext, election: CoordinatorState, node: string): boolean {
+  const { timing } = env.cluster;
   if (election.answered[node]?.round !== election.round || !hasStoredVersion(election, node, election.committed))
     return false;
-  return majorityLeaseEnd(world, state, election) - now >= leaseMs(timing) - 2 * timing.heartbeatMs;
+  return majorityLeaseEnd(env, state, election) - now >= leaseMs(timing) - 2 * timing.heartbeatMs;
 }
 
 /** Returns whether the successor can derive everything that it must know from the cluster state and its own clock. */
-function isNothingInProgress({ world, state, now }: MembershipContext, election: CoordinatorState): boolean {
+function isNothingInProgress({ env, state, now }: MembershipContext, election: CoordinatorState): boolean {
   const document = state.record.document!;
   const { version, voters, orders, restarts, file, placements } = document;
-  if (compareVersions(election.committed, version) !== 0 || !matchesLocalConfig(world, document)) return false;
+  if (compareVersions(election.committed, version) !== 0 || !matchesLocalConfig(env, document)) return false;
   if (voters.previous || orders.kept || restarts || file?.before || file?.barred) return false;
   if (state.restart || state.unleased || document.toQuorum) return false;
   const leasesEnd = Math.max(election.oldLeasesEnd, ...Object.values(election.leaseBounds));
-  if (leasesEnd > now + maxLeaseExpiryMs(world, document)) return false;
-  if (state.lease.end > now + leaseMs(world.cluster.timing) || election.withheld.length > 0) return false;
+  if (leasesEnd > now + maxLeaseExpiryMs(env, document)) return false;
+  if (state.lease.end > now + leaseMs(env.cluster.timing) || election.withheld.length > 0) return false;
   if (Object.values(state.fencing.nodes).some(({ phase }) => phase !== 'done')) return false;
   // A new coordinator would begin the wait for a silent node again.
   const isOnline = (node: string): boolean => state.peers[node]?.health === 'alive';
@@ -129,8 +129,8 @@ function repeatOffer(context: MembershipContext): void {
   offer.sentAt = now;
 }
 
-export function nextOfferAt({ world, state: { roleOffer } }: MembershipContextWithoutActions): Ms {
-  return roleOffer === undefined ? FAR_FUTURE : roleOffer.sentAt + retransmitMs(world);
+export function nextOfferAt({ env, state: { roleOffer } }: MembershipContextWithoutActions): Ms {
+  return roleOffer === undefined ? FAR_FUTURE : roleOffer.sentAt + retransmitMs(env);
 }
 
 /** Rule H3: takes the role over. A transfer is valid for one daemon run, and only once. */
@@ -138,16 +138,16 @@ export function handleRoleTransfer(
   context: MembershipContext,
   { term, echo, version }: RoleTransferMessage,
 ): MembershipInputDropReason | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { document } = state.record;
-  if (term !== state.record.term || echo.incarnation !== world.incarnation) return 'transfer-stale';
+  if (term !== state.record.term || echo.incarnation !== env.incarnation) return 'transfer-stale';
   if (echo.sequence <= (state.roleTaken?.sequence ?? 0) || state.election.role === 'coordinator')
     return 'transfer-stale';
   if (compareVersions(clusterStateVersionInRecord(state.record), version) !== 0 || !isRecordOnDisk(state))
     return 'transfer-stale';
-  state.roleTaken = { sequence: state.sequence, retryAt: now + RETRY_TIMEOUTS * world.cluster.timing.nodeTimeoutMs };
+  state.roleTaken = { sequence: state.sequence, retryAt: now + RETRY_TIMEOUTS * env.cluster.timing.nodeTimeoutMs };
   applyPendingGrants(context);
-  const election = becomeCoordinator(context, now + maxLeaseExpiryMs(world, document), null);
+  const election = becomeCoordinator(context, now + maxLeaseExpiryMs(env, document), null);
   election.committed = version;
   election.inheritedLeaseEnd = state.lease.end;
   // With `quorum: none`, the coordinator is the only voter.

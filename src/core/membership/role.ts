@@ -6,7 +6,7 @@
  *      └────────────────────────┴── a higher term, a coordinator ────┴────── majority lease expired ───┘
  */
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { mayGrantLeases } from './lease-config.js';
 import { compareVersions, type StateVersion } from './cluster-state.js';
 import { adoptTerm } from './durable.js';
@@ -42,8 +42,8 @@ function dropLease(state: MembershipState): void {
 }
 
 /** Rule E3: restarts the randomized election timeout, after a message from a coordinator or a candidate. */
-export function resetElectionTimer({ world, state, now }: MembershipContextWithoutActions): void {
-  state.electAt = now + randomBetween(world, 1, 1.5) * minElectionTimeoutMs(world);
+export function resetElectionTimer({ env, state, now }: MembershipContextWithoutActions): void {
+  state.electAt = now + randomBetween(env, 1, 1.5) * minElectionTimeoutMs(env);
 }
 
 /** Rule E1: a node that sees a higher term adopts it and becomes a follower. */
@@ -55,10 +55,10 @@ export function followHigherTerm(context: MembershipContext, term: number): void
 }
 
 /** Rule Q2: returns the end of the coordinator's own lease. Without a quorum, the result is far in the past. */
-export function majorityLeaseEnd(world: NodeContext, state: MembershipState, election: CoordinatorState): Ms {
+export function majorityLeaseEnd(env: NodeEnvironment, state: MembershipState, election: CoordinatorState): Ms {
   const { document } = state.record;
   if (document === null) return 0;
-  return quorumTime(document.voters, (voter) => election.acked[voter]?.sentAt) + leaseMs(world.cluster.timing);
+  return quorumTime(document.voters, (voter) => election.acked[voter]?.sentAt) + leaseMs(env.cluster.timing);
 }
 
 /**
@@ -66,14 +66,14 @@ export function majorityLeaseEnd(world: NodeContext, state: MembershipState, ele
  * once a cluster state of its term is committed.
  */
 export function updateCoordinatorLease(
-  { world, state, now }: MembershipContextWithoutActions,
+  { env, state, now }: MembershipContextWithoutActions,
   election: CoordinatorState,
 ): void {
   const { term } = state.record;
-  if (!mayGrantLeases(world, election, state.record.document)) return;
-  const end = majorityLeaseEnd(world, state, election);
+  if (!mayGrantLeases(env, election, state.record.document)) return;
+  const end = majorityLeaseEnd(env, state, election);
   const { lease } = state;
-  const committed = commitVersionToReportToNode({ world, state, now }, election, world.self.name);
+  const committed = commitVersionToReportToNode({ env, state, now }, election, env.self.name);
   if (lease.end === end && lease.term === term && lease.committed === committed) return;
   const older = lease.term === term ? (election.inheritedLeaseEnd ?? end) : lease.end;
   state.lease = { end: Math.max(end, older), term, committed };

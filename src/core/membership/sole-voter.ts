@@ -29,10 +29,10 @@ export function updateUnleasedServing(
   health: HealthState,
   mustNotLead: boolean,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { election } = state;
   if (state.unleased === 'ending') {
-    if (!mayOwnGateStayOpenPastLease(world, state) || state.durable?.document?.orders.kept?.phase === 'on')
+    if (!mayOwnGateStayOpenPastLease(env, state) || state.durable?.document?.orders.kept?.phase === 'on')
       delete state.unleased;
     return;
   }
@@ -56,10 +56,10 @@ function isOnlyVoter(context: MembershipContextWithoutActions, document: Cluster
 
 /** Rule O2: returns whether the conditions hold without which serving past the lease is unsafe. */
 function isOnlyNodeThatCanDecide(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   const { document } = state.record;
   if (!isOnlyVoter(context, document) || !isOnlyVoter(context, state.durable?.document)) return false;
-  if (world.cluster.fence !== 'gate' || !matchesLocalConfig(world, document) || state.append !== null) return false;
+  if (env.cluster.fence !== 'gate' || !matchesLocalConfig(env, document) || state.append !== null) return false;
   if (document!.orders.kept?.phase === 'on') return false;
   // Every rule of a relayed move must end with the lease.
   if (Object.values(document!.placements).some(({ giver }) => giver !== undefined)) return false;

@@ -39,7 +39,7 @@ export function electCoordinatorWithoutQuorum(
   health: HealthState,
   mayJudgeSilence: boolean,
 ): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const peer = peerOf(context);
   updateLastNode(context, health);
   const isPeerOnline = peer?.health === 'alive' && peer.standing !== null;
@@ -59,7 +59,7 @@ export function electCoordinatorWithoutQuorum(
       if (otherCoordinator.term > state.record.term) followHigherTerm(context, otherCoordinator.term);
       // A peer that stays coordinator despite its lower term evidently does not receive this node's messages, so this
       // node steps down instead.
-      else if (now - state.alarms['dual']!.since >= world.cluster.timing.nodeTimeoutMs) becomeFollower(context);
+      else if (now - state.alarms['dual']!.since >= env.cluster.timing.nodeTimeoutMs) becomeFollower(context);
     } else if (!isPeerOnline && shouldStepDownAlone(context, health)) becomeFollower(context);
     else clearMembershipAlarm(state, 'dual', now, out);
     return;
@@ -83,7 +83,7 @@ function shouldStepDownAlone(context: MembershipContextWithoutActions, health: H
 
 /** Returns whether this node may be the one that is isolated. With `now`, only a recent reply of a ping target counts. */
 function mayBeCutOff(context: MembershipContextWithoutActions, health: HealthState, now?: Ms): boolean {
-  return reachesPingTarget(context.world, health, now) === false && !mayLeadWithoutTarget(context, health);
+  return reachesPingTarget(context.env, health, now) === false && !mayLeadWithoutTarget(context, health);
 }
 
 /**
@@ -91,13 +91,13 @@ function mayBeCutOff(context: MembershipContextWithoutActions, health: HealthSta
  * newer cluster state goes first, and on a tie the one with the lower name.
  */
 function shouldLeadWithPeer(context: MembershipContextWithoutActions): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (now < state.electAt) return false;
   const standing = peerOf(context)!.standing!;
   const order = compareVersions(clusterStateVersionInRecord(state.record), standing.version);
-  const isFirst = order > 0 || (order === 0 && world.self.name < otherNodeNames(world)[0]!);
-  const waited = now - state.heardAt >= 5 * minElectionTimeoutMs(world);
-  state.electAt = now + randomBetween(world, 0.6, 1.5) * minElectionTimeoutMs(world);
+  const isFirst = order > 0 || (order === 0 && env.self.name < otherNodeNames(env)[0]!);
+  const waited = now - state.heardAt >= 5 * minElectionTimeoutMs(env);
+  state.electAt = now + randomBetween(env, 0.6, 1.5) * minElectionTimeoutMs(env);
   return (isFirst || waited) && !mustAwaitServingPeer(context);
 }
 
@@ -106,8 +106,8 @@ function shouldLeadWithPeer(context: MembershipContextWithoutActions): boolean {
  * held or granted has expired.
  */
 export function earliestTimeToLeadWithoutPeer(context: MembershipContextWithoutActions): Ms {
-  const { world, state } = context;
-  const { nodeTimeoutMs } = world.cluster.timing;
+  const { env, state } = context;
+  const { nodeTimeoutMs } = env.cluster.timing;
   const peer = peerOf(context);
   const { otherFileAt = NEVER, health } = peer ?? {};
   // A peer that sends no heartbeat header has nothing on its disk and cannot lead, so its heartbeats do not extend the
@@ -117,12 +117,8 @@ export function earliestTimeToLeadWithoutPeer(context: MembershipContextWithoutA
   const otherConfigUntil = otherFileAt + nodeTimeoutMs;
   if (health === 'left') return Math.max(state.startedAt, otherConfigUntil);
   const silentAt = Math.max(heardAt, state.startedAt) + nodeTimeoutMs;
-  const overAt = Math.max(
-    silentAt,
-    otherConfigUntil,
-    state.answeredAt + maxLeaseExpiryMs(world, state.record.document),
-  );
-  return overAt + fenceRaceDelayMs(world, state, otherNodeNames(world)[0] ?? '');
+  const overAt = Math.max(silentAt, otherConfigUntil, state.answeredAt + maxLeaseExpiryMs(env, state.record.document));
+  return overAt + fenceRaceDelayMs(env, state, otherNodeNames(env)[0] ?? '');
 }
 
 /** Returns whether this node should become coordinator without its peer. */
@@ -142,13 +138,13 @@ function shouldLeadAlone(context: MembershipContextWithoutActions, health: Healt
  * yield to a peer that cannot serve all of its packages.
  */
 function shouldYieldToPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  const { world, state, now } = context;
-  const [name = ''] = otherNodeNames(world);
-  if (!isAliveWithoutHeartbeats(world, health, name, now) || peerReachesNoTarget(health, name)) return false;
-  const { packages, nodes } = world.cluster;
+  const { env, state, now } = context;
+  const [name = ''] = otherNodeNames(env);
+  if (!isAliveWithoutHeartbeats(env, health, name, now) || peerReachesNoTarget(health, name)) return false;
+  const { packages, nodes } = env.cluster;
   const only = (first: string, second: string): boolean =>
     packages.some((it) => it.nodes.includes(first) && !it.nodes.includes(second));
-  const [mine, its] = [only(world.self.name, name), only(name, world.self.name)];
+  const [mine, its] = [only(env.self.name, name), only(name, env.self.name)];
   if (mine !== its) return its;
   // If each node has a package that only it can run, one of those stays down, which is better than serving a shared
   // package twice. Without shared packages, both nodes may serve.
@@ -168,24 +164,24 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
 
 /** Makes this node the coordinator and sole voter, in the next term that it is allowed to use. */
 function takeOverAsCoordinator(context: MembershipContext): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const index = Math.max(
     0,
-    world.cluster.nodes.findIndex(({ name }) => name === world.self.name),
+    env.cluster.nodes.findIndex(({ name }) => name === env.self.name),
   );
   const highestTerm = Math.max(state.record.term, peerOf(context)?.standing?.term ?? 0);
   const term = highestTerm + 1 + ((highestTerm + 1 + index) % 2);
   const self = selfVoter(context);
-  const document: ClusterState = state.record.document ?? initialClusterState(world, { term: 0, revision: 0 }, [self]);
+  const document: ClusterState = state.record.document ?? initialClusterState(env, { term: 0, revision: 0 }, [self]);
   updateDurableRecord(context, { term, votedFor: self });
   // Count the expiry of the peer's lease from the arrival of its last heartbeat. That is safe, because the peer sent
   // the heartbeat before this node received it.
   const { heardAt, otherFileAt } = peerOf(context) ?? { heardAt: NEVER, otherFileAt: NEVER };
   const newest = Math.max(state.answeredAt, heardAt, otherFileAt);
-  const election = becomeCoordinator(context, newest + maxLeaseExpiryMs(world, document), {
+  const election = becomeCoordinator(context, newest + maxLeaseExpiryMs(env, document), {
     ...document,
     voters: { next: [self] },
     alone: true,
   });
-  if (Object.values(world.jobs).some(({ held }) => held)) election.wasServingBefore = true;
+  if (Object.values(env.jobs).some(({ held }) => held)) election.wasServingBefore = true;
 }

@@ -32,9 +32,9 @@ function mayOutlastOwnDisk(
 
 /** This node cannot vote for a successor, because it cannot store the vote. */
 function couldBeReplaced(context: MembershipContextWithoutActions, document: ClusterState): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   if (state.kind === 'solo') return Object.values(state.peers).some(({ health }) => health === 'alive');
-  return reachesMajority(context, document, [world.self.name]);
+  return reachesMajority(context, document, [env.self.name]);
 }
 
 function haveSameAssignments(stored: ClusterState, proposed: ClusterState): boolean {

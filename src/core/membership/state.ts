@@ -15,7 +15,7 @@ import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { Revision } from '../revision.js';
 import type { Alarm, DecisionExplanation, PeerHealth } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { LastSeenArbiterState } from './arbiter-memory.js';
 import type {
   ArbiterRecord,
@@ -442,7 +442,7 @@ export interface MembershipState extends FailedRelayPaths {
 
 /** The membership stage's context at one moment, for functions that emit no actions. */
 export interface MembershipContextWithoutActions {
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly state: MembershipState;
   readonly now: Ms;
 }
@@ -460,14 +460,14 @@ export function voterKey({ name, storageId }: Voter): VoterKey {
   return `${name}/${storageId}`;
 }
 
-export function selfVoter({ world, state }: MembershipContextWithoutActions): Voter {
-  return { name: world.self.name, storageId: state.record.storageId };
+export function selfVoter({ env, state }: MembershipContextWithoutActions): Voter {
+  return { name: env.self.name, storageId: state.record.storageId };
 }
 
 const selfKeyOf = memoizeByObject(({ storageId }: DurableRecord, name: string) => voterKey({ name, storageId }));
 
-export function selfVoterKey({ world, state }: MembershipContextWithoutActions): VoterKey {
-  return selfKeyOf(state.record, world.self.name);
+export function selfVoterKey({ env, state }: MembershipContextWithoutActions): VoterKey {
+  return selfKeyOf(state.record, env.self.name);
 }
 
 /** Returns the earliest of the times that is later than `now`, or `FAR_FUTURE` if there is none. */
@@ -485,7 +485,7 @@ const packageNamesOf = memoizeByObject((cluster: Cluster): readonly string[] =>
   cluster.packages.map(({ name }) => name),
 );
 
-export function packageNames({ cluster }: NodeContext): readonly string[] {
+export function packageNames({ cluster }: NodeEnvironment): readonly string[] {
   return packageNamesOf(cluster);
 }
 
@@ -494,28 +494,28 @@ const othersOf = memoizeByObject((self: ClusterNode, { nodes }: Cluster): readon
 );
 
 /** Returns the names of all configured nodes except this one. */
-export function otherNodeNames({ cluster, self }: NodeContext): readonly string[] {
+export function otherNodeNames({ cluster, self }: NodeEnvironment): readonly string[] {
   return othersOf(self, cluster);
 }
 
 /** Returns the minimum time for which a follower waits for its coordinator before it campaigns (rule E3). */
-export function minElectionTimeoutMs(world: NodeContext): Ms {
-  return 2 * world.cluster.timing.heartbeatMs;
+export function minElectionTimeoutMs(env: NodeEnvironment): Ms {
+  return 2 * env.cluster.timing.heartbeatMs;
 }
 
 /** Returns the time after which a node that has not replied may be gone. */
-export function replyTimeoutMs(world: NodeContext): Ms {
-  return 1.5 * world.cluster.timing.heartbeatMs;
+export function replyTimeoutMs(env: NodeEnvironment): Ms {
+  return 1.5 * env.cluster.timing.heartbeatMs;
 }
 
-export function randomBetween(world: NodeContext, low: number, high: number): number {
-  return low + (high - low) * world.random();
+export function randomBetween(env: NodeEnvironment, low: number, high: number): number {
+  return low + (high - low) * env.random();
 }
 
 /** Returns `count` random groups of 8 hex digits. */
-export function randomHexWords(world: NodeContext, count: number): string {
+export function randomHexWords(env: NodeEnvironment, count: number): string {
   const word = (): string =>
-    Math.floor(world.random() * 2 ** 32)
+    Math.floor(env.random() * 2 ** 32)
       .toString(16)
       .padStart(8, '0');
   return Array.from({ length: count }, word).join('');
@@ -525,6 +525,6 @@ export function randomHexWords(world: NodeContext, count: number): string {
  * Generates a storage ID of 32 hex digits. It contains the daemon's incarnation, so two daemons never generate the same
  * one.
  */
-export function generateStorageId(world: NodeContext): string {
-  return world.incarnation.padStart(16, '0').slice(0, 16) + randomHexWords(world, 2);
+export function generateStorageId(env: NodeEnvironment): string {
+  return env.incarnation.padStart(16, '0').slice(0, 16) + randomHexWords(env, 2);
 }

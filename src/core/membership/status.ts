@@ -2,7 +2,7 @@
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
 import type { MembershipStatus, QuorumWaitCode } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { hasTieBreaker } from './arbiter.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { nodesForcedWithoutThisNode, votersAwaitedAfterBoot } from './boot.js';
@@ -34,17 +34,17 @@ const RAN_ALONE_TEXT =
  * Returns the node that this node currently regards as coordinator, or null if no coordinator has been in contact
  * recently.
  */
-export function currentCoordinator({ world, state, now }: MembershipContextWithoutActions): string | null {
-  if (state.election.role === 'coordinator') return world.self.name;
+export function currentCoordinator({ env, state, now }: MembershipContextWithoutActions): string | null {
+  if (state.election.role === 'coordinator') return env.self.name;
   const { coordinator, coordinatorHeardAt } = state;
-  return now - coordinatorHeardAt < world.cluster.timing.nodeTimeoutMs ? coordinator : null;
+  return now - coordinatorHeardAt < env.cluster.timing.nodeTimeoutMs ? coordinator : null;
 }
 
 /** Returns whether there is a coordinator with a majority, as far as this node knows. */
 export function hasQuorum(context: MembershipContextWithoutActions): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { election } = state;
-  if (election.role === 'coordinator') return now < majorityLeaseEnd(world, state, election);
+  if (election.role === 'coordinator') return now < majorityLeaseEnd(env, state, election);
   const isInContact = state.append !== null || state.roleOffer !== undefined || state.kind === 'solo';
   return currentCoordinator(context) !== null && isInContact;
 }
@@ -58,7 +58,7 @@ const waitingFor = (code: QuorumWaitCode, text: string): QuorumWait => ({ code, 
 
 /** Describes what this node is waiting for to reach a quorum. Returns undefined if it is not waiting. */
 export function describeQuorumWait(context: MembershipContextWithoutActions): QuorumWait | undefined {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (state.kind === 'off' || hasQuorum(context)) return undefined;
   const { document } = state.record;
   if (state.alarms['state-not-stored'] !== undefined)
@@ -66,7 +66,7 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): Qu
   if (state.kind === 'solo')
     return waitingFor(
       'ping-target',
-      `waiting until a ping target answers and ${otherNodeNames(world).join(', ')} either comes online or is known to be offline`,
+      `waiting until a ping target answers and ${otherNodeNames(env).join(', ')} either comes online or is known to be offline`,
     );
   if (document === null) return waitingToForm(context);
   if (document.toQuorum?.leader !== undefined)
@@ -75,7 +75,7 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): Qu
       `waiting for ${document.toQuorum.leader}, which was switching the cluster to a quorum. If that node is off, run: baton cluster run --force`,
     );
   if (document.alone === true) return waitingFor('operator', RAN_ALONE_TEXT);
-  const missing = absentVoters(world, state, document);
+  const missing = absentVoters(env, state, document);
   const nodes = missing.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');
   const names =
     nodes !== '' && missing.includes(ARBITER_VOTER_NAME)
@@ -87,7 +87,7 @@ export function describeQuorumWait(context: MembershipContextWithoutActions): Qu
   }
   if (isQuorum(document.voters, allBut(missing)))
     return waitingAfterBoot(context, document) ?? waitingFor('election', 'waiting for the election of a coordinator');
-  const areBack = missing.every((name) => name === world.self.name || state.peers[name]?.health === 'alive');
+  const areBack = missing.every((name) => name === env.self.name || state.peers[name]?.health === 'alive');
   if (areBack)
     return waitingFor(
       'lost-state',
@@ -117,12 +117,12 @@ function waitingAfterBoot(context: MembershipContextWithoutActions, document: Cl
  * Returns whether losing that node now would cost the quorum, as far as this node knows. It is always false if the
  * configuration has fewer than three voters.
  */
-export function isNeededForQuorum(world: NodeContext, state: MembershipState, node: string): boolean {
+export function isNeededForQuorum(env: NodeEnvironment, state: MembershipState, node: string): boolean {
   const { document } = state.record;
-  const { nodes } = world.cluster;
+  const { nodes } = env.cluster;
   if (state.kind !== 'voting' || document === null || nodes.length + (state.arbiter === null ? 0 : 1) < 3) return false;
-  const unable = [...absentVoters(world, state, document), node];
-  for (const [name, tests] of Object.entries(failedTestsByNode(world, state))) {
+  const unable = [...absentVoters(env, state, document), node];
+  for (const [name, tests] of Object.entries(failedTestsByNode(env, state))) {
     if (tests.includes('disk')) unable.push(name);
     // Each node tests its own access to an arbiter disk. Other arbiters are tested by the coordinator, for all nodes.
     if (tests.includes('arbiter') && (name !== node || !state.arbiter?.disk)) unable.push(ARBITER_VOTER_NAME);
@@ -136,9 +136,9 @@ export function voterDisplayName(name: string): string {
 }
 
 function waitingToForm(context: MembershipContextWithoutActions): QuorumWait {
-  const { world, state } = context;
+  const { env, state } = context;
   const { arbiter } = state;
-  const absent = otherNodeNames(world).filter((name) => {
+  const absent = otherNodeNames(env).filter((name) => {
     const { health, standing } = state.peers[name] ?? {};
     return health !== 'alive' || !standing;
   });
@@ -231,11 +231,11 @@ function votersText({ next, previous }: ClusterState['voters']): string {
 }
 
 function reviewAlarms(context: MembershipContext): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const { arbiter, record } = state;
   const waiting = describeQuorumWait(context);
   if (waiting === undefined) clearMembershipAlarm(state, 'no-quorum', now, out);
-  else if (now >= state.quorumMissedAt + world.cluster.timing.nodeTimeoutMs)
+  else if (now >= state.quorumMissedAt + env.cluster.timing.nodeTimeoutMs)
     raiseMembershipAlarm(state, 'no-quorum', `the cluster has no quorum: this node is ${waiting.text}`, now, out);
   if (waiting === undefined) state.quorumMissedAt = now;
   if (arbiter !== null) {
@@ -246,7 +246,7 @@ function reviewAlarms(context: MembershipContext): void {
     if (!isLost) arbiter.lostSince = now;
     // Report that the arbiter has lost its data only after two readings show it, because a reading from before the
     // cluster was formed is out of date.
-    if (isLost && now - arbiter.lostSince >= world.cluster.timing.nodeTimeoutMs)
+    if (isLost && now - arbiter.lostSince >= env.cluster.timing.nodeTimeoutMs)
       raiseMembershipAlarm(
         state,
         'arbiter-lost',
@@ -256,7 +256,7 @@ function reviewAlarms(context: MembershipContext): void {
       );
     else if (!isLost && seen !== undefined) clearMembershipAlarm(state, 'arbiter-lost', now, out);
   }
-  const self = record.document?.voters.next.find(({ name }) => name === world.self.name);
+  const self = record.document?.voters.next.find(({ name }) => name === env.self.name);
   if (self !== undefined && self.storageId !== record.storageId) {
     const text =
       'this node has lost its saved state. It can run packages, but cannot vote until the coordinator has added it again';
@@ -269,12 +269,10 @@ function reviewAlarms(context: MembershipContext): void {
  * or is unreachable.
  */
 function reviewArbiterAlarms(context: MembershipContext, arbiter: ArbiterState): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const { missed, trouble } = arbiter;
   const isBack = missed > 0 && trouble?.why === 'stale' && arbiter.disk === null;
-  const command = hasTieBreaker(world)
-    ? 'baton arbiter clear --force'
-    : `etcdctl del /baton/${world.cluster.name}/voter`;
+  const command = hasTieBreaker(env) ? 'baton arbiter clear --force' : `etcdctl del /baton/${env.cluster.name}/voter`;
   const text = `the arbiter was restored from an older backup and cannot vote (${trouble?.text ?? ''}). Run: ${command}`;
   if (isBack) return raiseMembershipAlarm(state, 'arbiter-restored', text, now, out);
   clearMembershipAlarm(state, 'arbiter-restored', now, out);
@@ -311,8 +309,8 @@ function arbiterFailureText({ missed, trouble, lostWrites, failure }: ArbiterSta
 }
 
 /** Returns the times at which the reported state can change without any input. */
-export function membershipStatusChangeTimes({ world, state }: MembershipContextWithoutActions): Ms[] {
-  const { nodeTimeoutMs } = world.cluster.timing;
+export function membershipStatusChangeTimes({ env, state }: MembershipContextWithoutActions): Ms[] {
+  const { nodeTimeoutMs } = env.cluster.timing;
   return [state.coordinatorHeardAt + nodeTimeoutMs, state.lease.end, state.quorumMissedAt + nodeTimeoutMs];
 }
 
@@ -321,7 +319,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
   if (state.kind === 'off') return null;
   const { election, record, arbiter } = state;
   const end = currentLeaseEnd(context);
-  const failedTests = failedTestsByNode(context.world, state);
+  const failedTests = failedTestsByNode(context.env, state);
   const waiting = describeQuorumWait(context);
   return {
     coordinator: currentCoordinator(context),
@@ -345,7 +343,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
       arbiter: {
         reachable: isArbiterReached(state),
         agoMs: arbiter.answeredAt === NEVER ? null : now - arbiter.answeredAt,
-        kind: hasTieBreaker(context.world) ? 'baton' : arbiter.disk === null ? 'etcd' : 'disk',
+        kind: hasTieBreaker(context.env) ? 'baton' : arbiter.disk === null ? 'etcd' : 'disk',
         ...(arbiter.missed > 0 && arbiter.trouble !== null && { trouble: arbiter.trouble.text }),
       },
     }),
@@ -358,9 +356,9 @@ function committedText({ election, lease }: MembershipState): string | null {
 }
 
 /** Returns whether the online peers show that the cluster may have gone on without this node. */
-function isLeftOut({ world, state, now }: MembershipContextWithoutActions): boolean {
+function isLeftOut({ env, state, now }: MembershipContextWithoutActions): boolean {
   // This node learns of that coordinator through pre-votes, which may be 1.5 times `nodeTimeout` apart.
-  if (now - (state.peerAnsweredCoordinatorAt ?? NEVER) < 3 * world.cluster.timing.nodeTimeoutMs) return true;
+  if (now - (state.peerAnsweredCoordinatorAt ?? NEVER) < 3 * env.cluster.timing.nodeTimeoutMs) return true;
   const version = clusterStateVersionInRecord(state.record);
   return Object.values(state.peers).some(
     ({ health, standing }) => health === 'alive' && standing !== null && compareVersions(standing.version, version) > 0,

@@ -4,7 +4,7 @@
  */
 import { isDeepEqual } from '../equality.js';
 import type { HealthState } from '../health/state.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { publishHeartbeatHeader } from './heartbeat-header.js';
 import type { MembershipContextWithoutActions, MembershipState } from './state.js';
 
@@ -17,9 +17,9 @@ export function setStrandedNets(context: MembershipContextWithoutActions, health
   publishHeartbeatHeader(context, health);
 }
 
-export function isNetStranded(world: NodeContext, state: MembershipState, node: string, net: string): boolean {
-  const { strandedNets } = node === world.self.name ? state : (state.peers[node]?.healthFlags ?? {});
+export function isNetStranded(env: NodeEnvironment, state: MembershipState, node: string, net: string): boolean {
+  const { strandedNets } = node === env.self.name ? state : (state.peers[node]?.healthFlags ?? {});
   if (strandedNets === undefined) return false;
-  const nets = world.cluster.nodes.find(({ name }) => name === node)?.nets;
+  const nets = env.cluster.nodes.find(({ name }) => name === node)?.nets;
   return strandedNets.some((index) => nets?.[index]?.net === net);
 }

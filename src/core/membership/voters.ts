@@ -9,7 +9,7 @@
 import { recordDecision } from '../journal.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { canArbiterVote } from './arbiter.js';
 import { appendClusterState } from './commit.js';
 import { ARBITER_VOTER_NAME, BLANK_VERSION, compareVersions, type ClusterState, type Voter } from './cluster-state.js';
@@ -42,14 +42,14 @@ function byName(a: Voter, b: Voter): number {
 }
 
 /** Returns the nodes that may vote, which are the configured nodes that no operator has removed. */
-export function eligibleNodeNames({ cluster }: NodeContext, { orders }: Pick<ClusterState, 'orders'>): string[] {
+export function eligibleNodeNames({ cluster }: NodeEnvironment, { orders }: Pick<ClusterState, 'orders'>): string[] {
   return cluster.nodes.map(({ name }) => name).filter((name) => !orders.removedNodes.includes(name));
 }
 
 /** Returns the nodes that reply to this coordinator, with the storage IDs that they report. */
 export function answering(context: MembershipContextWithoutActions, election: CoordinatorState): Voter[] {
-  const { world, state, now } = context;
-  const { nodeTimeoutMs } = world.cluster.timing;
+  const { env, state, now } = context;
+  const { nodeTimeoutMs } = env.cluster.timing;
   const voters = [selfVoter(context)];
   for (const name in election.answered) {
     const { at, storageId } = election.answered[name]!;
@@ -84,13 +84,13 @@ function knownArbiter(
  * should stay as they are.
  */
 export function desiredVoters(context: MembershipContextWithoutActions, election: CoordinatorState): Voter[] | null {
-  const { world, state } = context;
+  const { env, state } = context;
   const { document } = state.record;
-  const { quorum } = world.cluster;
+  const { quorum } = env.cluster;
   if (document === null) return null;
   const present = document.voters.next;
   const { lentVoters = [] } = document;
-  const names = eligibleNodeNames(world, document);
+  const names = eligibleNodeNames(env, document);
   const wanted = answering(context, election).filter(
     ({ name }) => names.includes(name) && (!isDeparting(state, name) || voterNames(present).includes(name)),
   );
@@ -137,7 +137,7 @@ function areSame(some: readonly Voter[], others: readonly Voter[]): boolean {
 
 /** Rule V2: starts a voter change if one is due. It is called once per heartbeat interval. */
 export function startVoterChangeIfDue(context: MembershipContext, election: CoordinatorState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { document } = state.record;
   if (state.kind !== 'voting' || document === null || document.voters.previous !== undefined) return;
   const { next } = document.voters;
@@ -148,7 +148,7 @@ export function startVoterChangeIfDue(context: MembershipContext, election: Coor
     election.wanted = key;
     election.wantedSince = now;
   }
-  if (key !== keysOfListed(next) && now >= changeAt(world, election))
+  if (key !== keysOfListed(next) && now >= changeAt(env, election))
     startVoterChangeIfPossible(context, election, wanted);
 }
 
@@ -163,7 +163,7 @@ export function startVoterChangeIfPossible(
   if (wanted.some(({ name }) => isSuspect(context.state, name))) return;
   const online = voterNames(answering(context, election));
   const offlineLenders = document.lentVoters?.filter(({ name }) => !online.includes(name)) ?? [];
-  if (haveStoredCommittedState(context.world, election, [...document.voters.next, ...offlineLenders], wanted))
+  if (haveStoredCommittedState(context.env, election, [...document.voters.next, ...offlineLenders], wanted))
     startVoterChange(context, election, document, wanted);
 }
 
@@ -178,18 +178,18 @@ export function startVoterChange(
   const voters = { next: [...wanted].sort(byName), previous: next };
   election.why = voterChangeReasons(context, election, document, wanted);
   recordVoterDecisions(context, election.why, voters);
-  const lentVoters = lentVotersAfterChange(context.world, election, document, wanted);
+  const lentVoters = lentVotersAfterChange(context.env, election, document, wanted);
   appendClusterState(context, election, { ...document, voters, lentVoters }, 'voters-differ');
 }
 
 /** Rule V6: remembers the storage IDs of the voters that a loan removes, so that they can return while they are offline. */
 function lentVotersAfterChange(
-  world: NodeContext,
+  env: NodeEnvironment,
   { needsDepartingVotes }: CoordinatorState,
   document: ClusterState,
   wanted: readonly Voter[],
 ): Voter[] | undefined {
-  const eligible = [...eligibleNodeNames(world, document), ARBITER_VOTER_NAME];
+  const eligible = [...eligibleNodeNames(env, document), ARBITER_VOTER_NAME];
   const lent = [...(document.lentVoters ?? []), ...(needsDepartingVotes ? document.voters.next : [])].filter(
     ({ name }) => eligible.includes(name) && !voterNames(wanted).includes(name),
   );
@@ -219,8 +219,8 @@ function isSuspect({ peers }: MembershipState, name: string): boolean {
   return peers[name]?.health === 'suspect';
 }
 
-function changeAt(world: NodeContext, { since, wantedSince }: CoordinatorState): Ms {
-  return Math.max(wantedSince + SETTLED_MS, since + world.cluster.timing.nodeTimeoutMs + BEYOND_TIMEOUT_MS);
+function changeAt(env: NodeEnvironment, { since, wantedSince }: CoordinatorState): Ms {
+  return Math.max(wantedSince + SETTLED_MS, since + env.cluster.timing.nodeTimeoutMs + BEYOND_TIMEOUT_MS);
 }
 
 /**
@@ -228,14 +228,14 @@ function changeAt(world: NodeContext, { since, wantedSince }: CoordinatorState):
  * would only hold up the others.
  */
 function haveStoredCommittedState(
-  world: NodeContext,
+  env: NodeEnvironment,
   { answered, committed }: CoordinatorState,
   present: readonly Voter[],
   wanted: readonly Voter[],
 ): boolean {
   const known = present.map(voterKey);
   return wanted.every((voter) => {
-    if (voter.name === ARBITER_VOTER_NAME || voter.name === world.self.name || known.includes(voterKey(voter)))
+    if (voter.name === ARBITER_VOTER_NAME || voter.name === env.self.name || known.includes(voterKey(voter)))
       return true;
     const answer = answered[voter.name];
     return answer !== undefined && compareVersions(answer.version, committed) >= 0;
@@ -255,7 +255,7 @@ export function finishVoterChange(context: MembershipContext, election: Coordina
 
 /** Returns the reason why each voter is added or removed, by name. */
 function voterChangeReasons(
-  { world, state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   { answered, needsDepartingVotes }: CoordinatorState,
   { voters: { next }, lentVoters = [], orders }: ClusterState,
   wanted: readonly Voter[],
@@ -273,7 +273,7 @@ function voterChangeReasons(
     else if (name === ARBITER_VOTER_NAME)
       why[name] = 'is not needed as a tie-breaker, because the number of voting nodes is odd';
     else if (orders.removedNodes.includes(name)) why[name] = 'was removed';
-    else if (!eligibleNodeNames(world, { orders }).includes(name)) why[name] = 'is not in the configuration file';
+    else if (!eligibleNodeNames(env, { orders }).includes(name)) why[name] = 'is not in the configuration file';
     else if (isDeparting(state, name)) why[name] = 'is stopping';
     else if (state.peers[name]?.health === 'left') why[name] = 'was stopped';
     else why[name] = answered[name] === undefined ? 'has not been seen' : 'is offline';

@@ -26,7 +26,7 @@ export function coordinatePlacements(
   context: PlacementStageContext,
   timers: ConditionDurationTracker,
 ): { picture: ClusterSnapshot; decided: PlacementDecision } | null {
-  const document = membership.changeableClusterState(context.world, context.membership, context.now);
+  const document = membership.changeableClusterState(context.env, context.membership, context.now);
   if (document === null) return null;
   const snapshot = buildClusterSnapshot(context, document, timers);
   forgetFailures(context, snapshot);
@@ -58,7 +58,7 @@ export function coordinatePlacements(
   );
   const change = { ...(orders === null ? {} : { orders }), placements, reasons };
   const version = membership.proposeStateChange(
-    context.world,
+    context.env,
     context.membership,
     context.now,
     change,
@@ -156,7 +156,7 @@ function recordStart(
   if (from !== to || verdict.cause === 'operator') countMove(context, name, verdict.cause);
 }
 
-function peerHealthByNode({ world, health: healthState }: PlacementStageContext): Record<string, string> {
-  const others = world.cluster.nodes.filter(({ name }) => name !== world.self.name);
+function peerHealthByNode({ env, health: healthState }: PlacementStageContext): Record<string, string> {
+  const others = env.cluster.nodes.filter(({ name }) => name !== env.self.name);
   return Object.fromEntries(others.map(({ name }) => [name, health.peerInfo(healthState, name).health]));
 }

@@ -168,9 +168,9 @@ export function trackFailoverCounts(
  * Counts a move toward `movesMax`. Every node does so, because any of them may be the coordinator next. An operator's
  * move resets the count, because the operator has presumably made sure that the package can stay.
  */
-export function countMove({ world, state, now }: PlacementStageContext, name: string, cause: string): void {
+export function countMove({ env, state, now }: PlacementStageContext, name: string, cause: string): void {
   if (cause === 'operator') delete state.moves[name];
   if (!countsTowardPackageMoveLimit(cause)) return;
-  const { movesWindowMs } = findPackage(world.cluster, name)!;
+  const { movesWindowMs } = findPackage(env.cluster, name)!;
   state.moves[name] = [...(state.moves[name] ?? []).filter((at) => now - at < movesWindowMs), now];
 }

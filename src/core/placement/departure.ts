@@ -15,13 +15,11 @@ import { findPackage } from '../lookup.js';
 const DEPARTURE_TIMEOUT_MS: Ms = 5000;
 
 export function beginGracefulNodeStop(context: PlacementStageContext): void {
-  const { world, state, now, membership: membershipState } = context;
+  const { env, state, now, membership: membershipState } = context;
   if (state.leaving !== null) return;
-  const names = world.cluster.packages.map(({ name }) => name);
+  const names = env.cluster.packages.map(({ name }) => name);
   const placements = membership.clusterState(membershipState)?.placements ?? {};
-  const packages = names.filter(
-    (name) => placements[name]?.node === world.self.name || world.jobs[name]?.held === true,
-  );
+  const packages = names.filter((name) => placements[name]?.node === env.self.name || env.jobs[name]?.held === true);
   state.leaving = { since: now, packages, mayGo: names.length === 0 };
   membership.markThisNodeAsStopping(membershipState, now);
 }
@@ -31,13 +29,13 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
   const { state, now } = context;
   const { leaving } = state;
   if (leaving === null || leaving.mayGo) return;
-  const { cluster } = context.world;
+  const { cluster } = context.env;
   const delayMs = totalMoveDelayFromProgramsMs(cluster) + totalMoveDelayFromDrainsMs(cluster);
   const late = now - leaving.since >= DEPARTURE_TIMEOUT_MS + delayMs;
   const open = leaving.packages.filter((name) => isAwaitingHandover(context, name));
-  if (!late && (open.length > 0 || membership.isStillNeededByPeers(context.world, context.membership, now))) return;
+  if (!late && (open.length > 0 || membership.isStillNeededByPeers(context.env, context.membership, now))) return;
   leaving.mayGo = true;
-  const { jobs } = context.world;
+  const { jobs } = context.env;
   const kept = Object.keys(jobs).filter((name) => jobs[name]!.held);
   if (kept.length === 0) return;
   const isLast = Object.values(context.membership.peers).every(
@@ -53,27 +51,27 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
  * coordinator, or for a stopped or disabled package.
  */
 function isAwaitingHandover(context: PlacementStageContext, name: string): boolean {
-  const { world, membership: membershipState, now } = context;
+  const { env, membership: membershipState, now } = context;
   const document = membership.clusterState(membershipState);
-  const candidate = findPackage(world.cluster, name);
+  const candidate = findPackage(env.cluster, name);
   if (document === null || candidate === undefined || membership.knownCoordinator(membershipState) === null)
     return false;
   const { orders, placements } = document;
   const node = placements[name]?.node ?? null;
-  if (world.jobs[name]?.isUnclean) return false;
-  if (candidate.exclusive && node === world.self.name && !isReleaseRecorded(context, name)) return true;
-  if (node !== null && node !== world.self.name) {
-    const there = membership.buildCoordinatorViewOfNode(world, membershipState, context.health, now, node);
-    if (world.jobs[name]?.held === true) return true;
+  if (env.jobs[name]?.isUnclean) return false;
+  if (candidate.exclusive && node === env.self.name && !isReleaseRecorded(context, name)) return true;
+  if (node !== null && node !== env.self.name) {
+    const there = membership.buildCoordinatorViewOfNode(env, membershipState, context.health, now, node);
+    if (env.jobs[name]?.held === true) return true;
     const isComing = (there.health === 'alive' || there.health === 'suspect') && there.stores && there.answers;
     if (isComing && there.jobs[name]?.failure === undefined) return there.jobs[name]?.state !== 'running';
     // The target node died during the move, or the package's programs failed there, so another node has yet to be
     // chosen.
   }
-  if (orders.clusterHalted || orders.packages[name]?.halted === true) return world.jobs[name]?.held === true;
+  if (orders.clusterHalted || orders.packages[name]?.halted === true) return env.jobs[name]?.held === true;
   if (!(orders.packages[name]?.enabled ?? candidate.enabled)) return false;
   if (candidate.failover === 'manual' || candidate.failover === 'never') return false;
-  const others = candidate.nodes.filter((other) => other !== world.self.name);
+  const others = candidate.nodes.filter((other) => other !== env.self.name);
   const snapshot = buildClusterSnapshot(context, document, { since: {}, dueAt: Infinity });
   return chooseBestNode(snapshot, orders, placements, candidate, others).node !== null;
 }
@@ -82,10 +80,10 @@ function isAwaitingHandover(context: PlacementStageContext, name: string): boole
  * Rule X3: returns whether the cluster state records the package as released. A coordinator also waits until that state
  * is committed.
  */
-function isReleaseRecorded({ world, membership: membershipState, now }: PlacementStageContext, name: string): boolean {
-  const isCoordinator = membership.knownCoordinator(membershipState) === world.self.name;
+function isReleaseRecorded({ env, membership: membershipState, now }: PlacementStageContext, name: string): boolean {
+  const isCoordinator = membership.knownCoordinator(membershipState) === env.self.name;
   const document = isCoordinator
-    ? membership.changeableClusterState(world, membershipState, now)
+    ? membership.changeableClusterState(env, membershipState, now)
     : membership.clusterState(membershipState);
   return document?.placements[name]?.isLetGo === true;
 }

@@ -1,7 +1,7 @@
 /** Determines what the cluster does when a node reports that a package's programs have failed there (rule R6). */
 import { compareVersions, formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
 import { incompletePackageStopText } from '../membership/exclusive.js';
-import type { LocalPackageState } from '../world.js';
+import type { LocalPackageState } from '../environment.js';
 import type { ClusterSnapshot } from './state.js';
 
 type Known = Pick<ClusterSnapshot, 'document' | 'nodes'>;

@@ -28,8 +28,8 @@ const MISSED_REPEATS_MAX = 3;
 const WARNED_TIMEOUTS = 2;
 
 export function handleMoveListenerInput(context: PlacementStageContext, input: Input): void {
-  const { world, state, now } = context;
-  for (const { node, incarnation, parts } of world.heard) {
+  const { env, state, now } = context;
+  for (const { node, incarnation, parts } of env.heard) {
     for (const { kind, bytes } of parts) if (kind === PART_KIND.warning) handlePart(context, node, bytes);
     if (state.listeners === undefined || state.listeners.runs[node] === incarnation) continue;
     // Tell a newly started peer daemon immediately which local programs want a warning before a move, because it knows
@@ -64,7 +64,7 @@ export function nodesWithMoveListeners(
  * is no such program.
  */
 export function maxMoveDelayByListenersMs(context: PlacementStageContext): Ms {
-  const all = context.world.cluster.packages.flatMap(({ name }) => nodesWithMoveListeners(context, name));
+  const all = context.env.cluster.packages.flatMap(({ name }) => nodesWithMoveListeners(context, name));
   return Math.max(0, ...all.map(([, { withinMs }]) => withinMs));
 }
 
@@ -74,9 +74,9 @@ export function sendMoveWarningMessages(
   node: string,
   messages: readonly MoveWarningMessage[],
 ): void {
-  const { world, health, now, out } = context;
-  if (node === world.self.name) for (const message of messages) handleMessage(context, node, message);
-  else if (messages.length > 0) sendToPeer(world, health, now, node, messages.map(encodeMoveWarning), out);
+  const { env, health, now, out } = context;
+  if (node === env.self.name) for (const message of messages) handleMessage(context, node, message);
+  else if (messages.length > 0) sendToPeer(env, health, now, node, messages.map(encodeMoveWarning), out);
 }
 
 function listenersOf({ state, now }: PlacementStageContext): MoveListenersState {
@@ -85,7 +85,7 @@ function listenersOf({ state, now }: PlacementStageContext): MoveListenersState 
 
 function listeningMessages(context: PlacementStageContext): MoveWarningMessage[] {
   const { own } = listenersOf(context);
-  return context.world.cluster.packages
+  return context.env.cluster.packages
     .filter(({ name }) => Object.hasOwn(own, name))
     .map(({ name }) => ({ is: 'listening', package: name, withinMs: own[name]! }));
 }
@@ -93,24 +93,24 @@ function listeningMessages(context: PlacementStageContext): MoveWarningMessage[]
 function announceListeners(context: PlacementStageContext): void {
   listenersOf(context).sayAt = context.now + REPEAT_INTERVAL_MS;
   const messages = listeningMessages(context);
-  for (const { name } of context.world.cluster.nodes) sendMoveWarningMessages(context, name, messages);
+  for (const { name } of context.env.cluster.nodes) sendMoveWarningMessages(context, name, messages);
 }
 
 function handlePart(context: PlacementStageContext, node: string, bytes: Uint8Array): void {
-  const { world } = context;
+  const { env } = context;
   const message = decodeMoveWarning(bytes);
-  if (message !== null && world.cluster.packages.some(({ name }) => name === message.package))
+  if (message !== null && env.cluster.packages.some(({ name }) => name === message.package))
     handleMessage(context, node, message);
   else countDroppedInput(context, 'warning-damaged');
 }
 
 function handleMessage(context: PlacementStageContext, node: string, message: MoveWarningMessage): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { of, warned } = listenersOf(context);
   const nodes = (of[message.package] ??= {});
   switch (message.is) {
     case 'listening': {
-      const until = now + MISSED_REPEATS_MAX * (REPEAT_INTERVAL_MS + world.cluster.timing.heartbeatMs);
+      const until = now + MISSED_REPEATS_MAX * (REPEAT_INTERVAL_MS + env.cluster.timing.heartbeatMs);
       nodes[node] = { ...nodes[node], withinMs: message.withinMs, until };
       return;
     }
@@ -185,7 +185,7 @@ function endWarning(
 function forgetWarnings(context: PlacementStageContext): void {
   const { warned } = listenersOf(context);
   for (const [name, warning] of Object.entries(warned)) {
-    if (context.now - warning.heardAt < WARNED_TIMEOUTS * context.world.cluster.timing.nodeTimeoutMs) continue;
+    if (context.now - warning.heardAt < WARNED_TIMEOUTS * context.env.cluster.timing.nodeTimeoutMs) continue;
     endWarning(context, name, warning, false, null);
     delete warned[name];
   }

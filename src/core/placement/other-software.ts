@@ -1,7 +1,7 @@
 /** Tells whether a package that baton does not run is left to other software, such as keepalived during a cutover. */
 import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { CUTOVER_LOCK_OWNER } from '../request.js';
-import type { LocalPackageState } from '../world.js';
+import type { LocalPackageState } from '../environment.js';
 
 /**
  * `job` is the package's state on this node, which is named `self`. After `baton cutover --back`, the remaining nodes

@@ -16,7 +16,7 @@ import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import { isNetStranded } from '../membership/stranded-nets.js';
 import type { Alarm, DecisionExplanation, NodeStatus, PackageStatus } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import {
   acceptClusterRequest,
   pendingRequestsDeadline,
@@ -59,7 +59,7 @@ export interface PackageStageStatus {
   dropped: Record<string, number>;
 }
 
-export function initialState(_world: NodeContext, now: Ms): PackagesState {
+export function initialState(_env: NodeEnvironment, now: Ms): PackagesState {
   return {
     startedAt: now,
     dropped: {},
@@ -80,12 +80,12 @@ export function initialState(_world: NodeContext, now: Ms): PackagesState {
 }
 
 /**
- * Switches this stage to the new configuration in `world`. Unfinished requests were planned under the old one, so they
+ * Switches this stage to the new configuration in `env`. Unfinished requests were planned under the old one, so they
  * are planned again.
  */
-export function applyConfig(world: NodeContext, state: PackagesState, before: Cluster): void {
-  const packages = world.cluster.packages.map(({ name }) => name);
-  const nodes = world.cluster.nodes.map(({ name }) => name);
+export function applyConfig(env: NodeEnvironment, state: PackagesState, before: Cluster): void {
+  const packages = env.cluster.packages.map(({ name }) => name);
+  const nodes = env.cluster.nodes.map(({ name }) => name);
   const prerequisiteReports = state.prerequisites?.of ?? {};
   const ofListeners = [state.listeners?.of ?? {}, state.warnings ?? {}];
   for (const byPackage of [
@@ -99,7 +99,7 @@ export function applyConfig(world: NodeContext, state: PackagesState, before: Cl
     retainEntries<unknown>(byPackage, (name) => packages.includes(name));
   // Reports only add to what is known, so a missing prerequisite of a removed program would block moves forever.
   retainEntries(prerequisiteReports, (name) =>
-    isDeepEqual(findPackage(before, name)?.resources, findPackage(world.cluster, name)?.resources),
+    isDeepEqual(findPackage(before, name)?.resources, findPackage(env.cluster, name)?.resources),
   );
   retainEntries(state.requestedNodes, (_, node) => nodes.includes(node));
   retainEntries(state.failed, (key) => packages.includes(key.split('@')[0]!) && nodes.includes(key.split('@')[1]!));
@@ -113,7 +113,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
   // Skip inputs that only report traffic on a NIC, because their effect on packages is picked up with the next
   // heartbeat.
   if (isNicTrafficInput(input)) return;
-  const { world, state, now, membership: membershipState } = context;
+  const { env, state, now, membership: membershipState } = context;
   if (input.kind === 'operator-asked') {
     const request = asClusterRequest(input.request);
     if (request !== null) acceptClusterRequest(context, input.id, request);
@@ -121,7 +121,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
     if (input.how === 'stop') beginGracefulNodeStop(context);
   }
   handleMoveListenerInput(context, input);
-  if (world.cluster.packages.length === 0) return;
+  if (env.cluster.packages.length === 0) return;
   exchangePackagePrerequisites(context, input);
   if (mayCoordinatorSkipPlacement(context, input)) return;
   handleForwardedRequests(context);
@@ -134,7 +134,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
   expireTasks(context);
   advancePendingRequests(context);
   finishNodeStopAfterHandovers(context);
-  const { heartbeatMs } = world.cluster.timing;
+  const { heartbeatMs } = env.cluster.timing;
   const isWarning = Object.keys(state.warnings ?? {}).length > 0;
   const isBusy =
     isWarning || state.leaving?.mayGo === false || Object.values(state.tasks).some(({ answer }) => answer === null);
@@ -146,12 +146,12 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
 }
 
 function maySkipAsFollower(context: PlacementStageContext, input: Input): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (isCoordinator(context) || !hasNoPendingWork(state) || now >= state.dueAt) return false;
   // A former coordinator must keep evaluating until its stored answers to operator requests have expired.
   for (const _ in state.tasks) return false;
   const isRoutine = input.kind === 'woke' || input.kind === 'datagram-received' || input.kind === 'gate-written';
-  return (isRoutine && now - state.lookedAt < world.cluster.timing.heartbeatMs) || arePlacementInputsUnchanged(context);
+  return (isRoutine && now - state.lookedAt < env.cluster.timing.heartbeatMs) || arePlacementInputsUnchanged(context);
 }
 
 /** Evaluates the placements. The coordinator acts on the result if it may, and every other node only updates its alarms. */
@@ -170,7 +170,7 @@ function evaluate(context: PlacementStageContext, timers: ConditionDurationTrack
     return void (state.since = {});
   // No package can start while the cluster state belongs to another configuration file, so reset the timers that would
   // report a start as overdue.
-  if (document?.digest !== context.world.cluster.digest) return void (state.since = {});
+  if (document?.digest !== context.env.cluster.digest) return void (state.since = {});
   const snapshot = coordinated?.picture ?? buildClusterSnapshot(context, document, timers);
   trackPackageChanges(context, snapshot);
   repeatOrEndMoveWarnings(context, snapshot);
@@ -184,25 +184,25 @@ function evaluate(context: PlacementStageContext, timers: ConditionDurationTrack
 }
 
 /** An answer is kept in this node's memory only, so the asking node gets time to repeat its request. */
-export function coordinatorWork(world: NodeContext, state: PackagesState, now: Ms): membership.CoordinatorWork {
+export function coordinatorWork(env: NodeEnvironment, state: PackagesState, now: Ms): membership.CoordinatorWork {
   const tasks = Object.values(state.tasks);
   const isWarning = Object.keys(state.warnings ?? {}).length > 0;
   if (state.wantsChange || isWarning || tasks.some(({ answer }) => answer === null)) return 'pending';
-  const hasJustAnswered = tasks.some(({ answeredAt }) => now - answeredAt < world.cluster.timing.nodeTimeoutMs);
+  const hasJustAnswered = tasks.some(({ answeredAt }) => now - answeredAt < env.cluster.timing.nodeTimeoutMs);
   return hasJustAnswered || Object.values(state.failed).some((until) => until > now) ? 'recent' : 'none';
 }
 
-export function deadline(_world: NodeContext, state: PackagesState): Ms {
+export function deadline(_env: NodeEnvironment, state: PackagesState): Ms {
   return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
 }
 
 export function status(context: PlacementStageContext): PackageStageStatus {
-  const { world, state, membership: membershipState } = context;
+  const { env, state, membership: membershipState } = context;
   const { dropped, decisions } = state;
   const alarms = Object.values(state.alarms);
   const document = membership.clusterState(membershipState);
-  if (world.cluster.packages.length === 0) {
-    const roles = Object.fromEntries(world.cluster.nodes.map(({ name }) => [name, 'idle' as const]));
+  if (env.cluster.packages.length === 0) {
+    const roles = Object.fromEntries(env.cluster.nodes.map(({ name }) => [name, 'idle' as const]));
     return { packages: [], roles, halted: [], alarms, decisions, dropped };
   }
   const blank = {
@@ -215,9 +215,9 @@ export function status(context: PlacementStageContext): PackageStageStatus {
   const snapshot = buildClusterSnapshot(context, document ?? blank, { since: {}, dueAt: FAR_FUTURE });
   // A network counts as up while any of its interfaces is, but clients are cut off if a lock keeps it on a failed one.
   for (const [node, { nets }] of Object.entries(snapshot.nodes))
-    for (const net in nets) if (isNetStranded(world, membershipState, node, net)) nets[net] = false;
+    for (const net in nets) if (isNetStranded(env, membershipState, node, net)) nets[net] = false;
   const { orders } = snapshot.document;
-  const names = world.cluster.nodes.map(({ name }) => name);
+  const names = env.cluster.nodes.map(({ name }) => name);
   const halted = names.filter(
     (name) => orders.clusterHalted || orders.haltedNodes.includes(name) || orders.removedNodes.includes(name),
   );
@@ -226,7 +226,7 @@ export function status(context: PlacementStageContext): PackageStageStatus {
     ...(orders.kept && { maintenance: true }),
   };
   return {
-    packages: withObstacles(world.cluster, snapshot, buildPackageStatuses(context, snapshot)),
+    packages: withObstacles(env.cluster, snapshot, buildPackageStatuses(context, snapshot)),
     roles: nodeRoles(snapshot),
     halted,
     ordered,

@@ -15,21 +15,21 @@ import { findPackage } from '../lookup.js';
 const REPORT_INTERVAL_MS: Ms = 5000;
 
 export function exchangePackagePrerequisites(context: PlacementStageContext, input: Input): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (input.kind === 'equipment-seen') {
     for (const [name, prerequisites] of Object.entries(input.packages))
-      storePrerequisites(context, world.self.name, name, prerequisites);
+      storePrerequisites(context, env.self.name, name, prerequisites);
     if (state.prerequisites) state.prerequisites.sayAt = now;
   }
-  for (const { node, parts } of world.heard)
+  for (const { node, parts } of env.heard)
     for (const { kind, bytes } of parts) if (kind === PART_KIND.prerequisites) handleReport(context, node, bytes);
   if (input.kind === 'woke' && now >= (state.prerequisites?.sayAt ?? Infinity)) sendReport(context);
 }
 
 function handleReport(context: PlacementStageContext, node: string, bytes: Uint8Array): void {
-  const { world } = context;
+  const { env } = context;
   const decoded = decodePrerequisites(bytes);
-  if (decoded !== null && findPackage(world.cluster, decoded[0]) !== undefined)
+  if (decoded !== null && findPackage(env.cluster, decoded[0]) !== undefined)
     storePrerequisites(context, node, ...decoded);
   else countDroppedInput(context, 'equipment-damaged');
 }
@@ -48,14 +48,14 @@ function storePrerequisites(
   state.lookedAt = NEVER;
 }
 
-function sendReport({ world, state, health, now, out }: PlacementStageContext): void {
-  const { name: self } = world.self;
+function sendReport({ env, state, health, now, out }: PlacementStageContext): void {
+  const { name: self } = env.self;
   state.prerequisites!.sayAt = now + REPORT_INTERVAL_MS;
   const parts = Object.entries(state.prerequisites!.of).flatMap(([name, known]) =>
     known[self] ? encodePrerequisites(name, known[self]) : [],
   );
   if (parts.length === 0) return;
-  for (const { name } of world.cluster.nodes) if (name !== self) sendToPeer(world, health, now, name, parts, out);
+  for (const { name } of env.cluster.nodes) if (name !== self) sendToPeer(env, health, now, name, parts, out);
 }
 
 /**

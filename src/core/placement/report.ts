@@ -7,7 +7,7 @@ import { countMove } from './damping.js';
 import * as membership from '../membership/member.js';
 import { isRelayed } from '../membership/relayed-move.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
-import type { LocalPackageState } from '../world.js';
+import type { LocalPackageState } from '../environment.js';
 import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
 import { packageChecksStatus } from './check-results.js';
 import { prerequisiteProblems } from './prerequisites.js';
@@ -82,8 +82,8 @@ function isServedThroughRelay({ nodes, document }: Pick<ClusterSnapshot, 'nodes'
   return stateOn(placement.giver.node) === 'halting' && (stateOn(placement.node) === 'starting' || isDraining);
 }
 
-function isServedByOther({ world }: PlacementStageContext, { document }: ClusterSnapshot, name: string): boolean {
-  return isLeftToOtherSoftware(world.self.name, world.jobs[name], document.orders);
+function isServedByOther({ env }: PlacementStageContext, { document }: ClusterSnapshot, name: string): boolean {
+  return isLeftToOtherSoftware(env.self.name, env.jobs[name], document.orders);
 }
 
 /** Records the changes since the last evaluation, for the `since` field and for `baton why`. */
@@ -99,7 +99,7 @@ export function trackPackageChanges(context: PlacementStageContext, snapshot: Cl
     state.seen[name] = { ...observed, since: now };
     if (before?.node === observed.node || observed.node === null) continue;
     const coordinator = membership.knownCoordinator(context.membership);
-    if (coordinator === context.world.self.name) continue;
+    if (coordinator === context.env.self.name) continue;
     const [reason] = membership.placementReasons(snapshot.document, name);
     // Record no decision for a placement that already existed when this daemon started. The daemon cannot know when it
     // was made, and its reason is in the cluster state.
@@ -180,7 +180,7 @@ function dueAlarms(
     // No node has probed the addresses yet, and during a cutover keepalived is still serving them.
     if (verdict.awaitsPreferred) return due;
     // Rule O5: the addresses that a sole voter's previous daemon left keep answering until this one is elected.
-    if (context.world.jobs[name]?.wasUnleased) return due;
+    if (context.env.jobs[name]?.wasUnleased) return due;
     const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(pkg)));
     if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
       const awaited = snapshot.awaited?.[name] ?? null;
@@ -193,7 +193,7 @@ function dueAlarms(
 }
 
 function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot): DueAlarm[] {
-  return packagesWithPrograms(context.world.cluster).flatMap((pkg): DueAlarm[] => {
+  return packagesWithPrograms(context.env.cluster).flatMap((pkg): DueAlarm[] => {
     const lacks = Object.values(prerequisiteProblems(context, snapshot, pkg) ?? {}).flatMap((texts) => texts ?? []);
     const text = `not every node is ready for ${packageLabel(pkg)}: ${lacks.join('; ')}`;
     return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: pkg.name, text }];
@@ -242,8 +242,8 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
   const { orders } = snapshot.document;
   const elsewhere = predictFailoverReadiness(
     snapshot,
-    (node) => membership.isNeededForQuorum(context.world, context.membership, node),
-    (name, node) => needsManualFencing(context.world.cluster, name, node),
+    (node) => membership.isNeededForQuorum(context.env, context.membership, node),
+    (name, node) => needsManualFencing(context.env.cluster, name, node),
   );
   const failbacks = failbackStatuses(context, snapshot);
   return snapshot.packages.map((pkg) => {
@@ -258,7 +258,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, pkg, node!, false) : [];
     const netsLossy = lossyNetsOf(snapshot, pkg, node ?? '').flatMap(({ net, isLossy }) => (isLossy ? net : []));
     const reachability = snapshot.reachability?.[name]?.finding;
-    const moveFallback = membership.describeMoveFallback(context.world, context.membership, pkg);
+    const moveFallback = membership.describeMoveFallback(context.env, context.membership, pkg);
     return {
       name,
       state,

@@ -24,7 +24,7 @@ import { verificationTimeoutMs } from './move-verification.js';
 import { countDroppedInput, type PendingRequest, type PlacementStageContext } from './state.js';
 
 const requestTimeoutMs = (context: PlacementStageContext, asked: PendingRequest): Ms =>
-  taskTimeoutMs(context, asked) + verificationTimeoutMs(context.world.cluster.packages, asked.request) + 1000;
+  taskTimeoutMs(context, asked) + verificationTimeoutMs(context.env.cluster.packages, asked.request) + 1000;
 const PENDING_REQUESTS_MAX = 32;
 
 function reply({ out }: PlacementStageContext, id: number, answer: OperatorAnswer): void {
@@ -37,10 +37,10 @@ export function asClusterRequest(request: OperatorRequest): ClusterRequest | nul
 }
 
 export function acceptClusterRequest(context: PlacementStageContext, id: number, request: ClusterRequest): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const refused = refusal(context, request);
   if (refused !== null) return reply(context, id, { ok: false, text: refused });
-  if (request.ask === 'node-fenced' && health.isAliveWithoutHeartbeats(world, context.health, request.node, now))
+  if (request.ask === 'node-fenced' && health.isAliveWithoutHeartbeats(env, context.health, request.node, now))
     return reply(context, id, { ok: false, text: `${request.node} is not powered off: its poll frames still arrive` });
   if (request.ask === 'cluster-run' && request.force === true) {
     const dryRun = request.dryRun === true;
@@ -50,7 +50,7 @@ export function acceptClusterRequest(context: PlacementStageContext, id: number,
         ok: false,
         text: `${ignoredNode}. Fix that first, or stop batond on that node to keep it out of the cluster`,
       });
-    const why = membership.forceStartCluster(world, context.membership, now, dryRun, context.out);
+    const why = membership.forceStartCluster(env, context.membership, now, dryRun, context.out);
     if (why !== null) return reply(context, id, { ok: false, text: why });
     if (dryRun)
       return reply(context, id, {
@@ -75,10 +75,10 @@ export function acceptClusterRequest(context: PlacementStageContext, id: number,
  * differs. After a forced start here, that node and others could serve the same packages. Returns null if there is
  * none, or if the reachable nodes form a majority.
  */
-function describeIgnoredLiveNode({ world, health: healthState, now }: PlacementStageContext): string | null {
-  const { nodes } = world.cluster;
+function describeIgnoredLiveNode({ env, health: healthState, now }: PlacementStageContext): string | null {
+  const { nodes } = env.cluster;
   const here = nodes.filter(
-    ({ name }) => name === world.self.name || health.peerInfo(healthState, name).health === 'alive',
+    ({ name }) => name === env.self.name || health.peerInfo(healthState, name).health === 'alive',
   );
   if (2 * here.length > nodes.length) return null;
   const alarm = findPeerKeyOrConfigMismatchAlarm(Object.values(healthState.alarms));
@@ -86,7 +86,7 @@ function describeIgnoredLiveNode({ world, health: healthState, now }: PlacementS
   // Also look for a node whose poll frames arrive although its heartbeats do not, because the alarm about a key or
   // configuration mismatch is raised only once the cause is certain.
   const unheard = nodes.find(
-    ({ name }) => name !== world.self.name && health.isAliveWithoutHeartbeats(world, healthState, name, now),
+    ({ name }) => name !== env.self.name && health.isAliveWithoutHeartbeats(env, healthState, name, now),
   );
   return unheard === undefined
     ? null
@@ -108,36 +108,35 @@ function currentPlacements(
 
 /** Returns the reason why any coordinator would refuse the request, or null if there is none. */
 function refusal(context: PlacementStageContext, request: ClusterRequest): string | null {
-  const { world, state } = context;
-  if (world.cluster.packages.length === 0)
-    return 'this command needs packages, and the configuration file defines none';
+  const { env, state } = context;
+  if (env.cluster.packages.length === 0) return 'this command needs packages, and the configuration file defines none';
   if (state.asked.length >= PENDING_REQUESTS_MAX)
     return 'too many requests are waiting for an answer. Try again in a moment';
   const older = nodesTooOldFor(context, request);
   if (older.length > 0)
     return `the version of baton on ${older.join(', ')} does not support this command. Upgrade it first`;
-  if (request.ask === 'cluster-keep' && (world.cluster.fence !== 'gate' || context.membership.kind === 'solo'))
+  if (request.ask === 'cluster-keep' && (env.cluster.fence !== 'gate' || context.membership.kind === 'solo'))
     return '--keep-packages requires "fence: gate", and does not work with "quorum: none"';
-  return unknownNameInRequest(world.cluster, request);
+  return unknownNameInRequest(env.cluster, request);
 }
 
 function nodesTooOldFor(
-  { world, membership: membershipState }: PlacementStageContext,
+  { env, membership: membershipState }: PlacementStageContext,
   request: ClusterRequest,
 ): string[] {
   const { ask } = request;
-  const names = world.cluster.nodes.map(({ name }) => name);
+  const names = env.cluster.nodes.map(({ name }) => name);
   if ('endDrain' in request && request.endDrain)
     return names.filter((name) => !membership.knowsDrainControl(membershipState, name));
   if (ask !== 'package-reset-failed')
-    return /lock$|keep$/.test(ask) ? membership.nodesWithoutLockSupport(world, membershipState) : [];
+    return /lock$|keep$/.test(ask) ? membership.nodesWithoutLockSupport(env, membershipState) : [];
   return names.filter((name) => /^0\.[12]\./.test(membership.peerVersionStatus(membershipState, name).version ?? ''));
 }
 
 /** Handles the requests that other nodes have forwarded, and the responses to this node's requests. */
 export function handleForwardedRequests(context: PlacementStageContext): void {
-  const { world, state } = context;
-  for (const { node, incarnation, parts } of world.heard) {
+  const { env, state } = context;
+  for (const { node, incarnation, parts } of env.heard) {
     for (const { kind, bytes } of parts) {
       if (kind === PART_KIND.request) handleForwardedRequest(context, node, incarnation, bytes);
       else if (kind === PART_KIND.outcome) handleForwardedResponse(context, bytes);
@@ -146,13 +145,13 @@ export function handleForwardedRequests(context: PlacementStageContext): void {
   // The coordinator's own requests become tasks directly, without being sent.
   if (!isCoordinator(context)) return;
   for (const { id, request, at } of state.asked) {
-    const key = taskKey(world.self.name, world.incarnation, id);
-    if (state.tasks[key] === undefined) createOperatorRequestTask(context, key, { node: world.self.name, request, at });
+    const key = taskKey(env.self.name, env.incarnation, id);
+    if (state.tasks[key] === undefined) createOperatorRequestTask(context, key, { node: env.self.name, request, at });
   }
 }
 
-export function isCoordinator({ world, membership: membershipState }: PlacementStageContext): boolean {
-  return membership.knownCoordinator(membershipState) === world.self.name;
+export function isCoordinator({ env, membership: membershipState }: PlacementStageContext): boolean {
+  return membership.knownCoordinator(membershipState) === env.self.name;
 }
 
 function handleForwardedRequest(
@@ -161,7 +160,7 @@ function handleForwardedRequest(
   incarnation: string,
   bytes: Uint8Array,
 ): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const forwarded = decodeForwardedRequest(bytes);
   if (forwarded === null) return countDroppedInput(context, 'errand-damaged');
   // The sender believes that this node is the coordinator, but it is not. The sender will retry.
@@ -170,25 +169,25 @@ function handleForwardedRequest(
   const known = state.tasks[key];
   if (known !== undefined) return sendTaskResponse(context, key, known);
   const { request } = forwarded;
-  if (unknownNameInRequest(world.cluster, request) !== null) return countDroppedInput(context, 'errand-unknown-name');
+  if (unknownNameInRequest(env.cluster, request) !== null) return countDroppedInput(context, 'errand-unknown-name');
   if (!createOperatorRequestTask(context, key, { node, request, at: forwarded.at }))
     countDroppedInput(context, 'errand-too-many');
 }
 
 function handleForwardedResponse(context: PlacementStageContext, bytes: Uint8Array): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const outcome = decodeForwardedResponse(bytes);
   if (outcome === null) return countDroppedInput(context, 'outcome-damaged');
   const asked = state.asked.find(({ id }) => id === outcome.id);
   // Drop a late duplicate, or a response that was meant for an earlier run of the daemon.
-  if (asked === undefined || outcome.incarnation !== world.incarnation)
+  if (asked === undefined || outcome.incarnation !== env.incarnation)
     return countDroppedInput(context, 'outcome-unasked');
   answer(context, asked, outcome.answer);
 }
 
 function answer(context: PlacementStageContext, asked: PendingRequest, response: OperatorAnswer): void {
   context.state.asked = context.state.asked.filter((one) => one !== asked);
-  const complete = addDryRunStepsToAnswer(context.world.cluster, response);
+  const complete = addDryRunStepsToAnswer(context.env.cluster, response);
   reply(context, asked.id, withLoanWarning(context, asked.request, complete));
 }
 
@@ -199,7 +198,7 @@ function withLoanWarning(
   response: OperatorAnswer,
 ): OperatorAnswer {
   if (request.ask !== 'node-halt' || !response.ok) return response;
-  if (!membership.isNeededForQuorum(context.world, context.membership, request.node)) return response;
+  if (!membership.isNeededForQuorum(context.env, context.membership, request.node)) return response;
   const warning = `The cluster needs the vote of ${request.node}, which lends it to the remaining nodes when it stops. If they fail or are shut down before the vote is back, the cluster cannot start without them, except by: baton cluster run --force`;
   return { ...response, text: `${response.text}\n${warning}` };
 }
@@ -209,10 +208,10 @@ function withLoanWarning(
  * out.
  */
 export function advancePendingRequests(context: PlacementStageContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const coordinator = membership.knownCoordinator(context.membership);
   for (const asked of [...state.asked]) {
-    const own = state.tasks[taskKey(world.self.name, world.incarnation, asked.id)]?.answer ?? null;
+    const own = state.tasks[taskKey(env.self.name, env.incarnation, asked.id)]?.answer ?? null;
     if (own !== null) {
       answer(context, asked, own);
       continue;
@@ -222,18 +221,18 @@ export function advancePendingRequests(context: PlacementStageContext): void {
       answer(context, asked, noQuorum(context));
     else if (now - asked.since >= requestTimeoutMs(context, asked))
       answer(context, asked, timeoutAnswer(requestTimeoutMs(context, asked), coordinator));
-    else if (coordinator !== null && coordinator !== world.self.name) send(context, asked, coordinator);
+    else if (coordinator !== null && coordinator !== env.self.name) send(context, asked, coordinator);
   }
 }
 
 /** Returns how long a request waits without a coordinator. A longer absence is more than an ordinary election. */
-function noCoordinatorTimeoutMs({ world }: PlacementStageContext): Ms {
-  return Math.min(5000, 2000 + 2 * world.cluster.timing.nodeTimeoutMs);
+function noCoordinatorTimeoutMs({ env }: PlacementStageContext): Ms {
+  return Math.min(5000, 2000 + 2 * env.cluster.timing.nodeTimeoutMs);
 }
 
 function noQuorum(context: PlacementStageContext): OperatorAnswer {
-  const { world, membership: membershipState, now } = context;
-  const waiting = membership.status(world, membershipState, now).membership?.waiting;
+  const { env, membership: membershipState, now } = context;
+  const waiting = membership.status(env, membershipState, now).membership?.waiting;
   const why = waiting === undefined ? '' : `: this node is ${waiting}`;
   const ignoredNode = describeIgnoredLiveNode(context);
   const fix =
@@ -255,20 +254,20 @@ function timeoutAnswer(withinMs: Ms, coordinator: string | null): OperatorAnswer
 }
 
 function send(context: PlacementStageContext, asked: PendingRequest, coordinator: string): void {
-  const { world, now } = context;
-  if (now - asked.sentAt < world.cluster.timing.heartbeatMs) return;
+  const { env, now } = context;
+  if (now - asked.sentAt < env.cluster.timing.heartbeatMs) return;
   const bytes = encodeForwardedRequest({ id: asked.id, request: asked.request, at: asked.at });
   if (bytes === null) return answer(context, asked, { ok: false, text: 'the request is too long' });
   asked.sentAt = now;
-  health.sendToPeer(world, context.health, now, coordinator, [{ kind: PART_KIND.request, bytes }], context.out);
+  health.sendToPeer(env, context.health, now, coordinator, [{ kind: PART_KIND.request, bytes }], context.out);
 }
 
 /**
  * Returns the time at which `advancePendingRequests` must run next. A request that was not sent, because there is no
  * coordinator or this node is the coordinator, waits one more heartbeat interval.
  */
-export function pendingRequestsDeadline({ world, state, now }: PlacementStageContext): Ms {
-  const { heartbeatMs } = world.cluster.timing;
+export function pendingRequestsDeadline({ env, state, now }: PlacementStageContext): Ms {
+  const { heartbeatMs } = env.cluster.timing;
   const dues = state.asked.map(({ since, sentAt }) => {
     const dueAt = Math.max(since, sentAt) + heartbeatMs;
     return dueAt > now ? dueAt : now + heartbeatMs;

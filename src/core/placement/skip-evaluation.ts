@@ -9,7 +9,7 @@ import { packagesWithChecks, checkResultOnNode, isNetUp, lossOnNet } from '../he
 import * as membership from '../membership/member.js';
 import { relayedMoves } from '../membership/relayed-move.js';
 import type { Input } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { isCoordinator } from './request-forwarding.js';
 import { packageNetNames } from './snapshot.js';
 import type { PackagesState, PlacementInputContext, PlacementStageContext, LastPlacementInputs } from './state.js';
@@ -25,15 +25,15 @@ export function hasNoPendingWork({ leaving, asked, tasks, warnings }: PackagesSt
 }
 
 export function mayCoordinatorSkipPlacement(context: PlacementInputContext, input: Input): boolean {
-  const { world, state, now, membershipEvaluated } = context;
+  const { env, state, now, membershipEvaluated } = context;
   const { rest } = state;
   if (rest === null || now >= state.dueAt || !hasNoPendingWork(state) || !isCoordinator(context)) return false;
-  for (const { parts } of world.heard)
+  for (const { parts } of env.heard)
     for (const { kind } of parts) if (kind === PART_KIND.request || kind === PART_KIND.outcome) return false;
-  if (membershipEvaluated || world.heard.length > 0 || now >= rest.steadyUntil || now >= rest.until)
+  if (membershipEvaluated || env.heard.length > 0 || now >= rest.steadyUntil || now >= rest.until)
     return arePlacementInputsUnchanged(context);
   // The timers of other stages fire often, so their effects wait for the end of the pause or for the next heartbeat.
-  const isPaused = now - state.lookedAt < ALARMS_ONLY_FACTOR * batchIntervalMs(world.cluster);
+  const isPaused = now - state.lookedAt < ALARMS_ONLY_FACTOR * batchIntervalMs(env.cluster);
   return (input.kind === 'woke' && isPaused) || isDeepEqual(rest.own, ownFacts(context));
 }
 
@@ -45,12 +45,12 @@ const ALARMS_ONLY_FACTOR = 3;
  * this evaluation was postponed. A new configuration begins with a pause, because the gate must be rewritten first.
  */
 export function postponeIfTooSoon(
-  { world, state, now, membership: members }: PlacementStageContext,
+  { env, state, now, membership: members }: PlacementStageContext,
   input: Input,
 ): boolean {
-  const intervalMs = batchIntervalMs(world.cluster);
+  const intervalMs = batchIntervalMs(env.cluster);
   if (input.kind === 'file-taken') state.pausedSince = now + ALARMS_ONLY_FACTOR * intervalMs;
-  const mayAct = !hasNoPendingWork(state) || membership.changeableClusterState(world, members, now) !== null;
+  const mayAct = !hasNoPendingWork(state) || membership.changeableClusterState(env, members, now) !== null;
   const allowedAt = (state.pausedSince ?? -Infinity) + (mayAct ? 1 : ALARMS_ONLY_FACTOR) * intervalMs;
   if (now >= allowedAt) {
     state.pausedSince = now;
@@ -63,23 +63,23 @@ export function postponeIfTooSoon(
 
 /** Returns whether all inputs of the placement decision are the same as in the last evaluation. */
 export function arePlacementInputsUnchanged(context: PlacementStageContext): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { rest } = state;
   if (rest === null || now >= rest.until || !isDeepEqual(rest.all, clusterFacts(context))) return false;
-  rest.steadyUntil = membership.membershipUnchangedUntil(world, context.membership, now);
+  rest.steadyUntil = membership.membershipUnchangedUntil(env, context.membership, now);
   state.lookedAt = now;
   return true;
 }
 
 /** Records the current decision inputs, so that later evaluations can be skipped. Returns null if work is in progress. */
 export function capturePlacementInputs(context: PlacementStageContext): LastPlacementInputs | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (!hasNoPendingWork(state)) return null;
   let until = nextStoredTaskAnswerExpiry(state);
   for (const key in state.failed) if (state.failed[key]! > now) until = Math.min(until, state.failed[key]!);
-  for (const { name, movesWindowMs } of world.cluster.packages)
+  for (const { name, movesWindowMs } of env.cluster.packages)
     for (const at of state.moves[name] ?? []) if (at + movesWindowMs > now) until = Math.min(until, at + movesWindowMs);
-  const steadyUntil = membership.membershipUnchangedUntil(world, context.membership, now);
+  const steadyUntil = membership.membershipUnchangedUntil(env, context.membership, now);
   return { until, steadyUntil, own: ownFacts(context), all: clusterFacts(context) };
 }
 
@@ -105,17 +105,14 @@ function noteJobs(facts: DecisionInputs, jobs: membership.CoordinatorViewOfNode[
  * Appends each node's check results to the decision inputs, including whether each result is newer than the owner's
  * failure.
  */
-function noteChecks(
-  facts: DecisionInputs,
-  { world, health, membership: membershipState }: PlacementStageContext,
-): void {
+function noteChecks(facts: DecisionInputs, { env, health, membership: membershipState }: PlacementStageContext): void {
   const placements = membership.clusterState(membershipState)?.placements ?? {};
-  for (const { name } of packagesWithChecks(world.cluster)) {
+  for (const { name } of packagesWithChecks(env.cluster)) {
     const owner = placements[name]?.node ?? null;
-    const there = owner === null ? null : checkResultOnNode(world, health, owner, name);
+    const there = owner === null ? null : checkResultOnNode(env, health, owner, name);
     const failure = there?.passes === false ? there.failure : Infinity;
-    for (const { name: node } of world.cluster.nodes) {
-      const { passes, failing, failure: known, failingWeighted } = checkResultOnNode(world, health, node, name)!;
+    for (const { name: node } of env.cluster.nodes) {
+      const { passes, failing, failure: known, failingWeighted } = checkResultOnNode(env, health, node, name)!;
       facts.push(passes, failing, known >= failure);
       if (failingWeighted !== undefined) facts.push(node, failingWeighted);
     }
@@ -124,12 +121,12 @@ function noteChecks(
 
 function noteNets(
   facts: DecisionInputs,
-  world: NodeContext,
+  env: NodeEnvironment,
   health: PlacementStageContext['health'],
   node: string,
 ): void {
-  for (const net of packageNetNames(world.cluster))
-    facts.push(isNetUp(world, health, node, net), lossOnNet(world, health, node, net));
+  for (const net of packageNetNames(env.cluster))
+    facts.push(isNetUp(env, health, node, net), lossOnNet(env, health, node, net));
 }
 
 /**
@@ -137,41 +134,41 @@ function noteNets(
  * the peers' networks, because one frame from a restarted peer resets that state.
  */
 function ownFacts(context: PlacementStageContext): DecisionInputs {
-  const { world, health } = context;
+  const { env, health } = context;
   const facts: DecisionInputs = [context.reachability.changes];
   noteChecks(facts, context);
-  for (const { name } of world.cluster.nodes) noteNets(facts, world, health, name);
-  noteJobs(facts, world.jobs);
+  for (const { name } of env.cluster.nodes) noteNets(facts, env, health, name);
+  noteJobs(facts, env.jobs);
   return facts;
 }
 
 /** Returns all current inputs of the placement decision. */
 function clusterFacts(context: PlacementStageContext): DecisionInputs {
-  const { world, now, health, membership: membershipState } = context;
+  const { env, now, health, membership: membershipState } = context;
   const version = membership.clusterState(membershipState)?.version ?? null;
   const facts: DecisionInputs = [
     version,
-    membership.changeableClusterState(world, membershipState, now) !== null,
+    membership.changeableClusterState(env, membershipState, now) !== null,
     membership.knownCoordinator(membershipState),
     context.reachability.changes,
   ];
-  for (const { name } of world.cluster.nodes) {
-    const view = membership.buildCoordinatorViewOfNode(world, membershipState, health, now, name);
+  for (const { name } of env.cluster.nodes) {
+    const view = membership.buildCoordinatorViewOfNode(env, membershipState, health, now, name);
     facts.push(view.health, view.incarnation, view.leaving, view.isBeingShut);
     facts.push(view.stores, view.keepsLease, view.answers, view.hasStored, view.leaseEndsAt ?? null);
-    noteNets(facts, world, health, name);
+    noteNets(facts, env, health, name);
     if (view.failedTests) facts.push(...view.failedTests);
     if (view.missingRoutes) facts.push(view.missingRoutes);
     noteJobs(facts, view.jobs);
   }
   noteChecks(facts, context);
-  for (const { name } of world.cluster.packages)
+  for (const { name } of env.cluster.packages)
     facts.push(
-      membership.isPackageReleasedByOwner(world, membershipState, now, name),
-      membership.describeFenceWait(world, membershipState, now, name),
+      membership.isPackageReleasedByOwner(env, membershipState, now, name),
+      membership.describeFenceWait(env, membershipState, now, name),
     );
   const document = membership.clusterState(membershipState);
   for (const [name] of document === null ? [] : relayedMoves(document))
-    facts.push(membership.sourceNodeOfFailedRelay(world, membershipState, now, name));
+    facts.push(membership.sourceNodeOfFailedRelay(env, membershipState, now, name));
   return facts;
 }

@@ -29,8 +29,8 @@ export function buildClusterSnapshot(
   document: ClusterState,
   timers: ConditionDurationTracker,
 ): ClusterSnapshot {
-  const { world, state, now } = context;
-  const { cluster } = world;
+  const { env, state, now } = context;
+  const { cluster } = env;
   const { packages } = cluster;
   const { nodeTimeoutMs, pollMs, heartbeatMs } = cluster.timing;
   const netDownMs = 1.5 * (pollMs + heartbeatMs);
@@ -52,25 +52,25 @@ export function buildClusterSnapshot(
     ),
     document,
     released: Object.fromEntries(
-      packages.map(({ name }) => [name, membership.isPackageReleasedByOwner(world, context.membership, now, name)]),
+      packages.map(({ name }) => [name, membership.isPackageReleasedByOwner(env, context.membership, now, name)]),
     ),
-    mayPrepare: (name) => membership.mayServeUntilNewNodeIsReady(world, context.membership, now, name),
-    canRelay: (pkg, nodes) => membership.canRelayMove(world, context.membership, pkg, nodes),
+    mayPrepare: (name) => membership.mayServeUntilNewNodeIsReady(env, context.membership, now, name),
+    canRelay: (pkg, nodes) => membership.canRelayMove(env, context.membership, pkg, nodes),
     knowsDrainControl: (node) => membership.knowsDrainControl(context.membership, node),
     sourceNodes: Object.fromEntries(
       packages.map(({ name }) => [
         name,
         membership.sourceNodeOfRevertibleMove(context.membership, name) ??
-          membership.sourceNodeOfFailedRelay(world, context.membership, now, name),
+          membership.sourceNodeOfFailedRelay(env, context.membership, now, name),
       ]),
     ),
     awaited: Object.fromEntries(
-      packages.map(({ name }) => [name, membership.describeFenceWait(world, context.membership, now, name)]),
+      packages.map(({ name }) => [name, membership.describeFenceWait(env, context.membership, now, name)]),
     ),
     otherUsers: Object.fromEntries(
       [...exclusivePackages(cluster).keys()].map((name) => [
         name,
-        describeNodeStillUsingStorage(world, context.membership, name),
+        describeNodeStillUsingStorage(env, context.membership, name),
       ]),
     ),
     reachability: context.reachability.packages,
@@ -89,34 +89,34 @@ export const packageNetNames = memoizeByObject((cluster: Cluster): readonly stri
 ]);
 
 function nodeSnapshot(
-  { world, membership: membershipState, health: healthState, now }: PlacementStageContext,
+  { env, membership: membershipState, health: healthState, now }: PlacementStageContext,
   name: string,
   lasts: ClusterSnapshot['lasts'],
   steadyMs: Ms,
 ): NodeSnapshot {
-  const isSelf = name === world.self.name;
-  const view = membership.buildCoordinatorViewOfNode(world, membershipState, healthState, now, name);
-  const names = packageNetNames(world.cluster);
+  const isSelf = name === env.self.name;
+  const view = membership.buildCoordinatorViewOfNode(env, membershipState, healthState, now, name);
+  const names = packageNetNames(env.cluster);
   const nets: NodeSnapshot['nets'] = {};
-  for (const net of names) nets[net] = health.isNetUp(world, healthState, name, net);
+  for (const net of names) nets[net] = health.isNetUp(env, healthState, name, net);
   const lossy = names.flatMap((net) => {
-    const loss = health.lossOnNet(world, healthState, name, net);
+    const loss = health.lossOnNet(env, healthState, name, net);
     return loss === null ? [] : [[net, loss] as const];
   });
   const checks: NodeSnapshot['checks'] = {};
-  for (const pkg of health.packagesWithChecks(world.cluster)) {
-    const verdict = health.checkResultOnNode(world, healthState, name, pkg.name);
+  for (const pkg of health.packagesWithChecks(env.cluster)) {
+    const verdict = health.checkResultOnNode(env, healthState, name, pkg.name);
     if (verdict !== null) checks[pkg.name] = verdict;
   }
   return {
     ...view,
     // A node always counts itself as alive.
     health: isSelf ? 'alive' : view.health,
-    jobs: isSelf ? world.jobs : view.jobs,
+    jobs: isSelf ? env.jobs : view.jobs,
     nets,
     ...(lossy.length > 0 && { lossyNets: Object.fromEntries(lossy) }),
     checks,
-    isBehind: !view.hasStored && lasts(`behind ${name}`, world.cluster.timing.heartbeatMs),
+    isBehind: !view.hasStored && lasts(`behind ${name}`, env.cluster.timing.heartbeatMs),
     steady: names.filter((net) => nets[net] === true && lasts(`net-up ${net}@${name}`, steadyMs)),
   };
 }

@@ -13,7 +13,7 @@ import type { MembershipState, CoordinatorViewOfNode } from '../membership/membe
 import type { ReachabilityState } from '../reachability/state.js';
 import type { Alarm, DecisionExplanation, PackageStatus } from '../status.js';
 import type { OperatorAnswer, ClusterRequest, MoveOrder } from '../request.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 
 /** An operator request that this node has received and not yet answered. */
 export interface PendingRequest {
@@ -215,7 +215,7 @@ export interface ObservedPackage {
 
 /** The context for one step of the placement stage. */
 export interface PlacementStageContext {
-  world: NodeContext;
+  env: NodeEnvironment;
   state: PackagesState;
   now: Ms;
   health: HealthState;

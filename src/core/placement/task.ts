@@ -35,10 +35,10 @@ const TASKS_MAX = 256;
 
 /** Returns how long a request may take. The node that forwarded it gives up slightly later. */
 export function taskTimeoutMs(
-  { world }: PlacementStageContext,
+  { env }: PlacementStageContext,
   { request, waitMs = 0 }: Pick<OperatorRequestTask, 'request' | 'waitMs'>,
 ): Ms {
-  const { packages } = world.cluster;
+  const { packages } = env.cluster;
   const named = 'package' in request ? packages.find(({ name }) => name === request.package) : undefined;
   const affected = named ? dependencyGroup(packages, named) : packages;
   return affected.reduce(
@@ -129,7 +129,7 @@ export function planNewOperatorTasks(context: PlacementStageContext, snapshot: C
     if (task.answer !== null || task.begun) continue;
     const document = { ...snapshot.document, orders: beginning.orders };
     // Check the names again, because the configuration may have changed since the request was made.
-    const refused = unknownNameInRequest(context.world.cluster, task.request);
+    const refused = unknownNameInRequest(context.env.cluster, task.request);
     const planned = refused === null ? planRequest({ ...snapshot, document }, task) : { refused };
     if ('refused' in planned) finish(context, task, { ok: false, text: planned.refused });
     else if ('done' in planned) finish(context, task, { ok: true, text: planned.done });
@@ -163,7 +163,7 @@ function refusedFence(
   task: OperatorRequestTask,
 ): boolean {
   const act = does === 'vouch' ? membership.confirmNodePoweredOff : membership.unfenceNode;
-  const refused = act(context.world, context.membership, context.now, node, context.out);
+  const refused = act(context.env, context.membership, context.now, node, context.out);
   if (refused !== null) finish(context, task, { ok: false, text: refused });
   return refused !== null;
 }
@@ -198,11 +198,11 @@ function answerOnceVerified(
   snapshot: ClusterSnapshot,
   task: OperatorRequestTask,
 ): void {
-  const { world, now } = context;
+  const { env, now } = context;
   releaseRequestedNodes(context, task);
   task.arrivedAt ??= now;
   const { isComplete, failures, warnings } = verifyMoves(snapshot, task);
-  if (!isComplete && now - task.arrivedAt < verificationTimeoutMs(world.cluster.packages, task.request)) return;
+  if (!isComplete && now - task.arrivedAt < verificationTimeoutMs(env.cluster.packages, task.request)) return;
   if (failures.length > 0) finish(context, task, { ok: false, text: failures.join('\n') });
   else
     finish(context, task, {
@@ -273,7 +273,7 @@ export function expireTasks(context: PlacementStageContext): void {
   const { state, now } = context;
   for (const [key, task] of Object.entries(state.tasks)) {
     const extraMs =
-      task.arrivedAt === undefined ? 0 : verificationTimeoutMs(context.world.cluster.packages, task.request);
+      task.arrivedAt === undefined ? 0 : verificationTimeoutMs(context.env.cluster.packages, task.request);
     if (task.answer !== null && now - task.answeredAt >= ANSWER_RETENTION_MS) delete state.tasks[key];
     else if (task.answer === null && now - task.since >= taskTimeoutMs(context, task) + extraMs + 500)
       finish(context, task, {
@@ -313,8 +313,8 @@ export function sendTaskResponse(
   key: string,
   { node, answer }: OperatorRequestTask,
 ): void {
-  if (answer === null || node === context.world.self.name) return;
+  if (answer === null || node === context.env.self.name) return;
   const [, incarnation = '', id] = key.split('/');
   const part = { kind: PART_KIND.outcome, bytes: encodeForwardedResponse({ id: Number(id), incarnation, answer }) };
-  health.sendToPeer(context.world, context.health, context.now, node, [part], context.out);
+  health.sendToPeer(context.env, context.health, context.now, node, [part], context.out);
 }

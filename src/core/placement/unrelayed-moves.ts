@@ -5,11 +5,11 @@ import type { OperatorRequestTask, PlacementStageContext } from './state.js';
 
 /** Returns one sentence for each reason, because a path affects many packages at once. */
 export function describeUnrelayedMoves(
-  { world, membership }: PlacementStageContext,
+  { env, membership }: PlacementStageContext,
   { targets, awaits, since }: OperatorRequestTask,
 ): string[] {
   const failures = [...Object.keys(targets), ...awaits].flatMap((name) => {
-    const pkg = findPackage(world.cluster, name);
+    const pkg = findPackage(env.cluster, name);
     // The result of the previous move, in the other direction, may still be repeated.
     const to = membership.record.document?.placements[name]?.node;
     return (pkg && lastRelayPathFailure(membership, pkg, { to, since })?.failure) ?? [];

@@ -98,7 +98,7 @@ function isStuck(snapshot: ClusterSnapshot, pkg: Package): boolean {
 
 /** Ends the move warnings of packages that have reached their new node, and sends the other warnings again. */
 export function repeatOrEndMoveWarnings(context: PlacementStageContext, snapshot: ClusterSnapshot): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   for (const [name, warning] of Object.entries(state.warnings ?? {})) {
     const node = snapshot.document.placements[name]?.node ?? null;
     const hasLeft = !isAsWarned(snapshot, name, warning);
@@ -106,7 +106,7 @@ export function repeatOrEndMoveWarnings(context: PlacementStageContext, snapshot
     if (hasLeft && node !== null && isRunningOnNode(snapshot, name, node))
       endWarning(context, name, true, node === warning.to && !warning.isOvertaken ? node : null);
     else if (hasLeft && now - warning.until >= latestMs) endWarning(context, name, true, null);
-    else if (now - warning.saidAt >= world.cluster.timing.heartbeatMs) repeat(context, name, warning);
+    else if (now - warning.saidAt >= env.cluster.timing.heartbeatMs) repeat(context, name, warning);
   }
 }
 
@@ -182,17 +182,17 @@ function warn(
   pkg: Package,
   moves: Map<string, PlannedMove>,
 ): IssuedMoveWarning | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { name } = pkg;
   const move = moves.get(name);
   const listening = nodesWithMoveListeners(context, name);
   if (move === undefined || listening.length === 0) return null;
   const longestMs = Math.max(...listening.map(([, { withinMs }]) => withinMs));
-  const waitMs = longestMs + SLACK_HEARTBEATS * world.cluster.timing.heartbeatMs;
+  const waitMs = longestMs + SLACK_HEARTBEATS * env.cluster.timing.heartbeatMs;
   const nodes = listening.map(([node]) => node);
   const warning: IssuedMoveWarning = {
     ...move,
-    id: `${world.incarnation} ${now}`,
+    id: `${env.incarnation} ${now}`,
     epoch: formatStateVersion(snapshot.document.placements[name]!.epoch),
     group: dependencyGroup(snapshot.packages, pkg).flatMap((member) => (moves.has(member.name) ? member.name : [])),
     nodes,

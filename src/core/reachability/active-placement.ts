@@ -17,12 +17,12 @@ const FORWARDING_MARGIN_MS: Ms = 250;
 
 /** Returns the package's state on a node, unless that node is offline or lacks one of the package's networks. */
 function jobOnConnectedNode(
-  { world, health, membership }: ReachabilityContext,
+  { env, health, membership }: ReachabilityContext,
   { pkg, nets }: ProbedPackage,
   node: string,
 ): ReportedPackageState | undefined {
-  if (nets.some((net) => isNetUp(world, health, node, net) === false)) return undefined;
-  if (node === world.self.name) return world.jobs[pkg.name];
+  if (nets.some((net) => isNetUp(env, health, node, net) === false)) return undefined;
+  if (node === env.self.name) return env.jobs[pkg.name];
   const peer = membership.peers[node];
   return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.standing?.jobs[pkg.name] : undefined;
 }
@@ -48,7 +48,7 @@ export function trackActivePlacement(context: ReachabilityContext, probed: Probe
   const hasRelay = clusterState(context.membership)?.placements[probed.pkg.name]?.giver?.relay !== undefined;
   if (hasRelay) known.forwardedUntil = FAR_FUTURE;
   else if (known.forwardedUntil === FAR_FUTURE)
-    known.forwardedUntil = now + forwardingMs(context.world.cluster, probed.pkg.name) + FORWARDING_MARGIN_MS;
+    known.forwardedUntil = now + forwardingMs(context.env.cluster, probed.pkg.name) + FORWARDING_MARGIN_MS;
   const active = findActivePlacement(context, probed);
   const isSameNode = active?.node === known.active?.node;
   if (isSameNode && active?.tag === known.active?.tag && active?.relay === known.active?.relay) return;

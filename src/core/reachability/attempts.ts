@@ -15,8 +15,8 @@ export function freshAttempts(now: Ms, tag: number): OwnAttempts {
 }
 
 /** Brings the next round forward, because something has changed. */
-export function requestRound({ world, state, now }: ReachabilityContext): void {
-  state.dueAt = Math.min(state.dueAt, Math.max(now, state.roundAt + batchIntervalMs(world.cluster)));
+export function requestRound({ env, state, now }: ReachabilityContext): void {
+  state.dueAt = Math.min(state.dueAt, Math.max(now, state.roundAt + batchIntervalMs(env.cluster)));
   state.isUrgent = true;
 }
 

@@ -28,9 +28,9 @@ interface OwnCheck {
 }
 
 export function runDueOutsideChecks(context: ReachabilityContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const due: OwnCheck[] = [];
-  for (const probed of probedPackages(world.cluster)) {
+  for (const probed of probedPackages(env.cluster)) {
     const { name } = probed.pkg;
     const { active } = state.packages[name]!;
     if (active === null) continue;
@@ -41,7 +41,7 @@ export function runDueOutsideChecks(context: ReachabilityContext): void {
       const isReportedFailing = (node: string): boolean =>
         resultOnNode(context, probe, node, active)?.result === 'fails';
       const isWanted =
-        active.node === world.self.name ? observers.some(isReportedFailing) : observers.includes(world.self.name);
+        active.node === env.self.name ? observers.some(isReportedFailing) : observers.includes(env.self.name);
       const { own } = probe;
       if (!isWanted && (own.result !== 'pending' || own.askedAt !== null)) probe.own = freshAttempts(now, active.tag);
       if (!isWanted) continue;
@@ -56,10 +56,10 @@ export function runDueOutsideChecks(context: ReachabilityContext): void {
 }
 
 function begin(context: ReachabilityContext, it: OwnCheck): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { name, check, own } = it;
   own.askedAt = now;
-  if (state.packages[name]!.active?.node !== world.self.name) return run(context, it, check.target);
+  if (state.packages[name]!.active?.node !== env.self.name) return run(context, it, check.target);
   own.confirmation = { step: 'control-before', isConfirmed: false };
   if (check.control) run(context, it, check.control);
   else advanceConfirmation(context, it, true);
@@ -72,8 +72,8 @@ function run({ state, out }: ReachabilityContext, { name, check, own }: OwnCheck
 
 /** Handles the result of a check or of a handshake watch. `passes` is null if the attempt gave no result. */
 export function handleOutsideResult(context: ReachabilityContext, id: number, passes: boolean | null): void {
-  const { world, state, now } = context;
-  for (const { pkg, probes } of probedPackages(world.cluster))
+  const { env, state, now } = context;
+  for (const { pkg, probes } of probedPackages(env.cluster))
     for (const check of probes) {
       const probe = state.probes[check.index]!;
       const { own } = probe;

@@ -11,7 +11,7 @@ import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import { clearAlarm, logEvent, raiseAlarm, recordDecision } from '../journal.js';
 import { clusterState } from '../membership/member.js';
 import type { NodeStatus, ReachabilityStatus } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { trackActivePlacement } from './active-placement.js';
 import { freshAttempts, requestRound } from './attempts.js';
 import { nextFacts, NO_FACTS } from './facts.js';
@@ -36,7 +36,7 @@ const MOVE_MS: Ms = 5000;
 
 const isFailure = (state: ReachabilityStatus['state']): boolean => state !== 'reachable' && state !== 'unverified';
 
-export function initialState({ cluster }: NodeContext, now: Ms): ReachabilityState {
+export function initialState({ cluster }: NodeEnvironment, now: Ms): ReachabilityState {
   const probed = probedPackages(cluster);
   const blank = (): PackageReachability => ({
     active: null,
@@ -72,7 +72,7 @@ export function initialState({ cluster }: NodeContext, now: Ms): ReachabilitySta
 
 /** Switches to a new configuration. A probe keeps its history only if it tests the same thing as before. */
 export function applyConfig(context: ReachabilityContext, before: Cluster): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const keyOf = ({ pkg }: ProbedPackage, probe: Probe): string =>
     JSON.stringify([
       pkg.name,
@@ -81,8 +81,8 @@ export function applyConfig(context: ReachabilityContext, before: Cluster): void
   const kept = new Map(
     probedPackages(before).flatMap((it) => it.probes.map((probe) => [keyOf(it, probe), probe.index])),
   );
-  const { packages, probes } = initialState(world, now);
-  for (const probed of probedPackages(world.cluster)) {
+  const { packages, probes } = initialState(env, now);
+  for (const probed of probedPackages(env.cluster)) {
     const { name } = probed.pkg;
     const known = (packages[name] = state.packages[name] ?? packages[name]!);
     for (const probe of probed.probes) {
@@ -117,9 +117,9 @@ export function recordProbeResult(context: ReachabilityContext, input: Input): v
 }
 
 export function handleInput(context: ReachabilityContext, input: Input): void {
-  const { world, state, membership, now } = context;
+  const { env, state, membership, now } = context;
   if (isNicTrafficInput(input)) return;
-  if (world.heard.length > 0) readReports(context);
+  if (env.heard.length > 0) readReports(context);
   pingSilentNodes(context);
   const revision = clusterState(membership)?.version.revision ?? 0;
   if (revision !== state.revision) requestRound(context);
@@ -128,8 +128,8 @@ export function handleInput(context: ReachabilityContext, input: Input): void {
 }
 
 function runRound(context: ReachabilityContext): void {
-  const { world, state, now } = context;
-  const probed = probedPackages(world.cluster);
+  const { env, state, now } = context;
+  const probed = probedPackages(env.cluster);
   for (const kind of ['ping', 'check'] as const) {
     const earned = (PER_SECOND[kind] * (now - state.roundAt)) / 1000;
     state.credit[kind] = Math.min(state.credit[kind] + earned, PER_SECOND[kind] / 2);

@@ -30,8 +30,8 @@ export function publishResults({ state, health, now }: ReachabilityContext): voi
 }
 
 export function readReports(context: ReachabilityContext): void {
-  const { world, state, health, now } = context;
-  for (const { node, incarnation, sequence, parts } of world.heard) {
+  const { env, state, health, now } = context;
+  for (const { node, incarnation, sequence, parts } of env.heard) {
     const part = parts.find(({ kind }) => kind === PART_KIND.reachability);
     const last = state.reporters[node];
     const isSameDaemon = last?.incarnation === incarnation;
@@ -54,17 +54,17 @@ export function readReports(context: ReachabilityContext): void {
 
 /** Returns a node's result under the active placement, or null if its daemon does not report any. */
 export function resultOnNode(
-  { world, state, membership, now }: ReachabilityContext,
+  { env, state, membership, now }: ReachabilityContext,
   probe: ProbeState,
   node: string,
   { tag, since }: ActivePlacement,
 ): NodeResult | null {
-  if (node === world.self.name) return probe.own;
+  if (node === env.self.name) return probe.own;
   const peer = membership.peers[node];
   if (!peer?.abilities.probesReachability) return null;
   const last = state.reporters[node]?.incarnation === peer.incarnation ? state.reporters[node] : undefined;
   // A peer can stay online through the serial line, which carries no reports.
-  if (last && now - last.at > 2 * world.cluster.timing.nodeTimeoutMs + RECENT_MS) return null;
+  if (last && now - last.at > 2 * env.cluster.timing.nodeTimeoutMs + RECENT_MS) return null;
   const told = last && probe.told[node];
   return told?.tag === tag ? told : { result: 'pending', since, tag };
 }

@@ -9,7 +9,7 @@ import { NEVER } from '../health/state.js';
 import { isMovableAddress } from '../movable-address.js';
 import type { Ms } from '../input.js';
 import { ipFamily, samePrefix } from '../wire/ip.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { announceAgain, recordMiss, recordSuccess, setResult, takeWithinRateLimit } from './attempts.js';
 import { probedPackages, type PingProbe, type Probe } from './plan.js';
 import type { OwnAttempts, ProbeState, ReachabilityContext } from './state.js';
@@ -34,14 +34,14 @@ interface DuePing extends ProbeState {
 }
 
 export function sendDuePings(context: ReachabilityContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const confirming: DuePing[] = [];
   const routine: DuePing[] = [];
   let places = CONFIRMING_MAX;
-  for (const { pkg, probes } of probedPackages(world.cluster)) {
-    if (state.packages[pkg.name]!.active?.node !== world.self.name) continue;
+  for (const { pkg, probes } of probedPackages(env.cluster)) {
+    if (state.packages[pkg.name]!.active?.node !== env.self.name) continue;
     for (const ping of probes) {
-      const target = ping.kind === 'ping' ? ping.targets[world.self.name] : undefined;
+      const target = ping.kind === 'ping' ? ping.targets[env.self.name] : undefined;
       if (ping.kind !== 'ping' || target === undefined) continue;
       const probe = state.probes[ping.index]!;
       const { own } = probe;
@@ -74,11 +74,11 @@ function recordLostPing(context: ReachabilityContext, name: string, probe: Probe
 }
 
 /** The controls go last, so that a router that limits its replies drops a control before it drops a probe. */
-function send({ world, health, now, out }: ReachabilityContext, pings: readonly DuePing[]): void {
+function send({ env, health, now, out }: ReachabilityContext, pings: readonly DuePing[]): void {
   const controls = new Map<string, { nic: string; source: string }>();
   for (const { ping, target, own, isVerified } of pings) {
     own.askedAt = now;
-    const { nic, source } = ownAddressToward(world, ping, target);
+    const { nic, source } = ownAddressToward(env, ping, target);
     // A ping to a host that answers no ARP request would only make the kernel broadcast, so it counts as lost unsent.
     if (nic === undefined || health.nics[nic]?.targets[target]?.isDormant) continue;
     out.push({ kind: 'ping-from', source: ping.address, target, nic });
@@ -89,7 +89,7 @@ function send({ world, health, now, out }: ReachabilityContext, pings: readonly 
 
 /** Returns the interface that has the network's addresses, and the best source on it that is not a virtual IP. */
 export function ownAddressToward(
-  { cluster, self, host }: NodeContext,
+  { cluster, self, host }: NodeEnvironment,
   { net, address }: Pick<PingProbe, 'net' | 'address'>,
   target: string,
 ): { nic: string | undefined; source: string | undefined } {
@@ -118,10 +118,10 @@ const pingsByVirtualIp = memoizeByObject((cluster: Cluster) => {
 });
 
 export function handlePingReply(context: ReachabilityContext, source: string, target: string): void {
-  const { world, state, now } = context;
-  const found = pingsByVirtualIp(world.cluster).get(source);
+  const { env, state, now } = context;
+  const found = pingsByVirtualIp(env.cluster).get(source);
   if (found === undefined) return void (state.controlAnsweredAt[target] = now);
-  const ping = found.pings.find(({ targets }) => targets[world.self.name] === target);
-  if (ping !== undefined && state.packages[found.name]?.active?.node === world.self.name)
+  const ping = found.pings.find(({ targets }) => targets[env.self.name] === target);
+  if (ping !== undefined && state.packages[found.name]?.active?.node === env.self.name)
     recordSuccess(context, state.probes[ping.index]!, INTERVAL_MS);
 }

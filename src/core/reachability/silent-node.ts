@@ -12,7 +12,7 @@ const INTERVAL_MS: Ms = 100;
 const SILENCE_MAX_MS: Ms = 250;
 
 /** Pings one virtual IP of each suspect node, which is enough because they all share its lease. */
-export function pingSilentNodes({ world, state, health, membership, now, out }: ReachabilityContext): void {
+export function pingSilentNodes({ env, state, health, membership, now, out }: ReachabilityContext): void {
   for (const node in health.peers) {
     const { health: peerHealth, since } = health.peers[node]!;
     if (peerHealth !== 'suspect') continue;
@@ -21,17 +21,17 @@ export function pingSilentNodes({ world, state, health, membership, now, out }: 
     const until = Math.max(since, answeredAt ?? since) + SILENCE_MAX_MS;
     if (now >= until || (known && now - known.askedAt < INTERVAL_MS)) continue;
     const jobs = membership.peers[node]?.standing?.jobs;
-    const served = probedPackages(world.cluster).find(
+    const served = probedPackages(env.cluster).find(
       ({ pkg: { name, reachability, resources } }) =>
         resources.some(({ kind }) => kind === 'address') &&
         reachability?.ping !== false &&
         jobs?.[name]?.state === 'running' &&
-        !world.jobs[name]?.held,
+        !env.jobs[name]?.held,
     );
     const ip = served?.pkg.resources.find((it) => it.kind === 'address');
     if (ip === undefined) continue;
     const target = ip.address.address;
-    const { nic, source } = ownAddressToward(world, { net: ip.net, address: target }, target);
+    const { nic, source } = ownAddressToward(env, { net: ip.net, address: target }, target);
     state.silentNodes[node] = { target, askedAt: now, until, answeredAt };
     if (nic !== undefined && source !== undefined) out.push({ kind: 'ping-from', source, target, nic });
   }

@@ -5,7 +5,7 @@ import type { Ms } from '../input.js';
 import type { MembershipState } from '../membership/member.js';
 import type { Alarm, DecisionExplanation, ReachabilityStatus } from '../status.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 
 /** One node's result of one probe. */
 export interface NodeResult {
@@ -124,7 +124,7 @@ export interface ReachabilityState {
 }
 
 export interface ReachabilityContext {
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly state: ReachabilityState;
   readonly now: Ms;
   readonly health: HealthState;

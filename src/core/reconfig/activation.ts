@@ -23,7 +23,7 @@ import {
   type RunningConfig,
 } from '../revision.js';
 import { hasReleasedOldConfigResources } from '../takeover/takeover.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { reachablePeers, saveRunningConfig, type ReconfigContext } from './state.js';
 import { loadConfigText } from './config-transfer.js';
 
@@ -34,7 +34,7 @@ import { loadConfigText } from './config-transfer.js';
 const FETCH_GIVE_UP_TIMEOUTS = 5;
 
 /** Rule F7: returns how long a node keeps a configuration on probation while it has no coordinator. */
-function noCoordinatorLimitMs({ cluster }: NodeContext): Ms {
+function noCoordinatorLimitMs({ cluster }: NodeEnvironment): Ms {
   const { nodeTimeoutMs } = cluster.timing;
   return Math.max(5000, 2 * nodeTimeoutMs);
 }
@@ -65,12 +65,12 @@ export function handleRevisionReport(context: ReconfigContext, node: string, rep
  * remains.
  */
 export function activateCommittedRevision(context: ReconfigContext): boolean {
-  const { world, state, now, takeover, membership: membershipState } = context;
+  const { env, state, now, takeover, membership: membershipState } = context;
   const { known, file } = state;
   if (known === null || state.isTaking || takeover.stopping !== null) return state.isTaking;
   const document = membership.clusterState(membershipState);
-  const hasQuorum = document !== null && membership.hasQuorum({ world, state: membershipState, now });
-  const hasQuorumForConfig = hasQuorum && document.digest === world.cluster.digest;
+  const hasQuorum = document !== null && membership.hasQuorum({ env, state: membershipState, now });
+  const hasQuorumForConfig = hasQuorum && document.digest === env.cluster.digest;
   // A node that rolled back on its own can learn from the arbiter alone that the revision passed its probation.
   const isInformed = hasQuorumForConfig || (hasQuorum && file.departs === 'went-back' && document.file !== undefined);
   // Fall back to the newest known revision, because a coordinator that runs an older version of baton omits the
@@ -105,7 +105,7 @@ function activateKnownRevision(
   context: ReconfigContext,
   { revision, isOnTrial, at }: NonNullable<ReconfigContext['state']['known']>,
 ): boolean {
-  const { world, state, now, membership: membershipState } = context;
+  const { env, state, now, membership: membershipState } = context;
   const { id, number } = revision;
   if (id === state.file.id) {
     saveRunningConfig(context, { id, revision, ...revisionOrigin(context, revision) });
@@ -118,11 +118,11 @@ function activateKnownRevision(
   const change = reading?.change ?? null;
   if (change === null) {
     if (state.texts[id]?.is === 'being-read') return true;
-    const isOverdue = now - at >= FETCH_GIVE_UP_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
+    const isOverdue = now - at >= FETCH_GIVE_UP_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
     if (isOverdue) membershipState.forgone = revision;
     const why = reading === null ? 'no online node has a copy of that revision' : reading.problems.join('; ');
     const problem = `cannot load revision ${number} of the configuration: ${why}`;
-    if (compareRevisions(suspendedRevision(world, membershipState), revision) === 0) {
+    if (compareRevisions(suspendedRevision(env, membershipState), revision) === 0) {
       clearAlarm(context, 'file-not-taken');
       raiseAlarm(context, 'file-outdated', 'file-outdated', outdatedText(problem));
     } else if (isOverdue) {
@@ -131,9 +131,9 @@ function activateKnownRevision(
     }
     return true;
   }
-  if (!change.nodes.includes(world.self.name)) saveRunningConfig(context, { ...state.file, leftWith: revision });
+  if (!change.nodes.includes(env.self.name)) saveRunningConfig(context, { ...state.file, leftWith: revision });
   // Delay a restart until the peers have learned of the revision, because they may not understand this node afterwards.
-  else if (!change.restarts || now >= at + 2 * world.cluster.timing.heartbeatMs)
+  else if (!change.restarts || now >= at + 2 * env.cluster.timing.heartbeatMs)
     requestActivation(
       context,
       { id, revision, ...revisionOrigin(context, revision), ...(isOnTrial && { fallback: state.file.id }) },
@@ -156,11 +156,11 @@ function revisionOrigin(
  * no node can commit the rollback.
  */
 function rollBackIfNoCoordinator(context: ReconfigContext, fallback: string): boolean {
-  const { world, state, now } = context;
-  if (now - state.ledAt < noCoordinatorLimitMs(world)) return true;
+  const { env, state, now } = context;
+  if (now - state.ledAt < noCoordinatorLimitMs(env)) return true;
   const change = loadConfigText(context, fallback, reachablePeers(context))?.change;
   // Rule F12: the peer may already follow the quorum.
-  if (change?.quorum === 'ends' && isBoundToQuorum(world, membership.clusterState(context.membership))) return true;
+  if (change?.quorum === 'ends' && isBoundToQuorum(env, membership.clusterState(context.membership))) return true;
   if (change) requestActivation(context, { id: fallback, revision: state.file.revision, departs: 'went-back' }, change);
   return true;
 }
@@ -193,21 +193,21 @@ export function logConfigActivated(context: ReconfigContext): void {
  * to change again.
  */
 export function publishRevisionReport(context: ReconfigContext): boolean {
-  const { world, state, now, out, health, takeover, membership: membershipState } = context;
+  const { env, state, now, out, health, takeover, membership: membershipState } = context;
   const { known, file } = state;
   if (file.leftWith === undefined) clearAlarm(context, 'node-removed');
   else raiseAlarm(context, 'node-removed', 'node-removed', removedText(file.leftWith));
   if (known === null) return false;
   const runsKnownRevision = runsRevision(file, known.revision);
   const isClear =
-    runsKnownRevision && hasReleasedOldConfigResources(world, takeover, membership.clusterState(membershipState));
+    runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.clusterState(membershipState));
   const report = { revision: known.revision, runs: runsKnownRevision, isClear, isOnTrial: known.isOnTrial };
   if (!isDeepEqual(state.word, report)) {
     state.word = report;
     setRecurringPart(health, PART_KIND.revision, encodeRevisionReport(report));
     const leads = membershipState.election.role === 'coordinator' || membershipState.kind === 'off';
     const listeners = reachablePeers(context).filter((node) => leads || node === membershipState.coordinator);
-    for (const node of listeners) sendToPeer(world, health, now, node, [], out, true);
+    for (const node of listeners) sendToPeer(env, health, now, node, [], out, true);
   }
   return runsKnownRevision && !isClear;
 }

@@ -20,7 +20,7 @@ import { isSwitchingToQuorum } from '../membership/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
 import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../revision.js';
 import type { Alarm, DecisionExplanation, ConfigRevisionStatus } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { beginConfigRequest, handleConfigRequestRefusal, advanceConfigRequests } from './operator-request.js';
 import {
   activateCommittedRevision,
@@ -62,9 +62,9 @@ export function initialState(file: RunningConfig, now: Ms): ReconfigState {
 }
 
 /** Returns whether this stage needs to handle the input. In steady state it does not. */
-function hasWork({ world, state, now, membership: membershipState }: ReconfigContext, input: Input): boolean {
+function hasWork({ env, state, now, membership: membershipState }: ReconfigContext, input: Input): boolean {
   if (isNicTrafficInput(input)) return false;
-  if (state.isBusy || world.mail.length > 0 || now >= (state.dueAt ?? Infinity)) return true;
+  if (state.isBusy || env.mail.length > 0 || now >= (state.dueAt ?? Infinity)) return true;
   if (state.file.draft !== undefined) return true;
   return input.kind === 'operator-asked' || input.kind === 'file-read' || isChangeInProgress(state, membershipState);
 }
@@ -87,7 +87,7 @@ export function hasOpenRequest({ pendingRequests, checks, isTaking }: ReconfigSt
 
 export function handleInput(context: ReconfigContext, input: Input): void {
   if (!hasWork(context, input)) return;
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (input.kind === 'file-read') handleConfigRead(context, input);
   else if (input.kind === 'draft-withdrawn') withdrawDraft(context);
   else if (input.kind === 'file-taken') handleConfigActivated(context);
@@ -96,22 +96,22 @@ export function handleInput(context: ReconfigContext, input: Input): void {
     if (request.ask === 'file-plan' || request.ask === 'file-apply' || request.ask === 'file-keep')
       beginConfigRequest(context, id, request);
   }
-  let hasChanged = world.mail.length === 0;
-  for (const { node, part } of world.mail) hasChanged = handlePart(context, node, part) || hasChanged;
+  let hasChanged = env.mail.length === 0;
+  for (const { node, part } of env.mail) hasChanged = handlePart(context, node, part) || hasChanged;
   if (hasChanged || state.isBusy || isChangeInProgress(state, context.membership) || now >= (state.dueAt ?? Infinity))
     advance(context);
 }
 
 function handleConfigActivated(context: ReconfigContext): void {
-  const { world, state, now } = context;
-  state.file = world.file;
+  const { env, state, now } = context;
+  state.file = env.file;
   state.isTaking = false;
   state.ledAt = now;
   // Discard the cached results for configuration texts that were already read, because each result is a comparison with
   // the previous configuration.
   retainEntries(state.texts, (_, { is }) => is !== 'read');
   for (const byNode of [state.words, state.checks])
-    retainEntries<unknown>(byNode, (node) => otherNodeNames(world).includes(node));
+    retainEntries<unknown>(byNode, (node) => otherNodeNames(env).includes(node));
   logConfigActivated(context);
 }
 
@@ -158,7 +158,7 @@ function handleTransferMessage(context: ReconfigContext, node: string, message: 
  * interval, so no other deadlines are needed.
  */
 function advance(context: ReconfigContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const hasPendingValidations = answerValidationRequests(context);
   advanceConfigRequests(context);
   // Update this node's revision report first, because the coordinator counts its own report like any other.
@@ -177,7 +177,7 @@ function advance(context: ReconfigContext): void {
     isChangeInProgress(state, context.membership);
   const expiry = expireConfigTexts(context);
   const isWaiting = state.dueAt !== null && state.dueAt > now;
-  const nextCheckAt = now + world.cluster.timing.heartbeatMs / 4;
+  const nextCheckAt = now + env.cluster.timing.heartbeatMs / 4;
   state.dueAt = !state.isBusy ? expiry : isWaiting ? Math.min(state.dueAt!, nextCheckAt) : nextCheckAt;
 }
 
@@ -193,7 +193,7 @@ export interface ReconfigStatus {
 }
 
 export function status(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: ReconfigState,
   membershipState: membership.MembershipState,
 ): ReconfigStatus {
@@ -205,10 +205,10 @@ export function status(
     recorded !== undefined && runsRevision(file, recorded) && membershipState.kind !== 'off' ? recorded : undefined;
   const { before, trial } = applied ?? {};
   const isBehind = compareRevisions(known.revision, file.leftWith ?? file.revision) > 0;
-  const isFinished = before === undefined && !isSwitchingToQuorum(world, membership.clusterState(membershipState));
+  const isFinished = before === undefined && !isSwitchingToQuorum(env, membership.clusterState(membershipState));
   const onTrial = trial?.confirmMs === undefined ? 'trial' : 'unconfirmed';
   const isOnTrial = file.fallback !== undefined && file.leftWith === undefined;
-  const missing = suspendedRevision(world, membershipState);
+  const missing = suspendedRevision(env, membershipState);
   return {
     ...report,
     file: {
@@ -218,7 +218,7 @@ export function status(
       ...file.origin,
       ...(missing && { missing }),
       state: missing ? 'outdated' : isBehind ? 'changing' : isOnTrial ? onTrial : isFinished ? 'settled' : 'changing',
-      ...(isOnTrial && { backAt: known.at + (trial?.confirmMs ?? configProbationTimeoutMs(world)) }),
+      ...(isOnTrial && { backAt: known.at + (trial?.confirmMs ?? configProbationTimeoutMs(env)) }),
     },
   };
 }

@@ -43,9 +43,9 @@ function fetch(
   text: CachedConfigText & { is: 'missing' },
   sources: readonly string[],
 ): void {
-  const { world, now } = context;
-  if (sources.length === 0 || now - text.askedAt < resendIntervalMs(world)) return;
-  const isSilent = now - text.heardAt >= 2 * world.cluster.timing.nodeTimeoutMs;
+  const { env, now } = context;
+  if (sources.length === 0 || now - text.askedAt < resendIntervalMs(env)) return;
+  const isSilent = now - text.heardAt >= 2 * env.cluster.timing.nodeTimeoutMs;
   if (text.from === null || isSilent || !sources.includes(text.from)) {
     // Two nodes may compress the same file differently, so discard the chunks received so far when switching to another
     // source.
@@ -67,24 +67,24 @@ export function evictConfigText({ state }: ReconfigContext, id: ConfigTextId): v
 }
 
 export function handleConfigRead(
-  { world, state, now }: ReconfigContext,
+  { env, state, now }: ReconfigContext,
   { id, reading }: Input & { kind: 'file-read' },
 ): void {
   // Discard a result that was compared with a configuration that is no longer active.
-  if (reading?.change && reading.change.from !== world.cluster.digest) delete state.texts[id];
+  if (reading?.change && reading.change.from !== env.cluster.digest) delete state.texts[id];
   else if (reading !== null) state.texts[id] = { is: 'read', reading, usedAt: now };
   else state.texts[id] = { is: 'missing', from: null, leaves: [], askedFor: 0, askedAt: 0, heardAt: now, usedAt: now };
 }
 
 export function handleChunkRequest(context: ReconfigContext, node: string, id: ConfigTextId, from: number): void {
-  const { world, health, now, out } = context;
+  const { env, health, now, out } = context;
   const reading = loadConfigText(context, id, []);
   if (reading === null) return;
   const leaves = Array.from(
     { length: CHUNKS_PER_REQUEST },
     (_, i) => encodeConfigChunk(id, reading.parcel, from + i) ?? [],
   ).flat();
-  if (leaves.length > 0) sendToPeer(world, health, now, node, leaves, out, true);
+  if (leaves.length > 0) sendToPeer(env, health, now, node, leaves, out, true);
 }
 
 /** Handles one chunk of a configuration text. A chunk that arrives out of order is dropped and requested again later. */

@@ -20,8 +20,8 @@ export function handleDraftReport({ state, now }: ReconfigContext, node: string,
   return true;
 }
 
-export function withdrawDraft({ world, state }: ReconfigContext): void {
-  world.file = state.file = withoutDraft(state.file);
+export function withdrawDraft({ env, state }: ReconfigContext): void {
+  env.file = state.file = withoutDraft(state.file);
 }
 
 /**
@@ -29,7 +29,7 @@ export function withdrawDraft({ world, state }: ReconfigContext): void {
  * check or for that time.
  */
 export function advanceDraft(context: ReconfigContext): boolean {
-  const { world, state, now, health, takeover, out } = context;
+  const { env, state, now, health, takeover, out } = context;
   const { draft, revision } = state.file;
   if (draft === undefined) forgetDraftCheck(context);
   if (draft === undefined || !advanceDraftCheck(context, draft)) {
@@ -39,7 +39,7 @@ export function advanceDraft(context: ReconfigContext): boolean {
   }
   if (state.draft === undefined) setRecurringPart(health, PART_KIND.draft, encodeDraftReport(draft.digest));
   const progress = (state.draft ??= { reportedAt: {}, agreedAt: null });
-  const { nodeTimeoutMs, heartbeatMs } = world.cluster.timing;
+  const { nodeTimeoutMs, heartbeatMs } = env.cluster.timing;
   // A peer withdraws its draft by sending heartbeats without it. Silence is no withdrawal once the nodes have agreed,
   // because a peer that has activated the draft may use another port or address.
   const agreeing = Object.entries(progress.reportedAt).filter(

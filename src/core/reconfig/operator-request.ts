@@ -24,8 +24,8 @@ import { beginValidation, listValidationProblems, advanceValidation } from './va
  * Returns how long to wait for the coordinator. An existing coordinator answers within milliseconds, but an election
  * takes a few `nodeTimeout` periods.
  */
-function coordinatorTimeoutMs({ world }: ReconfigContext): Ms {
-  return Math.max(5000, 3 * world.cluster.timing.nodeTimeoutMs);
+function coordinatorTimeoutMs({ env }: ReconfigContext): Ms {
+  return Math.max(5000, 3 * env.cluster.timing.nodeTimeoutMs);
 }
 
 export function beginConfigRequest(context: ReconfigContext, operator: number, request: ConfigFileRequest): void {
@@ -100,7 +100,7 @@ function finishValidation(
   if (context.membership.kind !== 'off') return null;
   // A cluster without packages has no coordinator, so this node commits the revision itself; differing configurations
   // can do no harm there. If two revisions are applied at once, this random number picks the winner.
-  const since = { term: -1, revision: Math.floor(context.world.random() * 2 ** 32) };
+  const since = { term: -1, revision: Math.floor(context.env.random() * 2 ** 32) };
   recordCommittedRevision(
     context,
     { number: revisionNumber(context.state.known?.revision) + 1, since, id: request.id },
@@ -142,7 +142,7 @@ function hasPeerWithOtherConfig({ health }: ReconfigContext): boolean {
 }
 
 function askCoordinator(context: ReconfigContext, pending: PendingConfigRequest): OperatorAnswer | null {
-  const { world, now } = context;
+  const { env, now } = context;
   const { request, token, base, checked } = pending;
   const message: ConfigTransferMessage =
     request.ask === 'file-apply'
@@ -159,11 +159,11 @@ function askCoordinator(context: ReconfigContext, pending: PendingConfigRequest)
   if (context.membership.election.role === 'coordinator') {
     const text =
       message.says === 'propose'
-        ? handleProposeMessage(context, world.self.name, message)
+        ? handleProposeMessage(context, env.self.name, message)
         : handleConfirmRevisionMessage(context, message);
     return text === null ? null : { ok: false, text };
   }
-  if (now - pending.sentAt < resendIntervalMs(world)) return null;
+  if (now - pending.sentAt < resendIntervalMs(env)) return null;
   pending.sentAt = now;
   for (const node of reachablePeers(context)) sendTransferMessage(context, node, message);
   return null;

@@ -22,7 +22,7 @@ import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../member
 import { withPackageOverride } from '../placement/eligibility.js';
 import { isDisabledByFailure } from '../placement/failed-programs.js';
 import { compareRevisions, runsRevision } from '../revision.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { recordCommittedRevision } from './activation.js';
 import { trackPlannedMoves, isInPlannedMove, probationPausedMs } from './planned-moves.js';
 import {
@@ -42,17 +42,17 @@ import { loadConfigText } from './config-transfer.js';
 const ROLLBACK_VALIDATION_MS: Ms = 3000;
 
 /** Returns the time within which the cluster must become healthy under a new configuration. */
-export function configProbationTimeoutMs({ cluster }: NodeContext): Ms {
+export function configProbationTimeoutMs({ cluster }: NodeEnvironment): Ms {
   return Math.max(10_000, 4 * cluster.timing.nodeTimeoutMs);
 }
 
 /** Returns how long the cluster must then stay healthy, which is longer than it takes to declare a node lost. */
-function requiredHealthyMs({ cluster }: NodeContext): Ms {
+function requiredHealthyMs({ cluster }: NodeEnvironment): Ms {
   return 1.5 * cluster.timing.nodeTimeoutMs;
 }
 
 export function coordinateConfigChange(context: ReconfigContext): void {
-  const { world, state, now, membership: membershipState } = context;
+  const { env, state, now, membership: membershipState } = context;
   const { election } = membershipState;
   const applied = membership.clusterState(membershipState)?.file;
   if (election.role !== 'coordinator' || applied === undefined) state.committedAt = state.watch = null;
@@ -68,7 +68,7 @@ export function coordinateConfigChange(context: ReconfigContext): void {
         hasPassed: false,
         back: null,
       };
-    const document = membership.changeableClusterState(world, membershipState, now);
+    const document = membership.changeableClusterState(env, membershipState, now);
     if (document !== null && applied.barred !== undefined) releaseAddressHold(context, election, document, state.watch);
     else if (document !== null) evaluateProbation(context, document, state.watch);
   }
@@ -79,13 +79,13 @@ export function coordinateConfigChange(context: ReconfigContext): void {
  * (rule F3), so live nodes first get a moment to store that state.
  */
 function announceCommitted(context: ReconfigContext, election: CoordinatorState, applied: AppliedRevision): void {
-  const { world, state, now, membership: membershipState } = context;
+  const { env, state, now, membership: membershipState } = context;
   if (election.committed.term !== membershipState.record.term || compareVersions(election.committed, applied.since) < 0)
     return;
   state.committedAt ??= now;
   const isAwaited = (node: string): boolean =>
     membershipState.peers[node]?.health === 'alive' && !hasStoredVersion(election, node, applied.since);
-  if (otherNodeNames(world).some(isAwaited) && now < state.committedAt + replyTimeoutMs(world)) return;
+  if (otherNodeNames(env).some(isAwaited) && now < state.committedAt + replyTimeoutMs(env)) return;
   state.committedAt = null;
   const { number, since, id, trial } = applied;
   recordCommittedRevision(context, { number, since, id }, trial !== undefined);
@@ -101,20 +101,20 @@ function releaseAddressHold(
   document: ClusterState,
   { since }: RevisionProbationState,
 ): void {
-  const { world, now, out, membership: membershipState } = context;
-  const isOver = now >= Math.max(election.oldLeasesEnd, since + membership.maxLeaseExpiryMs(world, document));
-  const nodes = new Set([...otherNodeNames(world), ...Object.keys(election.leaseBounds)]);
+  const { env, now, out, membership: membershipState } = context;
+  const isOver = now >= Math.max(election.oldLeasesEnd, since + membership.maxLeaseExpiryMs(env, document));
+  const nodes = new Set([...otherNodeNames(env), ...Object.keys(election.leaseBounds)]);
   const isSilent = (node: string): boolean =>
     hasLeftPreviousConfig(context, node) || now >= latestPossibleLeaseExpiry(election, node);
   const areAll =
-    now >= election.oldLeasesEnd && hasLeftPreviousConfig(context, world.self.name) && [...nodes].every(isSilent);
+    now >= election.oldLeasesEnd && hasLeftPreviousConfig(context, env.self.name) && [...nodes].every(isSilent);
   if (!isOver && !areAll) return;
   const file = { ...document.file! };
   delete file.barred;
   delete file.restores;
   const orders = withRestoredPackagesEnabled(document);
-  const next = withoutRemovedNodes(world, withoutRemovedPackages(world, { ...document, orders, file }));
-  membership.proposeClusterState(world, membershipState, now, next, 'bar-lifted', out);
+  const next = withoutRemovedNodes(env, withoutRemovedPackages(env, { ...document, orders, file }));
+  membership.proposeClusterState(env, membershipState, now, next, 'bar-lifted', out);
 }
 
 /**
@@ -131,7 +131,7 @@ function withRestoredPackagesEnabled(document: ClusterState): OperatorOverrides 
  * Drops the orders and fence records of removed nodes, so that a node that is later added under the same name starts
  * without them.
  */
-function withoutRemovedNodes({ cluster }: NodeContext, document: ClusterState): ClusterState {
+function withoutRemovedNodes({ cluster }: NodeEnvironment, document: ClusterState): ClusterState {
   const stays = (node: string): boolean => cluster.nodes.some(({ name }) => name === node);
   const { orders, fences } = document;
   return {
@@ -145,13 +145,13 @@ function withoutRemovedNodes({ cluster }: NodeContext, document: ClusterState): 
   };
 }
 
-function hasLeftPreviousConfig({ world, state }: ReconfigContext, node: string): boolean {
-  const report = node === world.self.name ? state.word : state.words[node];
+function hasLeftPreviousConfig({ env, state }: ReconfigContext, node: string): boolean {
+  const report = node === env.self.name ? state.word : state.words[node];
   return report?.isClear === true && compareRevisions(report.revision, state.file.revision) === 0;
 }
 
 function evaluateProbation(context: ReconfigContext, document: ClusterState, watch: RevisionProbationState): void {
-  const { world, now } = context;
+  const { env, now } = context;
   const { trial } = document.file!;
   if (watch.back !== null) return rollBack(context, document, watch.back);
   trackPlannedMoves(context, document, watch);
@@ -159,11 +159,11 @@ function evaluateProbation(context: ReconfigContext, document: ClusterState, wat
   watch.wellSince = problem === null ? (watch.wellSince ?? now) : null;
   if (
     watch.wellSince !== null &&
-    (trial === undefined || now - watch.wellSince - probationPausedMs(watch, now) >= requiredHealthyMs(world))
+    (trial === undefined || now - watch.wellSince - probationPausedMs(watch, now) >= requiredHealthyMs(env))
   )
     watch.hasPassed = true;
   if (!watch.hasPassed) {
-    if (problem !== null && now - watch.since >= configProbationTimeoutMs(world) && !isAnyBusy(context, document))
+    if (problem !== null && now - watch.since >= configProbationTimeoutMs(env) && !isAnyBusy(context, document))
       fail(context, watch, problem);
   } else if (trial?.confirmMs !== undefined) {
     if (now - watch.since >= trial.confirmMs) fail(context, watch, 'the new configuration was not confirmed in time');
@@ -176,20 +176,20 @@ function findHealthProblem(
   trial: NonNullable<AppliedRevision['trial']>,
   watch: RevisionProbationState,
 ): string | null {
-  const { world, now, health, membership: membershipState } = context;
+  const { env, now, health, membership: membershipState } = context;
   for (const node of trial.nodes) {
     const {
       health: is,
       answers,
       isRestarting,
-    } = membership.buildCoordinatorViewOfNode(world, membershipState, health, now, node);
+    } = membership.buildCoordinatorViewOfNode(env, membershipState, health, now, node);
     if (isRestarting) return `batond on ${node} was restarting`;
     if (is !== 'alive' || !answers) return `${node} was unreachable with the new configuration`;
     if (!hasLeftPreviousConfig(context, node)) return `${node} did not load the new configuration`;
   }
   const { election } = membershipState;
-  if (election.role === 'coordinator' && isSwitchingToQuorum(world, document)) {
-    const unready = whyQuorumIsNotReady({ world, state: membershipState, now }, election);
+  if (election.role === 'coordinator' && isSwitchingToQuorum(env, document)) {
+    const unready = whyQuorumIsNotReady({ env, state: membershipState, now }, election);
     if (unready !== null) return unready;
   }
   const { clusterHalted, packages: orders } = document.orders;
@@ -198,7 +198,7 @@ function findHealthProblem(
     (name) =>
       isWanted(name) &&
       !isPackageRunningOnOwner(context, document, name) &&
-      !isInPlannedMove(watch, name, now, configProbationTimeoutMs(world)),
+      !isInPlannedMove(watch, name, now, configProbationTimeoutMs(env)),
   );
   return down.length === 0 ? null : `${down.join(', ')} did not run with the new configuration`;
 }
@@ -208,13 +208,12 @@ function findHealthProblem(
  * the program has its own timeout.
  */
 function isAnyBusy(
-  { world, now, health, membership: membershipState }: ReconfigContext,
+  { env, now, health, membership: membershipState }: ReconfigContext,
   { placements, file }: ClusterState,
 ): boolean {
   return file!.trial!.packages.some((name) => {
     const node = placements[name]?.node;
-    const owner =
-      node == null ? null : membership.buildCoordinatorViewOfNode(world, membershipState, health, now, node);
+    const owner = node == null ? null : membership.buildCoordinatorViewOfNode(env, membershipState, health, now, node);
     return owner?.health === 'alive' && owner.jobs[name]?.isBusy === true;
   });
 }
@@ -234,16 +233,16 @@ function fail(context: ReconfigContext, watch: RevisionProbationState, why: stri
  * lease of the previous configuration has expired.
  */
 function finishChange(context: ReconfigContext, document: ClusterState, { since }: RevisionProbationState): void {
-  const { world, now, out, membership: membershipState } = context;
-  if (now < since + membership.maxLeaseExpiryMs(world, document)) return;
+  const { env, now, out, membership: membershipState } = context;
+  if (now < since + membership.maxLeaseExpiryMs(env, document)) return;
   const file = { ...document.file! };
   delete file.before;
   delete file.trial;
   membership.proposeClusterState(
-    world,
+    env,
     membershipState,
     now,
-    { ...document, ...localConfigDigestAndLeaseExpiry(world), file },
+    { ...document, ...localConfigDigestAndLeaseExpiry(env), file },
     'trial-passed',
     out,
   );
@@ -255,7 +254,7 @@ function rollBack(
   document: ClusterState,
   back: NonNullable<RevisionProbationState['back']>,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { before, number, trial } = document.file!;
   // Prefer this node's own copy of the previous configuration, because the earlier coordinator and its copy may be
   // gone. The two copies differ at most in comments.
@@ -269,11 +268,11 @@ function rollBack(
     change === null ? 'no online node has a copy of it' : findConfigChangeBlocker(context, document, change);
   if (refusal === null) {
     const restores = trial!.packages.filter((name) => isDisabledByFailure({ document }, name));
-    const origin = { by: world.self.name, cause: 'went-back', why: back.why } as const;
+    const origin = { by: env.self.name, cause: 'went-back', why: back.why } as const;
     return proposeRevision(context, document, id, change!, { ...origin, ...(restores.length > 0 && { restores }) });
   }
   // Postpone the rollback while a daemon is restarting, because a restart takes only a moment.
-  if (document.restarts !== undefined && now < back.survey.until + 2 * configProbationTimeoutMs(world)) return;
+  if (document.restarts !== undefined && now < back.survey.until + 2 * configProbationTimeoutMs(env)) return;
   raiseAlarm(
     context,
     'file-stays',

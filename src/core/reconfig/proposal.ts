@@ -23,8 +23,8 @@ export function handleProposeMessage(
   from: string,
   message: ConfigTransferMessage & { says: 'propose' },
 ): string | null {
-  const { world, state, now, membership: membershipState } = context;
-  const document = membership.changeableClusterState(world, membershipState, now);
+  const { env, state, now, membership: membershipState } = context;
+  const document = membership.changeableClusterState(env, membershipState, now);
   if (document === null || document.file?.id === message.id) return null;
   if (!isClusterStateSettled(document)) return drainBlocker(document);
   // A restart stays in the cluster state for a moment after the new daemon is ready, and a reload often follows at once.
@@ -33,10 +33,10 @@ export function handleProposeMessage(
   const number = revisionNumber(state.known?.revision);
   if (message.base !== number)
     return `revision ${number} was applied from ${document.file?.by ?? 'another node'} in the meantime. Review your changes with baton plan, then try again`;
-  const reading = loadConfigText(context, message.id, from === world.self.name ? [] : [from]);
+  const reading = loadConfigText(context, message.id, from === env.self.name ? [] : [from]);
   if (reading === null) return null;
   const { change, problems } = reading;
-  if (change === null || problems.length > 0) return `${world.self.name}: ${problems.join('; ')}`;
+  if (change === null || problems.length > 0) return `${env.self.name}: ${problems.join('; ')}`;
   const refusal =
     probationBlocker(document) ??
     findConfigChangeBlocker(context, document, change) ??
@@ -44,7 +44,7 @@ export function handleProposeMessage(
     availabilityBlocker(context, document, change, message);
   if (refusal !== null) return refusal;
   const trial = {
-    nodes: change.nodes.filter((node) => node === world.self.name || membershipState.peers[node]?.health === 'alive'),
+    nodes: change.nodes.filter((node) => node === env.self.name || membershipState.peers[node]?.health === 'alive'),
     packages: change.packages.filter((name) => isPackageRunningOnOwner(context, document, name)),
     ...(message.confirmMs > 0 && { confirmMs: message.confirmMs }),
   };
@@ -60,12 +60,12 @@ export function handleConfirmRevisionMessage(
   context: ReconfigContext,
   { number }: ConfigTransferMessage & { says: 'keep' },
 ): string | null {
-  const { world, now, out, membership: membershipState } = context;
-  const document = membership.changeableClusterState(world, membershipState, now);
+  const { env, now, out, membership: membershipState } = context;
+  const document = membership.changeableClusterState(env, membershipState, now);
   if (document?.file?.number !== number || document.file.trial?.confirmMs === undefined) return null;
   const { nodes, packages } = document.file.trial;
   const file = { ...document.file, trial: { nodes, packages } };
-  membership.proposeClusterState(world, membershipState, now, { ...document, file }, 'file-keep', out);
+  membership.proposeClusterState(env, membershipState, now, { ...document, file }, 'file-keep', out);
   return null;
 }
 
@@ -80,16 +80,16 @@ export function proposeRevision(
   change: ConfigChangeImpact,
   how: Pick<AppliedRevision, 'by' | 'cause' | 'why' | 'trial' | 'restores'>,
 ): void {
-  const { world, state, now, out, membership: membershipState } = context;
+  const { env, state, now, out, membership: membershipState } = context;
   const revision = nextConfigRevision(document, state.known?.revision, id);
   const before = { digest: document.digest, id: state.file.id };
   const file: AppliedRevision = { ...revision, before, barred: change.barred, ...how };
-  const overMs = Math.max(membership.maxLeaseExpiryMs(world, document), change.overMs);
+  const overMs = Math.max(membership.maxLeaseExpiryMs(env, document), change.overMs);
   membership.proposeClusterState(
-    world,
+    env,
     membershipState,
     now,
-    { ...withQuorumSwitch(document, world.cluster, change), digest: change.digest, overMs, file },
+    { ...withQuorumSwitch(document, env.cluster, change), digest: change.digest, overMs, file },
     how.cause,
     out,
   );
@@ -131,7 +131,7 @@ export function findConfigChangeBlocker(
   if (change.hasOtherAgents && fenced.length > 0)
     return `the fence agents cannot be changed while a node is fenced (${fenced.join(', ')})`;
   for (const [name, { node, isLetGo }] of Object.entries(placements)) {
-    const isExclusive = context.world.cluster.packages.some((pkg) => pkg.name === name && pkg.exclusive);
+    const isExclusive = context.env.cluster.packages.some((pkg) => pkg.name === name && pkg.exclusive);
     if (node === null || isLetGo || !isExclusive) continue;
     if (change.halts.includes(name) || !change.nodes.includes(node))
       return `${name} is an exclusive package and must be stopped for this change. Run: baton package halt ${name}`;
@@ -141,17 +141,17 @@ export function findConfigChangeBlocker(
 
 /** Rules F10 and F14: returns the reason why the cluster cannot switch to or from a quorum now, or null. */
 function quorumSwitchBlocker(
-  { world, membership: { peers } }: ReconfigContext,
+  { env, membership: { peers } }: ReconfigContext,
   document: ClusterState,
   { quorum, nodes }: ConfigChangeImpact,
   isColdAllowed: boolean,
 ): string | null {
-  if (isSwitchingToQuorum(world, document))
+  if (isSwitchingToQuorum(env, document))
     return quorum === 'ends'
       ? null
       : 'the cluster is still switching to a quorum, which needs all nodes and the arbiter online. To cancel the switch, run: baton rollback';
   if (quorum === undefined) return null;
-  for (const node of otherNodeNames(world).filter((name) => nodes.includes(name))) {
+  for (const node of otherNodeNames(env).filter((name) => nodes.includes(name))) {
     if (peers[node]?.health !== 'alive')
       return `a change to or from quorum: none requires all nodes to be online with the same configuration, but ${node} is not`;
     if (peers[node].abilities.keepsServing) continue;
@@ -173,15 +173,13 @@ function availabilityBlocker(
   change: ConfigChangeImpact,
   { cold, checked }: ConfigTransferMessage & { says: 'propose' },
 ): string | null {
-  const { world, membership: membershipState } = context;
+  const { env, membership: membershipState } = context;
   if (reachablePeers(context).length + 1 > checked)
-    return `the coordinator ${world.self.name} reports that an online node has not validated the new configuration. Try again, or run baton apply on ${world.self.name}`;
+    return `the coordinator ${env.self.name} reports that an online node has not validated the new configuration. Try again, or run baton apply on ${env.self.name}`;
   if (change.cold.length > 0) {
     if (!cold)
       return `changing ${change.cold.join(', ')} requires a restart of batond on all nodes. Run: baton apply --cold`;
-    const away = world.cluster.nodes.filter(
-      ({ name }) => change.nodes.includes(name) && !isNodeReachable(context, name),
-    );
+    const away = env.cluster.nodes.filter(({ name }) => change.nodes.includes(name) && !isNodeReachable(context, name));
     if (away.length > 0)
       return `this change requires all nodes to be online, because a node cannot catch up with it later. Start batond on ${away.map(({ name }) => name).join(', ')} first`;
   }
@@ -205,12 +203,12 @@ function availabilityBlocker(
 
 /** Returns whether the node on which the cluster state places the package reports it as running. */
 export function isPackageRunningOnOwner(
-  { world, now, health, membership: membershipState }: ReconfigContext,
+  { env, now, health, membership: membershipState }: ReconfigContext,
   document: ClusterState,
   name: string,
 ): boolean {
   const { node = null, state } = document.placements[name] ?? {};
   if (node === null || state !== 'run') return false;
-  const owner = membership.buildCoordinatorViewOfNode(world, membershipState, health, now, node);
+  const owner = membership.buildCoordinatorViewOfNode(env, membershipState, health, now, node);
   return owner.health === 'alive' && owner.jobs[name]?.state === 'running';
 }

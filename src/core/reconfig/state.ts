@@ -12,7 +12,7 @@ import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
 import type { ConfigReadResult, NodeConfigValidation, Revision, RunningConfig, ConfigTextId } from '../revision.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { TakeoverState } from '../takeover/takeover.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 
 /** The local cache entry for a configuration text that has been requested. */
 export type CachedConfigText = { usedAt: Ms } & (
@@ -87,7 +87,7 @@ export interface PackageProbationState {
 }
 
 export interface ReconfigState {
-  /** The configuration that this node runs. See `NodeContext.file`. */
+  /** The configuration that this node runs. See `NodeEnvironment.file`. */
   file: RunningConfig;
   /**
    * The newest revision that is known to be committed. `isWanted` means that an operator has asked for it to replace a
@@ -134,7 +134,7 @@ export interface ReconfigState {
 
 /** The context for one step of the reconfig stage. */
 export interface ReconfigContext {
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly state: ReconfigState;
   readonly now: Ms;
   readonly health: HealthState;
@@ -144,32 +144,32 @@ export interface ReconfigContext {
 }
 
 /** Returns the interval after which an unanswered message is sent again. */
-export function resendIntervalMs({ cluster }: NodeContext): Ms {
+export function resendIntervalMs({ cluster }: NodeEnvironment): Ms {
   return cluster.timing.heartbeatMs / 2;
 }
 
 export function sendTransferMessage(
-  { world, health, now, out }: ReconfigContext,
+  { env, health, now, out }: ReconfigContext,
   node: string,
   message: ConfigTransferMessage,
 ): void {
-  sendToPeer(world, health, now, node, [encodeTransferMessage(message)], out, true);
+  sendToPeer(env, health, now, node, [encodeTransferMessage(message)], out, true);
 }
 
 /** Returns whether heartbeats arrive from the node, whichever configuration it runs. */
-export function isNodeReachable({ world, health, now }: ReconfigContext, node: string): boolean {
-  if (node === world.self.name) return true;
+export function isNodeReachable({ env, health, now }: ReconfigContext, node: string): boolean {
+  if (node === env.self.name) return true;
   const { health: is, otherFileAt } = peerInfo(health, node);
-  return is === 'alive' || is === 'suspect' || now - otherFileAt < world.cluster.timing.nodeTimeoutMs;
+  return is === 'alive' || is === 'suspect' || now - otherFileAt < env.cluster.timing.nodeTimeoutMs;
 }
 
 export function reachablePeers(context: ReconfigContext): string[] {
-  return otherNodeNames(context.world).filter((node) => isNodeReachable(context, node));
+  return otherNodeNames(context.env).filter((node) => isNodeReachable(context, node));
 }
 
 /** Returns a request token that is unique across all runs of the daemon. */
-export function nextRequestToken({ world, state }: ReconfigContext): string {
-  return `${world.incarnation}.${++state.tokens}`;
+export function nextRequestToken({ env, state }: ReconfigContext): string {
+  return `${env.incarnation}.${++state.tokens}`;
 }
 
 export function answerOperator({ out }: ReconfigContext, id: number, answer: OperatorAnswer): void {
@@ -177,7 +177,7 @@ export function answerOperator({ out }: ReconfigContext, id: number, answer: Ope
 }
 
 /** Updates the metadata of the running configuration, and has the driver store it for the next start. */
-export function saveRunningConfig({ world, state, out }: ReconfigContext, file: RunningConfig): void {
-  world.file = state.file = file;
+export function saveRunningConfig({ env, state, out }: ReconfigContext, file: RunningConfig): void {
+  env.file = state.file = file;
   out.push({ kind: 'note-file', file });
 }

@@ -31,10 +31,10 @@ export function beginValidation(
   afresh: boolean,
   withinMs = VALIDATION_TIMEOUT_MS,
 ): ValidationRound {
-  const { world, now } = context;
+  const { env, now } = context;
   if (afresh || !isCachedAsValid(context, id)) evictConfigText(context, id);
-  const nodes = [world.self.name, ...reachablePeers(context)];
-  const askedAt = now - resendIntervalMs(world);
+  const nodes = [env.self.name, ...reachablePeers(context)];
+  const askedAt = now - resendIntervalMs(env);
   return { token: nextRequestToken(context), id, afresh, nodes, verdicts: {}, askedAt, until: now + withinMs };
 }
 
@@ -52,17 +52,17 @@ function isCachedAsValid({ state }: ReconfigContext, id: ConfigTextId): boolean 
  * the meantime counts as offline, and a reachable node that does not answer counts as a problem.
  */
 export function advanceValidation(context: ReconfigContext, survey: ValidationRound): ClusterConfigValidation | null {
-  const { world, now } = context;
+  const { env, now } = context;
   const { token, id, afresh, forRestart, verdicts } = survey;
   const own = loadConfigText(context, id, reachablePeers(context));
   // The peers start only now, and a large file takes them about as long as it took this node.
-  if (own !== null && !(world.self.name in verdicts))
+  if (own !== null && !(env.self.name in verdicts))
     survey.until = Math.max(survey.until, now + 3 * (now - survey.askedAt));
-  if (own !== null) verdicts[world.self.name] = localValidationResult(context, own, survey);
+  if (own !== null) verdicts[env.self.name] = localValidationResult(context, own, survey);
   const silent = survey.nodes.filter((node) => !(node in verdicts) && isNodeReachable(context, node));
   // Do not wait for the other nodes if the text is not a configuration at all, because it is then invalid everywhere.
   if (silent.length > 0 && now < survey.until && own?.change !== null) {
-    if (own === null || now - survey.askedAt < resendIntervalMs(world)) return null;
+    if (own === null || now - survey.askedAt < resendIntervalMs(env)) return null;
     survey.askedAt = now;
     for (const node of silent)
       sendTransferMessage(context, node, { says: 'check', token, id, afresh, ...(forRestart && { forRestart }) });
@@ -70,9 +70,7 @@ export function advanceValidation(context: ReconfigContext, survey: ValidationRo
   }
   for (const node of own?.change === null ? [] : silent)
     verdicts[node] = { problems: [NO_ANSWER_MESSAGE], warnings: [] };
-  const away = world.cluster.nodes
-    .map(({ name }) => name)
-    .filter((node) => !(node in verdicts || silent.includes(node)));
+  const away = env.cluster.nodes.map(({ name }) => name).filter((node) => !(node in verdicts || silent.includes(node)));
   return { verdicts, away };
 }
 
@@ -81,14 +79,14 @@ export function advanceValidation(context: ReconfigContext, survey: ValidationRo
  * holds addresses.
  */
 function localValidationResult(
-  { world, takeover }: ReconfigContext,
+  { env, takeover }: ReconfigContext,
   reading: ConfigReadResult,
   { forRestart }: Pick<ValidationRound, 'forRestart'>,
 ): NodeConfigValidation {
   const { problems, warnings, change } = reading;
   if (forRestart) return { problems: restartProblems(reading), warnings: [] };
   const stranded = Object.values(takeover.nets)
-    .filter(({ active }) => active in world.host && change?.goneNics.includes(`${world.self.name}/${active}`))
+    .filter(({ active }) => active in env.host && change?.goneNics.includes(`${env.self.name}/${active}`))
     .map(
       ({ net, active }) =>
         `${active} carries the addresses of network ${net}, but the new configuration removes that interface. First run: baton link switch --net ${net}`,

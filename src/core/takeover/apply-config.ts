@@ -14,7 +14,7 @@ import { clearAlarm, clearAlarmsForRemovedSubjects } from '../journal.js';
 import { addressesBlockedByConfigChange } from '../membership/lease-config.js';
 import type { ClusterState } from '../membership/cluster-state.js';
 import { packagesWithPrograms, programsInStartOrder } from '../placement/programs.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { findFloatingAddress, floatingAddressStrings } from './floating-address.js';
 import { usesGate, addressListsGateMayAllow, mayPassGate } from './floating/gate-request.js';
 import { initializePackageJobs } from './floating/job.js';
@@ -35,17 +35,17 @@ import { withConfiguredAddresses } from './switch/learning.js';
 import { initialNetState, type NetState } from './switch/state.js';
 
 interface ApplyContext {
-  world: NodeContext;
+  env: NodeEnvironment;
   state: TakeoverState;
   now: Ms;
   out: Action[];
 }
 
-/** Migrates the takeover state from the configuration `before` to the new one, which is already in `world`. */
+/** Migrates the takeover state from the configuration `before` to the new one, which is already in `env`. */
 export function applyConfig(context: ApplyContext, before: Cluster): void {
-  const { world, state, out } = context;
-  const self = before.nodes.find(({ name }) => name === world.self.name)!;
-  const places = floatingInterfaceNames(world);
+  const { env, state, out } = context;
+  const self = before.nodes.find(({ name }) => name === env.self.name)!;
+  const places = floatingInterfaceNames(env);
   state.former = buildSavedFloatingAddresses({ cluster: before, self }, state.former);
   // Record the addresses and routes that a failover in progress is adding as baton's own now, because its NICs may no
   // longer be configured when it ends.
@@ -59,13 +59,13 @@ export function applyConfig(context: ApplyContext, before: Cluster): void {
   for (const byNic of [state.seenAt, state.locks, state.unfit])
     retainEntries<unknown>(byNic, (nic) => places.includes(nic));
   // Discard the observations of interfaces that are no longer configured, because they will not be updated.
-  for (const byNic of [world.host, world.moving]) retainEntries<unknown>(byNic, (nic) => places.includes(nic));
+  for (const byNic of [env.host, env.moving]) retainEntries<unknown>(byNic, (nic) => places.includes(nic));
   // Apply the sysctl settings again, because a NIC's role may have changed.
   state.settingsDone = [];
   const goneMacvlans = floatingInterfaceNames({ cluster: before, self }).filter((place) => !places.includes(place));
   clearAlarmsForRemovedSubjects(
     context,
-    new Set([...namesRemovedFromConfig(before, world.cluster, self.name), ...goneMacvlans]),
+    new Set([...namesRemovedFromConfig(before, env.cluster, self.name), ...goneMacvlans]),
   );
   state.ready = false;
   out.push({ kind: 'observe', nics: [...places] });
@@ -76,14 +76,14 @@ export function applyConfig(context: ApplyContext, before: Cluster): void {
  * addresses are rediscovered, unless they are on a NIC that will no longer be observed.
  */
 function migrateNets(context: ApplyContext, former: readonly NodeNet[]): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const nets: Record<string, NetState> = {};
   const newNets = state.newNets ?? [];
-  for (const own of world.self.nets) {
+  for (const own of env.self.nets) {
     const known = state.nets[own.net];
     const was = former.find(({ net }) => net === own.net);
     if (known !== undefined && was?.primary === own.primary) nets[own.net] = migrateNet(known, own);
-    else if (known !== undefined && was !== undefined && isStranded(world, known))
+    else if (known !== undefined && was !== undefined && isStranded(env, known))
       nets[own.net] = migrateNet(withNewPrimary(context, known, was.primary, own.primary), own);
     else {
       nets[own.net] = initialNetState(own.net, own.primary, now);
@@ -106,17 +106,17 @@ function nicsInUse({ active, change, unfinished }: NetState): string[] {
  * Returns whether the network's addresses are on a NIC that is being removed from the configuration. `baton plan`
  * refuses that, but the node may have been offline, or a failover may have happened since.
  */
-function isStranded(world: NodeContext, net: NetState): boolean {
-  return nicsInUse(net).some((nic) => nic in world.host && !hasConfiguredNic(world.self, nic));
+function isStranded(env: NodeEnvironment, net: NetState): boolean {
+  return nicsInUse(net).some((nic) => nic in env.host && !hasConfiguredNic(env.self, nic));
 }
 
 /**
  * Rewrites the network's interface configuration for its new primary. Anything on an old primary that is no longer
  * configured is recorded as owned, so that it will be removed.
  */
-function withNewPrimary({ world, state }: ApplyContext, net: NetState, from: string, to: string): NetState {
+function withNewPrimary({ env, state }: ApplyContext, net: NetState, from: string, to: string): NetState {
   const { addresses, routes } = net.portfolio;
-  if (!hasConfiguredNic(world.self, from)) {
+  if (!hasConfiguredNic(env.self, from)) {
     const steps = [
       ...addresses.map((address): KernelNetworkChange => ({ do: 'add-address', nic: from, address })),
       ...routes.filter(({ nic }) => nic === from).map((route): KernelNetworkChange => ({ do: 'append-route', route })),
@@ -147,31 +147,31 @@ function migrateNet(net: NetState, own: NodeNet): NetState {
  * that an earlier daemon left behind.
  */
 function migrateJobs(context: ApplyContext, before: Cluster): void {
-  const { world, state, now } = context;
-  const names = world.cluster.packages.map(({ name }) => name);
-  retainEntries(world.jobs, (name) => names.includes(name));
-  initializePackageJobs(world, now);
-  for (const { name } of packagesWithPrograms(world.cluster)) ensureProgramState(state.programs, name);
-  const changed = world.cluster.packages.filter(
+  const { env, state, now } = context;
+  const names = env.cluster.packages.map(({ name }) => name);
+  retainEntries(env.jobs, (name) => names.includes(name));
+  initializePackageJobs(env, now);
+  for (const { name } of packagesWithPrograms(env.cluster)) ensureProgramState(state.programs, name);
+  const changed = env.cluster.packages.filter(
     (pkg) => !isDeepEqual(programsInStartOrder(pkg), programsOfPackage(before, pkg.name)),
   );
   const isChanged = (name: string): boolean => !names.includes(name) || changed.some((pkg) => pkg.name === name);
   for (const [name, course] of Object.entries(state.programs)) if (isChanged(name)) course.unseen = [];
   markProgramsToProbeAtStartup(context, isChanged);
   for (const run of changed.flatMap(({ name }) => state.programs[name]?.runs ?? [])) {
-    const [was, is] = [findProgramOfRun(before, run), findProgramOfRun(world.cluster, run)];
+    const [was, is] = [findProgramOfRun(before, run), findProgramOfRun(env.cluster, run)];
     if (was && is) adoptMonitoringSettings(run, was, is);
   }
 }
 
 function migrateFloating(context: ApplyContext, before: Cluster): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { floating, announcer } = state;
-  const places = floatingInterfaceNames(world);
-  const isFloating = (address: string): boolean => findFloatingAddress(world.cluster, address) !== undefined;
+  const places = floatingInterfaceNames(env);
+  const isFloating = (address: string): boolean => findFloatingAddress(env.cluster, address) !== undefined;
   const isOwned = (address: string): boolean =>
     isFloating(address) &&
-    findFloatingAddress(world.cluster, address)!.package === findFloatingAddress(before, address)?.package;
+    findFloatingAddress(env.cluster, address)!.package === findFloatingAddress(before, address)?.package;
   const staysAt = (key: string): boolean => {
     const [nic = '', address = ''] = key.split(/[ /]/);
     return places.includes(nic) && isFloating(address);
@@ -183,23 +183,22 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
   delete floating.verification.askAt;
   for (const byNet of [floating.refresh, floating.seeking ?? {}]) retainEntries(byNet, (net) => net in state.nets);
   retainEntries(floating.macvlans, (name) => places.includes(name));
-  const follows = (net: string): boolean =>
-    world.cluster.nets.some(({ name, mac }) => name === net && mac === 'follow');
+  const follows = (net: string): boolean => env.cluster.nets.some(({ name, mac }) => name === net && mac === 'follow');
   for (const [name, test] of Object.entries(floating.macTests.own)) {
     if (test.of === 'follow' ? places.includes(test.nic) && follows(test.net) : places.includes(name)) continue;
     delete floating.macTests.own[name];
     clearAlarm(context, macTestAlarmKey(test), { evidence: { about: macTestAlarmKey(test) } });
   }
-  for (const key of ['adopting', 'shared'] as const) floating[key] = floating[key].filter((name) => name in world.jobs);
+  for (const key of ['adopting', 'shared'] as const) floating[key] = floating[key].filter((name) => name in env.jobs);
   announcer.bursts = { ...announcer.bursts };
   retainEntries(announcer.bursts, (_, { nic, net }) => places.includes(nic) && net in state.nets);
-  const unlabeled = floatingAddressStrings(world.cluster).filter(
-    (address) => findFloatingAddress(before, address)?.label && !findFloatingAddress(world.cluster, address)!.label,
+  const unlabeled = floatingAddressStrings(env.cluster).filter(
+    (address) => findFloatingAddress(before, address)?.label && !findFloatingAddress(env.cluster, address)!.label,
   );
   if (unlabeled.length > 0) floating.unlabeled = unlabeled;
   else delete floating.unlabeled;
   const unannounced = floating.newcomers ?? [];
-  floating.newcomers = floatingAddressStrings(world.cluster).filter(
+  floating.newcomers = floatingAddressStrings(env.cluster).filter(
     (address) => !isOwned(address) || unannounced.includes(address),
   );
   // As after a restart, do not rewrite the gate (baton's nftables rules) until the removed addresses are off the NICs,
@@ -216,13 +215,13 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
 
 /** Rule F5: returns whether this node no longer answers for anything that only an earlier configuration assigned to it. */
 export function hasReleasedOldConfigResources(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: TakeoverState,
   document: ClusterState | null,
 ): boolean {
   const { gate } = state.floating;
-  if (!state.ready || state.former.places.length > 0 || (usesGate(world.cluster) && gate.known === null)) return false;
-  const barred = addressesBlockedByConfigChange(world, document);
-  const addresses = barred.flatMap((address) => findFloatingAddress(world.cluster, address) ?? []);
-  return !kernelAddressLookup({ world, state })(addresses) && !barred.some((address) => mayPassGate(gate, address));
+  if (!state.ready || state.former.places.length > 0 || (usesGate(env.cluster) && gate.known === null)) return false;
+  const barred = addressesBlockedByConfigChange(env, document);
+  const addresses = barred.flatMap((address) => findFloatingAddress(env.cluster, address) ?? []);
+  return !kernelAddressLookup({ env, state })(addresses) && !barred.some((address) => mayPassGate(gate, address));
 }

@@ -16,8 +16,8 @@ import { type SysctlChange, sysctlsToUndoForRole, sysctlStep, requiredSysctlChan
 
 /** Applies the sysctls to the newly observed NICs, including a new device under an old name. */
 export function applyNicSysctls(context: TakeoverContext, nics: readonly NicObservation[]): void {
-  const { world, state } = context;
-  const mine = configuredNicNames(world.self);
+  const { env, state } = context;
+  const mine = configuredNicNames(env.self);
   const changes: SysctlChange[][] = [];
   for (const observed of nics.filter(({ nic }) => mine.includes(nic))) {
     const key = `${observed.nic} ${observed.ifindex}`;
@@ -27,8 +27,8 @@ export function applyNicSysctls(context: TakeoverContext, nics: readonly NicObse
       const settings = state.ledger.settings.filter((x) => x.nic !== observed.nic);
       state.ledger = { ...withoutNicResources(state.ledger, observed.nic), settings };
     }
-    if (!needsSysctls(world)) continue;
-    const role = world.self.nets.some((own) => own.standby.includes(observed.nic)) ? 'standby' : 'primary';
+    if (!needsSysctls(env)) continue;
+    const role = env.self.nets.some((own) => own.standby.includes(observed.nic)) ? 'standby' : 'primary';
     const wanted = requiredSysctlChanges(observed, role);
     const undone = sysctlsToUndoForRole(observed, role, state.ledger.settings);
     state.ledger = {
@@ -75,8 +75,8 @@ export function handleSysctlResult(context: TakeoverContext, records: SysctlChan
  * Announces the active NIC's addresses again. Until `arp_ignore` was set, a standby also answered ARP for them, and
  * hosts that learned its MAC still send there, where `rp_filter` drops the packets.
  */
-function reannounceAfterArpIgnore({ world, state, now }: TakeoverContext, nic: string): void {
-  for (const own of world.self.nets.filter((x) => primaryAndStandbyNics(x).includes(nic))) {
+function reannounceAfterArpIgnore({ env, state, now }: TakeoverContext, nic: string): void {
+  for (const own of env.self.nets.filter((x) => primaryAndStandbyNics(x).includes(nic))) {
     const net = state.nets[own.net];
     if (!net || net.active === nic) continue;
     const addresses = net.portfolio.addresses.filter((x) => x.family === 4);
@@ -95,9 +95,9 @@ function reannounceAfterArpIgnore({ world, state, now }: TakeoverContext, nic: s
  * still shows its original value is included, because the observation may predate baton's change and rewriting the
  * original is harmless.
  */
-export function sysctlsToRestore({ world, state }: TakeoverContext, nics: readonly string[]): SysctlChange[] {
+export function sysctlsToRestore({ env, state }: TakeoverContext, nics: readonly string[]): SysctlChange[] {
   return state.ledger.settings.filter((x) => {
-    const observed = world.host[x.nic];
+    const observed = env.host[x.nic];
     if (!nics.includes(x.nic) || observed?.ifindex !== x.ifindex) return false;
     return [x.value, x.original].includes(observed.settings[x.name] ?? '');
   });

@@ -42,8 +42,8 @@ export function parseAddressClaim(bytes: Uint8Array): AddressClaim | null {
  * Returns whether the MAC address belongs to any interface of this host. By default, Linux answers ARP requests for an
  * address on all of its interfaces, and a balance-alb bond answers with the MAC address of any port.
  */
-export function isOwnMac(context: Pick<TakeoverContext, 'world' | 'state'>, mac: string): boolean {
-  return Object.values(context.world.host).some((observed) => observed.mac === mac) || isOtherOwnMac(context, mac);
+export function isOwnMac(context: Pick<TakeoverContext, 'env' | 'state'>, mac: string): boolean {
+  return Object.values(context.env.host).some((observed) => observed.mac === mac) || isOtherOwnMac(context, mac);
 }
 
 /** Returns whether the MAC address belongs to an interface of this host that the configuration does not name. */
@@ -55,7 +55,7 @@ export function isOtherOwnMac({ state }: Pick<TakeoverContext, 'state'>, mac: st
  * Returns the MACs of this host, those of the configured NICs first. The first few are sent with probe requests and
  * results, so that a peer can tell a cluster node from a conflicting host.
  */
-export function ownMacs({ world, state }: TakeoverContext): string[] {
-  const configured = configuredNicNames(world.self).flatMap((nic) => world.host[nic]?.mac ?? []);
+export function ownMacs({ env, state }: TakeoverContext): string[] {
+  const configured = configuredNicNames(env.self).flatMap((nic) => env.host[nic]?.mac ?? []);
   return [...configured, ...(state.floating.otherMacs ?? [])];
 }

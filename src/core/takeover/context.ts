@@ -9,7 +9,7 @@ import type { UnplannedFailure } from '../health/check-failure.js';
 import type { NicHealthVerdict } from '../health/nic-state.js';
 import type { Ms } from '../input.js';
 import type { ClusterState, StateVersion } from '../membership/cluster-state.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { TakeoverState } from './state.js';
 
 /**
@@ -78,7 +78,7 @@ type NicVerdictLookup = (nic: string) => NicHealthVerdict;
 
 /** The context for one step of the takeover stage. */
 export interface TakeoverContext {
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly state: TakeoverState;
   readonly now: Ms;
   readonly verdict: NicVerdictLookup;

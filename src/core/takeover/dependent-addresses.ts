@@ -25,9 +25,9 @@ export const isSecondary = ({ flags }: Address): boolean => (flags & SECONDARY) 
  * address that would expire without a daemon.
  */
 export function enablePromoteSecondaries(context: TakeoverContext, nic: string, address: Address): void {
-  const { world, state } = context;
+  const { env, state } = context;
   if (address.family === 6 || (address.flags & SECONDARY) !== 0) return;
-  const observed = world.host[nic];
+  const observed = env.host[nic];
   const original = observed?.settings[PROMOTE_SECONDARIES_SYSCTL];
   if (observed === undefined || original === undefined || original === '1') return;
   const { ifindex } = observed;
@@ -60,12 +60,12 @@ export function endangersSecondaries({ state }: TakeoverContext, observed: NicOb
  * Records that removing a floating address may also have removed its secondaries, so that no other program is blamed.
  * That happens if `promote_secondaries` is off, for example because /proc/sys is read-only.
  */
-export function markSecondariesRemoved({ world, state, now }: TakeoverContext, nic: string, address: Address): void {
+export function markSecondariesRemoved({ env, state, now }: TakeoverContext, nic: string, address: Address): void {
   const { family, local, prefixLength, flags } = address;
   if (family === 6 || prefixLength === 32 || (flags & SECONDARY) !== 0) return;
-  if (world.host[nic]?.settings[PROMOTE_SECONDARIES_SYSCTL] === '1') return;
+  if (env.host[nic]?.settings[PROMOTE_SECONDARIES_SYSCTL] === '1') return;
   const { until } = state.floating;
-  for (const { prefix } of floatingAddresses(world.cluster)) {
+  for (const { prefix } of floatingAddresses(env.cluster)) {
     if (prefix.prefixLength !== prefixLength || !samePrefix(prefix.address, local, prefixLength)) continue;
     const key = nicAddressKey(nic, { ...address, local: prefix.address });
     if (key in until) until[key] = now;
@@ -91,7 +91,7 @@ export function isSecondaryOf(secondary: Address, { local, prefixLength }: Addre
 export function detachRoutesFromLeavingSources(context: TakeoverContext, leaving: ReadonlySet<string>): void {
   if (leaving.size === 0) return;
   const kept = new Map<string, Route>();
-  for (const { routes, addresses } of Object.values(context.world.host)) {
+  for (const { routes, addresses } of Object.values(context.env.host)) {
     for (const route of routes) {
       const { family, preferredSource, ...rest } = route;
       if (family === 6 || preferredSource === undefined || !leaving.has(preferredSource)) continue;

@@ -6,7 +6,7 @@ import { memoizeByObject } from '../computed-once.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { macvlanName } from '../wire/macvlan.js';
 import { configuredNicNames } from '../health/nic-index.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { floatingAddresses } from './floating-address.js';
 import { primaryAndStandbyNics } from './own-nets.js';
 
@@ -46,6 +46,9 @@ const interfaceNames = memoizeByObject((self: ClusterNode, cluster: Cluster): re
  * Returns this node's configured NICs and the macvlans on them, which are all interfaces that may hold floating
  * addresses.
  */
-export function floatingInterfaceNames({ cluster, self }: Pick<NodeContext, 'cluster' | 'self'>): readonly string[] {
+export function floatingInterfaceNames({
+  cluster,
+  self,
+}: Pick<NodeEnvironment, 'cluster' | 'self'>): readonly string[] {
   return interfaceNames(self, cluster);
 }

@@ -13,14 +13,14 @@ import type { NicConfig } from './nic-config.js';
  * lifetime and its protocol tag. Kernels before Linux 5.18 store no tag, so there the NODAD flag identifies it, or the
  * saved record if another program added it and baton only extended its lifetime.
  */
-export function isFormerFloatingAddress({ world, state }: TakeoverContext, address: Address): boolean {
+export function isFormerFloatingAddress({ env, state }: TakeoverContext, address: Address): boolean {
   const { local, prefixLength, flags, validS, protocol } = address;
   if (validS === undefined || !isAddedByBaton(address)) return false;
   const isRecorded = state.former.addresses.includes(`${local}/${prefixLength}`);
   // A lifetime longer than baton's usual one is accepted only for an address that the previous daemon saved as
   // floating, because maintenance mode sets long lifetimes.
   if (validS > FLOATING_LIFETIME_S && !(isRecorded && (flags & IFA_F_NODAD) !== 0)) return false;
-  if (findFloatingAddress(world.cluster, local) !== undefined) return false;
+  if (findFloatingAddress(env.cluster, local) !== undefined) return false;
   // Exclude the node's own addresses that an interface failover moved, which also have baton's protocol tag.
   if (state.ledger.addresses.some((moved) => addressKey(moved.address) === addressKey(address))) return false;
   return protocol !== undefined || (flags & IFA_F_NODAD) !== 0 || isRecorded;
@@ -29,8 +29,7 @@ export function isFormerFloatingAddress({ world, state }: TakeoverContext, addre
 /** Returns the interface configuration without current or earlier floating addresses, which do not stay with the node. */
 export function withoutFloatingAddresses(context: TakeoverContext, nicConfig: NicConfig): NicConfig {
   const floats = (address: Address): boolean =>
-    findFloatingAddress(context.world.cluster, address.local) !== undefined ||
-    isFormerFloatingAddress(context, address);
+    findFloatingAddress(context.env.cluster, address.local) !== undefined || isFormerFloatingAddress(context, address);
   if (!nicConfig.addresses.some(floats)) return nicConfig;
   return { ...nicConfig, addresses: nicConfig.addresses.filter((address) => !floats(address)) };
 }

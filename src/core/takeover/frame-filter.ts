@@ -5,7 +5,7 @@
 import type { Cluster } from '../../config/cluster.js';
 import { isArpProbeFrame, isArpReplyFrame } from '../wire/arp.js';
 import { ETHERTYPE_ARP, ETHERTYPE_POLL, readEtherType } from '../wire/ethernet.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { parseAddressClaim, isOwnMac } from './claim.js';
 import { floatingAddresses, floatingMacs, findFloatingAddress } from './floating-address.js';
 import { mayReceiveMacTests } from './mac/test-listener.js';
@@ -13,20 +13,20 @@ import { activeNicForNet } from './own-nets.js';
 import type { TakeoverState } from './state.js';
 import { netsByOwnAddress } from './switch/own-addresses.js';
 
-export function isRelevantFrame(world: NodeContext, state: TakeoverState, nic: string, bytes: Uint8Array): boolean {
+export function isRelevantFrame(env: NodeEnvironment, state: TakeoverState, nic: string, bytes: Uint8Array): boolean {
   const { macTests, peerProbes } = state.floating;
   const etherType = readEtherType(bytes);
   if (etherType === ETHERTYPE_POLL) return false;
-  if (mayReceiveMacTests(world, macTests, nic)) return true;
+  if (mayReceiveMacTests(env, macTests, nic)) return true;
   if (etherType === ETHERTYPE_ARP && isArpProbeFrame(bytes)) return false;
   if (peerProbes.open.length > 0) return true;
   const claim = parseAddressClaim(bytes);
-  if (claim !== null && netsByOwnAddress(world.self).has(claim.address)) return !isOwnMac({ world, state }, claim.mac);
-  const floating = claim === null ? undefined : findFloatingAddress(world.cluster, claim.address);
+  if (claim !== null && netsByOwnAddress(env.self).has(claim.address)) return !isOwnMac({ env, state }, claim.mac);
+  const floating = claim === null ? undefined : findFloatingAddress(env.cluster, claim.address);
   if (floating !== undefined && state.floating.firstClaims?.probes[floating.package]) return true;
-  if (claim === null || floating === undefined || world.jobs[floating.package]?.state !== 'running') return false;
+  if (claim === null || floating === undefined || env.jobs[floating.package]?.state !== 'running') return false;
   // Ignore this node's own announcements on its other NICs, which receive hundreds at once after a failover.
-  return nic === activeNicForNet({ world, state }, floating.net) || !isOwnMac({ world, state }, claim.mac);
+  return nic === activeNicForNet({ env, state }, floating.net) || !isOwnMac({ env, state }, claim.mac);
 }
 
 /** Which ARP frames a driver passes to the state machine. Each level includes the ones before it. */

@@ -25,8 +25,8 @@ const STANDBY_DELAY_MS: Ms = 500;
  * Records which of these NICs are up, and schedules bringing up the others. Returns true if the state saved in the run
  * directory must be rewritten.
  */
-export function trackLinkStates({ world, state, now }: TakeoverContext, nics: readonly NicObservation[]): boolean {
-  const mine = new Set(configuredNicNames(world.self));
+export function trackLinkStates({ env, state, now }: TakeoverContext, nics: readonly NicObservation[]): boolean {
+  const mine = new Set(configuredNicNames(env.self));
   let hasChanged = false;
   for (const { nic, ifindex, admin } of nics) {
     if (!mine.has(nic) || state.linksUp?.[nic] === ifindex) continue;
@@ -36,22 +36,22 @@ export function trackLinkStates({ world, state, now }: TakeoverContext, nics: re
       hasChanged = true;
     } else
       (state.linksDue ??= {})[nic] ??=
-        now + (primaryNicNames(world.self).includes(nic) ? PRIMARY_DELAY_MS : STANDBY_DELAY_MS);
+        now + (primaryNicNames(env.self).includes(nic) ? PRIMARY_DELAY_MS : STANDBY_DELAY_MS);
   }
   return hasChanged;
 }
 
 export function setLinksUp(context: TakeoverContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (!state.ready || nextLinkUpAt(state.linksDue) > now) return;
   for (const [nic, at] of Object.entries(state.linksDue!)) {
     if (at > now) continue;
     delete state.linksDue![nic];
-    const observed = world.host[nic];
+    const observed = env.host[nic];
     if (
       observed === undefined ||
       observed.admin ||
-      onlyMonitors(world) ||
+      onlyMonitors(env) ||
       describePortMembership(observed) !== null ||
       state.stopping !== null
     )

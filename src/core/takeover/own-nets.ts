@@ -5,7 +5,7 @@
 import { memoizeByObject } from '../computed-once.js';
 import type { ClusterNode, Net, NodeNet } from '../../config/cluster.js';
 import type { Input, NicObservation } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { TakeoverContext } from './context.js';
 import { addressKey } from './identity.js';
 
@@ -37,15 +37,15 @@ export function primaryNicNames(self: ClusterNode): string[] {
   return self.nets.map((own) => own.primary);
 }
 
-export function findNetConfig(world: NodeContext, name: string): Net | undefined {
-  return world.cluster.nets.find((net) => net.name === name);
+export function findNetConfig(env: NodeEnvironment, name: string): Net | undefined {
+  return env.cluster.nets.find((net) => net.name === name);
 }
 
 /** Returns the observations of the network's existing NICs, except `target`. */
-export function otherObservedNics(world: NodeContext, own: NodeNet, target: string): NicObservation[] {
+export function otherObservedNics(env: NodeEnvironment, own: NodeNet, target: string): NicObservation[] {
   return primaryAndStandbyNics(own)
     .filter((nic) => nic !== target)
-    .flatMap((nic) => world.host[nic] ?? []);
+    .flatMap((nic) => env.host[nic] ?? []);
 }
 
 /**
@@ -61,14 +61,11 @@ export function describePortMembership(observed: NicObservation): string | null 
  * Returns the local NIC on which the network's floating addresses belong. During an interface failover, it is the
  * destination NIC.
  */
-export function activeNicForNet(
-  { world, state }: Pick<TakeoverContext, 'world' | 'state'>,
-  net: string,
-): string | null {
+export function activeNicForNet({ env, state }: Pick<TakeoverContext, 'env' | 'state'>, net: string): string | null {
   const known = state.nets[net];
   if (known === undefined) return null;
   const nic = known.change?.kind === 'switch' ? known.change.to : known.active;
-  const observed = world.host[nic];
+  const observed = env.host[nic];
   return observed !== undefined && describePortMembership(observed) === null ? nic : null;
 }
 

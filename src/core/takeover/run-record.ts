@@ -13,13 +13,13 @@ import { addressKey, BATON_ADDRESS_PROTOCOL } from './identity.js';
 import { configuredAddressKeys, primaryNicNames } from './own-nets.js';
 import { floatingInterfaceNames } from './floating-interfaces.js';
 
-type RecordContext = Pick<TakeoverContext, 'world' | 'state' | 'now' | 'out'>;
+type RecordContext = Pick<TakeoverContext, 'env' | 'state' | 'now' | 'out'>;
 
 /**
  * Builds the state that is saved for the next daemon. Its list of objects that baton added already includes what
  * pending kernel changes will add, and still includes what they will remove.
  */
-export function buildRunDirectoryRecord({ world, state, now }: RecordContext): RunDirectoryRecord {
+export function buildRunDirectoryRecord({ env, state, now }: RecordContext): RunDirectoryRecord {
   const nets: Record<string, SavedNetState> = {};
   for (const each of Object.values(state.nets)) {
     const { net, active, portfolio, change, manual, macs, residents, refusedRoutes } = each;
@@ -37,16 +37,16 @@ export function buildRunDirectoryRecord({ world, state, now }: RecordContext): R
   for (const [nic, { owner, reason, until }] of Object.entries(state.locks)) {
     locks[nic] = until === undefined ? { owner, reason } : { owner, reason, leftMs: Math.max(0, until - now) };
   }
-  const floating = buildSavedFloatingAddresses(world, state.former);
-  const suppliedAddresses = listSuppliedAddresses(world.self, state);
+  const floating = buildSavedFloatingAddresses(env, state.former);
+  const suppliedAddresses = listSuppliedAddresses(env.self, state);
   const record: SavedNicFailoverState = {
-    ...{ version: 1, cluster: world.cluster.name, node: world.self.name, nets, locks },
+    ...{ version: 1, cluster: env.cluster.name, node: env.self.name, nets, locks },
     ...(floating.addresses.length > 0 && { floating }),
     ...(suppliedAddresses.length > 0 && { suppliedAddresses }),
     ...(state.linksUp && { linksUp: { ...state.linksUp } }),
     ...(state.provider && { providerConfirmed: { ...state.provider.confirmed } }),
   };
-  return { switch: record, ledger: ownedResourcesIncludingPending(world, state) };
+  return { switch: record, ledger: ownedResourcesIncludingPending(env, state) };
 }
 
 /** Returns the keys of the node's own addresses that baton added under this or an earlier configuration. */
@@ -59,7 +59,7 @@ export function listSuppliedAddresses(self: ClusterNode, state: TakeoverContext[
 }
 
 export function ownedResourcesIncludingPending(
-  { self }: Pick<TakeoverContext['world'], 'self'>,
+  { self }: Pick<TakeoverContext['env'], 'self'>,
   { ledger, nets }: TakeoverContext['state'],
 ): OwnedResources {
   const steps = Object.values(nets).flatMap(({ change }) => change?.steps.filter(adds) ?? []);
@@ -71,7 +71,7 @@ export function ownedResourcesIncludingPending(
  * gone.
  */
 export function buildSavedFloatingAddresses(
-  { cluster, self }: Pick<TakeoverContext['world'], 'cluster' | 'self'>,
+  { cluster, self }: Pick<TakeoverContext['env'], 'cluster' | 'self'>,
   former: SavedFloatingAddresses,
 ): SavedFloatingAddresses {
   const mine = floatingAddresses(cluster).map(({ prefix }) => `${prefix.address}/${prefix.prefixLength}`);

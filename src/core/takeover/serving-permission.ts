@@ -26,7 +26,7 @@ export function hasShutdownHandoverEnded({ state }: TakeoverContext): boolean {
  * now, or null if it may not.
  */
 export function packageEpochIfAllowedToServe(context: TakeoverContext, name: string): StateVersion | null {
-  if (!hasValidLease(context) || hasShutdownHandoverEnded(context) || context.world.jobs[name]?.failure) return null;
+  if (!hasValidLease(context) || hasShutdownHandoverEnded(context) || context.env.jobs[name]?.failure) return null;
   if (context.servingPermission.isKept && !isStillHere(context, name)) return null;
   const epoch = servableEpochDuringRelay(context, name);
   // The cluster state may still place the package on a node that has rebooted. That node must not start the package
@@ -40,11 +40,11 @@ export function packageEpochIfAllowedToServe(context: TakeoverContext, name: str
  * Returns whether the package is still present on this node. In maintenance mode only such a package is served (rule
  * K2), because a rebooted node's cluster state may be of any age.
  */
-function isStillHere({ world, state }: TakeoverContext, name: string): boolean {
-  if (world.jobs[name]?.state !== 'halted' || state.floating.adopting.includes(name)) return true;
+function isStillHere({ env, state }: TakeoverContext, name: string): boolean {
+  if (env.jobs[name]?.state !== 'halted' || state.floating.adopting.includes(name)) return true;
   return (
-    floatingAddressesOfPackage(world.cluster, name).length === 0 &&
-    startRunsOfMovingPrograms(world.cluster, state.programs[name]!).length > 0
+    floatingAddressesOfPackage(env.cluster, name).length === 0 &&
+    startRunsOfMovingPrograms(env.cluster, state.programs[name]!).length > 0
   );
 }
 
@@ -53,7 +53,7 @@ function isStillHere({ world, state }: TakeoverContext, name: string): boolean {
  * neither monitored nor restarted.
  */
 export function isMonitoringSuspended(context: TakeoverContext, name: string): boolean {
-  const { world, state, servingPermission } = context;
+  const { env, state, servingPermission } = context;
   if (servingPermission.isKept) return true;
   if (
     servingPermission.document?.orders.locks?.[`package ${name}`] === undefined ||
@@ -63,8 +63,8 @@ export function isMonitoringSuspended(context: TakeoverContext, name: string): b
   // Let a start or restart that is in progress finish first.
   const course = state.programs[name]!;
   const stack = programStartRunsOldestFirst(course);
-  const programs = programsOfPackage(world.cluster, name);
-  if (stack.length !== programs.length || world.jobs[name]!.state === 'halting') return false;
+  const programs = programsOfPackage(env.cluster, name);
+  if (stack.length !== programs.length || env.jobs[name]!.state === 'halting') return false;
   return stack.every(
     (start, i) =>
       start.program === programs[i]!.id &&
@@ -74,7 +74,7 @@ export function isMonitoringSuspended(context: TakeoverContext, name: string): b
   );
 }
 
-export function isPlacedHere({ world, servingPermission }: TakeoverContext, name: string): boolean {
+export function isPlacedHere({ env, servingPermission }: TakeoverContext, name: string): boolean {
   const placement = servingPermission.document?.placements[name];
-  return placement?.state === 'run' && placement.node === world.self.name;
+  return placement?.state === 'run' && placement.node === env.self.name;
 }

@@ -7,7 +7,7 @@ import type { KernelNetworkChange } from '../action.js';
 import type { Ms } from '../input.js';
 import { packagesWithPrograms } from '../placement/programs.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { type AnnouncerState, initialAnnouncerState } from './announce/state.js';
 import type { SavedFloatingAddresses, SavedNicFailoverState } from './earlier-run.js';
 import { type FloatingAddressesState, initialFloatingState } from './floating/state.js';
@@ -131,11 +131,11 @@ export interface DaemonShutdownCleanup {
   settings: SysctlChange[];
 }
 
-export function initialTakeoverState(world: NodeContext, now: Ms): TakeoverState {
+export function initialTakeoverState(env: NodeEnvironment, now: Ms): TakeoverState {
   const nets: Record<string, NetState> = {};
-  for (const { net, primary } of world.self.nets) nets[net] = initialNetState(net, primary, now);
+  for (const { net, primary } of env.self.nets) nets[net] = initialNetState(net, primary, now);
   const programs: ProgramStatesByPackage = {};
-  for (const { name } of packagesWithPrograms(world.cluster)) ensureProgramState(programs, name);
+  for (const { name } of packagesWithPrograms(env.cluster)) ensureProgramState(programs, name);
   return {
     startedAt: now,
     run: null,

@@ -14,7 +14,7 @@ import type {
   PackageStatus,
   ProgramStatus,
 } from '../status.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { floatingAddressesOnNic } from './floating/floating.js';
 import { gateStatus } from './floating/gate-request.js';
 import { addressKey } from './identity.js';
@@ -40,7 +40,7 @@ export interface TakeoverStatus {
 }
 
 export function status(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: TakeoverState,
   now: Ms,
   document: ClusterState | null,
@@ -48,7 +48,7 @@ export function status(
   return {
     alarms: Object.values(state.alarms),
     decisions: state.decisions,
-    nics: Object.fromEntries(configuredNicNames(world.self).map((nic) => [nic, nicStatus(world, state, nic)])),
+    nics: Object.fromEntries(configuredNicNames(env.self).map((nic) => [nic, nicStatus(env, state, nic)])),
     nets: Object.fromEntries(
       Object.values(state.nets).map(({ net, active, change, switches }) => [
         net,
@@ -56,36 +56,36 @@ export function status(
       ]),
     ),
     dropped: { ...state.dropped, ...state.announcer.dropped },
-    programs: buildProgramStatuses(world, state.programs, now),
-    drains: drainStatuses(world, state.relays, document, now),
+    programs: buildProgramStatuses(env, state.programs, now),
+    drains: drainStatuses(env, state.relays, document, now),
     lastDrains: lastDrainStatuses(state, document, now),
-    gate: gateStatus({ world, state }, now),
+    gate: gateStatus({ env, state }, now),
   };
 }
 
-function nicStatus(world: NodeContext, state: TakeoverState, nic: string): MovedNic {
-  const nets = world.self.nets.filter((own) => primaryAndStandbyNics(own).includes(nic));
+function nicStatus(env: NodeEnvironment, state: TakeoverState, nic: string): MovedNic {
+  const nets = env.self.nets.filter((own) => primaryAndStandbyNics(own).includes(nic));
   const keys = new Set(nets.flatMap((own) => state.nets[own.net]?.portfolio.addresses.map(addressKey) ?? []));
-  const there = world.host[nic]?.addresses.filter((address) => keys.has(addressKey(address))) ?? [];
+  const there = env.host[nic]?.addresses.filter((address) => keys.has(addressKey(address))) ?? [];
   const own = there.map(({ local, prefixLength }) => `${local}/${prefixLength}`);
   const floating = floatingAddressesOnNic(
-    { world },
+    { env },
     nic,
     nets.map(({ net }) => net),
   );
   const carrying = [...own, ...floating];
   const locked = state.locks[nic];
-  const macs = macsOn(world, state, nic);
+  const macs = macsOn(env, state, nic);
   return { carrying, ...(locked && { locked }), ...(macs.length > 0 && { macs }) };
 }
 
 /** Returns the movable MAC addresses that are on this NIC or belong there. */
-function macsOn(world: NodeContext, state: TakeoverState, nic: string): NonNullable<NicStatus['macs']> {
+function macsOn(env: NodeEnvironment, state: TakeoverState, nic: string): NonNullable<NicStatus['macs']> {
   const tests = Object.values(state.floating.macTests.own).filter((test) => test.nic === nic);
   const floating = tests
     .filter(({ of }) => of === 'floating')
     .map(({ mac, use }) => ({ mac, of: 'floating', use }) as const);
-  const observed = world.host[nic];
+  const observed = env.host[nic];
   const nets = Object.entries(state.nets).filter(([, net]) => nic in net.macs && net.macs[nic]?.mac !== observed?.mac);
   const moved = nets.flatMap(([name]) =>
     observed ? ({ mac: observed.mac, of: 'net', net: name, use: 'mac' } as const) : [],
@@ -95,7 +95,7 @@ function macsOn(world: NodeContext, state: TakeoverState, nic: string): NonNulla
 
 /** Returns what only the active node knows about a package's service. It is much cheaper than `status`. */
 export function localServiceFacts(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: TakeoverState,
   now: Ms,
   pkg: Package,
@@ -104,8 +104,8 @@ export function localServiceFacts(
   const programState = state.programs[pkg.name];
   return {
     isGateBlocked:
-      addresses.length > 0 && 'gate refused' in state.alarms && gateStatus({ world, state }, now) === 'closed',
+      addresses.length > 0 && 'gate refused' in state.alarms && gateStatus({ env, state }, now) === 'closed',
     cannotAnswer: addresses.some(({ address }) => `unanswerable ${address.address}` in state.alarms),
-    programs: programState && programStatuses(world.cluster, pkg, programState, now),
+    programs: programState && programStatuses(env.cluster, pkg, programState, now),
   };
 }

@@ -5,7 +5,7 @@
  */
 import { hasConfiguredNic, configuredNicNames } from '../health/nic-index.js';
 import { type Input, type Ms, isNicTrafficInput } from '../input.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { logEvent } from './alarms.js';
 import { announceDeadline, sendDueAnnouncements } from './announce/announce.js';
 import type { TakeoverContext } from './context.js';
@@ -53,7 +53,7 @@ import { recordClaimOfOwnAddress } from './switch/own-addresses.js';
 import { recordCarrierLoss } from './switch/link-loss.js';
 
 export function runTakeoverStep(context: TakeoverContext, input: Input): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   if (hasExited(context)) return;
   applyInputToPrograms(context, input);
   stopServingIfLeaseExpired(context);
@@ -67,11 +67,11 @@ export function runTakeoverStep(context: TakeoverContext, input: Input): void {
   endHandoverIfDue(context);
   // Skip the floating addresses for inputs that only report NIC traffic, which most inputs do, unless a network was
   // just evaluated or other work is due.
-  if (looked || !isNicTrafficInput(input) || nextFloatingAddressWorkAt(world, state) <= now)
+  if (looked || !isNicTrafficInput(input) || nextFloatingAddressWorkAt(env, state) <= now)
     advanceFloatingAddresses(context, input);
   advanceDaemonShutdown(context);
   sendDueAnnouncements(
-    world,
+    env,
     state.announcer,
     now,
     (nic, address) => isOurs(context, nic, address),
@@ -81,12 +81,12 @@ export function runTakeoverStep(context: TakeoverContext, input: Input): void {
 }
 
 /** Returns the next time at which this stage has work without any input, or Infinity if there is none. */
-export function nextTakeoverStepAt(world: NodeContext, state: TakeoverState): Ms {
+export function nextTakeoverStepAt(env: NodeEnvironment, state: TakeoverState): Ms {
   if (state.stopping?.phase === 'done') return Infinity;
   if (state.stalledAt !== null) return state.stalledAt;
-  const stopAt = Math.min(nextShutdownStepAt(world, state.stopping), state.restartBy ?? Infinity);
+  const stopAt = Math.min(nextShutdownStepAt(env, state.stopping), state.restartBy ?? Infinity);
   // Networks and floating addresses have no deadlines before the first observation.
-  if (!state.ready) return Math.min(stopAt, announceDeadline(world, state.announcer));
+  if (!state.ready) return Math.min(stopAt, announceDeadline(env, state.announcer));
   let unlockAt = Infinity;
   for (const nic in state.locks) unlockAt = Math.min(unlockAt, state.locks[nic]!.until ?? Infinity);
   return Math.min(
@@ -94,8 +94,8 @@ export function nextTakeoverStepAt(world: NodeContext, state: TakeoverState): Ms
     unlockAt,
     nextLinkUpAt(state.linksDue),
     stopAt,
-    announceDeadline(world, state.announcer),
-    nextFloatingAddressWorkAt(world, state),
+    announceDeadline(env, state.announcer),
+    nextFloatingAddressWorkAt(env, state),
   );
 }
 
@@ -105,14 +105,14 @@ function hasExited({ state }: TakeoverContext): boolean {
 
 /** Evaluates the networks that the input may affect. Returns false if none needed an evaluation. */
 function evaluateNets(context: TakeoverContext, input: Input): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   // After the daemon was stalled, make no decision based on the NIC states from before. The NICs are read again next,
   // one after another, and the input `woke` marks the end of that.
   if (input.kind === 'stalled') state.stalledAt = context.now;
   if (input.kind === 'woke') state.stalledAt = null;
   if (state.stalledAt !== null) return false;
   let looked = false;
-  for (const own of netsAffectedByInput(world.self, input)) {
+  for (const own of netsAffectedByInput(env.self, input)) {
     const net = state.nets[own.net];
     if (!net || canSkipNetEvaluation(context.now, own, net, context.verdict(net.active), input)) continue;
     failOverOrRepairNetIfNeeded(context, own, net);
@@ -181,7 +181,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
 }
 
 function loadSavedState(context: TakeoverContext, run: (Input & { kind: 'started' })['run']): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (run === null) return;
   const left = parseSavedNicFailoverState(run.switch, now);
   const ledger = parseOwnedResources(run.ledger);
@@ -193,7 +193,7 @@ function loadSavedState(context: TakeoverContext, run: (Input & { kind: 'started
       evidence: { switch: left !== null, ledger: ledger !== null },
     });
   if (left?.floating) state.former = left.floating;
-  if (left && (left.cluster !== world.cluster.name || left.node !== world.self.name)) {
+  if (left && (left.cluster !== env.cluster.name || left.node !== env.self.name)) {
     logEvent(context, {
       event: 'adopted',
       cause: 'record-of-other-node',
@@ -207,17 +207,17 @@ function loadSavedState(context: TakeoverContext, run: (Input & { kind: 'started
   if (left.linksUp) state.linksUp = { ...left.linksUp };
   if (left.providerConfirmed) state.provider = initialProviderState(left.providerConfirmed);
   for (const [nic, { owner, reason, leftMs }] of Object.entries(left.locks)) {
-    if (!hasConfiguredNic(world.self, nic)) continue;
+    if (!hasConfiguredNic(env.self, nic)) continue;
     state.locks[nic] = leftMs === undefined ? { owner, reason } : { owner, reason, until: now + leftMs };
   }
 }
 
 function handleHostObserved(context: TakeoverContext, { nics, missing }: Input & { kind: 'host-observed' }): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const looked = [...nics.map((observed) => observed.nic), ...missing];
   for (const nic of looked) state.seenAt[nic] = now;
   if (state.ready) for (const nic of missing) state.ledger = withoutNicResources(state.ledger, nic);
-  for (const own of world.self.nets) {
+  for (const own of env.self.nets) {
     const net = state.nets[own.net];
     if (!net || !primaryAndStandbyNics(own).some((nic) => looked.includes(nic))) continue;
     net.dirty = true;
@@ -229,7 +229,7 @@ function handleHostObserved(context: TakeoverContext, { nics, missing }: Input &
     markReplacedNics(context, nics);
     applyNicSysctls(context, nics);
     if (trackLinkStates(context, nics)) saveRunDirectoryRecord(context);
-  } else if (configuredNicNames(world.self).every((nic) => nic in state.seenAt)) {
+  } else if (configuredNicNames(env.self).every((nic) => nic in state.seenAt)) {
     // Wait for the previous configuration's pending kernel changes, or an address that is still being added would be
     // left behind.
     if (hasPendingChange(state, () => true)) return;
@@ -242,13 +242,13 @@ function handleHostObserved(context: TakeoverContext, { nics, missing }: Input &
  * behind is adopted or removed.
  */
 function handleFirstObservation(context: TakeoverContext): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { newNets } = state;
   state.ready = true;
   delete state.newNets;
   if (state.run?.suppliedAddresses) state.suppliedAddresses ??= state.run.suppliedAddresses;
-  trackLeasedAddresses(context, configuredNicNames(world.self));
-  for (const own of world.self.nets) {
+  trackLeasedAddresses(context, configuredNicNames(env.self));
+  for (const own of env.self.nets) {
     const net = state.nets[own.net];
     if (net && (newNets?.includes(own.net) ?? true)) adoptNetAtStartup(context, own, net);
   }
@@ -256,8 +256,8 @@ function handleFirstObservation(context: TakeoverContext): void {
   cleanUpUnconfiguredNics(context);
   removeStaleMacvlans(context);
   learnOriginalMacs(context);
-  applyNicSysctls(context, Object.values(world.host));
-  trackLinkStates(context, Object.values(world.host));
+  applyNicSysctls(context, Object.values(env.host));
+  trackLinkStates(context, Object.values(env.host));
   removeFormerFloatingAddresses(context);
   saveRunDirectoryRecord(context);
 }
@@ -282,18 +282,18 @@ function markReplacedNics(context: TakeoverContext, nics: (Input & { kind: 'host
 
 /** Passes the result of a kernel change to its requester. */
 export function handleHostChanged(context: TakeoverContext, input: Input & { kind: 'host-changed' }): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { id, failed, undone } = input;
   const requester = popPendingChange(state, id);
   if (requester === undefined) return countDroppedInput(state, 'host-changed-unknown');
   // During a configuration change, ask explicitly for the NICs to be read. The changed NICs may no longer be
   // configured, in which case no reading would follow automatically.
-  if (state.newNets !== undefined) context.out.push({ kind: 'observe', nics: [...floatingInterfaceNames(world)] });
+  if (state.newNets !== undefined) context.out.push({ kind: 'observe', nics: [...floatingInterfaceNames(env)] });
   const failure = failed ? `${failed.code} ${failed.text}`.trim() : null;
   switch (requester.for) {
     case 'net':
     case 'mac': {
-      const own = world.self.nets.find(({ net }) => net === requester.net);
+      const own = env.self.nets.find(({ net }) => net === requester.net);
       const net = state.nets[requester.net];
       if (!own || !net) return;
       if (requester.for === 'net') return finishNetChange(context, own, net, failed, undone);
@@ -322,7 +322,7 @@ export function handleHostChanged(context: TakeoverContext, input: Input & { kin
  * macvlan uses that macvlan's MAC.
  */
 function announcedMac(context: TakeoverContext, nic: string, address: string): string | undefined {
-  const floating = findFloatingAddress(context.world.cluster, address);
+  const floating = findFloatingAddress(context.env.cluster, address);
   if (floating?.mac !== undefined && targetInterfaceFor(context, floating) !== nic) return floating.mac;
   // Use the MAC that an interface failover has just set, because the last reading of the NIC does not show it yet.
   const fresh = Object.values(context.state.nets).find((net) => net.active === nic && net.unseen.includes(nic));
@@ -334,12 +334,12 @@ function announcedMac(context: TakeoverContext, nic: string, address: string): s
  * change, its result is trusted until the NICs have been observed again.
  */
 function isOurs(context: TakeoverContext, nic: string, address: string): boolean | Ms {
-  const { world, state } = context;
-  if (findFloatingAddress(world.cluster, address))
+  const { env, state } = context;
+  if (findFloatingAddress(env.cluster, address))
     return mayAnnounce(context, nic, address) && (context.servingPermission.leaseEnd ?? false);
   const net = Object.values(state.nets).find(
     (x) => x.active === nic && x.portfolio.addresses.some(({ local }) => local === address),
   );
   if (!net || (net.change?.kind === 'switch' && net.change.from === nic)) return false;
-  return net.unseen.length > 0 || (world.host[nic]?.addresses.some(({ local }) => local === address) ?? false);
+  return net.unseen.length > 0 || (env.host[nic]?.addresses.some(({ local }) => local === address) ?? false);
 }

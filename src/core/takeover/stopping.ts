@@ -37,7 +37,7 @@ export function handleStopRequest(context: TakeoverContext, how: 'stop' | 'resta
   const { state, now } = context;
   if (state.stopping) return;
   if (how === 'restart' && context.servingPermission.restart !== undefined) {
-    state.restartBy ??= now + context.world.cluster.timing.nodeTimeoutMs;
+    state.restartBy ??= now + context.env.cluster.timing.nodeTimeoutMs;
     return;
   }
   beginStop(context, how);
@@ -67,11 +67,11 @@ function beginStop(context: TakeoverContext, how: 'stop' | 'restart'): void {
  * Ends the shutdown phase in which other nodes take over the packages, if nothing is left to wait for. No package is
  * served after that. Call it before the floating addresses are evaluated.
  */
-export function endHandoverIfDue({ world, state, now, servingPermission }: TakeoverContext): void {
+export function endHandoverIfDue({ env, state, now, servingPermission }: TakeoverContext): void {
   const { stopping } = state;
   if (stopping?.phase !== 'leaving') return;
   const mayGo = servingPermission.mayGo && !isRelayDelayingStop(state, now);
-  if (mayGo || now - stopping.since >= handoverTimeoutMs(world.cluster)) stopping.phase = 'surrendering';
+  if (mayGo || now - stopping.since >= handoverTimeoutMs(env.cluster)) stopping.phase = 'surrendering';
 }
 
 /** Advances an orderly stop or restart to its next phase, if it is ready. */
@@ -80,19 +80,19 @@ export function advanceDaemonShutdown(context: TakeoverContext): void {
   if (state.restartBy !== undefined) restartIfDue(context);
   const { stopping } = state;
   if (stopping === null || stopping.phase === 'done') return;
-  if (now - stopping.since >= stopTimeoutMs(context.world.cluster)) return exitDaemon(context, stopping, 1);
+  if (now - stopping.since >= stopTimeoutMs(context.env.cluster)) return exitDaemon(context, stopping, 1);
   if (stopping.phase === 'surrendering' && hasReleasedAllPackages(context)) stopping.phase = 'homeward';
   if (stopping.phase === 'homeward') failBackToPrimaries(context, stopping);
   if (stopping.phase === 'announcing' && now >= stopping.exitAt) exitDaemon(context, stopping, 0);
 }
 
 function failBackToPrimaries(context: TakeoverContext, stopping: DaemonShutdownProgress): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   let waiting = !state.ready || hasPendingChange(state, (requester) => requester.for === 'settings');
-  for (const own of world.self.nets) {
+  for (const own of env.self.nets) {
     const net = state.nets[own.net];
     if (!net) continue;
-    const primary = world.host[own.primary];
+    const primary = env.host[own.primary];
     if (net.change || net.following || net.unseen.length > 0) waiting = true;
     else if (
       net.active !== own.primary &&
@@ -123,11 +123,11 @@ function canFailBack(context: TakeoverContext, own: NodeNet, net: NetState): boo
 }
 
 /** Returns the NICs whose networks are all back on their primaries. The NICs of other networks keep what they need. */
-function freeNics({ world, state }: TakeoverContext): string[] {
-  const bound = world.self.nets
+function freeNics({ env, state }: TakeoverContext): string[] {
+  const bound = env.self.nets
     .filter((own) => state.nets[own.net]?.active !== own.primary)
     .flatMap(primaryAndStandbyNics);
-  return configuredNicNames(world.self).filter((nic) => !bound.includes(nic));
+  return configuredNicNames(env.self).filter((nic) => !bound.includes(nic));
 }
 
 function clean(context: TakeoverContext, stopping: DaemonShutdownProgress): void {
@@ -148,8 +148,8 @@ function clean(context: TakeoverContext, stopping: DaemonShutdownProgress): void
  * because a NIC may have disappeared.
  */
 function releaseUnnamedNics(context: TakeoverContext): void {
-  const { world, state } = context;
-  const unnamed = state.ledger.settings.filter(({ nic }) => !hasConfiguredNic(world.self, nic));
+  const { env, state } = context;
+  const unnamed = state.ledger.settings.filter(({ nic }) => !hasConfiguredNic(env.self, nic));
   state.ledger = { ...state.ledger, settings: state.ledger.settings.filter((record) => !unnamed.includes(record)) };
   for (const record of unnamed)
     requestKernelChange(
@@ -160,19 +160,19 @@ function releaseUnnamedNics(context: TakeoverContext): void {
 }
 
 /** Returns the steps that remove the owned resources from the NICs on which baton no longer needs anything. */
-function leftovers({ world, state }: TakeoverContext, free: readonly string[]): KernelNetworkChange[] {
+function leftovers({ env, state }: TakeoverContext, free: readonly string[]): KernelNetworkChange[] {
   const { addresses, neighbours, groups } = state.ledger;
-  const homes = primaryNicNames(world.self);
+  const homes = primaryNicNames(env.self);
   const steps: KernelNetworkChange[] = [];
   for (const { nic, address } of addresses) {
-    const there = world.host[nic]?.addresses.find((x) => addressKey(x) === addressKey(address));
+    const there = env.host[nic]?.addresses.find((x) => addressKey(x) === addressKey(address));
     if (free.includes(nic) && !homes.includes(nic) && there) steps.push({ do: 'delete-address', nic, address: there });
   }
   for (const { nic, neighbour } of neighbours) {
-    if (free.includes(nic) && nic in world.host) steps.push({ do: 'delete-neighbour', nic, neighbour });
+    if (free.includes(nic) && nic in env.host) steps.push({ do: 'delete-neighbour', nic, neighbour });
   }
   for (const { nic, group } of groups) {
-    if (free.includes(nic) && nic in world.host) steps.push({ do: 'leave-group', nic, group });
+    if (free.includes(nic) && nic in env.host) steps.push({ do: 'leave-group', nic, group });
   }
   return steps;
 }
@@ -183,12 +183,12 @@ export function handleStopCleanupResult(
   { steps, free, settings }: DaemonShutdownCleanup,
   failure: string | null,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { stopping } = state;
   if (stopping === null) return;
   if (failure !== null) logEvent(context, { event: 'settings', cause: 'not-put-back', evidence: { failure } });
   else {
-    const kept = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(world.self));
+    const kept = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(env.self));
     state.ledger = { ...kept, settings: kept.settings.filter((x) => !free.includes(x.nic)) };
     if (settings.length > 0)
       logEvent(context, { event: 'settings', cause: 'put-back', evidence: describeRestored(settings) });
@@ -212,7 +212,7 @@ function exitDaemon(context: TakeoverContext, stopping: DaemonShutdownProgress, 
 }
 
 /** Returns the time at which the stop must be advanced next, or Infinity if no stop is in progress. */
-export function nextShutdownStepAt({ cluster }: TakeoverContext['world'], stopping: DaemonShutdownProgress | null): Ms {
+export function nextShutdownStepAt({ cluster }: TakeoverContext['env'], stopping: DaemonShutdownProgress | null): Ms {
   if (stopping === null || stopping.phase === 'done') return Infinity;
   const latest = stopping.since + stopTimeoutMs(cluster);
   if (stopping.phase === 'leaving') return stopping.since + handoverTimeoutMs(cluster);

@@ -23,7 +23,7 @@ import { NEVER, type HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput, type KeeperInput } from '../input.js';
 import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/maintenance.js';
 import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
-import type { NodeContext } from '../world.js';
+import type { NodeEnvironment } from '../environment.js';
 import { isRelevantFrame } from './frame-filter.js';
 import type { PermissionToServePackages, PeerLookupAndMessaging, TakeoverContext } from './context.js';
 import { notePackagesServedByPeer } from './floating/first-claim.js';
@@ -47,12 +47,12 @@ export { providerStatus } from './provider/status.js';
 export { localServiceFacts, status } from './status.js';
 export type { TakeoverState } from './state.js';
 
-export function initialState(world: NodeContext, now: Ms): TakeoverState {
-  initializePackageJobs(world, now);
-  return initialTakeoverState(world, now);
+export function initialState(env: NodeEnvironment, now: Ms): TakeoverState {
+  initializePackageJobs(env, now);
+  return initialTakeoverState(env, now);
 }
 
-export interface TakeoverStageContext extends Pick<TakeoverContext, 'world' | 'state' | 'now' | 'out'> {
+export interface TakeoverStageContext extends Pick<TakeoverContext, 'env' | 'state' | 'now' | 'out'> {
   readonly health: HealthState;
   readonly membership: member.MembershipState;
   readonly reachability: ReachabilityState;
@@ -72,23 +72,23 @@ export function handleInput(context: TakeoverStageContext, input: Input): void {
 }
 
 function handleInputForHost(context: TakeoverStageContext, input: Input): void {
-  const { world, state, now, membership, membershipEvaluated } = context;
+  const { env, state, now, membership, membershipEvaluated } = context;
   const { firstClaims } = state.floating;
   if (firstClaims?.isAllServed === false)
-    for (const { node } of world.heard)
+    for (const { node } of env.heard)
       notePackagesServedByPeer(firstClaims, membership.peers[node]?.standing?.jobs ?? {});
-  const isIdle = mayBeIgnored(world, state, input) && hasNothingDue(context, input);
+  const isIdle = mayBeIgnored(env, state, input) && hasNothingDue(context, input);
   // A proposal of the placement stage changes the cluster state too, and makes the membership stage due.
   const isMembershipIdle = !membershipEvaluated && now < membership.dueAt;
   if (isIdle && (isNicTrafficInput(input) || (isMembershipIdle && isPermissionUnchanged(context)))) return;
   const servingPermission = currentPermission(context, state.stopping !== null || input.kind === 'stop-asked');
   // If a split brain is possible, it also matters which packages the peers serve.
-  if (isIdle && !member.mayHaveSplitBrain(world, membership) && isPermissionUnchanged(context, servingPermission))
+  if (isIdle && !member.mayHaveSplitBrain(env, membership) && isPermissionUnchanged(context, servingPermission))
     return noteLeaseEnd(state, servingPermission);
   const { lastEvaluation } = state.floating;
   runTakeoverStep(buildStepContext(context, servingPermission), input);
   reportStrandedNets(context);
-  const dueAt = nextTakeoverStepAt(world, state);
+  const dueAt = nextTakeoverStepAt(env, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
   // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
   // floating addresses. Only a step with a full evaluation can have changed that.
@@ -96,15 +96,15 @@ function handleInputForHost(context: TakeoverStageContext, input: Input): void {
   if (!isPermissionUnchanged(context, currentPermission(context, false))) state.floating.lastPermission = null;
 }
 
-function reportStrandedNets({ world, state, now, health, membership }: TakeoverStageContext): void {
-  if (world.cluster.packages.length === 0) return;
+function reportStrandedNets({ env, state, now, health, membership }: TakeoverStageContext): void {
+  if (env.cluster.packages.length === 0) return;
   const stranded: number[] = [];
-  for (const [index, own] of world.self.nets.entries()) {
+  for (const [index, own] of env.self.nets.entries()) {
     const net = state.nets[own.net];
     if (net?.refused == null || nicVerdict(health, net.active).health !== 'down') continue;
-    if (isNetUp(world, health, world.self.name, own.net)) stranded.push(index);
+    if (isNetUp(env, health, env.self.name, own.net)) stranded.push(index);
   }
-  setStrandedNets({ world, state: membership, now }, health, stranded);
+  setStrandedNets({ env, state: membership, now }, health, stranded);
 }
 
 function handleInputForPathTests(stage: TakeoverStageContext, input: Input): void {
@@ -115,29 +115,29 @@ function handleInputForPathTests(stage: TakeoverStageContext, input: Input): voi
 
 /** Claims and verifies the provider addresses. It must follow `handleInputForHost`, whose package states it reads. */
 function handleInputForProviders(
-  { world, state, now, health, membership, out }: TakeoverStageContext,
+  { env, state, now, health, membership, out }: TakeoverStageContext,
   input: Input,
 ): void {
-  if (state.provider === undefined && providerTargets(world.cluster).length === 0) return;
+  if (state.provider === undefined && providerTargets(env.cluster).length === 0) return;
   const provider = (state.provider ??= initialProviderState());
   if (state.stopping?.phase === 'done') return void (provider.dueAt = null);
   // Every change of a package's state is logged, so NIC traffic that caused no event has changed nothing here.
   const isIdle = isNicTrafficInput(input) && !out.some(({ kind }) => kind === 'journal');
   if (isIdle && now < (provider.dueAt ?? Infinity)) return;
-  const leaseEnd = isInMaintenance(world, membership) ? null : member.leaseEnd(world, membership, now);
-  advanceProviderAddresses({ world, state, provider, now, out }, health, leaseEnd, input);
+  const leaseEnd = isInMaintenance(env, membership) ? null : member.leaseEnd(env, membership, now);
+  advanceProviderAddresses({ env, state, provider, now, out }, health, leaseEnd, input);
 }
 
 /**
  * Sends a heartbeat with the packages' new states now. On a routed network, the peers receive no announcement, and would
  * count the time until the next heartbeat as part of the outage.
  */
-function reportStartToPeers({ world, state, now, health, membership, out }: TakeoverStageContext): void {
+function reportStartToPeers({ env, state, now, health, membership, out }: TakeoverStageContext): void {
   delete state.floating.hasUnreportedStart;
-  publishHeartbeatHeader({ world, state: membership, now }, health);
-  for (const { name } of world.cluster.nodes)
-    if (name !== world.self.name && peerInfo(health, name).health === 'alive')
-      sendToPeer(world, health, now, name, [], out);
+  publishHeartbeatHeader({ env, state: membership, now }, health);
+  for (const { name } of env.cluster.nodes)
+    if (name !== env.self.name && peerInfo(health, name).health === 'alive')
+      sendToPeer(env, health, now, name, [], out);
 }
 
 /**
@@ -148,12 +148,12 @@ export function recordResult(
   stage: TakeoverStageContext,
   input: KeeperInput | (Input & { kind: 'host-changed' }),
 ): void {
-  const { world, state, now } = stage;
+  const { env, state, now } = stage;
   if (state.stopping?.phase === 'done') return;
   const context = buildStepContext(stage, new CurrentPermission(stage, false));
   if (input.kind === 'host-changed') handleHostChanged(context, input);
   else applyInputToPrograms(context, input);
-  if (world.cluster.packages.length > 0) state.floating.lookAt = now;
+  if (env.cluster.packages.length > 0) state.floating.lookAt = now;
 }
 
 /**
@@ -162,7 +162,7 @@ export function recordResult(
  * through the stage's own actions, for which `deadline` gives the time. Handling every input gives the same decisions
  * but takes a tenth more CPU (measured with `scenario explore` over 12 seeds).
  */
-function mayBeIgnored(world: NodeContext, state: TakeoverState, input: Input): boolean {
+function mayBeIgnored(env: NodeEnvironment, state: TakeoverState, input: Input): boolean {
   switch (input.kind) {
     case 'counters-read':
     case 'links-read':
@@ -173,16 +173,16 @@ function mayBeIgnored(world: NodeContext, state: TakeoverState, input: Input): b
       return true;
     case 'datagram-received':
     case 'serial-received':
-      return !hasTakeoverParts(world);
+      return !hasTakeoverParts(env);
     case 'frame-received':
-      return !isRelevantFrame(world, state, input.nic, input.bytes);
+      return !isRelevantFrame(env, state, input.nic, input.bytes);
     default:
       return false;
   }
 }
 
 /** Returns whether the received heartbeats contain a part for this stage. */
-function hasTakeoverParts({ heard }: NodeContext): boolean {
+function hasTakeoverParts({ heard }: NodeEnvironment): boolean {
   for (const { parts } of heard) for (const { kind } of parts) if (kind >= PART_KIND.inquiry) return true;
   return false;
 }
@@ -192,13 +192,13 @@ function hasTakeoverParts({ heard }: NodeContext): boolean {
  * `permission` is absent, it checks only that the lease has not run out.
  */
 function isPermissionUnchanged(
-  { world, state, now }: TakeoverStageContext,
+  { env, state, now }: TakeoverStageContext,
   servingPermission?: PermissionToServePackages,
 ): boolean {
   const { lastPermission } = state.floating;
-  if (world.cluster.packages.length === 0) return true;
+  if (env.cluster.packages.length === 0) return true;
   if (lastPermission === null || !isPermissionToServeUnexpired(lastPermission, now)) return false;
-  return servingPermission === undefined || isSamePermissionToServe(world, lastPermission, servingPermission);
+  return servingPermission === undefined || isSamePermissionToServe(env, lastPermission, servingPermission);
 }
 
 /** Records a new lease end, which is all that changes when a node that serves nothing renews its lease. */
@@ -208,10 +208,10 @@ function noteLeaseEnd({ floating }: TakeoverState, { leaseEnd }: PermissionToSer
 }
 
 /** Returns whether nothing is due, and every network that the input may affect is unchanged since its last evaluation. */
-function hasNothingDue({ world, state, now, health }: TakeoverStageContext, input: Input): boolean {
-  if (!state.ready || state.stopping !== null || state.restartBy !== undefined || now >= deadline(world, state))
+function hasNothingDue({ env, state, now, health }: TakeoverStageContext, input: Input): boolean {
+  if (!state.ready || state.stopping !== null || state.restartBy !== undefined || now >= deadline(env, state))
     return false;
-  for (const own of netsAffectedByInput(world.self, input)) {
+  for (const own of netsAffectedByInput(env.self, input)) {
     const net = state.nets[own.net];
     if (net && !canSkipNetEvaluation(now, own, net, nicVerdict(health, net.active), input)) return false;
   }
@@ -229,7 +229,7 @@ const NO_PERMISSION: PermissionToServePackages = {
 };
 
 function currentPermission(context: TakeoverStageContext, stops: boolean): PermissionToServePackages {
-  if (context.world.cluster.packages.length === 0) return NO_PERMISSION;
+  if (context.env.cluster.packages.length === 0) return NO_PERMISSION;
   return new CurrentPermission(context, stops && mayDaemonExit(context.packages));
 }
 
@@ -246,27 +246,25 @@ class CurrentPermission implements PermissionToServePackages {
   readonly #computeMay: () => PermissionToServePackages['may'];
   #may: PermissionToServePackages['may'] | null = null;
 
-  constructor({ world, now, health, membership }: TakeoverStageContext, mayGo: boolean) {
-    this.isKept = isInMaintenance(world, membership);
-    this.leaseEnd = this.isKept ? maintenanceLeaseEnd(now) : member.leaseEnd(world, membership, now);
+  constructor({ env, now, health, membership }: TakeoverStageContext, mayGo: boolean) {
+    this.isKept = isInMaintenance(env, membership);
+    this.leaseEnd = this.isKept ? maintenanceLeaseEnd(now) : member.leaseEnd(env, membership, now);
     this.unleased = membership.unleased;
     this.document = member.clusterState(membership);
     this.mayGo = mayGo;
     this.restart = membership.restart;
-    this.isCommitted = (epoch) => member.isEpochCommitted(world, membership, now, epoch);
+    this.isCommitted = (epoch) => member.isEpochCommitted(env, membership, now, epoch);
     this.passesRequiredChecks = (name) => {
-      const checked = findPackage(world.cluster, name);
+      const checked = findPackage(env.cluster, name);
       return (
         !checked?.checks?.some(({ required }) => required) ||
-        passesRequiredChecks(checked, checkResultOnNode(world, health, world.self.name, name))
+        passesRequiredChecks(checked, checkResultOnNode(env, health, env.self.name, name))
       );
     };
     this.unplannedFailure = (name, countsWeighted) =>
-      ownUnplannedFailure(health, findPackage(world.cluster, name)!, countsWeighted);
+      ownUnplannedFailure(health, findPackage(env.cluster, name)!, countsWeighted);
     this.#computeMay = () =>
-      this.isKept
-        ? packagesServedInMaintenance(world, membership)
-        : member.packagesAllowedToServe(world, membership, now);
+      this.isKept ? packagesServedInMaintenance(env, membership) : member.packagesAllowedToServe(env, membership, now);
   }
 
   /** The packages that may be served. They are computed lazily, because most inputs do not need them. */
@@ -276,31 +274,29 @@ class CurrentPermission implements PermissionToServePackages {
 }
 
 function buildStepContext(stage: TakeoverStageContext, servingPermission: PermissionToServePackages): TakeoverContext {
-  const { world, state, now, health, out } = stage;
+  const { env, state, now, health, out } = stage;
   const peers = buildPeerAccess(stage);
-  return { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out };
+  return { env, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out };
 }
 
-function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageContext): PeerLookupAndMessaging {
+function buildPeerAccess({ env, now, health, membership, out }: TakeoverStageContext): PeerLookupAndMessaging {
   return {
     askable: (net) =>
-      world.cluster.nodes
-        .filter(({ name }) => name !== world.self.name)
+      env.cluster.nodes
+        .filter(({ name }) => name !== env.self.name)
         .filter(({ name, nets }) => nets.some((x) => x.net === net) && peerInfo(health, name).health === 'alive')
-        .filter(({ name }) => isNetUp(world, health, name, net) === true)
+        .filter(({ name }) => isNetUp(env, health, name, net) === true)
         .map(({ name }) => name),
     isCutOff: (node, net) => {
       const path = health.paths[`${node}/${net}`];
-      return (
-        path?.state === 'down' && path.heardAt !== NEVER && now - path.heardAt > world.cluster.timing.nodeTimeoutMs
-      );
+      return path?.state === 'down' && path.heardAt !== NEVER && now - path.heardAt > env.cluster.timing.nodeTimeoutMs;
     },
-    tell: (node, part) => sendToPeer(world, health, now, node, [part], out),
+    tell: (node, part) => sendToPeer(env, health, now, node, [part], out),
     nodeOf: (mac) => nodeOfMac(health, mac),
-    mayShare: (pkg) => member.mayBeServedElsewhere(world, membership, pkg),
-    mayShareAny: () => member.mayHaveSplitBrain(world, membership),
+    mayShare: (pkg) => member.mayBeServedElsewhere(env, membership, pkg),
+    mayShareAny: () => member.mayHaveSplitBrain(env, membership),
     isCloned: () => health.double !== null,
-    mayServeUnleased: () => mayPeerServeUnleased({ world, state: membership, now }),
+    mayServeUnleased: () => mayPeerServeUnleased({ env, state: membership, now }),
     heardAt: (node) => health.peers[node]?.heardAt ?? NEVER,
     reportsHalted: (node, name) => {
       const peer = membership.peers[node];
@@ -312,13 +308,13 @@ function buildPeerAccess({ world, now, health, membership, out }: TakeoverStageC
 
 /** Returns whether the frame's source is a MAC address that its NIC is in the process of giving up. */
 export function usesOutdatedMac(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: TakeoverState,
   { nic, bytes }: Action & { kind: 'send-frame' },
 ): boolean {
-  return state.remade.includes(nic) && readMac(bytes, MAC_LENGTH) === world.host[nic]?.mac;
+  return state.remade.includes(nic) && readMac(bytes, MAC_LENGTH) === env.host[nic]?.mac;
 }
 
-export function deadline(_world: NodeContext, state: TakeoverState): Ms {
+export function deadline(_env: NodeEnvironment, state: TakeoverState): Ms {
   return Math.min(state.dueAt ?? Infinity, state.provider?.dueAt ?? Infinity, nextPathTestStepAt(state.pathTests));
 }

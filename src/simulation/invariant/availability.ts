@@ -41,7 +41,7 @@ interface FaultImpact {
 /**
  * Rule L1: a package is up within the time limit whenever the unaffected nodes could serve it, with the arbiter's vote
  * if needed, regardless of what the other nodes can reach and whose votes they have. A package that keeps flapping is
- * not up. The rule is checked once the world has been stable for that long, and only for faults that take out whole
+ * not up. The rule is checked once the simulation has been stable for that long, and only for faults that take out whole
  * nodes, their cables, the arbiter, a checked service or the start of a program. Partial faults such as packet loss have no defined
  * outcome.
  *

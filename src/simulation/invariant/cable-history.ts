@@ -20,7 +20,7 @@ export class CableHistory {
   }
 
   record(fault: Fault, isInjected: boolean): void {
-    const { now } = this.#network.world.clock;
+    const { now } = this.#network.sim.clock;
     if (HARMLESS.includes(fault.fault)) return;
     if (isInjected) return void this.#periods.push({ fault, until: now + (cableFaultDurationMs(fault) || Infinity) });
     const key = JSON.stringify(fault);
@@ -30,7 +30,7 @@ export class CableHistory {
 
   /** Returns the faults that were active at any time in the last `withinMs`. */
   recent(withinMs: Ms): Fault[] {
-    const since = this.#network.world.clock.now - withinMs;
+    const since = this.#network.sim.clock.now - withinMs;
     return this.#periods.filter(({ until }) => until >= since).map(({ fault }) => fault);
   }
 

@@ -1,5 +1,5 @@
 /**
- * Records the periods in which each package was certainly served. It reads the simulated world and sends no packet, so
+ * Records the periods in which each package was certainly served. It reads the simulation and sends no packet, so
  * it changes no run. A client that the scenario already has is consulted too.
  */
 import type { Fault } from '../../../drivers/scenario/fault.js';
@@ -59,7 +59,7 @@ export class ClientExperience {
     return this.#lab.disturbances !== this.#disturbances;
   }
 
-  /** Examines the world. Unless `isFull`, it looks only for addresses that no longer answer, which is much cheaper. */
+  /** Examines the simulation. Unless `isFull`, it looks only for addresses that no longer answer, which is much cheaper. */
   update(isFull: boolean): void {
     const now = this.#facts.now();
     if (isFull && this.hasNewFault)

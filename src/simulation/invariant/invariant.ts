@@ -1,8 +1,8 @@
 /**
  * Defines the interface of the invariants, each of which has its own small file. They are checked against facts of the
- * world, never against a daemon's own view.
+ * cluster, never against a daemon's own view.
  *
- *   simulated world ──scene.ts──┐
+ *   simulation ───────scene.ts──┐
  *                               ├──▶ facts, events ──▶ invariants ──violated──▶ scenario run, explorer, replay
  *   flight recordings ──replay──┘
  */
@@ -90,7 +90,7 @@ export interface ClusterViewForInvariants {
    * instead.
    */
   readonly isUnopened: boolean;
-  /** The simulated world. It is null when only recordings are available. */
+  /** The simulation. It is null when only recordings are available. */
   readonly lab: SimulatorLab | null;
   violated(name: InvariantName, text: string): void;
 }

@@ -27,7 +27,7 @@ const NODE_FAULTS: readonly Fault['fault'][] = ['drift', 'power-off', 'kill', 's
 
 /**
  * Rule L12: once clients have been cut off from a package for 10 s by a fault that a node can observe, no node calls the
- * package served. What can be observed follows from the configuration and the world, not from the daemons' probes.
+ * package served. What can be observed follows from the configuration and the simulation, not from the daemons' probes.
  */
 export class OutageNoticedInvariant implements Invariant {
   readonly name = 'L12';

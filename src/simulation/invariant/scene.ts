@@ -1,4 +1,4 @@
-/** Exposes the simulated world to the invariants as facts, and notifies them of its changes. */
+/** Exposes the simulation to the invariants as facts, and notifies them of its changes. */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Host } from '../../../drivers/simulator/host.js';
 import type { Cluster } from '../../config/cluster.js';
@@ -61,7 +61,7 @@ class SimulatedHost implements ActualHostState {
   }
 }
 
-/** Connects the invariants to a simulator lab. Create it after the world is built and before the daemons start. */
+/** Connects the invariants to a simulator lab. Create it after the simulation is built and before the daemons start. */
 export class SimulatedClusterView implements ClusterViewForInvariants {
   readonly lab: SimulatorLab;
   readonly cluster: Cluster;
@@ -81,7 +81,7 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
   ) {
     this.lab = lab;
     this.#violated = violated;
-    const { world, hosts, daemons } = lab.network;
+    const { sim, hosts, daemons } = lab.network;
     this.nodes = [...daemons.keys()];
     this.cluster = lab.clusterOf(this.nodes[0]!);
     for (const [name, host] of hosts) this.#hosts.set(name, new SimulatedHost(host));
@@ -90,11 +90,11 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
     this.#forcedQuorum = list.find((one) => one instanceof ForcedQuorumInvariant) ?? null;
     this.invariants = new InvariantSet(this, list);
     const { invariants, voterHistory } = this;
-    world.onTouched = (name) => {
+    sim.onTouched = (name) => {
       if (this.#hosts.has(name)) this.#touched.add(name);
     };
-    world.onSpoken = (host, bytes) => invariants.spoken(host, bytes);
-    world.onTraffic = (event) => invariants.traffic(event);
+    sim.onSpoken = (host, bytes) => invariants.spoken(host, bytes);
+    sim.onTraffic = (event) => invariants.traffic(event);
     if (lab.network.provider) lab.network.provider.onRequest = (request) => invariants.providerAsked(request);
     lab.onFault = (fault, change) => {
       voterHistory.faulted(fault);
@@ -119,11 +119,11 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
   }
 
   now(): Ms {
-    return this.lab.network.world.clock.now;
+    return this.lab.network.sim.clock.now;
   }
 
   after(ms: Ms, run: () => void): void {
-    this.lab.network.world.clock.after(ms, run);
+    this.lab.network.sim.clock.after(ms, run);
   }
 
   host(node: string): ActualHostState {

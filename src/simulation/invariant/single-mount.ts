@@ -9,6 +9,6 @@ export class SingleMountInvariant implements Invariant {
   readonly name = 'S14';
 
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
-    lab.network.world.storage.onHarm = (text) => facts.violated('S14', text);
+    lab.network.sim.storage.onHarm = (text) => facts.violated('S14', text);
   }
 }

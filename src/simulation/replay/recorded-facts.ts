@@ -1,4 +1,4 @@
-/** Exposes a cluster's recordings to the invariants as facts: what its nodes observed of the world, on a common clock. */
+/** Exposes a cluster's recordings to the invariants as facts: what its nodes observed, on a common clock. */
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { RecordedInput } from '../../core/recording.js';

@@ -172,7 +172,7 @@ export function createSimulator(seed: number, onProgress?: (simulatedMs: Ms) => 
   const lab: SimulatorLab = new SimulatorLab({
     seed,
     stepped: () => {
-      if (++steps % STEPS_PER_PROGRESS_REPORT === 0) onProgress?.(lab.network.world.clock.now);
+      if (++steps % STEPS_PER_PROGRESS_REPORT === 0) onProgress?.(lab.network.sim.clock.now);
     },
   });
   return lab;

@@ -77,7 +77,7 @@ export class SimulatedCluster {
   }
 
   get now(): number {
-    return SIMULATION_START + this.lab.network.world.clock.now + this.#skippedMs;
+    return SIMULATION_START + this.lab.network.sim.clock.now + this.#skippedMs;
   }
 
   #daemon(node: string) {

@@ -65,13 +65,13 @@ function inject(
   const before = stateOf(node);
   const counts = { ...node.state.dropped };
   const out: Action[] = [];
-  node.world.heard.length = 0;
+  node.env.heard.length = 0;
   health.handleInput(
-    { world: node.world, state: node.state, now: wire.now, out },
+    { env: node.env, state: node.state, now: wire.now, out },
     { kind: 'datagram-received', nic, to, from, bytes },
   );
   const dropped = Object.keys(node.state.dropped).filter((reason) => node.state.dropped[reason] !== counts[reason]);
-  return { out, dropped, same: stateOf(node) === before, heard: node.world.heard.length };
+  return { out, dropped, same: stateOf(node) === before, heard: node.env.heard.length };
 }
 
 const inert = (reason: string): object => ({ out: [], dropped: [reason], same: true, heard: 0 });
@@ -198,12 +198,12 @@ describe('invalid input has no effect (S5)', () => {
     };
     expect(inject(alpha, { bytes: answered(1001) })).toMatchObject({ dropped: ['heartbeat-copied'], heard: 0 });
     beta.asleep = true;
-    wire.run(alpha.world.cluster.timing.nodeTimeoutMs);
+    wire.run(alpha.env.cluster.timing.nodeTimeoutMs);
     expect(inject(alpha, { bytes: answered(1002) })).toMatchObject({ dropped: [], heard: 1 });
   });
 
   it("a peer's superseded daemon process that is still alive is accepted again after its successor has been silent for nodeTimeout", () => {
-    const { nodeTimeoutMs, heartbeatMs } = alpha.world.cluster.timing;
+    const { nodeTimeoutMs, heartbeatMs } = alpha.env.cluster.timing;
     const { incarnation } = beta;
     const successor = wire.boot('beta');
     wire.run(2000);
@@ -253,7 +253,7 @@ describe('invalid input has no effect (S5)', () => {
       );
       const counts = { ...alpha.state.dropped };
       health.handleInput(
-        { world: alpha.world, state: alpha.state, now: wire.now, out: [] },
+        { env: alpha.env, state: alpha.state, now: wire.now, out: [] },
         { kind: 'frame-received', nic: 'eth0', bytes },
       );
       return Object.keys(alpha.state.dropped).filter((reason) => alpha.state.dropped[reason] !== counts[reason]);
@@ -263,7 +263,7 @@ describe('invalid input has no effect (S5)', () => {
       const heard = alpha.state.nics['eth0']!.sequence;
       expect(polled(7, heard)).toEqual(['poll-unproven']);
       beta.asleep = true;
-      wire.run(2 * alpha.world.cluster.timing.nodeTimeoutMs);
+      wire.run(2 * alpha.env.cluster.timing.nodeTimeoutMs);
       expect(polled(8, heard)).toEqual(['poll-unproven']);
       beta.asleep = false;
       wire.run(1000);
@@ -278,7 +278,7 @@ describe('invalid input has no effect (S5)', () => {
       // It is also rejected while the current incarnation may only be between two messages.
       expect(polled(8, nics['eth0']!.sequence + 1)).toEqual(['poll-unproven']);
       beta.asleep = true;
-      wire.run(2 * alpha.world.cluster.timing.heartbeatMs);
+      wire.run(2 * alpha.env.cluster.timing.heartbeatMs);
       expect(polled(9, nics['eth0']!.sequence + 1)).toEqual([]);
       expect(polled(9, nics['eth0']!.sequence + 1)).toEqual(['poll-stale']);
     });
@@ -304,7 +304,7 @@ describe('invalid input has no effect (S5)', () => {
     ];
     const { heard, dropped } = inject(alpha, { bytes: fresh({ parts }) });
     expect([heard, dropped]).toEqual([1, ['heartbeat-malformed']]);
-    expect(alpha.world.heard[0]!.parts).toEqual([parts[1]]);
+    expect(alpha.env.heard[0]!.parts).toEqual([parts[1]]);
   });
 });
 
@@ -390,17 +390,17 @@ describe('mutated and forged datagrams', () => {
     const good = new Set(unheard.map((bytes) => Buffer.from(bytes).toString('latin1')));
     const mutator = new FrameMutator(seed);
     const before = stateOf(alpha);
-    const { world, state } = alpha;
+    const { env, state } = alpha;
     const out: Action[] = [];
-    world.heard.length = 0;
+    env.heard.length = 0;
     for (let i = 0; i < count; i++) {
       const bytes = mutator.mutate(mutator.pick(corpus), mutator.pick(corpus));
       if (good.has(Buffer.from(bytes).toString('latin1'))) continue;
       health.handleInput(
-        { world, state, now: wire.now, out },
+        { env, state, now: wire.now, out },
         { kind: 'datagram-received', ...mutator.pick(arrivals), bytes },
       );
-      if (out.length + world.heard.length > 0) throw new Error(`admitted: ${Buffer.from(bytes).toString('hex')}`);
+      if (out.length + env.heard.length > 0) throw new Error(`admitted: ${Buffer.from(bytes).toString('hex')}`);
       if (i % 10_000 === 0) expect(stateOf(alpha)).toBe(before);
     }
     expect(stateOf(alpha)).toBe(before);

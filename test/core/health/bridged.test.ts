@@ -23,31 +23,31 @@ nodes:
 `,
   'c.yaml',
 );
-const world = { cluster };
+const env = { cluster };
 
 describe('bridged networks', () => {
   it('networks that share a standby NIC on any node, even transitively, are monitored as one bridged network named after the first', () => {
-    expect(['public', 'lan', 'far', 'heart'].map((net) => bridgedNetName(world, net))).toEqual([
+    expect(['public', 'lan', 'far', 'heart'].map((net) => bridgedNetName(env, net))).toEqual([
       'public',
       'public',
       'public',
       'heart',
     ]);
-    expect(bridgesSeveralConfiguredNets(world, 'public')).toBe(true);
-    expect(bridgesSeveralConfiguredNets(world, 'heart')).toBe(false);
+    expect(bridgesSeveralConfiguredNets(env, 'public')).toBe(true);
+    expect(bridgesSeveralConfiguredNets(env, 'heart')).toBe(false);
   });
 
   it('a bridged network has the ping targets of all its member networks', () => {
-    expect(bridgedNetConfig(world, 'public').targets.map(({ address }) => address)).toEqual([
+    expect(bridgedNetConfig(env, 'public').targets.map(({ address }) => address)).toEqual([
       '10.77.0.254',
       '10.88.0.254',
     ]);
-    expect(bridgedNetConfig(world, 'heart').targets).toEqual([]);
+    expect(bridgedNetConfig(env, 'heart').targets).toEqual([]);
   });
 
   it('a bridged network lists each NIC once, with the primaries first', () => {
     const [alpha, beta] = cluster.nodes;
-    expect(nicsOnBridgedNet(world, alpha!, 'public')).toEqual(['eth0', 'eth1', 'eth4', 'eth2', 'eth3', 'eth5']);
-    expect(nicsOnBridgedNet(world, beta!, 'public')).toEqual(['eth1', 'eth4', 'eth5']);
+    expect(nicsOnBridgedNet(env, alpha!, 'public')).toEqual(['eth0', 'eth1', 'eth4', 'eth2', 'eth3', 'eth5']);
+    expect(nicsOnBridgedNet(env, beta!, 'public')).toEqual(['eth1', 'eth4', 'eth5']);
   });
 });

@@ -11,7 +11,7 @@ import {
   handleCheckResult,
 } from '../../../src/core/health/check.js';
 import { initialState } from '../../../src/core/health/initial-state.js';
-import type { NodeContext } from '../../../src/core/world.js';
+import type { NodeEnvironment } from '../../../src/core/environment.js';
 import { PACKAGE_DEFAULTS } from '../../bare-cluster.js';
 import { Fabric } from './fabric.js';
 
@@ -21,23 +21,23 @@ const EVERY_MS = 2000;
 class Host {
   now = 10_000;
   readonly out: Action[] = [];
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly state;
 
   constructor(count = 1, nodes = ['alpha', 'beta']) {
-    const { world } = new Fabric({ nodes: { alpha: { eth0: 'A' }, beta: { eth0: 'A' } } }).hosts['alpha']!;
+    const { env } = new Fabric({ nodes: { alpha: { eth0: 'A' }, beta: { eth0: 'A' } } }).hosts['alpha']!;
     const check = { everyMs: EVERY_MS, timeoutMs: 1000, fall: 3, rise: 2 };
     const checks = Array.from({ length: count }, (_, i) => ({
       ...check,
       target: { kind: 'tcp' as const, host: '127.0.0.1', port: 80 + i },
     }));
-    const cluster: Cluster = { ...world.cluster, packages: [{ ...PACKAGE_DEFAULTS, name: 'web', nodes, checks }] };
-    this.world = { ...world, cluster };
-    this.state = initialState(this.world, this.now);
+    const cluster: Cluster = { ...env.cluster, packages: [{ ...PACKAGE_DEFAULTS, name: 'web', nodes, checks }] };
+    this.env = { ...env, cluster };
+    this.state = initialState(this.env, this.now);
   }
 
   get #context() {
-    return { world: this.world, state: this.state, now: this.now, out: this.out };
+    return { env: this.env, state: this.state, now: this.now, out: this.out };
   }
 
   /** Runs the checks that are due and returns their IDs. */
@@ -78,7 +78,7 @@ class Host {
   }
 
   verdict(node = 'alpha') {
-    return checkResultOnNode(this.world, this.state, node, 'web')!;
+    return checkResultOnNode(this.env, this.state, node, 'web')!;
   }
 
   report() {

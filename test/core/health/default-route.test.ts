@@ -7,15 +7,15 @@ import { makeBenchCluster, recordHostObservation, makeTypicalKernel, makeBenchWo
 
 /** Creates a node with IPv4 and IPv6 default routes through eth0, which are checked every second. */
 function node(targets: string[] = []) {
-  const world = makeBenchWorld(makeBenchCluster({ targets }));
+  const env = makeBenchWorld(makeBenchCluster({ targets }));
   const kernel = makeTypicalKernel();
-  const state = initialState(world, 0);
+  const state = initialState(env, 0);
   for (const nic of Object.values(state.nics)) nic.link = 'up';
   const out: Action[] = [];
   let now: Ms = 0;
   const pass = (ms: Ms): string[] => {
-    recordHostObservation(world, kernel.observeHost(['eth0', 'eth1']));
-    for (const until = now + ms; now < until; now += 1000) updateDefaultRouteAlarms({ world, state, now, out });
+    recordHostObservation(env, kernel.observeHost(['eth0', 'eth1']));
+    for (const until = now + ms; now < until; now += 1000) updateDefaultRouteAlarms({ env, state, now, out });
     return Object.values(state.alarms).map(({ text }) => text);
   };
   const remove = (goes: (route: Route) => boolean): Route[] => {

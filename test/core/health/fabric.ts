@@ -17,7 +17,7 @@ import type { Input, NicObservation } from '../../../src/core/input.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import type { Fault } from './faults.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
-import type { NodeContext } from '../../../src/core/world.js';
+import type { NodeEnvironment } from '../../../src/core/environment.js';
 
 export const TRANSIT_MS = 0.2;
 
@@ -93,7 +93,7 @@ export const fakeAuthTag = (bytes: Uint8Array): Uint8Array => {
 };
 
 export class FabricHost {
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly host: Record<string, NicObservation> = {};
   state: health.HealthState;
   journal: JournalEntry[] = [];
@@ -106,7 +106,7 @@ export class FabricHost {
     incarnation: string,
   ) {
     const self = fabric.cluster.nodes.find((node) => node.name === name)!;
-    this.world = {
+    this.env = {
       cluster: fabric.cluster,
       self,
       incarnation,
@@ -122,7 +122,7 @@ export class FabricHost {
       version: '0.2.0',
       jobs: {},
     };
-    this.state = health.initialState(this.world, fabric.now);
+    this.state = health.initialState(this.env, fabric.now);
   }
 
   observe(...cards: FabricNic[]): void {
@@ -133,7 +133,7 @@ export class FabricHost {
   handleInput(input: Input): void {
     if (this.stopped) return;
     const out: Action[] = [];
-    health.handleInput({ world: this.world, state: this.state, now: this.fabric.now, out }, input);
+    health.handleInput({ env: this.env, state: this.state, now: this.fabric.now, out }, input);
     for (const action of out) this.fabric.perform(this, action);
   }
 
@@ -262,7 +262,7 @@ export class Fabric {
     this.moved.add(node);
     const host = this.hosts[node]!;
     const nics = this.cards.filter((card) => card.node === node).map((card) => this.observation(card));
-    for (const seen of nics) (host.world.host as Record<string, NicObservation>)[seen.nic] = seen;
+    for (const seen of nics) (host.env.host as Record<string, NicObservation>)[seen.nic] = seen;
     host.handleInput({ kind: 'host-observed', nics, missing: [] });
   }
 
@@ -411,14 +411,14 @@ export class Fabric {
     const end = this.now + forMs;
     for (;;) {
       const wakes = Object.values(this.hosts).filter((host) => !host.stopped);
-      const due = wakes.reduce((first, host) => Math.min(first, health.deadline(host.world, host.state)), Infinity);
+      const due = wakes.reduce((first, host) => Math.min(first, health.deadline(host.env, host.state)), Infinity);
       const next = Math.min(this.#queue[0]?.at ?? Infinity, Math.max(due, this.now));
       if (next > end) break;
       this.now = next;
       if (this.#queue[0] !== undefined && this.#queue[0].at <= next) this.#queue.shift()!.run();
       else
         for (const host of wakes)
-          if (health.deadline(host.world, host.state) <= next) {
+          if (health.deadline(host.env, host.state) <= next) {
             host.woken++;
             host.handleInput({ kind: 'woke' });
           }

@@ -11,7 +11,7 @@ import type { Input, NicObservation } from '../../../src/core/input.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import type { Cipher } from '../../../src/core/wire/crypto.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
-import type { AcceptedHeartbeat, NodeContext } from '../../../src/core/world.js';
+import type { AcceptedHeartbeat, NodeEnvironment } from '../../../src/core/environment.js';
 import { CLUSTER_DEFAULTS, NET_DEFAULTS } from '../../bare-cluster.js';
 import { createCipher } from '../../../drivers/cipher.js';
 import { DEFAULT_TIMING, seededRandom, fakeAuthTag } from './fabric.js';
@@ -74,7 +74,7 @@ export function heartbeatTestCluster(options: HeartbeatNetworkOptions = {}): Clu
 
 export class HeartbeatNode {
   readonly host: Record<string, NicObservation> = {};
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly state: health.HealthState;
   readonly journal: JournalEntry[] = [];
   readonly heard: (AcceptedHeartbeat & { at: number })[] = [];
@@ -91,7 +91,7 @@ export class HeartbeatNode {
     cipher: Cipher,
   ) {
     const self = cluster.nodes.find((node) => node.name === name)!;
-    this.world = {
+    this.env = {
       cluster,
       self,
       incarnation,
@@ -107,7 +107,7 @@ export class HeartbeatNode {
       version: '0.2.0',
       jobs: {},
     };
-    this.state = health.initialState(this.world, wire.now);
+    this.state = health.initialState(this.env, wire.now);
     for (const [i, part] of self.nets.entries()) {
       const addresses = part.addresses.map(({ family, address, prefixLength }) => ({
         family,
@@ -147,15 +147,15 @@ export class HeartbeatNode {
       return;
     }
     const out: Action[] = [];
-    this.world.heard.length = 0;
-    health.handleInput({ world: this.world, state: this.state, now: this.wire.now, out }, input);
-    for (const beat of this.world.heard) this.heard.push({ ...beat, at: this.wire.now });
+    this.env.heard.length = 0;
+    health.handleInput({ env: this.env, state: this.state, now: this.wire.now, out }, input);
+    for (const beat of this.env.heard) this.heard.push({ ...beat, at: this.wire.now });
     this.perform(out);
   }
 
   sendHeartbeat(node: string, parts: readonly HeartbeatPart[] = []): void {
     const out: Action[] = [];
-    health.sendToPeer(this.world, this.state, this.wire.now, node, parts, out);
+    health.sendToPeer(this.env, this.state, this.wire.now, node, parts, out);
     this.perform(out);
   }
 
@@ -183,7 +183,7 @@ export class HeartbeatNode {
   }
 
   status(): ReturnType<typeof health.status> {
-    return health.status(this.world, this.state, this.wire.now);
+    return health.status(this.env, this.state, this.wire.now);
   }
 
   path(node: string, net: string): string {
@@ -238,9 +238,9 @@ export class HeartbeatNetwork {
 
   carry(from: HeartbeatNode, action: Extract<Action, { kind: 'send-datagram' }>): void {
     this.sent.push({ at: this.now, node: from.name, ...action });
-    const net = from.world.self.nets.find((part) => [part.primary, ...part.standby].includes(action.nic))!.net;
+    const net = from.env.self.nets.find((part) => [part.primary, ...part.standby].includes(action.nic))!.net;
     for (const name in this.peers) {
-      const part = this.peers[name]!.world.self.nets.find((it) => it.net === net);
+      const part = this.peers[name]!.env.self.nets.find((it) => it.net === net);
       if (!part?.addresses.some(({ address }) => address === action.to)) continue;
       const copies = this.random() < this.duplicate ? 2 : 1;
       for (let copy = 0; copy < copies; copy++) {
@@ -274,7 +274,7 @@ export class HeartbeatNetwork {
     const end = this.now + forMs;
     for (;;) {
       const awake = Object.values(this.peers).filter(({ off, asleep }) => !off && !asleep);
-      const next = awake.map((it) => ({ it, at: health.deadline(it.world, it.state) })).sort((a, b) => a.at - b.at)[0];
+      const next = awake.map((it) => ({ it, at: health.deadline(it.env, it.state) })).sort((a, b) => a.at - b.at)[0];
       const first = this.#queue[0];
       const at = Math.min(next?.at ?? Infinity, first?.at ?? Infinity);
       if (at > end) break;

@@ -36,7 +36,7 @@ const drops = (): string[] =>
 beforeEach(() => {
   wire = new HeartbeatNetwork({ nodes: NODES });
   for (const node of NODES) {
-    Object.assign(wire.peers[node]!.world, { cipher: ring.cipher });
+    Object.assign(wire.peers[node]!.env, { cipher: ring.cipher });
     read(node, [A]);
   }
   wire.run(3000);

@@ -85,11 +85,11 @@ describe('heartbeats on a large network', () => {
 
   it('link reports for 64 nodes with four NICs each fit in a heartbeat, and successive heartbeats cover all NICs', () => {
     const fabric = new Fabric({ nodes: nodesOf(64, 4, 63, 15), targets: ['10.77.0.254'] });
-    const { world, state } = Object.values(fabric.hosts)[0]!;
+    const { env, state } = Object.values(fabric.hosts)[0]!;
     expect(state.nets['public']!.polling).toBe('full');
     const said = new Set<string>();
     for (let sequence = 0; sequence < 12; sequence++) {
-      const parts = buildLinkReports({ world, state, now: fabric.now }, sequence);
+      const parts = buildLinkReports({ env, state, now: fabric.now }, sequence);
       const room = maxPartsLength('x'.repeat(63), 'x'.repeat(63), 'x'.repeat(32));
       expect(parts.reduce((sum, part) => sum + encodedPartLength(part), 0)).toBeLessThan(
         Math.min(room, HEARTBEAT_LENGTH_MAX / 2),

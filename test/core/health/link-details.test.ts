@@ -19,8 +19,8 @@ beforeEach(() => {
 });
 
 function contextOf(node: string): HealthContext {
-  const { world, state } = wire.peers[node]!;
-  return { world, state, now: wire.now, out: [] };
+  const { env, state } = wire.peers[node]!;
+  return { env, state, now: wire.now, out: [] };
 }
 
 /** Reports alpha's eth1, with ports named p0, p1 and so on. */
@@ -105,8 +105,8 @@ describe('the alarm link-slow', () => {
     const slower = { nic: 'eth2', device: { name: 'eth2', ifindex: 4, speedMbps: 100 } };
     alpha.handleInput({ kind: 'links-read', readAt: 0, links: [...links.slice(0, 2), slower] });
     expect(texts()).toEqual(['eth2 runs at 100 Mbit/s, but ran at 1 Gbit/s before']);
-    const world = { ...alpha.world, cluster: wire.cluster, self: wire.cluster.nodes[0]! };
-    health.applyConfig({ ...contextOf('alpha'), world }, cluster);
+    const env = { ...alpha.env, cluster: wire.cluster, self: wire.cluster.nodes[0]! };
+    health.applyConfig({ ...contextOf('alpha'), env }, cluster);
     expect(texts()).toEqual([]);
   });
 });

@@ -26,7 +26,7 @@ describe('a ping target that answers a peer', () => {
     wire.run(1500);
     expect(verdict(wire, 'alpha', 'eth1')).toBe('down unreachable');
     expect(verdict(wire, 'beta', 'eth1')).toMatch(/^up/);
-    expect(health.isNetUp(wire.peers['beta']!.world, wire.peers['beta']!.state, 'alpha', 'public')).toBe(false);
+    expect(health.isNetUp(wire.peers['beta']!.env, wire.peers['beta']!.state, 'alpha', 'public')).toBe(false);
     wire.run(20_000);
     expect(verdict(wire, 'alpha', 'eth1')).toBe('down unreachable');
     wire.answers = () => true;
@@ -73,10 +73,10 @@ describe('the connectivity matrix in heartbeats', () => {
     const wire = new HeartbeatNetwork();
     const beta = wire.peers['beta']!;
     const hasMatrix = () =>
-      buildLinkReports({ world: beta.world, state: beta.state, now: wire.now }, 1).some(
+      buildLinkReports({ env: beta.env, state: beta.state, now: wire.now }, 1).some(
         ({ kind }) => kind === CONNECTIVITY_PART_KIND,
       );
-    health.startFullRateNicPolling({ world: beta.world, state: beta.state, now: wire.now, out: [] });
+    health.startFullRateNicPolling({ env: beta.env, state: beta.state, now: wire.now, out: [] });
     expect(hasMatrix()).toBe(true);
     beta.wake(2000);
     expect(hasMatrix()).toBe(false);

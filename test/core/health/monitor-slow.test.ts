@@ -21,7 +21,7 @@ describe('NIC polling', () => {
     const fabric = settled();
     expect(pollingOf(fabric)).toBe('light');
     const before = fabric.sent;
-    fabric.run(10 * lightPollIntervalMs(alpha(fabric).world));
+    fabric.run(10 * lightPollIntervalMs(alpha(fabric).env));
     expect(fabric.sent - before).toBe(10 * 2 * 2 + 4 * 3);
     expect(Object.values(fabric.verdicts())).toEqual(['up', 'up', 'up', 'up']);
   });
@@ -31,7 +31,7 @@ describe('NIC polling', () => {
     const fabric = settled({ nodes: { alpha: eths, beta: eths } });
     fabric.run(70);
     health.startFullRateNicPolling(
-      { world: alpha(fabric).world, state: alpha(fabric).state, now: fabric.now, out: [] },
+      { env: alpha(fabric).env, state: alpha(fabric).state, now: fabric.now, out: [] },
       'private',
     );
     fabric.run(20 * DEFAULT_TIMING.pollMs);
@@ -77,13 +77,13 @@ describe('NIC polling', () => {
     const out: Parameters<typeof health.handleInput>[0]['out'] = [];
     const request = { ask: 'poll-now', net: 'public' } as const;
     health.handleInput(
-      { world: alpha(fabric).world, state: alpha(fabric).state, now: fabric.now, out },
+      { env: alpha(fabric).env, state: alpha(fabric).state, now: fabric.now, out },
       { kind: 'operator-asked', id: 7, request },
     );
     expect(out).toContainEqual(expect.objectContaining({ kind: 'answer-operator', id: 7 }));
     fabric.run(DEFAULT_TIMING.pollMs);
     expect(alpha(fabric).state.nets['public']!.polling).toBe('full');
-    const seen = health.status(alpha(fabric).world, alpha(fabric).state, fabric.now);
+    const seen = health.status(alpha(fabric).env, alpha(fabric).state, fabric.now);
     expect(seen.nets[0]!.hearing.length).toBe(12);
   });
 
@@ -489,7 +489,7 @@ describe('readiness of a standby NIC', () => {
     eth1.addresses = [...eth1.addresses, ...eth0.addresses.filter(({ family }) => family === 4), learnt];
     eth0.addresses = [];
     host.handleInput({ kind: 'host-observed', nics: [eth0, eth1], missing: [] });
-    const shown = health.status(host.world, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
+    const shown = health.status(host.env, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
     expect(shown!.ready).toEqual({ ok: true, why: [] });
   });
 
@@ -497,7 +497,7 @@ describe('readiness of a standby NIC', () => {
     const host = alpha(settled());
     const web = makePackage('web');
     const [local] = web.resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
-    Object.assign(host.world, { cluster: { ...host.world.cluster, packages: [web] } });
+    Object.assign(host.env, { cluster: { ...host.env.cluster, packages: [web] } });
     host.host['eth1']!.addresses.push({ family: 4, local: local!, prefixLength: 24, scope: 0, flags: 0 });
     host.handleInput({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
     expect(host.events('readiness')).toEqual([]);
@@ -516,7 +516,7 @@ describe('readiness of a standby NIC', () => {
     const host = alpha(fabric);
     Object.assign(host.host['eth1']!, change);
     host.handleInput({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
-    const shown = health.status(host.world, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
+    const shown = health.status(host.env, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
     expect(shown!.ready).toEqual({ ok: false, why: [why] });
     expect(host.events('readiness')).toMatchObject([{ from: 'ready', to: why }]);
     host.observe(fabric.card('alpha/eth1'));

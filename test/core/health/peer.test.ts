@@ -111,14 +111,14 @@ describe('heartbeats between two nodes', () => {
   test("a peer's network state follows its latest NIC report, and is null before the first report", () => {
     const wire = new HeartbeatNetwork({ nets: TWO_PRIVATE });
     const { alpha, beta } = pair(wire);
-    const says = (net: string): boolean | null => health.isNetUp(alpha.world, alpha.state, 'beta', net);
+    const says = (net: string): boolean | null => health.isNetUp(alpha.env, alpha.state, 'beta', net);
     expect(says('public')).toBe(null);
     wire.run(3050);
     expect([says('public'), says('hb0'), says('hb9')]).toEqual([true, true, null]);
     beta.handleInput({ kind: 'carrier-changed', nic: 'eth2', state: 'down' });
     wire.run(250);
     expect([says('public'), says('hb0')]).toEqual([false, true]);
-    expect(health.isNetUp(beta.world, beta.state, 'beta', 'public')).toBe(false);
+    expect(health.isNetUp(beta.env, beta.state, 'beta', 'public')).toBe(false);
     const said = alpha.status().peers.find(({ node }) => node === 'beta')!.nics!;
     expect(Object.values(said).filter((one) => one === 'down carrier')).toHaveLength(1);
     expect(said['eth2']).toBe('down carrier');
@@ -133,7 +133,7 @@ describe('heartbeats between two nodes', () => {
     wire.run(2000);
     const { alpha } = pair(wire);
     expect(alpha.state.peers['beta']!.nics).toHaveLength(251);
-    expect(health.isNetUp(alpha.world, alpha.state, 'beta', 'net249')).toBe(true);
+    expect(health.isNetUp(alpha.env, alpha.state, 'beta', 'net249')).toBe(true);
   });
 });
 
@@ -212,7 +212,7 @@ describe('silent peers', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
     const out: Parameters<typeof health.announceLeaving>[3] = [];
-    health.announceLeaving(beta.world, beta.state, wire.now, out);
+    health.announceLeaving(beta.env, beta.state, wire.now, out);
     beta.perform(out);
     beta.off = true;
     wire.run(1);

@@ -13,13 +13,13 @@ const PAIR = { alpha: { eth0: 'A' }, beta: { eth0: 'A' } };
 
 /** Sets up one network of node alpha whose next poll is due in `inMs` milliseconds. */
 function due(inMs: number, { nodes = PAIR, polling = 'light', nets = 1 } = {}): HealthContextWithoutActions {
-  const { world } = new Fabric({ nodes }).hosts['alpha']!;
-  const state = initialState(world, NOW);
+  const { env } = new Fabric({ nodes }).hosts['alpha']!;
+  const state = initialState(env, NOW);
   const net = state.nets['public']!;
   Object.assign(net, { polling, pollDueAt: NOW + inMs, checkDueAt: NOW + 1000 });
   state.dueAt = NOW + inMs;
-  const self = { ...world.self, nets: Array.from({ length: nets }, () => world.self.nets[0]!) };
-  return { world: { ...world, self }, state, now: NOW };
+  const self = { ...env.self, nets: Array.from({ length: nets }, () => env.self.nets[0]!) };
+  return { env: { ...env, self }, state, now: NOW };
 }
 
 describe('aligning polls with heartbeats', () => {
@@ -45,8 +45,8 @@ describe('aligning polls with heartbeats', () => {
   );
 
   it('the idle link polling interval is slightly longer than pollMs, so that a poll sent without a heartbeat is not missed', () => {
-    const { world } = due(0);
-    expect(lightPollIntervalMs(world)).toBeGreaterThan(DEFAULT_TIMING.pollMs);
-    expect(lightPollIntervalMs(world)).toBeLessThan(1.1 * DEFAULT_TIMING.pollMs);
+    const { env } = due(0);
+    expect(lightPollIntervalMs(env)).toBeGreaterThan(DEFAULT_TIMING.pollMs);
+    expect(lightPollIntervalMs(env)).toBeLessThan(1.1 * DEFAULT_TIMING.pollMs);
   });
 });

@@ -51,7 +51,7 @@ describe('the serial line as a heartbeat path', () => {
     const wire = settledWithSerial();
     const alpha = wire.peers['alpha']!;
     const out: Action[] = [];
-    sendToPeer(alpha.world, alpha.state, wire.now, 'beta', [], out, true);
+    sendToPeer(alpha.env, alpha.state, wire.now, 'beta', [], out, true);
     expect(out.map(({ kind }) => kind)).toEqual(['send-datagram']);
   });
 

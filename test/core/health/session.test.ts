@@ -27,11 +27,11 @@ function settled(): Fabric {
  * unchanged.
  */
 function inject(fabric: Fabric, nic: string, bytes: Uint8Array): { out: Action[]; dropped: string[]; same: boolean } {
-  const { world, state } = fabric.hosts['alpha']!;
+  const { env, state } = fabric.hosts['alpha']!;
   const before = JSON.stringify({ ...state, dropped: {} });
   const counts = { ...state.dropped };
   const out: Action[] = [];
-  health.handleInput({ world, state, now: fabric.now, out }, { kind: 'frame-received', nic, bytes });
+  health.handleInput({ env, state, now: fabric.now, out }, { kind: 'frame-received', nic, bytes });
   const dropped = Object.keys(state.dropped).filter((reason) => state.dropped[reason] !== counts[reason]);
   return { out, dropped, same: JSON.stringify({ ...state, dropped: {} }) === before };
 }
@@ -74,16 +74,16 @@ describe('invalid input has no effect (S5)', () => {
 
   it("a poll frame from a node's previous run is not mistaken for a running clone, even alongside replayed frames from a peer", () => {
     const fabric = settled();
-    const { incarnation } = fabric.hosts['beta']!.world;
+    const { incarnation } = fabric.hosts['beta']!.env;
     const ofBeta = fabric.frames.filter(isPoll).filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth0');
     const own = from(fabric, 'alpha/eth1', 'alpha/eth0');
     fabric.hosts['beta']!.stopped = true;
-    const { world, state } = fabric.boot('alpha', 'aaaaaaaaaaaaaaaa');
-    const moment = { world, state, now: fabric.now };
+    const { env, state } = fabric.boot('alpha', 'aaaaaaaaaaaaaaaa');
+    const moment = { env, state, now: fabric.now };
     expect(admitPeerIncarnation(moment, 'beta', incarnation, { namesUs: true, echoed: 0, by: 'beat' })).toBe(null);
     for (const { bytes } of ofBeta.slice(0, 3)) {
       expect(inject(fabric, 'eth0', bytes).dropped).toEqual([]);
-      fabric.run(2 * world.cluster.timing.nodeTimeoutMs);
+      fabric.run(2 * env.cluster.timing.nodeTimeoutMs);
     }
     inject(fabric, 'eth0', own);
     expect(state.double).toBe(null);

@@ -35,26 +35,26 @@ describe('detecting a live peer whose heartbeats are missing', () => {
   ])('link poll frames can show that a peer is alive without heartbeats: the peer %s', (_, frameMs, afterMs, lives) => {
     const wire = new HeartbeatNetwork();
     const alpha = heardBy(wire, frameMs);
-    expect(isAliveWithoutHeartbeats(alpha.world, alpha.state, 'beta', wire.now + afterMs)).toBe(lives);
+    expect(isAliveWithoutHeartbeats(alpha.env, alpha.state, 'beta', wire.now + afterMs)).toBe(lives);
   });
 
   test('a peer whose heartbeats arrive is not reported as alive through poll frames alone', () => {
     const wire = new HeartbeatNetwork();
     const alpha = heardBy(wire, 900);
     alpha.state.peers['beta']!.health = 'alive';
-    expect(isAliveWithoutHeartbeats(alpha.world, alpha.state, 'beta', wire.now + 900)).toBe(false);
+    expect(isAliveWithoutHeartbeats(alpha.env, alpha.state, 'beta', wire.now + 900)).toBe(false);
   });
 });
 
 test('the missing-heartbeats alarm is raised only after poll frames alone have arrived for nodeTimeout, because they return first when a network recovers', () => {
   const wire = new HeartbeatNetwork();
   const from = wire.now;
-  const { world, state } = heardBy(wire, 0);
+  const { env, state } = heardBy(wire, 0);
   const beta = state.peers['beta']!;
   const alarmsAt = (ms: Ms): string[] => {
     state.nics['eth0']!.hears['beta/eth0']!.at = from + ms;
     const out: Action[] = [];
-    updateBlockedHeartbeatAlarm({ world, state, now: from + ms, out }, beta);
+    updateBlockedHeartbeatAlarm({ env, state, now: from + ms, out }, beta);
     return out.flatMap((action) => (action.kind === 'journal' ? [action.entry.event] : []));
   };
   expect([900, 5000, 5999].flatMap(alarmsAt)).toEqual([]);
@@ -65,15 +65,15 @@ test('the missing-heartbeats alarm is raised only after poll frames alone have a
 
 test('a node that was removed from the cluster does not blame a firewall for the missing heartbeats', () => {
   const wire = new HeartbeatNetwork();
-  const { world: member, state } = heardBy(wire, 0);
-  const world = {
+  const { env: member, state } = heardBy(wire, 0);
+  const env = {
     ...member,
     file: { ...member.file, leftWith: { number: 2, since: { term: 1, revision: 1 }, id: member.file.id } },
   };
   const out: Action[] = [];
   for (const now of [wire.now + 5000, wire.now + 6000]) {
     state.nics['eth0']!.hears['beta/eth0']!.at = now;
-    updateBlockedHeartbeatAlarm({ world, state, now, out }, state.peers['beta']!);
+    updateBlockedHeartbeatAlarm({ env, state, now, out }, state.peers['beta']!);
   }
   expect(out).toEqual([]);
 });

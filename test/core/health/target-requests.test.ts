@@ -46,8 +46,8 @@ class Site extends Fabric {
   }
 
   answers(nic: string, target = ROUTER): boolean | undefined {
-    const { world, state } = this.hosts['alpha']!;
-    return health.status(world, state, this.now).nics.find(({ name }) => name === nic)!.targets[target]?.answers;
+    const { env, state } = this.hosts['alpha']!;
+    return health.status(env, state, this.now).nics.find(({ name }) => name === nic)!.targets[target]?.answers;
   }
 
   wasAnyNicDown(): boolean {

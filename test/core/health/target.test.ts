@@ -20,20 +20,20 @@ function isTargetProbe(action: Action): boolean {
 }
 
 const shown = (fabric: Fabric, nic: string) => {
-  const { world, state } = fabric.hosts['alpha']!;
-  return health.status(world, state, fabric.now).nics.find(({ name }) => name === nic)!.targets;
+  const { env, state } = fabric.hosts['alpha']!;
+  return health.status(env, state, fabric.now).nics.find(({ name }) => name === nic)!.targets;
 };
 
 describe('ping targets', () => {
   it('a ping target still counts as reachable after a daemon stall prevented probing', () => {
     const fabric = settled();
-    const { world, state } = fabric.hosts['alpha']!;
+    const { env, state } = fabric.hosts['alpha']!;
     const later = fabric.now + 5000;
-    health.handleInput({ world, state, now: later, out: [] }, { kind: 'stalled', forMs: 5000 });
-    expect(health.reachesPingTarget(world, state)).toBe(true);
+    health.handleInput({ env, state, now: later, out: [] }, { kind: 'stalled', forMs: 5000 });
+    expect(health.reachesPingTarget(env, state)).toBe(true);
     fabric.targetAlive = false;
     fabric.run(5000);
-    expect(health.reachesPingTarget(world, state)).toBe(false);
+    expect(health.reachesPingTarget(env, state)).toBe(false);
   });
 
   it('a ping target is probed by ICMP echo from a NIC with an address, and by ARP from 0.0.0.0 from a NIC without one', () => {
@@ -85,10 +85,10 @@ describe('ping targets', () => {
 
   it('a failed NIC is not assumed to reach its ping target while its addresses are being moved', () => {
     const fabric = settled();
-    const { world } = fabric.hosts['alpha']!;
+    const { env } = fabric.hosts['alpha']!;
     Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
     fabric.until(5000, () => fabric.verdicts()['alpha/eth0'] === 'down silent');
-    Object.assign(world.moving, { eth0: 1, eth1: 1 });
+    Object.assign(env.moving, { eth0: 1, eth1: 1 });
     for (let looked = 0; looked < 400; looked++) {
       fabric.run(1);
       expect(fabric.verdicts()['alpha/eth0']).toBe('down silent');

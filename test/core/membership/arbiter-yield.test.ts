@@ -6,7 +6,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { wouldArbiterGrantVote } from '../../../src/core/membership/arbiter.js';
 import type { SimNode } from './sim-node.js';
 import { makeClusterState, MembershipBench, makeVersion, voter } from './bench.js';
-import { Arena, type ClusterMode } from './world.js';
+import { Arena, type ClusterMode } from './arena.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
@@ -115,7 +115,7 @@ test.each([
       const record = { storageId: 'f'.repeat(32), term, votedFor: null, document, beat: 1 };
       const seen = { record, stamp: { created: '1', modified: '1' }, since: 1000 };
       Object.assign(stand.state.arbiter!, { reach, seen, answeredAt: 1000 + sinceMs });
-      return wouldArbiterGrantVote({ world: stand.world, state: stand.state, now: 1000 + sinceMs });
+      return wouldArbiterGrantVote({ env: stand.env, state: stand.state, now: 1000 + sinceMs });
     };
     expect(arbiterOf(silentMs - 1)).toBe(false);
     expect(arbiterOf(silentMs)).toBe(true);

@@ -11,7 +11,7 @@ import type {
   ArbiterDiskReadResult,
 } from '../../../src/core/membership/arbiter-record.js';
 import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../../../src/core/membership/cluster-state.js';
-import type { Arena } from './world.js';
+import type { Arena } from './arena.js';
 
 /** One in this many reads or writes hangs for up to several seconds. */
 const HANG_ONE_IN = 60;

@@ -19,9 +19,9 @@ import * as member from '../../../src/core/membership/member.js';
 import type { DurableRecord } from '../../../src/core/membership/state.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
-import type { LocalPackageState, NodeContext } from '../../../src/core/world.js';
+import type { LocalPackageState, NodeEnvironment } from '../../../src/core/environment.js';
 import type { FakeHealth } from './fake-health.js';
-import { makeArenaCluster, type ClusterMode } from './world.js';
+import { makeArenaCluster, type ClusterMode } from './arena.js';
 import { KEY_ID } from '../../no-cipher.js';
 
 export const STORAGE_IDS: Record<string, string> = {
@@ -79,7 +79,7 @@ export interface MembershipBenchOptions {
 
 export class MembershipBench {
   now = 1000;
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly state: member.MembershipState;
   readonly health: FakeHealth;
   readonly sentMessages: { to: string; message: MembershipMessage }[] = [];
@@ -102,7 +102,7 @@ export class MembershipBench {
     this.packages = packages;
     this.name = name;
     const cluster = change(makeArenaCluster(mode, packages));
-    this.world = {
+    this.env = {
       cluster,
       self: cluster.nodes.find((node) => node.name === name)!,
       incarnation: '00000000000000aa',
@@ -131,7 +131,7 @@ export class MembershipBench {
         }
       },
     };
-    this.state = member.initialState(this.world, this.now);
+    this.state = member.initialState(this.env, this.now);
     const full = {
       storageId: STORAGE_IDS[name]!,
       term: 0,
@@ -145,11 +145,8 @@ export class MembershipBench {
 
   handleInput(input: Input): void {
     const out: Action[] = [];
-    member.handleInput(
-      { world: this.world, state: this.state, now: this.now, health: this.health as never, out },
-      input,
-    );
-    this.world.heard.length = 0;
+    member.handleInput({ env: this.env, state: this.state, now: this.now, health: this.health as never, out }, input);
+    this.env.heard.length = 0;
     this.actions.push(...out);
     for (const action of out) if (action.kind === 'journal') this.journal.push(action.entry);
     if (this.syncs) this.sync();
@@ -169,7 +166,7 @@ export class MembershipBench {
   /** Advances the clock to `now`, waking the stage at each deadline on the way. */
   wakeUntil(now: Ms): this {
     for (let i = 0; i < 10_000; i++) {
-      const dueAt = member.deadline(this.world, this.state);
+      const dueAt = member.deadline(this.env, this.state);
       if (dueAt > now) break;
       this.now = Math.max(this.now, dueAt);
       this.handleInput({ kind: 'woke' });
@@ -185,7 +182,7 @@ export class MembershipBench {
 
   receiveParts(from: string, parts: { kind: number; bytes: Uint8Array }[], incarnation = `${from}-1`): this {
     this.health.peers[from] = { health: 'alive', since: this.now, heardAt: this.now, incarnation };
-    this.world.heard.push({ node: from, incarnation, sequence: 1, parts });
+    this.env.heard.push({ node: from, incarnation, sequence: 1, parts });
     this.handleInput({ kind: 'datagram-received', nic: 'eth0', to: '', from: '', bytes: new Uint8Array() });
     return this;
   }
@@ -226,7 +223,7 @@ export class MembershipBench {
     return this.receive(from, {
       kind: 'answer',
       term: change.term ?? append.term,
-      echo: { incarnation: change.incarnation ?? this.world.incarnation, sequence: change.echo ?? append.sequence },
+      echo: { incarnation: change.incarnation ?? this.env.incarnation, sequence: change.echo ?? append.sequence },
       sequence,
       storageId: STORAGE_IDS[from]!,
       version,
@@ -243,7 +240,7 @@ export class MembershipBench {
       committed = makeVersion(1, 1),
       echo = 0,
       term = 1,
-      incarnation = this.world.incarnation,
+      incarnation = this.env.incarnation,
     } = {},
   ): this {
     const sequence = echo || this.last(from, 'answer').sequence;
@@ -301,7 +298,7 @@ export class MembershipBench {
     state: LocalPackageState['state'] = 'halted',
     epoch: StateVersion | null = null,
   ): void {
-    this.world.jobs[name] = { state, epoch, since: 0, held };
+    this.env.jobs[name] = { state, epoch, since: 0, held };
   }
 
   get role(): string {
@@ -314,7 +311,7 @@ export class MembershipBench {
    */
   static coordinator(options: MembershipBenchOptions = {}, ageMs = 5000): MembershipBench {
     const bench = new MembershipBench(options);
-    const peer = bench.world.cluster.nodes.find(({ name }) => name !== bench.name)!.name;
+    const peer = bench.env.cluster.nodes.find(({ name }) => name !== bench.name)!.name;
     bench.wakeUntil(1600);
     bench.receiveVoteReply(peer, { pre: true, term: 0 });
     bench.receiveVoteReply(peer, { ageMs });

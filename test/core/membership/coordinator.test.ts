@@ -12,7 +12,7 @@ vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'))
 
 function propose(stand: MembershipBench, change: member.ClusterStateChange): StateVersion | null {
   const out: Action[] = [];
-  const version = member.proposeStateChange(stand.world, stand.state, stand.now, change, 'operator', out);
+  const version = member.proposeStateChange(stand.env, stand.state, stand.now, change, 'operator', out);
   stand.actions.push(...out);
   stand.sync();
   return version;
@@ -22,12 +22,12 @@ const place = (node: string | null, state: 'run' | 'halt' = 'run'): member.Clust
   placements: { web: { node, state } },
 });
 const changeable = (stand: MembershipBench): boolean =>
-  member.changeableClusterState(stand.world, stand.state, stand.now) !== null;
+  member.changeableClusterState(stand.env, stand.state, stand.now) !== null;
 const released = (stand: MembershipBench): boolean =>
-  member.isPackageReleasedByOwner(stand.world, stand.state, stand.now, 'web');
+  member.isPackageReleasedByOwner(stand.env, stand.state, stand.now, 'web');
 const served = (stand: MembershipBench): string[] =>
-  Object.keys(member.packagesAllowedToServe(stand.world, stand.state, stand.now));
-const leaseEnd = (stand: MembershipBench): number | null => member.leaseEnd(stand.world, stand.state, stand.now);
+  Object.keys(member.packagesAllowedToServe(stand.env, stand.state, stand.now));
+const leaseEnd = (stand: MembershipBench): number | null => member.leaseEnd(stand.env, stand.state, stand.now);
 
 /** Returns a coordinator that has placed web on beta, committed as version 1.2. */
 function placedOnBeta(): MembershipBench {
@@ -70,7 +70,7 @@ describe('the coordinator', () => {
     const stand = MembershipBench.coordinator();
     const sentAt = stand.state.election.role === 'coordinator' ? stand.state.election.roundAt : 0;
     stand.setTime(1650).receiveAnswer('beta', 2, makeVersion(1, 1));
-    expect(leaseEnd(stand)).toBe(sentAt + leaseMs(stand.world.cluster.timing));
+    expect(leaseEnd(stand)).toBe(sentAt + leaseMs(stand.env.cluster.timing));
   });
 
   test('Q2: the coordinator counts itself as having answered each append at the time it sends it', () => {
@@ -147,7 +147,7 @@ describe('the coordinator', () => {
 
   test('C5: the lease bound that the coordinator records for a node covers every lease granted to that node', () => {
     const stand = MembershipBench.coordinator();
-    const { timing } = stand.world.cluster;
+    const { timing } = stand.env.cluster;
     const grant = stand.last('beta', 'grant');
     const { election } = stand.state;
     const bound = election.role === 'coordinator' ? election.leaseBounds['beta']! : 0;
@@ -222,10 +222,10 @@ describe('the coordinator', () => {
   test("C6b: the coordinator reevaluates as soon as a node goes offline, even if that node's leases expired earlier", () => {
     const stand = placedOnBeta();
     for (let t = stand.now + 100; t < 2800; t += 100) stand.wakeUntil(t).receiveAnswer('gamma', t, makeVersion(1, 2));
-    expect(member.deadline(stand.world, stand.state)).toBeGreaterThan(stand.now + 1);
+    expect(member.deadline(stand.env, stand.state)).toBeGreaterThan(stand.now + 1);
     const woke = (): boolean =>
       member.handleInput(
-        { world: stand.world, state: stand.state, now: stand.now, health: stand.health as never, out: [] },
+        { env: stand.env, state: stand.state, now: stand.now, health: stand.health as never, out: [] },
         { kind: 'woke' },
       );
     stand.setTime(stand.now + 1);
@@ -239,14 +239,14 @@ describe('the coordinator', () => {
   test('C6b: a new coordinator lets a package start elsewhere only after every lease of its predecessors has expired', () => {
     const placed = makeClusterState(makeVersion(0, 0), webPlacedOn('gamma', makeVersion(0, 0)));
     const stand = MembershipBench.coordinator({ record: { document: placed } }, 100);
-    const { timing } = stand.world.cluster;
+    const { timing } = stand.env.cluster;
     const over = 1600 - 100 + safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
     for (let t = 1700; t < over; t += 100) {
       stand.wakeUntil(t);
       stand.receiveAnswer('beta', t, makeVersion(1, 1));
       expect(released(stand)).toBe(false);
     }
-    expect(member.deadline(stand.world, stand.state)).toBeLessThanOrEqual(over);
+    expect(member.deadline(stand.env, stand.state)).toBeLessThanOrEqual(over);
     stand.setTime(over + 0.01);
     expect(released(stand)).toBe(true);
   });
@@ -358,7 +358,7 @@ describe('the lease holder', () => {
     stand.receiveGrant('beta', 900, { need: makeVersion(1, 2), committed: makeVersion(1, 1) });
     expect(served(stand)).toEqual([]);
     stand.receiveGrant('beta', 900, { need: makeVersion(1, 2), committed: makeVersion(1, 2) });
-    expect(member.packagesAllowedToServe(stand.world, stand.state, stand.now)).toEqual({ web: makeVersion(1, 2) });
+    expect(member.packagesAllowedToServe(stand.env, stand.state, stand.now)).toEqual({ web: makeVersion(1, 2) });
     stand.setTime(2900);
     expect(served(stand)).toEqual([]);
   });
@@ -425,7 +425,7 @@ describe('the lease holder', () => {
     stand.job('web', true, 'halting');
     stand.receiveAppend('beta', 1, 2);
     expect(stand.last('beta', 'answer').held).toEqual(['web']);
-    delete stand.world.jobs['web'];
+    delete stand.env.jobs['web'];
     stand.receiveAppend('beta', 1, 3);
     expect(stand.last('beta', 'answer').held).toEqual(['web']);
   });
@@ -436,11 +436,11 @@ describe('the lease holder', () => {
     stand.receiveAppend('beta', 1, 2);
     const before = stand.messages('beta', 'answer').length;
     stand.job('web', false);
-    expect(member.deadline(stand.world, stand.state)).toBeLessThanOrEqual(stand.now);
+    expect(member.deadline(stand.env, stand.state)).toBeLessThanOrEqual(stand.now);
     stand.handleInput({ kind: 'woke' });
     expect(stand.messages('beta', 'answer')).toHaveLength(before + 1);
     expect(stand.last('beta', 'answer')).toMatchObject({ held: [], echo: { sequence: 2 } });
-    expect(member.deadline(stand.world, stand.state)).toBeGreaterThan(stand.now);
+    expect(member.deadline(stand.env, stand.state)).toBeGreaterThan(stand.now);
   });
 
   test('N7: after a restart, a node serves a package only once the coordinator has granted it a new lease', () => {

@@ -49,7 +49,7 @@ describe('persistence', () => {
       .receiveAnswer('beta', 1, makeVersion(1, 1));
     stand.syncs = false;
     const placements = { web: { node: 'beta', state: 'run' } } as const;
-    member.proposeStateChange(stand.world, stand.state, stand.now, { placements }, 'operator', []);
+    member.proposeStateChange(stand.env, stand.state, stand.now, { placements }, 'operator', []);
     while (stand.now < 30_000 && stand.role === 'coordinator') {
       stand.wakeUntil(stand.now + 50).receiveAnswer('beta', stand.now, makeVersion(1, 1));
       const id = stand.state.storing.at(-1)?.id;
@@ -266,7 +266,7 @@ describe('election', () => {
     for (const peer of ['beta', 'gamma']) stand.receiveVoteReply(peer, { pre: true, term: 0 });
     stand.receiveVoteReply('beta', { ageMs: 100 });
     stand.receiveVoteReply('gamma', { ageMs: 900 });
-    const { timing } = stand.world.cluster;
+    const { timing } = stand.env.cluster;
     expect(stand.state.election).toMatchObject({
       role: 'coordinator',
       oldLeasesEnd: 1600 - 100 + safeWaitForLeaseExpiryMs(leaseMs(timing), timing),

@@ -8,7 +8,7 @@ import type { NodePresence } from '../../../src/core/wire/poll-content.js';
 import type { ClientReachability } from '../../../src/core/health/reach.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { PeerHealth } from '../../../src/core/status.js';
-import type { NodeContext } from '../../../src/core/world.js';
+import type { NodeEnvironment } from '../../../src/core/environment.js';
 
 export interface FakePeer {
   health: PeerHealth | 'unheard';
@@ -34,7 +34,7 @@ export interface FakeHealth {
 }
 
 export function sendToPeer(
-  _world: NodeContext,
+  _env: NodeEnvironment,
   state: FakeHealth,
   now: Ms,
   node: string,
@@ -45,7 +45,7 @@ export function sendToPeer(
   state.send(node, [...state.words, ...parts]);
 }
 
-export function reachesPingTarget(_world: NodeContext, state: FakeHealth): boolean | null {
+export function reachesPingTarget(_env: NodeEnvironment, state: FakeHealth): boolean | null {
   return state.reaches;
 }
 
@@ -58,7 +58,7 @@ export function hasLinkTowardTargets(): boolean {
 }
 
 /** Returns whether poll frames arrive from a peer whose heartbeats are missing. */
-export function isAliveWithoutHeartbeats(_world: NodeContext, state: FakeHealth, node: string): boolean {
+export function isAliveWithoutHeartbeats(_env: NodeEnvironment, state: FakeHealth, node: string): boolean {
   return state.frames === true && state.peers[node]?.health !== 'alive';
 }
 
@@ -75,7 +75,7 @@ export function setOwnPresence(state: FakeHealth, presence: NodePresence): void 
   state.presence = presence;
 }
 
-export function clientReachability(_world: NodeContext, state: FakeHealth): ClientReachability {
+export function clientReachability(_env: NodeEnvironment, state: FakeHealth): ClientReachability {
   return state.reach ?? 'well';
 }
 

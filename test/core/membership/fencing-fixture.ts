@@ -56,7 +56,7 @@ export function fencingFixture({
   });
   const out: Action[] = [];
   member.proposeStateChange(
-    made.world,
+    made.env,
     made.state,
     made.now,
     { placements: { web: { node: 'beta', state: 'run' } } },
@@ -74,7 +74,7 @@ export type RunAgentAction = Extract<Action, { kind: 'run-agent' }>;
 export const agentRuns = (one: MembershipBench): RunAgentAction[] =>
   one.actions.filter((action) => action.kind === 'run-agent');
 export const isWebReleased = (one: MembershipBench): boolean =>
-  member.isPackageReleasedByOwner(one.world, one.state, one.now, 'web');
+  member.isPackageReleasedByOwner(one.env, one.state, one.now, 'web');
 export const countGrantsToBeta = (one: MembershipBench): number => one.messages('beta', 'grant').length;
 export const fencingEvents = (one: MembershipBench): string[] =>
   one.journal.filter(({ event }) => /fencing$/.test(event)).map(({ event, to }) => `${event} ${to}`);

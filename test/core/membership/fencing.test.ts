@@ -183,7 +183,7 @@ describe('when a node is fenced', () => {
     const one = started({ alone: true }, 's2').wakeUntil(30_000);
     expect(one.role).toBe('coordinator');
     expect(agentRuns(one)).toEqual([]);
-    expect(member.describeFenceWait(one.world, one.state, one.now, 'web')).toMatch(/baton node fenced beta$/);
+    expect(member.describeFenceWait(one.env, one.state, one.now, 'web')).toMatch(/baton node fenced beta$/);
   });
 
   test("a node's fence agents are tried in configuration order until one succeeds", () => {
@@ -326,7 +326,7 @@ describe('packages released by fencing', () => {
   ])('with %s, failover waits until the node is fenced', (_, options) => {
     const one = runWithSilentNode(fencingFixture(options), 3000);
     expect(isWebReleased(one)).toBe(false);
-    expect(member.describeFenceWait(one.world, one.state, one.now, 'web')).toBe(
+    expect(member.describeFenceWait(one.env, one.state, one.now, 'web')).toBe(
       'failover waits until beta is fenced by /sbin/first',
     );
     expect(isWebReleased(finishAgent(one, AGENT_SUCCEEDED))).toBe(true);
@@ -342,14 +342,14 @@ describe('packages released by fencing', () => {
     expect(isWebReleased(finishAgent(bare, AGENT_FAILED))).toBe(false);
     expect(isWebReleased(runWithSilentNode(bare, 60_000))).toBe(false);
     const out: Action[] = [];
-    expect(member.confirmNodePoweredOff(bare.world, bare.state, bare.now, 'beta', out)).toBeNull();
+    expect(member.confirmNodePoweredOff(bare.env, bare.state, bare.now, 'beta', out)).toBeNull();
     expect(isWebReleased(bare)).toBe(true);
   });
 
   test("C6c: an operator's confirmation that a node is fenced is valid only in that term, even without fence agents", () => {
     const one = runWithSilentNode(fencingFixture({ agents: [] }), 500);
     expect(isWebReleased(one)).toBe(false);
-    expect(member.confirmNodePoweredOff(one.world, one.state, one.now, 'beta', [])).toBeNull();
+    expect(member.confirmNodePoweredOff(one.env, one.state, one.now, 'beta', [])).toBeNull();
     expect(isWebReleased(one)).toBe(true);
     // Beta is powered on again, and gamma grants it leases until this moment.
     one.receiveAppend('gamma', 2, 5);
@@ -363,7 +363,7 @@ describe('packages released by fencing', () => {
 
   test("the fence record from an operator's confirmation is removed when the node returns, if there are no fence agents", () => {
     const one = runWithSilentNode(fencingFixture({ agents: [] }), 1500);
-    member.confirmNodePoweredOff(one.world, one.state, one.now, 'beta', []);
+    member.confirmNodePoweredOff(one.env, one.state, one.now, 'beta', []);
     runWithSilentNode(one, 500);
     expect(one.state.record.document?.fences).toEqual({ beta: { state: 'done' } });
     one.receiveHeader('beta', { version: one.state.record.document!.version });
@@ -410,7 +410,7 @@ describe('lease grants and fencing', () => {
     const one = runWithSilentNode(fencingFixture({ fence: 'none' }), 1200);
     one.health.peers['beta']!.health = 'alive';
     const isBeingShut = (): boolean =>
-      member.buildCoordinatorViewOfNode(one.world, one.state, {} as never, one.now, 'beta').isBeingShut;
+      member.buildCoordinatorViewOfNode(one.env, one.state, {} as never, one.now, 'beta').isBeingShut;
     expect(isBeingShut()).toBe(true);
     finishAgent(one, AGENT_FAILED);
     expect(isBeingShut()).toBe(false);

@@ -23,14 +23,14 @@ function register(change: Partial<ArbiterRecord> = {}): ArbiterRecord {
 
 function force(stand: MembershipBench, dryRun = false): string | null {
   const out: Action[] = [];
-  const refusal = member.forceStartCluster(stand.world, stand.state, stand.now, dryRun, out);
+  const refusal = member.forceStartCluster(stand.env, stand.state, stand.now, dryRun, out);
   stand.actions.push(...out);
   stand.sync();
   return refusal;
 }
 
 const waiting = (stand: MembershipBench): string | undefined =>
-  member.status(stand.world, stand.state, stand.now).membership?.waiting;
+  member.status(stand.env, stand.state, stand.now).membership?.waiting;
 
 describe('initial cluster formation', () => {
   test('P3: the node whose name sorts first forms the cluster once all nodes are present with empty state', () => {

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test, vi } from 'vitest';
 import { ARBITER_VOTER_NAME } from '../../../src/core/membership/cluster-state.js';
 import type { SimNode } from './sim-node.js';
-import { Arena, type ClusterMode } from './world.js';
+import { Arena, type ClusterMode } from './arena.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 

@@ -13,12 +13,12 @@ const E0 = makeVersion(1, 2);
 const E1 = makeVersion(1, 3);
 
 const propose = (stand: MembershipBench, change: member.ClusterStateChange): StateVersion | null =>
-  member.proposeStateChange(stand.world, stand.state, stand.now, change, 'operator', []);
+  member.proposeStateChange(stand.env, stand.state, stand.now, change, 'operator', []);
 const move = (stand: MembershipBench, node: string, giver = 'beta'): StateVersion | null =>
   propose(stand, { placements: { web: { node, state: 'run', giver: { node: giver } } } });
 const placed = (stand: MembershipBench): Placement => stand.state.record.document!.placements['web']!;
 const served = (stand: MembershipBench): string[] =>
-  Object.keys(member.packagesAllowedToServe(stand.world, stand.state, stand.now));
+  Object.keys(member.packagesAllowedToServe(stand.env, stand.state, stand.now));
 const announcedCommit = (stand: MembershipBench, node: string): StateVersion => stand.last(node, 'append').committed;
 
 /** Returns a cluster in which alpha is the coordinator and beta serves web. */
@@ -53,7 +53,7 @@ describe('the coordinator in a prepared move', () => {
     stand.receiveAnswer('gamma', 3, E1);
     expect(rounds()).toEqual([before + 1, before]);
     const first = stand.last('beta', 'append');
-    stand.wakeUntil(stand.now + stand.world.cluster.timing.heartbeatMs / 4);
+    stand.wakeUntil(stand.now + stand.env.cluster.timing.heartbeatMs / 4);
     expect(rounds()).toEqual([before + 1, before + 1]);
     expect(stand.last('beta', 'append')).not.toBe(first);
   });
@@ -117,7 +117,7 @@ describe('the coordinator in a prepared move', () => {
     stand.receiveAnswer('beta', 4, E1);
     expect(member.sourceNodeOfRevertibleMove(stand.state, 'web')).toBe(null);
     expect(propose(stand, { placements: { web: { node: 'beta', state: 'run' } } })).toBe(null);
-    expect(member.isPackageReleasedByOwner(stand.world, stand.state, stand.now, 'web')).toBe(false);
+    expect(member.isPackageReleasedByOwner(stand.env, stand.state, stand.now, 'web')).toBe(false);
   });
 
   test('a move that was stopped halfway resumes only after the source node has released the package', () => {
@@ -187,7 +187,7 @@ describe('conditions for a prepared move', () => {
     stand.receiveParts(node, [encodeHeartbeatHeader(words, stand.packages), ...abilities]);
   };
   const mayPrepare = (stand: MembershipBench): boolean =>
-    member.mayServeUntilNewNodeIsReady(stand.world, stand.state, stand.now, 'web');
+    member.mayServeUntilNewNodeIsReady(stand.env, stand.state, stand.now, 'web');
 
   test('a package move uses the two-phase protocol only if every online node supports it', () => {
     const stand = coordinator();

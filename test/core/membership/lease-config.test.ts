@@ -9,7 +9,7 @@ import * as member from '../../../src/core/membership/member.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../src/core/membership/lease-duration.js';
 import { NEVER } from '../../../src/core/membership/state.js';
 import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from './bench.js';
-import { Arena } from './world.js';
+import { Arena } from './arena.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
@@ -37,11 +37,11 @@ function elected(document: ClusterState): MembershipBench {
   return stand;
 }
 
-const leaseEnd = (stand: MembershipBench): number | null => member.leaseEnd(stand.world, stand.state, stand.now);
+const leaseEnd = (stand: MembershipBench): number | null => member.leaseEnd(stand.env, stand.state, stand.now);
 const changeable = (stand: MembershipBench): ClusterState | null =>
-  member.changeableClusterState(stand.world, stand.state, stand.now);
+  member.changeableClusterState(stand.env, stand.state, stand.now);
 const released = (stand: MembershipBench): boolean =>
-  member.isPackageReleasedByOwner(stand.world, stand.state, stand.now, 'web');
+  member.isPackageReleasedByOwner(stand.env, stand.state, stand.now, 'web');
 
 /** Advances time to `until` while beta answers every append. */
 function keep(stand: MembershipBench, until: number): void {
@@ -60,7 +60,7 @@ describe('a cluster state from a different configuration file', () => {
   });
 
   test('E8: a new coordinator never waits less for old leases than its own configuration requires', () => {
-    const { timing } = new MembershipBench().world.cluster;
+    const { timing } = new MembershipBench().env.cluster;
     const own = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
     expect(elected(former({ overMs: 100 })).state.election).toMatchObject({ oldLeasesEnd: 1500 + own });
   });
@@ -92,7 +92,7 @@ describe('a cluster state from a different configuration file', () => {
   test("after the old leases expire, the cluster state adopts the coordinator's configuration, and leases are granted once that is committed", () => {
     const stand = elected(former());
     keep(stand, 1500 + OVER_MS + 300);
-    const { timing } = stand.world.cluster;
+    const { timing } = stand.env.cluster;
     const overMs = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
     expect(member.clusterState(stand.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd', overMs });
     expect(stand.last('beta', 'grant')).toMatchObject({ need: makeVersion(1, 2), committed: makeVersion(1, 2) });
@@ -122,7 +122,7 @@ describe('a cluster state from a different configuration file', () => {
 
 test('a package is released for a new placement if the new configuration no longer allows it on its node', () => {
   const stand = elected(former());
-  const web = stand.world.cluster.packages.find(({ name }) => name === 'web')!;
+  const web = stand.env.cluster.packages.find(({ name }) => name === 'web')!;
   Object.assign(web, { nodes: web.nodes.filter((name) => name !== 'gamma') });
   keep(stand, 1500 + OVER_MS + 300);
   expect(member.clusterState(stand.state)!.placements['web']).toMatchObject({ node: null, state: 'run' });
@@ -162,7 +162,7 @@ test.each([
 ])(
   'F3: a lease survives a configuration change only if the cluster state records it (it records %s)',
   (_, digest, number, survives) => {
-    const { world, state, now, health } = new MembershipBench();
+    const { env, state, now, health } = new MembershipBench();
     const revision = { number: 2, since: makeVersion(0, 0), id: 'new' };
     const file: AppliedRevision = {
       ...revision,
@@ -174,8 +174,8 @@ test.each([
     };
     state.record = { ...state.record, document: { ...state.record.document!, file } };
     state.lease = { ...state.lease, end: now + 500 };
-    world.file = { ...world.file, revision };
-    applyConfig({ world, state, now, out: [] }, health as never, { ...world.cluster, digest: 'former' });
+    env.file = { ...env.file, revision };
+    applyConfig({ env, state, now, out: [] }, health as never, { ...env.cluster, digest: 'former' });
     expect(state.lease.end).toBe(survives ? now + 500 : NEVER);
   },
 );

@@ -7,13 +7,13 @@ import { STORAGE_IDS, MembershipBench, makeVersion } from './bench.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
-const losesLease = (stand: MembershipBench): boolean => localHealthFlags(stand.world, stand.state).losesLease;
+const losesLease = (stand: MembershipBench): boolean => localHealthFlags(stand.env, stand.state).losesLease;
 
 function lapsesAt(...moments: number[]): MembershipBench {
   const stand = new MembershipBench();
   for (const at of moments) {
     stand.state.now = at;
-    recordLeaseLoss({ world: stand.world, state: stand.state, now: at });
+    recordLeaseLoss({ env: stand.env, state: stand.state, now: at });
   }
   return stand;
 }
@@ -31,7 +31,7 @@ describe('a node that repeatedly loses its lease (nodeTimeout 1 s)', () => {
 
   test('a node is no longer flagged as slow after a full observation window without losing its lease, and a wake-up is scheduled for that time', () => {
     const stand = lapsesAt(2000, 2100, 2200);
-    expect(healthFlagDeadlines(stand.world, stand.state)).toContain(12_200);
+    expect(healthFlagDeadlines(stand.env, stand.state)).toContain(12_200);
     stand.state.now = 12_199;
     expect(losesLease(stand)).toBe(true);
     stand.state.now = 12_200;
@@ -84,7 +84,7 @@ test("a peer's health flags stay in effect until its next heartbeat header arriv
     stand.packages,
   );
   const stores = (): boolean =>
-    member.buildCoordinatorViewOfNode(stand.world, stand.state, {} as never, stand.now, 'beta').stores;
+    member.buildCoordinatorViewOfNode(stand.env, stand.state, {} as never, stand.now, 'beta').stores;
   stand.receiveParts('beta', [standing, ...encodeHealthFlags({ cannotStore: true, losesLease: false })]);
   expect(stores()).toBe(false);
   stand.receiveParts('beta', []);

@@ -14,18 +14,18 @@ const APPEND = {
 } as const;
 
 test('all chunks of a cluster state for 64 nodes are sent, while only the newest messages that wait for a disk sync are kept', () => {
-  const { world, state, health, now, sentMessages: said } = new MembershipBench();
+  const { env, state, health, now, sentMessages: said } = new MembershipBench();
   said.length = 0;
   state.storeId = state.storedId + 1;
   for (let sequence = 0; sequence < MANY; sequence++) {
     enqueueWithoutWaitingForDisk(state, 'beta', { ...APPEND, sequence });
     enqueueMessage(state, 'gamma', { ...APPEND, sequence });
   }
-  flushOutbox({ world, state, now, out: [] }, health as never);
+  flushOutbox({ env, state, now, out: [] }, health as never);
   expect(said).toHaveLength(MANY);
   expect(said.map(({ to }) => to)).not.toContain('gamma');
   state.storedId = state.storeId;
-  flushOutbox({ world, state, now, out: [] }, health as never);
+  flushOutbox({ env, state, now, out: [] }, health as never);
   const late = said.slice(MANY);
   expect(late.length).toBeLessThan(MANY / 10);
   expect(late.at(-1)).toMatchObject({ to: 'gamma', message: { sequence: MANY - 1 } });

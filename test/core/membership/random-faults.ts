@@ -2,7 +2,7 @@
 import type { Ms } from '../../../src/core/input.js';
 import { ARBITER_VOTER_NAME } from '../../../src/core/membership/cluster-state.js';
 import type { SimNode } from './sim-node.js';
-import { Arena, InvariantViolation, type ClusterMode } from './world.js';
+import { Arena, InvariantViolation, type ClusterMode } from './arena.js';
 
 const FURTHER = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta'];
 

@@ -11,7 +11,7 @@ const VERSION = makeVersion(1, 1);
 function follower() {
   const bench = new MembershipBench();
   bench.receiveAppend('beta', 1, 1, makeClusterState(VERSION)).receiveGrant('beta', 900);
-  const echo = { incarnation: bench.world.incarnation, sequence: bench.last('beta', 'answer').sequence };
+  const echo = { incarnation: bench.env.incarnation, sequence: bench.last('beta', 'answer').sequence };
   return { bench, transfer: { kind: 'transfer', term: 1, echo, version: VERSION } as const };
 }
 
@@ -23,7 +23,7 @@ describe('H3', () => {
     expect(bench.state.election).toMatchObject({ role: 'coordinator', committed: VERSION });
     expect(bench.state.election).toHaveProperty('oldLeasesEnd', expect.closeTo(2100));
     expect([bench.state.storeId, bench.last('gamma', 'append').term]).toEqual([writes, 1]);
-    expect(member.leaseEnd(bench.world, bench.state, bench.now)).toBe(1900);
+    expect(member.leaseEnd(bench.env, bench.state, bench.now)).toBe(1900);
   });
 
   test.each([

@@ -11,9 +11,9 @@ import { compareVersions, type StateVersion } from '../../../src/core/membership
 import type { DurableRecord } from '../../../src/core/membership/state.js';
 import { nextRandom } from '../../../src/core/random.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
-import type { AcceptedHeartbeat, LocalPackageState, NodeContext } from '../../../src/core/world.js';
+import type { AcceptedHeartbeat, LocalPackageState, NodeEnvironment } from '../../../src/core/environment.js';
 import type { HeartbeatPart } from '../../../src/core/wire/part.js';
-import type { Arena } from './world.js';
+import type { Arena } from './arena.js';
 import { plantedBugs } from './planted-bugs.js';
 import type { FakeHealth } from './fake-health.js';
 import { KEY_ID } from '../../no-cipher.js';
@@ -52,7 +52,7 @@ export class SimNode {
   /** The configuration that this node uses. */
   cluster: Cluster;
   hostSince = 0;
-  world!: NodeContext;
+  env!: NodeEnvironment;
   state!: member.MembershipState;
   health!: FakeHealth;
   moves = new Set<string>();
@@ -102,7 +102,7 @@ export class SimNode {
     this.moves.clear();
     const random = { seed: Math.floor(arena.random() * 2 ** 31) };
     const self = this.cluster.nodes.find(({ name }) => name === this.name)!;
-    this.world = {
+    this.env = {
       cluster: this.cluster,
       self,
       incarnation: this.incarnation,
@@ -125,7 +125,7 @@ export class SimNode {
       reaches: null,
       send: (to, parts) => arena.send(this.name, to, { start: this.starts, digest: this.cluster.digest, parts }),
     };
-    this.state = member.initialState(this.world, this.now);
+    this.state = member.initialState(this.env, this.now);
     this.#syncJobs();
     const hostUpMs = (arena.t - this.hostSince) * this.rate;
     const durable: unknown = this.disk === null ? null : JSON.parse(JSON.stringify(this.disk));
@@ -228,18 +228,18 @@ export class SimNode {
   // --- The membership stage
 
   #handleInput(input: Input): void {
-    const { world, state, arena, now } = this;
+    const { env, state, arena, now } = this;
     const { nodeTimeoutMs } = arena.cluster.timing;
     for (const [name, peer] of Object.entries(this.health.peers)) {
       const silentMs = now - peer.heardAt;
       if (arena.left.has(name)) peer.health = 'left';
       else peer.health = silentMs >= nodeTimeoutMs ? 'lost' : silentMs >= nodeTimeoutMs / 2 ? 'suspect' : 'alive';
     }
-    world.heard.push(...this.#heldBeats.splice(0));
+    env.heard.push(...this.#heldBeats.splice(0));
     const out: Action[] = [];
     const before = arena.roleOf(this);
-    member.handleInput({ world, state, now, health: this.health as never, out, coordinatorWork: () => 'none' }, input);
-    world.heard.length = 0;
+    member.handleInput({ env, state, now, health: this.health as never, out, coordinatorWork: () => 'none' }, input);
+    env.heard.length = 0;
     if (before !== state.election.role) arena.roleChanged(this, before);
     arena.trackClusterStates(this);
     this.#place(out);
@@ -250,7 +250,7 @@ export class SimNode {
   }
 
   #armWake(): void {
-    const dueAt = member.deadline(this.world, this.state);
+    const dueAt = member.deadline(this.env, this.state);
     const at = Math.max(this.arena.t, (dueAt - this.offset) / this.rate) + 0.001;
     if (at === this.#wakeAt || dueAt === Infinity) return;
     this.#wakeAt = at;
@@ -302,8 +302,8 @@ export class SimNode {
   // --- Placement: packages go to any node that answers, and are moved at random
 
   #place(out: Action[]): void {
-    const { world, state, now, arena } = this;
-    const document = member.changeableClusterState(world, state, now);
+    const { env, state, now, arena } = this;
+    const document = member.changeableClusterState(env, state, now);
     if (document === null || state.election.role !== 'coordinator') return;
     const { answered } = state.election;
     const { heartbeatMs } = arena.cluster.timing;
@@ -312,7 +312,7 @@ export class SimNode {
       .filter((name) => name === this.name || now - (answered[name]?.at ?? -1e15) < 2 * heartbeatMs);
     const placements: Record<string, { node: string | null; state: 'run' | 'halt' }> = {};
     for (const [name, { node, state: ordered }] of Object.entries(document.placements)) {
-      const isFree = member.isPackageReleasedByOwner(world, state, now, name);
+      const isFree = member.isPackageReleasedByOwner(env, state, now, name);
       if (isFree && (node === null || node !== this.name || ordered === 'halt')) {
         const choice = good.filter((it) => it !== node);
         placements[name] = { node: arena.pick(choice.length > 0 ? choice : good), state: 'run' };
@@ -325,7 +325,7 @@ export class SimNode {
     const isOrdered = document.orders.removedNodes.join() === arena.removed.join();
     const orders = { ...document.orders, removedNodes: [...arena.removed] };
     if (isOrdered && Object.keys(placements).length === 0) return;
-    member.proposeStateChange(world, state, now, { placements, ...(!isOrdered && { orders }) }, 'placed', out);
+    member.proposeStateChange(env, state, now, { placements, ...(!isOrdered && { orders }) }, 'placed', out);
   }
 
   // --- Address ownership and the gate
@@ -333,7 +333,7 @@ export class SimNode {
   #syncJobs(): void {
     for (const name of this.arena.packages) {
       const epoch = this.addresses[name];
-      const known = this.world.jobs[name];
+      const known = this.env.jobs[name];
       const job: LocalPackageState = {
         state: known?.state ?? 'halted',
         epoch: known?.epoch ?? null,
@@ -342,15 +342,15 @@ export class SimNode {
         // This node's gate always follows its lease.
         isLeased: true,
       };
-      this.world.jobs[name] = job;
+      this.env.jobs[name] = job;
     }
   }
 
   #setJob(name: string, state: LocalPackageState['state'], epoch: StateVersion | null): void {
     const held = this.addresses[name] !== undefined;
-    this.world.jobs[name] = {
+    this.env.jobs[name] = {
       state,
-      epoch: epoch ?? this.world.jobs[name]?.epoch ?? null,
+      epoch: epoch ?? this.env.jobs[name]?.epoch ?? null,
       since: 0,
       held,
       isLeased: true,
@@ -369,9 +369,9 @@ export class SimNode {
   }
 
   #reconcile(): void {
-    const { arena, world, state, now } = this;
-    const end = member.leaseEnd(world, state, now);
-    const may = member.packagesAllowedToServe(world, state, now);
+    const { arena, env, state, now } = this;
+    const end = member.leaseEnd(env, state, now);
+    const may = member.packagesAllowedToServe(env, state, now);
     for (const [name, epoch] of Object.entries(this.addresses)) {
       if (this.#isStopping(name)) {
         if (this.#halting.has(name)) continue;
@@ -389,7 +389,7 @@ export class SimNode {
     if (end === null) {
       for (const name of Object.keys(this.addresses)) {
         delete this.addresses[name];
-        this.#setJob(name, this.world.jobs[name]?.state === 'running' ? 'suspended' : 'halted', null);
+        this.#setJob(name, this.env.jobs[name]?.state === 'running' ? 'suspended' : 'halted', null);
       }
       arena.checkHolders(this);
       return;
@@ -425,8 +425,8 @@ export class SimNode {
   }
 
   #check(): void {
-    const end = member.leaseEnd(this.world, this.state, this.now);
-    const may = member.packagesAllowedToServe(this.world, this.state, this.now);
+    const end = member.leaseEnd(this.env, this.state, this.now);
+    const may = member.packagesAllowedToServe(this.env, this.state, this.now);
     const left = (end ?? 0) - this.now - this.arena.cluster.timing.renewLateMaxMs - 2;
     this.#plan = end !== null && left > 0 ? { may, left, end } : null;
   }

@@ -33,18 +33,18 @@ describe('a sole voter under a quorum', () => {
   test('O2: a sole voter keeps its lease and its term through a stall', () => {
     const bench = startWithVoters(['alpha']).wakeUntil(5000);
     const { term } = bench.state.record;
-    expect(member.leaseEnd(bench.world, bench.state, 20_000)).toBeGreaterThan(20_000);
+    expect(member.leaseEnd(bench.env, bench.state, 20_000)).toBeGreaterThan(20_000);
     bench.setTime(20_000).handleInput({ kind: 'stalled', forMs: 15_000 });
     expect([bench.role, bench.state.record.term]).toEqual(['coordinator', term]);
   });
 
   test('O3, O4: nothing changes between the return of a peer and the confirmation of the lease', () => {
     const bench = startWithVoters(['alpha']).wakeUntil(5000);
-    const mayChange = (): boolean => member.changeableClusterState(bench.world, bench.state, bench.now) !== null;
+    const mayChange = (): boolean => member.changeableClusterState(bench.env, bench.state, bench.now) !== null;
     expect(mayChange()).toBe(true);
     bench.receiveHeader('beta').wakeUntil(8000);
     expect([bench.state.unleased, mayChange()]).toEqual(['ending', false]);
-    bench.world.jobs['web']!.isLeased = true;
+    bench.env.jobs['web']!.isLeased = true;
     bench.wakeUntil(8500);
     expect([bench.state.unleased, mayChange()]).toEqual([undefined, true]);
   });

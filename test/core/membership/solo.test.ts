@@ -4,7 +4,7 @@ import { raiseMembershipAlarm } from '../../../src/core/membership/alarm.js';
 import { mayBeServedElsewhere } from '../../../src/core/membership/node-view.js';
 import { nodeLostAt } from '../../../src/core/membership/proposal.js';
 import { makeClusterState, MembershipBench, makeVersion } from './bench.js';
-import { Arena } from './world.js';
+import { Arena } from './arena.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
@@ -69,7 +69,7 @@ describe.each([1, 2, 3])('two nodes with `quorum: none`, seed %i', (seed) => {
     expect(a).not.toBe(b);
     expect(a! % 2).not.toBe(b! % 2);
     const shared = (): boolean[] =>
-      arena.nodes.map(({ world, state }) => mayBeServedElsewhere(world, state, world.cluster.packages[0]!));
+      arena.nodes.map(({ env, state }) => mayBeServedElsewhere(env, state, env.cluster.packages[0]!));
     expect(shared()).toEqual([true, true]);
     arena.cut.clear();
     arena.runUntil(9000 + 250);
@@ -185,8 +185,8 @@ test.each([
   stand.setTime(1100).receiveHeader('beta', { term: 1, role: 'coordinator' }).receiveAppend('beta', 1, 1);
   stand.health.peers['beta']!.health = 'lost';
   stand.wakeUntil(targetAnswersAt).health.reaches = true;
-  const { world, state } = stand.wakeUntil(targetAnswersAt + 300);
+  const { env, state } = stand.wakeUntil(targetAnswersAt + 300);
   const { election } = state;
   if (election.role !== 'coordinator') throw new Error('alpha does not lead');
-  expect(nodeLostAt(world, state, election, 'beta') - election.since).toBeCloseTo(graceMs);
+  expect(nodeLostAt(env, state, election, 'beta') - election.since).toBeCloseTo(graceMs);
 });

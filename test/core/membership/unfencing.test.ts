@@ -78,14 +78,14 @@ describe('unfencing', () => {
     const manual = back({ state: 'done', by: 0 }, [fenceAgent('/sbin/first', { unfence: 'manual' })], false);
     expect(agentRuns(manual)).toEqual([]);
     const out: Action[] = [];
-    expect(member.unfenceNode(manual.world, manual.state, manual.now, 'beta', out)).toBeNull();
+    expect(member.unfenceNode(manual.env, manual.state, manual.now, 'beta', out)).toBeNull();
     expect(out.filter(({ kind }) => kind === 'run-agent')).toHaveLength(1);
   });
 
   test('C6c: a node that an operator unfenced gets time to boot, and is fenced sooner only if it came back and failed again', () => {
     const opened = (): MembershipBench => {
       const one = runWithSilentNode(finishAgent(runWithSilentNode(fencingFixture(), 1200), AGENT_SUCCEEDED), 1000);
-      expect(member.unfenceNode(one.world, one.state, one.now, 'beta', one.actions)).toBeNull();
+      expect(member.unfenceNode(one.env, one.state, one.now, 'beta', one.actions)).toBeNull();
       return runWithSilentNode(finishAgent(one, AGENT_SUCCEEDED), 3000);
     };
     const fences = (one: MembershipBench): string[] => fencingEvents(one).filter((word) => word === 'fencing begun');

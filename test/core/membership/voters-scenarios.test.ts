@@ -10,7 +10,7 @@ import { plantedBugs, type PlantedBug } from './planted-bugs.js';
 import type { SimNode } from './sim-node.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, makeVersion, voter } from './bench.js';
 import { isViolation } from './random-faults.js';
-import { Arena, type ArenaOptions, type ClusterMode } from './world.js';
+import { Arena, type ArenaOptions, type ClusterMode } from './arena.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 vi.mock('../../../src/core/membership/quorum.js', async (original) => {

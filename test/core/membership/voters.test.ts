@@ -10,7 +10,7 @@ import { ARBITER_VOTER_NAME } from '../../../src/core/membership/cluster-state.j
 import * as member from '../../../src/core/membership/member.js';
 import { desiredVoters } from '../../../src/core/membership/voters.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from './bench.js';
-import type { ClusterMode } from './world.js';
+import type { ClusterMode } from './arena.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
@@ -48,7 +48,7 @@ function wanted({
   const document: ClusterState = { ...makeClusterState(makeVersion(1, 1), {}, present) };
   document.orders = { ...document.orders, removedNodes: removed };
   const bench = new MembershipBench({ mode, record: { term: 1, document } });
-  const { state, world, now } = bench;
+  const { state, env, now } = bench;
   if (state.arbiter) Object.assign(state.arbiter, { storageId: arbiter, answeredAt: seenAt });
   for (const name of left)
     state.peers[name] = {
@@ -71,7 +71,7 @@ function wanted({
       ];
     }),
   );
-  return names(desiredVoters({ world, state, now }, { answered, since: now } as never));
+  return names(desiredVoters({ env, state, now }, { answered, since: now } as never));
 }
 
 describe('V1: choosing the voters', () => {
@@ -325,11 +325,11 @@ describe('V2, V3: timing and steps of a voter change', () => {
     expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
     expect(member.clusterState(bench.state)!.version).toEqual(makeVersion(2, 7));
     // From here on, only the new voters count.
-    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).toBeNull();
+    expect(member.changeableClusterState(bench.env, bench.state, bench.now)).toBeNull();
     bench.receiveAnswer('delta', 2, makeVersion(2, 7));
-    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).toBeNull();
+    expect(member.changeableClusterState(bench.env, bench.state, bench.now)).toBeNull();
     bench.receiveAnswer('beta', 2, makeVersion(2, 7));
-    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).not.toBeNull();
+    expect(member.changeableClusterState(bench.env, bench.state, bench.now)).not.toBeNull();
   });
 
   test('a candidate steps down when it receives a cluster state of its own term, because its votes were counted against different voters', () => {
@@ -368,9 +368,9 @@ describe('E2: a node that is not a voter in its own newest cluster state', () =>
     bench.receiveVoteReply('gamma', { term: 4 });
     expect(bench.role).toBe('coordinator');
     bench.receiveAnswer('beta', 1, makeVersion(4, 5));
-    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).toBeNull();
+    expect(member.changeableClusterState(bench.env, bench.state, bench.now)).toBeNull();
     bench.receiveAnswer('gamma', 1, makeVersion(4, 5));
-    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).not.toBeNull();
+    expect(member.changeableClusterState(bench.env, bench.state, bench.now)).not.toBeNull();
   });
 
   test('a non-voter waits for the nodes that have the newest cluster state, and reports that in its status', () => {
@@ -379,7 +379,7 @@ describe('E2: a node that is not a voter in its own newest cluster state', () =>
       record: { term: 3, document: makeClusterState(makeVersion(3, 4), {}, ['beta']) },
     });
     bench.wakeUntil(2500);
-    const { membership } = member.status(bench.world, bench.state, bench.now);
+    const { membership } = member.status(bench.env, bench.state, bench.now);
     expect(membership).toMatchObject({
       waiting: 'waiting for beta, because only beta has the latest cluster state',
       hasVote: false,
@@ -394,13 +394,13 @@ describe('switching from quorum: none to voters', () => {
     const bench = new MembershipBench({ mode: 'a2', record: { term: 4, document: alone() } });
     bench.wakeUntil(4000);
     expect(bench.role).toBe('follower');
-    expect(member.status(bench.world, bench.state, bench.now).membership?.waiting).toMatch(/^waiting for an operator/);
+    expect(member.status(bench.env, bench.state, bench.now).membership?.waiting).toMatch(/^waiting for an operator/);
   });
 
   test("P3: after running with `quorum: none`, an operator can force the cluster to continue from one node's state", () => {
     const bench = new MembershipBench({ mode: 'a2', record: { term: 4, document: alone() } });
     bench.setTime(2000).receiveHeader('beta', { term: 3, version: makeVersion(3, 2) });
-    expect(member.forceStartCluster(bench.world, bench.state, bench.now, false, [])).toBeNull();
+    expect(member.forceStartCluster(bench.env, bench.state, bench.now, false, [])).toBeNull();
     const document = member.clusterState(bench.state)!;
     expect(document).toMatchObject({
       version: makeVersion(1004, 0),

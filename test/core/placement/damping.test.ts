@@ -108,7 +108,7 @@ describe('failover damping', () => {
   test('a delayed failover raises one alarm about the delay and another about the failure', () => {
     const setup = { ...failedOn('alpha'), ...after(2500) };
     const context = {
-      world: { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {} },
+      env: { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {} },
       state: { alarms: {} },
       now: NOW,
       out: [],

@@ -78,8 +78,8 @@ describe('placement by priority', () => {
 
   test('the wait before the first placement raises no alarm, because keepalived may be serving the addresses', () => {
     const waiting = { ...setup([1, null, 0]), young: /unknown/ };
-    const world = { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {} };
-    const context = { world, state: { alarms: {} }, now: 0, out: [] } as unknown as PlacementStageContext;
+    const env = { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {} };
+    const context = { env, state: { alarms: {} }, now: 0, out: [] } as unknown as PlacementStageContext;
     updatePackageAlarms(context, makeSnapshot(waiting), decidePlacementFor(waiting));
     expect(context.state.alarms).toEqual({});
     const overdue = setup([1, null, 0]);

@@ -31,7 +31,7 @@ async function startCluster({ web, cache }: Partial<Record<Name, object>> = {}, 
           record(`${news.order} to ${news.to}`);
           const ms = takesMs.get(`${node} ${action.package}`) ?? 0;
           if (ms === Infinity) continue;
-          lab.network.world.clock.after(ms, () => {
+          lab.network.sim.clock.after(ms, () => {
             record('ready');
             daemon(node).handleListenersInput({ kind: 'listeners-ready', warning: news.warning, lateMs: null });
           });

@@ -15,7 +15,7 @@ import { initializePackageJobs } from '../../../src/core/takeover/floating/job.j
 import { initialTakeoverState, type TakeoverState } from '../../../src/core/takeover/state.js';
 import { nextTakeoverStepAt, runTakeoverStep } from '../../../src/core/takeover/step.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
-import type { NodeContext } from '../../../src/core/world.js';
+import type { NodeEnvironment } from '../../../src/core/environment.js';
 import { KernelError, ModelKernel } from './model-kernel.js';
 
 export const SETTINGS_AT_BOOT: Record<string, string> = {
@@ -76,7 +76,7 @@ export function makeBenchCluster({
 }
 
 /** Returns the `SimulationEnvironment` of the first node in that configuration. */
-export function makeBenchWorld(file: Cluster): NodeContext {
+export function makeBenchWorld(file: Cluster): NodeEnvironment {
   return {
     cluster: file,
     self: file.nodes[0]!,
@@ -95,10 +95,10 @@ export function makeBenchWorld(file: Cluster): NodeContext {
   };
 }
 
-/** Records a host observation in `world`, as the node does before any stage handles the input. */
-export function recordHostObservation(world: NodeContext, input: Input): void {
+/** Records a host observation in `env`, as the node does before any stage handles the input. */
+export function recordHostObservation(env: NodeEnvironment, input: Input): void {
   if (input.kind !== 'host-observed') return;
-  const host = world.host as Record<string, unknown>;
+  const host = env.host as Record<string, unknown>;
   for (const nic of input.missing) delete host[nic];
   for (const seen of input.nics) host[seen.nic] = seen;
 }
@@ -159,7 +159,7 @@ export function makeTypicalKernel(): ModelKernel {
 export class TakeoverBench {
   now: Ms = 10_000;
   state: TakeoverState;
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly verdicts: Record<string, NicHealthVerdict> = {};
   readonly journal: JournalEntry[] = [];
   readonly answers: Record<number, OperatorAnswer> = {};
@@ -183,10 +183,10 @@ export class TakeoverBench {
     readonly options: TakeoverBenchOptions = {},
   ) {
     const file = makeBenchCluster(options);
-    this.world = makeBenchWorld(file);
-    initializePackageJobs(this.world, this.now);
+    this.env = makeBenchWorld(file);
+    initializePackageJobs(this.env, this.now);
     for (const nic of ['eth0', 'eth1', 'eth2']) this.health(nic, 'up');
-    this.state = initialTakeoverState(this.world, this.now);
+    this.state = initialTakeoverState(this.env, this.now);
   }
 
   health(nic: string, health: NicHealth, reason?: HealthReason, holdUntil: Ms = -1e15): void {
@@ -201,9 +201,9 @@ export class TakeoverBench {
 
   /** Starts a new run of the daemon on the state that the previous run left behind. */
   start(): this {
-    this.state = initialTakeoverState(this.world, this.now);
+    this.state = initialTakeoverState(this.env, this.now);
     this.exited = null;
-    for (const nic of Object.keys(this.world.host)) delete (this.world.host as Record<string, unknown>)[nic];
+    for (const nic of Object.keys(this.env.host)) delete (this.env.host as Record<string, unknown>)[nic];
     const { switch: left, ledger } = this.run;
     const run =
       left === undefined
@@ -242,22 +242,22 @@ export class TakeoverBench {
   pass(ms: Ms): void {
     const until = this.now + ms;
     for (let i = 0; i < 10_000; i++) {
-      const at = nextTakeoverStepAt(this.world, this.state);
+      const at = nextTakeoverStepAt(this.env, this.state);
       if (at > until) break;
       if (at < this.now) throw new Error(`deadline ${at} is behind ${this.now}`);
       this.now = Math.max(at, this.now);
       this.handleInput({ kind: 'woke' });
     }
-    if (nextTakeoverStepAt(this.world, this.state) <= this.now) throw new Error('the deadline does not move');
+    if (nextTakeoverStepAt(this.env, this.state) <= this.now) throw new Error('the deadline does not move');
     this.now = until;
   }
 
   handleInput(input: Input): void {
     const actions: Action[] = [];
-    recordHostObservation(this.world, input);
+    recordHostObservation(this.env, input);
     runTakeoverStep(
       {
-        world: this.world,
+        env: this.env,
         state: this.state,
         now: this.now,
         verdict: (nic) => this.verdicts[nic]!,

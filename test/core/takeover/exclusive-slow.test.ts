@@ -146,7 +146,7 @@ test('a node that becomes coordinator while fenced from storage unfences itself'
   }
   await it.heal('fence-fail storage');
   await it.wait(7000);
-  expect([await coordinator(), it.lab.network.world.storage.reaches('alpha')]).toEqual(['alpha', true]);
+  expect([await coordinator(), it.lab.network.sim.storage.reaches('alpha')]).toEqual(['alpha', true]);
 });
 
 test.each([

@@ -37,7 +37,7 @@ export async function startProgramLab(web: object, extraSetup = {}) {
   });
   const lab = new SimulatorLab();
   await lab.build(scenario);
-  lab.network.world.storage.onHarm = (text) => expect.fail(text);
+  lab.network.sim.storage.onHarm = (text) => expect.fail(text);
   const ran: (RunProgramAction & { node: string; hasAddress: boolean; answers: boolean })[] = [];
   for (const node of NODES) {
     const host = lab.network.hosts.get(node)!;
@@ -68,7 +68,7 @@ export async function startProgramLab(web: object, extraSetup = {}) {
     operate: (command: string, node = 'gamma') => lab.runCommand(node, command.split(' ')),
     alarms: async (node = 'gamma') =>
       (await lab.status(node))!.alarms.map(({ what, text }) => `${what}: ${text}`).join('\n'),
-    mounted: () => lab.network.world.storage.users('web').join(),
+    mounted: () => lab.network.sim.storage.users('web').join(),
     holder: () => lab.currentOwner(ADDRESS.address),
     living: () => Promise.all(NODES.map((node) => lab.programs(node, 'web'))),
     web: async (node = 'gamma') => (await lab.status(node))!.packages[0]!,

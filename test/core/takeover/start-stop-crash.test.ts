@@ -128,7 +128,7 @@ describe('restart', () => {
       const bench = new TakeoverBench().start();
       bench.carrier('eth0', false);
       const left = bench.run;
-      bench.state = initialTakeoverState(bench.world, bench.now);
+      bench.state = initialTakeoverState(bench.env, bench.now);
       bench.exited = null;
       bench.handleInput({
         kind: 'started',

@@ -4,7 +4,7 @@ import type { Fault } from '../../../drivers/scenario/fault.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { HookState } from '../../../src/config/model/hook.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import type { LocalPackageState } from '../../../src/core/world.js';
+import type { LocalPackageState } from '../../../src/core/environment.js';
 import type { ObservedNode } from '../../../src/daemon/hooks/hook-state.js';
 import type { Node } from '../../../src/core/node.js';
 import { HookObserver } from '../../../src/daemon/hooks/hook-observer.js';

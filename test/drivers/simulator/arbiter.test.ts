@@ -23,13 +23,13 @@ const RECORD: ArbiterRecord = {
   beat: 0,
 };
 
-let world: SimulationEnvironment;
+let sim: SimulationEnvironment;
 let node: Host;
 let arbiter: Arbiter;
 let calls: SimulatedEtcdClient;
 
 function createHost(name: string, n: number, bridge: Bridge): Host {
-  const host = new Host(world, name);
+  const host = new Host(sim, name);
   const nic = host.plug('eth0', `02:00:00:00:00:0${n}`, bridge.port(), false);
   addAddress(host, nic, { family: 4, local: `10.77.0.${n}`, prefixLength: 24, scope: 0, flags: 0 });
   return host;
@@ -38,13 +38,13 @@ function createHost(name: string, n: number, bridge: Bridge): Host {
 function ask(request: ArbiterRequest): ArbiterAnswer {
   let answer: ArbiterAnswer | undefined;
   calls.ask(request, WITHIN_MS, (given) => (answer = given));
-  world.clock.runUntil(world.clock.now + WITHIN_MS + 1);
+  sim.clock.runUntil(sim.clock.now + WITHIN_MS + 1);
   return answer!;
 }
 
 beforeEach(() => {
-  world = new SimulationEnvironment(1);
-  const bridge = new Bridge(world, 'sw');
+  sim = new SimulationEnvironment(1);
+  const bridge = new Bridge(sim, 'sw');
   node = createHost('alpha', 1, bridge);
   arbiter = new Arbiter(createHost('etcd', 9, bridge));
   calls = new SimulatedEtcdClient(node, '10.77.0.9', 'alpha 1');
@@ -75,7 +75,7 @@ test('a request to a frozen simulated etcd times out as unknown, and is applied 
   expect(ask({ ask: 'create', record: RECORD })).toMatchObject({ outcome: 'unknown' });
   expect(arbiter.record).toBeNull();
   arbiter.thaw();
-  world.clock.runUntil(world.clock.now + 50);
+  sim.clock.runUntil(sim.clock.now + 50);
   expect(arbiter.record).toEqual(RECORD);
 });
 

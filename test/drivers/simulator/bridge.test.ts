@@ -13,10 +13,10 @@ class Plug implements CableEnd {
   readonly port: Port;
   carrier = false;
 
-  constructor(world: SimulationEnvironment, bridge: Bridge, mac: string) {
+  constructor(sim: SimulationEnvironment, bridge: Bridge, mac: string) {
     this.mac = mac;
     this.port = bridge.port();
-    this.cable = new Cable(world, mac, this, this.port);
+    this.cable = new Cable(sim, mac, this, this.port);
     this.port.cable = this.cable;
     this.cable.updateCarrier();
   }
@@ -38,7 +38,7 @@ class Plug implements CableEnd {
   }
 }
 
-let world: SimulationEnvironment;
+let sim: SimulationEnvironment;
 let left: Bridge;
 let right: Bridge;
 let cable: Cable;
@@ -48,13 +48,13 @@ let c: Plug;
 
 /** Connects `a` and `b` to the left switch and `c` to the right one, with a trunk between the switches. */
 beforeEach(() => {
-  world = new SimulationEnvironment(1);
-  left = new Bridge(world, 'left');
-  right = new Bridge(world, 'right');
-  cable = connectBridgesWithTrunk(world, left, right);
-  a = new Plug(world, left, '02:00:00:00:00:0a');
-  b = new Plug(world, left, '02:00:00:00:00:0b');
-  c = new Plug(world, right, '02:00:00:00:00:0c');
+  sim = new SimulationEnvironment(1);
+  left = new Bridge(sim, 'left');
+  right = new Bridge(sim, 'right');
+  cable = connectBridgesWithTrunk(sim, left, right);
+  a = new Plug(sim, left, '02:00:00:00:00:0a');
+  b = new Plug(sim, left, '02:00:00:00:00:0b');
+  c = new Plug(sim, right, '02:00:00:00:00:0c');
 });
 
 describe('MAC learning (IEEE 802.1Q, 8.7 and 8.8)', () => {
@@ -99,10 +99,10 @@ describe('MAC learning (IEEE 802.1Q, 8.7 and 8.8)', () => {
 
   test('the simulated bridge floods frames again after a MAC table entry has aged out', () => {
     b.sendTo(BROADCAST_MAC);
-    world.clock.runUntil(299_000);
+    sim.clock.runUntil(299_000);
     a.sendTo(b.mac);
     expect(c.received.filter((frame) => frame.startsWith(a.mac))).toEqual([]);
-    world.clock.runUntil(301_000);
+    sim.clock.runUntil(301_000);
     a.sendTo(b.mac);
     expect(c.received.filter((frame) => frame.startsWith(a.mac))).toHaveLength(1);
   });
@@ -156,7 +156,7 @@ describe('switch and cable faults', () => {
   });
 
   test('a switching loop does not hang the simulation', () => {
-    connectBridgesWithTrunk(world, left, right);
+    connectBridgesWithTrunk(sim, left, right);
     a.sendTo(BROADCAST_MAC);
     expect(b.received.length).toBeGreaterThan(0);
   });
@@ -168,7 +168,7 @@ describe('switch and cable faults', () => {
       a.cable.send(a, { destination: b.mac, source: a.mac, etherType: 0x0800, bytes: new Uint8Array(0), ...more }, 0);
     const before = b.received.length;
     left.replay();
-    world.clock.runUntil(10);
+    sim.clock.runUntil(10);
     expect([before, b.received.length - before]).toEqual([4, 2]);
   });
 });

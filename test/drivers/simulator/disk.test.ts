@@ -6,7 +6,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { SimulatedStateDisk } from '../../../drivers/simulator/disk.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 
-let world: SimulationEnvironment;
+let sim: SimulationEnvironment;
 let disk: SimulatedStateDisk;
 let told: [number, string?][];
 
@@ -15,8 +15,8 @@ function write(id: number): void {
 }
 
 function fresh(seed: number): void {
-  world = new SimulationEnvironment(seed);
-  disk = new SimulatedStateDisk(world, world.random.stream('disk'));
+  sim = new SimulationEnvironment(seed);
+  disk = new SimulatedStateDisk(sim, sim.random.stream('disk'));
   told = [];
 }
 
@@ -26,7 +26,7 @@ test('the simulated disk acknowledges a write once it is synced, and the record 
   expect(disk.read()).toEqual({ durable: null, damaged: false });
   write(1);
   expect(disk.read().durable).toBeNull();
-  world.clock.runUntil(10);
+  sim.clock.runUntil(10);
   expect(told).toEqual([[1]]);
   disk.crash();
   expect(disk.read().durable).toEqual({ id: 1 });
@@ -34,7 +34,7 @@ test('the simulated disk acknowledges a write once it is synced, and the record 
 
 test('the simulated disk writes only the newest of several queued records', () => {
   for (const id of [1, 2, 3]) write(id);
-  world.clock.runUntil(20);
+  sim.clock.runUntil(20);
   expect(told).toEqual([[1], [3]]);
 });
 
@@ -43,11 +43,11 @@ test('after a crash, the write in progress may or may not be on the disk, and a 
   for (let seed = 1; seed <= 40; seed++) {
     fresh(seed);
     write(1);
-    world.clock.runUntil(10);
+    sim.clock.runUntil(10);
     write(2);
     write(3);
     disk.crash();
-    world.clock.runUntil(50);
+    sim.clock.runUntil(50);
     expect(told).toEqual([[1]]);
     found.add((disk.read().durable as { id: number }).id);
   }
@@ -56,10 +56,10 @@ test('after a crash, the write in progress may or may not be on the disk, and a 
 
 test('a full simulated disk rejects writes and keeps its record, a damaged one reports damage, and a lost one is empty', () => {
   write(1);
-  world.clock.runUntil(10);
+  sim.clock.runUntil(10);
   disk.refusal = { code: 'ENOSPC', text: 'No space left on device' };
   write(2);
-  world.clock.runUntil(20);
+  sim.clock.runUntil(20);
   expect(told).toEqual([[1], [2, 'ENOSPC']]);
   expect(disk.read().durable).toEqual({ id: 1 });
   disk.damage();

@@ -17,7 +17,7 @@ import type { Address, Input, Ms } from '../../../src/core/input.js';
 const ADDRESS: Address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0 };
 const OFFSET_MS = 5000;
 
-let world: SimulationEnvironment;
+let sim: SimulationEnvironment;
 let bridge: Bridge;
 let host: Host;
 let eth0: Nic;
@@ -28,14 +28,14 @@ let seen: { at: Ms; input: Input }[];
 let killedAt: number;
 
 function setUpHost(physical: boolean): void {
-  world = new SimulationEnvironment(1);
-  bridge = new Bridge(world, 'sw');
-  host = new Host(world, 'alpha');
+  sim = new SimulationEnvironment(1);
+  bridge = new Bridge(sim, 'sw');
+  host = new Host(sim, 'alpha');
   eth0 = host.plug('eth0', '02:00:00:00:00:01', bridge.port(), physical);
   host.plug('eth1', '02:00:00:00:00:02', bridge.port(), physical);
-  world.clock.runUntil(3000);
+  sim.clock.runUntil(3000);
   runDirectory = {};
-  disk = new SimulatedStateDisk(world, world.random.stream('disk'));
+  disk = new SimulatedStateDisk(sim, sim.random.stream('disk'));
   killedAt = Infinity;
   open();
 }
@@ -46,7 +46,7 @@ function open(also: (input: Input) => void = () => {}): void {
     host,
     nics: ['eth0', 'eth1'],
     timing: TIMING_PROFILES.default,
-    random: world.random.stream('driver'),
+    random: sim.random.stream('driver'),
     runDirectory,
     macvlans: [],
     disk,
@@ -61,7 +61,7 @@ function open(also: (input: Input) => void = () => {}): void {
     made: () => {},
   });
   driver.start((input) => {
-    seen.push({ at: world.clock.now, input });
+    seen.push({ at: sim.clock.now, input });
     also(input);
   });
 }
@@ -91,7 +91,7 @@ test("the simulator driver first delivers `started`, then an observation of the 
 });
 
 test('the simulator driver reads the packet counters once per poll interval', () => {
-  world.clock.runUntil(4000);
+  sim.clock.runUntil(4000);
   const counted = seen.filter(({ input }) => input.kind === 'counters-read');
   expect(counted.map(({ at }) => at)).toEqual([3200, 3400, 3600, 3800, 4000]);
 });
@@ -103,21 +103,21 @@ test('the simulator driver reports a neighbor when its MAC is learned or changes
         ? input.nics.flatMap((nic) => nic.neighbours.map(({ mac, state }) => `${mac} ${state}`))
         : [],
     );
-  world.clock.runUntil(3100);
+  sim.clock.runUntil(3100);
   host.neighbours.set('eth0', '10.77.0.9', '02:00:00:00:00:09', NUD.reachable);
-  world.clock.runUntil(60_000);
+  sim.clock.runUntil(60_000);
   expect(host.neighbours.of('eth0', '10.77.0.9')?.state).toBe(NUD.stale);
   expect(told()).toEqual([`02:00:00:00:00:09 ${NUD.stale}`]);
   host.neighbours.set('eth0', '10.77.0.9', '02:00:00:00:00:0a', NUD.stale);
-  world.clock.runUntil(61_000);
+  sim.clock.runUntil(61_000);
   expect(told().slice(1)).toEqual([`02:00:00:00:00:0a ${NUD.stale}`]);
 });
 
 describe('a cut cable in the simulator', () => {
   test('a cut cable is detected at the next `carrierPoll` tick, and appears in a host observation within milliseconds', () => {
-    world.clock.runUntil(3107);
+    sim.clock.runUntil(3107);
     eth0.cable!.cut = true;
-    world.clock.runUntil(3150);
+    sim.clock.runUntil(3150);
     const after = since(3107);
     const changed = after.find(({ input }) => input.kind === 'carrier-changed');
     expect(changed).toEqual({ at: 3120, input: { kind: 'carrier-changed', nic: 'eth0', state: 'down' } });
@@ -128,13 +128,13 @@ describe('a cut cable in the simulator', () => {
 
   test('on a simulated physical NIC, a second link event within a second is delayed, but carrier polling detects each change promptly', () => {
     setUpHost(true);
-    world.clock.runUntil(5007);
+    sim.clock.runUntil(5007);
     eth0.cable!.cut = true;
-    world.clock.runUntil(5100);
+    sim.clock.runUntil(5100);
     eth0.cable!.cut = false;
-    world.clock.runUntil(5207);
+    sim.clock.runUntil(5207);
     eth0.cable!.cut = true;
-    world.clock.runUntil(7000);
+    sim.clock.runUntil(7000);
     const carriers = since(5000).flatMap(({ at, input }) =>
       input.kind === 'carrier-changed' ? [[at, input.state]] : [],
     );
@@ -153,7 +153,7 @@ describe('a cut cable in the simulator', () => {
 
 test('the simulator driver reports a deleted NIC as missing, and as up once it is recreated', () => {
   host.unplug('eth1');
-  world.clock.runUntil(3050);
+  sim.clock.runUntil(3050);
   expect(since(3000).map(({ input }) => input)).toEqual(
     expect.arrayContaining([
       { kind: 'carrier-changed', nic: 'eth1', state: 'missing' },
@@ -161,7 +161,7 @@ test('the simulator driver reports a deleted NIC as missing, and as up once it i
     ]),
   );
   host.plug('eth1', '02:00:00:00:00:02', bridge.port(), false);
-  world.clock.runUntil(3100);
+  sim.clock.runUntil(3100);
   expect(kinds().at(-1)).toBe('eth1 up');
 });
 
@@ -174,7 +174,7 @@ describe('the simulated netlink worker', () => {
 
   test('the simulated netlink worker performs the steps in order, reports completion, and then reports the changed NICs', () => {
     driver.perform([{ kind: 'change-host', id: 7, steps, record: { ledger: { mine: 1 } } }]);
-    world.clock.runUntil(3005);
+    sim.clock.runUntil(3005);
     const after = since(3000).map(({ input }) => input);
     const at = after.findIndex((input) => input.kind === 'host-changed');
     expect(after[at]).toEqual({ kind: 'host-changed', id: 7, undone: false });
@@ -195,7 +195,7 @@ describe('the simulated netlink worker', () => {
   test('the simulated netlink worker treats a step that is already applied as successful', () => {
     driver.perform([{ kind: 'change-host', id: 1, steps: [...steps, ...steps] }]);
     driver.perform([{ kind: 'change-host', id: 2, steps: [{ do: 'delete-address', nic: 'eth0', address: ADDRESS }] }]);
-    world.clock.runUntil(3010);
+    sim.clock.runUntil(3010);
     expect(seen.filter(({ input }) => input.kind === 'host-changed' && input.failed)).toEqual([]);
   });
 
@@ -221,7 +221,7 @@ describe('the simulated netlink worker', () => {
       { do: 'delete-route', route: gateway.route },
     ];
     driver.perform([{ kind: 'change-host', id: 3, steps: [steps[0]!, steps[1]!, gateway], undo }]);
-    world.clock.runUntil(3010);
+    sim.clock.runUntil(3010);
     const changed = seen.find(({ input }) => input.kind === 'host-changed')!.input;
     expect(changed).toEqual({
       kind: 'host-changed',
@@ -235,7 +235,7 @@ describe('the simulated netlink worker', () => {
   test('a daemon killed before its second host change leaves the first change and its record in place, and reports no completion', () => {
     killedAt = 2;
     driver.perform([{ kind: 'change-host', id: 3, steps, record: { switch: { to: 'eth1' } } }]);
-    world.clock.runUntil(3500);
+    sim.clock.runUntil(3500);
     expect(host.owns('10.77.0.1')).toBe(true);
     expect(host.sysctl('ipv4/conf', 'eth1', 'arp_ignore')).toBe('0');
     expect(kinds()).not.toContain('host-changed');
@@ -245,7 +245,7 @@ describe('the simulated netlink worker', () => {
 
   test('multicast group memberships end when the simulated daemon exits', () => {
     driver.perform([{ kind: 'change-host', id: 1, steps }]);
-    world.clock.runUntil(3010);
+    sim.clock.runUntil(3010);
     expect(host.nics.get('eth1')!.joined('239.1.1.1')).toBe(true);
     driver.end();
     expect(host.nics.get('eth1')!.joined('239.1.1.1')).toBe(false);
@@ -256,7 +256,7 @@ describe('timers and freezes in the simulator driver', () => {
   test('the simulator driver wakes the daemon once, at or shortly after the deadline and never before it', () => {
     driver.wakeAt(3050 + OFFSET_MS);
     driver.wakeAt(3050 + OFFSET_MS);
-    world.clock.runUntil(3150);
+    sim.clock.runUntil(3150);
     const woke = seen.filter(({ input }) => input.kind === 'woke');
     expect(woke).toHaveLength(1);
     expect(woke[0]!.at).toBeGreaterThanOrEqual(3050);
@@ -267,18 +267,18 @@ describe('timers and freezes in the simulator driver', () => {
     driver.wakeAt(3050 + OFFSET_MS);
     driver.wakeAt(3100 + OFFSET_MS);
     driver.wakeAt(Infinity);
-    world.clock.runUntil(3150);
+    sim.clock.runUntil(3150);
     expect(kinds()).not.toContain('woke');
   });
 
   test('after a freeze, the driver delivers the stall first, then timer inputs, then queued socket data, then the wake-up', () => {
     driver.wakeAt(3050 + OFFSET_MS);
-    world.clock.runUntil(3010);
+    sim.clock.runUntil(3010);
     driver.freeze();
     host.nics.get('eth1')!.transmitBytes(gratuitousArpRequest('02:00:00:00:00:02', '10.77.0.9'));
-    world.clock.runUntil(3300);
+    sim.clock.runUntil(3300);
     eth0.cable!.cut = true;
-    world.clock.runUntil(4010);
+    sim.clock.runUntil(4010);
     expect(since(3010)).toEqual([]);
     driver.thaw();
     expect(kinds().slice(-6)).toEqual([
@@ -300,35 +300,35 @@ describe('timers and freezes in the simulator driver', () => {
     open((input) => {
       if (input.kind === 'carrier-changed' && seen.length < 4) driver.freeze();
     });
-    world.clock.runUntil(3010);
+    sim.clock.runUntil(3010);
     cable.cut = false;
-    world.clock.runUntil(3200);
+    sim.clock.runUntil(3200);
     driver.thaw();
-    world.clock.runUntil(3300);
+    sim.clock.runUntil(3300);
     expect(kinds().filter((kind) => kind.startsWith('eth1'))).toEqual(['eth1 up']);
   });
 
   test('the simulated netlink worker makes no changes while the daemon is frozen', () => {
     driver.freeze();
     driver.perform([{ kind: 'change-host', id: 1, steps: [{ do: 'add-address', nic: 'eth1', address: ADDRESS }] }]);
-    world.clock.runUntil(3500);
+    sim.clock.runUntil(3500);
     expect(host.owns('10.77.0.1')).toBe(false);
     driver.thaw();
-    world.clock.runUntil(3510);
+    sim.clock.runUntil(3510);
     expect(host.owns('10.77.0.1')).toBe(true);
   });
 });
 
 test('a ping to an on-link target is answered only if the sending NIC has an address', () => {
-  const target = new Host(world, 'target');
+  const target = new Host(sim, 'target');
   const nic = target.plug('eth0', '02:00:00:00:00:fe', bridge.port(), false);
   addAddress(target, nic, { ...ADDRESS, local: '10.77.0.254' });
   driver.perform([{ kind: 'send-echo', nic: 'eth0', target: '10.77.0.254' }]);
-  world.clock.runUntil(3050);
+  sim.clock.runUntil(3050);
   expect(kinds()).not.toContain('echo-answered');
   addAddress(host, eth0, ADDRESS);
   driver.perform([{ kind: 'send-echo', nic: 'eth0', target: '10.77.0.254' }]);
-  world.clock.runUntil(3100);
+  sim.clock.runUntil(3100);
   expect(seen.find(({ input }) => input.kind === 'echo-answered')!.input).toEqual({
     kind: 'echo-answered',
     nic: 'eth0',

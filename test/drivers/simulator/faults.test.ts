@@ -46,7 +46,7 @@ function sendAndCollect(nic: 'eth0' | 'hb0', count: number, from: Host = alpha, 
   };
   const net = nic === 'eth0' ? '10.77.0' : '10.78.0';
   const n = (host: Host): number => ['alpha', 'beta', 'gamma'].indexOf(host.name) + 1;
-  const { clock } = lab.network.world;
+  const { clock } = lab.network.sim;
   for (let i = 0; i < count; i++) {
     clock.after(i, () =>
       from.sendDatagram(nic, {

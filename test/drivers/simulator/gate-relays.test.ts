@@ -13,7 +13,7 @@ import type { DrainAction, GateRelay } from '../../../src/core/relay.js';
 const VIP = '10.77.0.100';
 const LEASE_MS: Ms = 2000;
 
-let world: SimulationEnvironment;
+let sim: SimulationEnvironment;
 let source: Host;
 let destination: Host;
 let client: Host;
@@ -26,7 +26,7 @@ let accepting: Set<string>;
 const macOf = (host: Host): string => `02:00:00:00:00:0${[source, destination].indexOf(host) + 1}`;
 
 function createHost(name: string, n: number, bridge: Bridge): Host {
-  const host = new Host(world, name);
+  const host = new Host(sim, name);
   const nic = host.plug('eth0', `02:00:00:00:00:0${n}`, bridge.port(), false);
   addAddress(host, nic, { family: 4, local: `10.77.0.${n}`, prefixLength: 24, scope: 0, flags: 0 });
   return host;
@@ -36,7 +36,7 @@ function createWorker(host: Host): SimulatedGateWorker {
   addAddress(host, host.nics.get('eth0')!, { family: 4, local: VIP, prefixLength: 32, scope: 0, flags: 0 });
   return new SimulatedGateWorker({
     host,
-    random: world.random.stream(host.name),
+    random: sim.random.stream(host.name),
     floating: [VIP],
     tokenMs: 100,
     now: () => host.clock.now,
@@ -48,7 +48,7 @@ function createWorker(host: Host): SimulatedGateWorker {
 
 function run(ms: Ms): void {
   accepting = new Set();
-  world.clock.runUntil(world.clock.now + ms);
+  sim.clock.runUntil(sim.clock.now + ms);
 }
 
 function write(host: Host, step: GateRelay['step'] | 'held', drains = false): void {
@@ -76,15 +76,15 @@ function countConnections(does: DrainAction['does']): number {
 const servers = (): (string | undefined)[] => [...load.sessions.values()].map(({ server }) => server?.name).sort();
 
 beforeEach(() => {
-  world = new SimulationEnvironment(3);
-  const bridge = new Bridge(world, 'switch');
+  sim = new SimulationEnvironment(3);
+  const bridge = new Bridge(sim, 'switch');
   source = createHost('alpha', 1, bridge);
   destination = createHost('beta', 2, bridge);
   client = createHost('client', 3, bridge);
   outcomes = [];
   workers = new Map([source, destination].map((host) => [host, createWorker(host)]));
   load = new ClientLoad(client, new Map([source, destination].map((host) => [host.name, host])));
-  world.onTraffic = (event) => {
+  sim.onTraffic = (event) => {
     if (event.kind === 'accepted' && event.host !== 'client') accepting.add(event.host);
   };
   run(3000);

@@ -15,7 +15,7 @@ const TOKEN_MS = 20;
 /** Allows for expiry being a few milliseconds late, and for a delayed commit. */
 const SLACK_MS = 100;
 
-let world: SimulationEnvironment;
+let sim: SimulationEnvironment;
 let host: Host;
 let other: Host;
 let nic: Nic;
@@ -26,7 +26,7 @@ let lost: string[];
 let pauses: Ms[];
 
 function createHost(name: string, n: number, bridge: Bridge): Host {
-  const raised = new Host(world, name);
+  const raised = new Host(sim, name);
   const plugged = raised.plug('eth0', `02:00:00:00:00:0${n}`, bridge.port(), false);
   addAddress(raised, plugged, { family: 4, local: `10.77.0.${n}`, prefixLength: 24, scope: 0, flags: 0 });
   return raised;
@@ -49,35 +49,35 @@ function answers(): boolean {
     trace: { answered: () => (answered = true), chance: null, counted: [] },
   };
   other.send(packet, other.nics.get('eth0'));
-  world.clock.runUntil(world.clock.now + 1);
+  sim.clock.runUntil(sim.clock.now + 1);
   other.send(packet, other.nics.get('eth0'));
-  world.clock.runUntil(world.clock.now + 1);
+  sim.clock.runUntil(sim.clock.now + 1);
   return answered;
 }
 
 beforeEach(() => {
-  world = new SimulationEnvironment(3);
-  const bridge = new Bridge(world, 'sw');
+  sim = new SimulationEnvironment(3);
+  const bridge = new Bridge(sim, 'sw');
   host = createHost('alpha', 1, bridge);
   other = createHost('beta', 2, bridge);
   nic = host.nics.get('eth0')!;
-  world.clock.runUntil(3000);
+  sim.clock.runUntil(3000);
   written = [];
   lost = [];
   pauses = [];
   writer = new SimulatedGateWorker({
     host,
-    random: world.random.stream('hand'),
+    random: sim.random.stream('hand'),
     floating: [FLOATING, FLOATING6],
     tokenMs: TOKEN_MS,
     now: () => host.clock.now,
-    written: (id, outcome) => written.push({ id, outcome, at: world.clock.now }),
+    written: (id, outcome) => written.push({ id, outcome, at: sim.clock.now }),
     lost: ({ text }) => lost.push(text),
     mayPause: () => {
       const ms = pauses.shift() ?? 0;
       if (ms === 0) return;
       writer.freeze();
-      world.clock.after(ms, () => writer.thaw());
+      sim.clock.after(ms, () => writer.thaw());
     },
   });
 });
@@ -92,10 +92,10 @@ describe('traffic through the simulated gate', () => {
   test('G1: with a lease, the simulated firewall passes only the floating addresses that the node owns', () => {
     addFloatingAddresses();
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING6], leaseEnd: 4000 });
-    world.clock.runUntil(3100);
+    sim.clock.runUntil(3100);
     expect(answers()).toBe(false);
     writer.post({ kind: 'write-gate', id: 2, held: [FLOATING, FLOATING6], leaseEnd: 4000 });
-    world.clock.runUntil(3200);
+    sim.clock.runUntil(3200);
     expect(answers()).toBe(true);
     expect(host.gate.allowsAddress(FLOATING6)).toBe(true);
   });
@@ -105,10 +105,10 @@ describe('traffic through the simulated gate', () => {
     host.clock.drift(-100_000);
     const leaseEnd = host.clock.now + 900;
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd });
-    const closedBy = host.clock.toWorldTime(leaseEnd + 15);
-    world.clock.runUntil(closedBy - 60);
+    const closedBy = host.clock.toSimulationTime(leaseEnd + 15);
+    sim.clock.runUntil(closedBy - 60);
     expect(host.gate.allowsAddress(FLOATING)).toBe(true);
-    world.clock.runUntil(closedBy);
+    sim.clock.runUntil(closedBy);
     expect(host.gate.allowsAddress(FLOATING)).toBe(false);
     expect(closedBy).toBeGreaterThan(4000);
   });
@@ -128,13 +128,13 @@ describe('traffic through the simulated gate', () => {
 describe('the arm, check and act steps of a gate write', () => {
   test('G2 to G4: a firewall update with a valid lease is applied and reported as successful', () => {
     writer.post({ kind: 'write-gate', id: 7, held: [FLOATING], leaseEnd: 4000 });
-    world.clock.runUntil(3000 + SLACK_MS);
+    sim.clock.runUntil(3000 + SLACK_MS);
     expect(written.map(({ id, outcome }) => ({ id, outcome }))).toEqual([{ id: 7, outcome: { ok: true } }]);
   });
 
   test('G3: a firewall update allows no virtual IP if the remaining lease is no longer than the time that the update may take', () => {
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3000 + TOKEN_MS });
-    world.clock.runUntil(3200);
+    sim.clock.runUntil(3200);
     expect(written[0]!.outcome).toEqual({ ok: false, why: 'late' });
     expect(host.gate.held.size).toBe(0);
   });
@@ -147,7 +147,7 @@ describe('the arm, check and act steps of a gate write', () => {
     (_, stops) => {
       pauses = stops;
       writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3150 });
-      world.clock.runUntil(3700);
+      sim.clock.runUntil(3700);
       expect(written[0]!.outcome).toEqual({ ok: false, why: 'late' });
       expect(host.gate.held.size).toBe(0);
     },
@@ -156,7 +156,7 @@ describe('the arm, check and act steps of a gate write', () => {
   test('G6: a thread that is suspended both before and after its write does not open the gate beyond the lease', () => {
     pauses = [0, 600, 600];
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3500 });
-    world.clock.runUntil(3600 + SLACK_MS);
+    sim.clock.runUntil(3600 + SLACK_MS);
     expect({ pauses, written }, 'the thread is not in its second pause').toEqual({ pauses: [], written: [] });
     expect(host.gate.isOpen()).toBe(false);
   });
@@ -164,27 +164,27 @@ describe('the arm, check and act steps of a gate write', () => {
   test('if the thread that updates the firewall is suspended after its final transaction, the virtual IP is allowed and only the report is delayed', () => {
     pauses = [0, 0, 500];
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
-    world.clock.runUntil(3000 + SLACK_MS);
+    sim.clock.runUntil(3000 + SLACK_MS);
     expect(host.gate.isOpen()).toBe(true);
     expect(written).toEqual([]);
-    world.clock.runUntil(3700);
+    sim.clock.runUntil(3700);
     expect(written).toHaveLength(1);
   });
 
   test('a frozen firewall-update thread does nothing, and its update is rejected as late after it resumes', () => {
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3300 });
     writer.freeze();
-    world.clock.runUntil(3250);
+    sim.clock.runUntil(3250);
     expect(host.gate.isOpen()).toBe(false);
     writer.thaw();
-    world.clock.runUntil(3400);
+    sim.clock.runUntil(3400);
     expect(written[0]!.outcome).toEqual({ ok: false, why: 'late' });
   });
 
   test('G5: the virtual IPs are blocked immediately if the lease ended while the firewall update was in progress', () => {
     pauses = [0, 0, 200];
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3150 });
-    world.clock.runUntil(3000 + 200 + SLACK_MS);
+    sim.clock.runUntil(3000 + 200 + SLACK_MS);
     expect(written.map(({ outcome }) => outcome)).toEqual([{ ok: false, why: 'late' }]);
     expect(host.gate.isOpen()).toBe(false);
   });
@@ -193,7 +193,7 @@ describe('the arm, check and act steps of a gate write', () => {
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 5000 });
     writer.post({ kind: 'write-gate', id: 2, held: [FLOATING, FLOATING6], leaseEnd: 5000 });
     writer.post({ kind: 'write-gate', id: 3, held: [], leaseEnd: null });
-    world.clock.runUntil(3300);
+    sim.clock.runUntil(3300);
     expect(written.map(({ id }) => id)).toEqual([3]);
     expect(host.gate.isOpen()).toBe(false);
   });
@@ -204,7 +204,7 @@ describe('external changes to the simulated gate', () => {
     addFloatingAddresses();
     host.gate.flush();
     expect(host.gate.allowsAddress(FLOATING)).toBe(true);
-    world.clock.runUntil(3000 + SLACK_MS);
+    sim.clock.runUntil(3000 + SLACK_MS);
     expect(host.gate.allowsAddress(FLOATING)).toBe(false);
     expect(lost).toHaveLength(1);
   });
@@ -212,15 +212,15 @@ describe('external changes to the simulated gate', () => {
   test('flushed firewall rules are not restored after the daemon has exited', () => {
     writer.end();
     host.gate.flush();
-    world.clock.runUntil(4000);
+    sim.clock.runUntil(4000);
     expect(host.gate.isInstalled).toBe(false);
   });
 
   test('a restarted daemon adopts firewall rules that allow a virtual IP without blocking it in between', () => {
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
-    world.clock.runUntil(3200);
+    sim.clock.runUntil(3200);
     writer.end();
-    const next = { host, random: world.random.stream('next'), floating: [FLOATING], tokenMs: TOKEN_MS };
+    const next = { host, random: sim.random.stream('next'), floating: [FLOATING], tokenMs: TOKEN_MS };
     new SimulatedGateWorker({ ...next, now: () => 0, written: () => {}, lost: () => {}, mayPause: () => {} });
     expect(host.gate.allowsAddress(FLOATING)).toBe(true);
   });
@@ -228,7 +228,7 @@ describe('external changes to the simulated gate', () => {
   test('powering off the host removes its firewall rules and abandons the pending update', () => {
     writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
     host.powerOff();
-    world.clock.runUntil(3200);
+    sim.clock.runUntil(3200);
     expect(host.gate.isInstalled).toBe(false);
     expect(written).toEqual([]);
   });
@@ -236,7 +236,7 @@ describe('external changes to the simulated gate', () => {
 
 test("the simulator's watcher reports which nodes answer for an address, and the exact times of a split brain", () => {
   const watcher = new AddressOwnerWatcher(
-    world,
+    sim,
     new Map([
       ['alpha', host],
       ['beta', other],
@@ -245,11 +245,11 @@ test("the simulator's watcher reports which nodes answer for an address, and the
   );
   addFloatingAddresses();
   writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
-  world.clock.runUntil(3500);
+  sim.clock.runUntil(3500);
   expect(watcher.answering(FLOATING)).toEqual(['alpha']);
   expect(watcher.holder(FLOATING)).toBe('alpha');
   addAddress(other, other.nics.get('eth0')!, { family: 4, local: FLOATING, prefixLength: 32, scope: 0, flags: 0 });
-  world.clock.runUntil(5000);
+  sim.clock.runUntil(5000);
   expect(watcher.answering(FLOATING)).toEqual(['beta']);
   const [overlap] = watcher.overlaps();
   expect(overlap).toMatchObject({ address: FLOATING, nodes: ['alpha', 'beta'], fromMs: 3500 });
@@ -259,11 +259,11 @@ test("the simulator's watcher reports which nodes answer for an address, and the
 
 test("the simulator's watcher is up to date at the very moment an address is added or removed (seed 218256)", () => {
   const hosts = new Map([['beta', other]]);
-  const watcher = new AddressOwnerWatcher(world, hosts, [FLOATING]);
+  const watcher = new AddressOwnerWatcher(sim, hosts, [FLOATING]);
   const address = { family: 4, local: FLOATING, prefixLength: 32, scope: 0, flags: 0 } as const;
   addAddress(other, other.nics.get('eth0')!, address);
   expect(watcher.answering(FLOATING)).toEqual(['beta']);
-  world.clock.runUntil(1);
+  sim.clock.runUntil(1);
   deleteAddress(other, other.nics.get('eth0')!, address);
   expect(watcher.answering(FLOATING)).toEqual([]);
   expect(watcher.answering('10.77.0.2')).toEqual([]);
@@ -272,12 +272,12 @@ test("the simulator's watcher is up to date at the very moment an address is add
 test("the simulator's watcher notices that a switch port was disabled even if its cable was already cut", () => {
   const nic = other.nics.get('eth0')!;
   addAddress(other, nic, { family: 4, local: FLOATING, prefixLength: 32, scope: 0, flags: 0 });
-  const watcher = new AddressOwnerWatcher(world, new Map([['beta', other]]), [FLOATING]);
+  const watcher = new AddressOwnerWatcher(sim, new Map([['beta', other]]), [FLOATING]);
   nic.cable!.cut = true;
-  world.clock.runUntil(1);
+  sim.clock.runUntil(1);
   expect(watcher.answering(FLOATING)).toEqual(['beta']);
   nic.cable!.closed = true;
-  world.clock.runUntil(2);
+  sim.clock.runUntil(2);
   expect(watcher.answering(FLOATING)).toEqual([]);
 });
 

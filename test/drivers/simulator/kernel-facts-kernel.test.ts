@@ -22,14 +22,14 @@ interface Outcome {
 const bare = (does: string): string => does.replace(/ !\w+$/, '');
 
 function onSimulator(does: string[]): Outcome {
-  const world = new SimulationEnvironment(1);
-  const bridge = new Bridge(world, 'sw');
-  const host = new Host(world, 'alpha');
+  const sim = new SimulationEnvironment(1);
+  const bridge = new Bridge(sim, 'sw');
+  const host = new Host(sim, 'alpha');
   for (const [i, name] of ['eth0', 'eth1'].entries()) host.plug(name, `02:00:00:00:00:0${i + 1}`, bridge.port(), false);
-  world.clock.runUntil(5000);
+  sim.clock.runUntil(5000);
   const did = does.map(bare).map((operation) => {
     const code = operate(host, operation);
-    world.clock.runUntil(world.clock.now + 10);
+    sim.clock.runUntil(sim.clock.now + 10);
     return code === null ? operation : `${operation} !${code}`;
   });
   const addresses = [...host.nics.values()].flatMap((nic) =>

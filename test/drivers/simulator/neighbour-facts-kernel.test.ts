@@ -149,14 +149,14 @@ const FACTS: Fact[] = [
 const STATES = Object.entries(NUD).map(([name, bit]) => ({ name: name.toUpperCase(), bit }));
 
 function onSimulator(fact: Fact): Record<string, string> {
-  const world = new SimulationEnvironment(1);
-  const host = new Host(world, 'client');
-  const nic = host.plug('eth0', SELF.mac, new Bridge(world, 'sw').port(), false);
+  const sim = new SimulationEnvironment(1);
+  const host = new Host(sim, 'client');
+  const nic = host.plug('eth0', SELF.mac, new Bridge(sim, 'sw').port(), false);
   addAddress(host, nic, { family: 4, local: SELF.four, prefixLength: 24, scope: 0, flags: 0 });
   addAddress(host, nic, { family: 6, local: SELF.six, prefixLength: 64, scope: 0, flags: 2 });
-  world.clock.runUntil(3000);
+  sim.clock.runUntil(3000);
   if (fact.knows) host.neighbours.set('eth0', fact.knows.address, fact.knows.mac, NUD[fact.knows.state]);
-  world.clock.runUntil(3001 + (fact.waitsMs ?? 0));
+  sim.clock.runUntil(3001 + (fact.waitsMs ?? 0));
   const etherType = (fact.hears[12]! << 8) | fact.hears[13]!;
   host.neighbours.receive(nic, { destination: destinationOf(fact.hears), source: TWO, etherType, bytes: fact.hears });
   return Object.fromEntries(
@@ -216,18 +216,18 @@ function sleep(ms: number): Promise<void> {
 
 /** Sends a datagram every second to a neighbor that never answers ARP, and returns the state of its entry after `forMs`. */
 function stateAfterSending(confirms: boolean, forMs: number, moves = false): number | undefined {
-  const world = new SimulationEnvironment(1);
-  const host = new Host(world, 'client');
-  const nic = host.plug('eth0', SELF.mac, new Bridge(world, 'sw').port(), false);
+  const sim = new SimulationEnvironment(1);
+  const host = new Host(sim, 'client');
+  const nic = host.plug('eth0', SELF.mac, new Bridge(sim, 'sw').port(), false);
   addAddress(host, nic, { family: 4, local: SELF.four, prefixLength: 24, scope: 0, flags: 0 });
   host.neighbours.set('eth0', FOUR, ONE, NUD.stale);
   const datagram = { family: 4, source: SELF.four, destination: FOUR, port: 1, content: '' } as const;
   for (let at = 0; at < forMs; at += 1000) {
-    world.clock.runUntil(at);
+    sim.clock.runUntil(at);
     host.sendDatagram('eth0', datagram, confirms);
   }
   if (moves) host.neighbours.set('eth0', FOUR, TWO, NUD.delay);
-  world.clock.runUntil(forMs + (moves ? 5500 : 0));
+  sim.clock.runUntil(forMs + (moves ? 5500 : 0));
   return host.neighbours.of('eth0', FOUR)?.state;
 }
 

@@ -65,18 +65,18 @@ function withoutClusterNeighbor(context: HealthContextWithoutActions, reading: D
   return neighbor !== undefined && isClusterNode(context, neighbor) ? rest : reading;
 }
 
-function isClusterNode({ world, state }: HealthContextWithoutActions, neighbor: SwitchPort): boolean {
+function isClusterNode({ env, state }: HealthContextWithoutActions, neighbor: SwitchPort): boolean {
   const isNamed = ({ name }: { name: string }): boolean => `${neighbor.switch}.`.startsWith(`${name}.`);
-  return world.cluster.nodes.some(isNamed) || Object.values(state.macs).includes(neighbor.chassisId);
+  return env.cluster.nodes.some(isNamed) || Object.values(state.macs).includes(neighbor.chassisId);
 }
 
 /** Updates the details of a local NIC that peers receive, after a reading or a change of its addresses. */
 export function updateSharedLinkDetails(context: HealthContextWithoutActions, nic: string): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const link = state.links.own[nic];
   if (link === undefined) return;
   const shared: SharedLinkDetails = describeLink(link, false);
-  const addresses = world.host[nic]?.addresses ?? [];
+  const addresses = env.host[nic]?.addresses ?? [];
   if (addresses.some(isMovableAddress)) shared.isActive = true;
   if (isDeepEqual(shared, link.shared)) return;
   link.shared = shared;

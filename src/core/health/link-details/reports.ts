@@ -13,16 +13,16 @@ const NICS_PER_HEARTBEAT = 4;
 /** Reports make a heartbeat longer. On a path that loses large frames, the heartbeats in between still arrive. */
 const HEARTBEATS_BETWEEN_REPORTS = 3;
 
-export function reportLinkDetailsSoon({ world, state, now }: HealthContextWithoutActions): void {
+export function reportLinkDetailsSoon({ env, state, now }: HealthContextWithoutActions): void {
   for (const schedule of Object.values(state.links.schedules)) {
     schedule.changedAt = now;
-    schedule.dueAt = Math.min(schedule.dueAt, now + HEARTBEATS_BETWEEN_REPORTS * world.cluster.timing.heartbeatMs);
+    schedule.dueAt = Math.min(schedule.dueAt, now + HEARTBEATS_BETWEEN_REPORTS * env.cluster.timing.heartbeatMs);
   }
 }
 
 /** Returns the reports that are due for a peer. One for which the heartbeat has no room waits for the next round. */
 export function takeDueLinkDetailsReports(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   { node, health }: PeerState,
 ): HeartbeatPart[] {
   const { own, schedules } = state.links;
@@ -37,7 +37,7 @@ export function takeDueLinkDetailsReports(
   const isRoundComplete = schedule.next + NICS_PER_HEARTBEAT >= links.length;
   const pauseMs = isRoundComplete ? Math.min(now - schedule.changedAt, REPEAT_MAX_MS) : 0;
   schedule.next = isRoundComplete ? 0 : schedule.next + NICS_PER_HEARTBEAT;
-  schedule.dueAt = now + Math.max(pauseMs, HEARTBEATS_BETWEEN_REPORTS * world.cluster.timing.heartbeatMs);
+  schedule.dueAt = now + Math.max(pauseMs, HEARTBEATS_BETWEEN_REPORTS * env.cluster.timing.heartbeatMs);
   return chosen.flatMap(([nic, { shared }]) => encodeLinkDetailsReport(nic, shared) ?? []);
 }
 

@@ -20,8 +20,8 @@ const DELAY_SAMPLES = { moved: 1, move: 3, trunk: 4, path: 40, slow: 20 };
 const LOSES = { sends: 'sends', receives: 'should receive', both: 'sends and receives' } as const;
 
 export function updateLossAlarms(context: HealthContext, net: NetState, quality: NetQuality): void {
-  const { world, state, now } = context;
-  const { sampleMs } = paceOf(world.cluster);
+  const { env, state, now } = context;
+  const { sampleMs } = paceOf(env.cluster);
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     const fault = quality.faults.find((it) => it.kind === 'interface' && it.nic === nic.key);
@@ -29,7 +29,7 @@ export function updateLossAlarms(context: HealthContext, net: NetState, quality:
     if (fault?.kind !== 'interface') clearAlarm(context, key, about);
     else if (
       now - quality.nics[name]!.avoided!.since >=
-      DELAY_SAMPLES[hasAddresses(world, name) ? 'move' : 'moved'] * sampleMs
+      DELAY_SAMPLES[hasAddresses(env, name) ? 'move' : 'moved'] * sampleMs
     ) {
       const port = describeSwitchPort(context, nic.key);
       const loss = `${nicText(nic.key)} loses ${lossText(fault)} that it ${LOSES[fault.direction]}`;
@@ -37,7 +37,7 @@ export function updateLossAlarms(context: HealthContext, net: NetState, quality:
       raiseAlarm(context, key, 'link-degraded', text, { ...about, evidence: { ...fault } });
     }
   }
-  const isOwn = (key: string): boolean => key.startsWith(`${world.self.name}/`);
+  const isOwn = (key: string): boolean => key.startsWith(`${env.self.name}/`);
   const paths = quality.faults.filter(
     (it) => it.kind === 'trunk' || (it.kind === 'path' && [it.from, it.to].some(isOwn)),
   );
@@ -49,7 +49,7 @@ export function updateLossAlarms(context: HealthContext, net: NetState, quality:
   }
   quality.unexplainedSince ??= now;
   // Chance makes one of many paths lossy now and then, but does not keep it near the threshold.
-  const isCertain = fault.lossRatio >= 0.9 * limitsOf(world, net.name).lossRatio;
+  const isCertain = fault.lossRatio >= 0.9 * limitsOf(env, net.name).lossRatio;
   if (key in state.alarms || (isCertain && now - quality.unexplainedSince >= DELAY_SAMPLES[fault.kind] * sampleMs)) {
     const text = describePathFault(context, net, quality, fault, paths.length - 1);
     raiseAlarm(context, key, 'path-degraded', text, { net: net.name, evidence: { ...fault } });
@@ -79,7 +79,7 @@ function describePathFault(
   const more = others === 0 ? '' : `, and ${others} more ${others === 1 ? 'path loses' : 'paths lose'} frames`;
   const loss = `on network ${net.name}, the path from ${nicText(fault.from)} to ${nicText(fault.to)} loses ${lossText(fault)}${more}`;
   const hint =
-    bridgedNetConfig(context.world, net.name).targets.length > 0 ? '' : '. A ping target would help to locate it';
+    bridgedNetConfig(context.env, net.name).targets.length > 0 ? '' : '. A ping target would help to locate it';
   return `${loss}. ${detour ?? `baton cannot tell where the fault is, so it moves nothing${hint}`}`;
 }
 
@@ -89,18 +89,18 @@ function describeOutcome(
   nic: NicState,
   quality: NetQuality,
 ): string {
-  const { world } = context;
-  const active = net.nics.find((name) => name !== nic.nic && hasAddresses(world, name));
-  if (!hasAddresses(world, nic.nic) && active !== undefined) {
+  const { env } = context;
+  const active = net.nics.find((name) => name !== nic.nic && hasAddresses(env, name));
+  if (!hasAddresses(env, nic.nic) && active !== undefined) {
     const where = nic.role === 'primary' ? `Traffic has moved to ${active}` : `Traffic uses ${active}`;
     return quality.nics[active]?.avoided ? `${where}, which loses frames too` : `${where}. Clients are not affected`;
   }
-  const { cluster, jobs, self } = world;
+  const { cluster, jobs, self } = env;
   const served = Object.keys(jobs).filter((name) => jobs[name]!.state !== 'halted');
   if (cluster.packages.length > 0 && served.length === 0)
     return `No package runs on ${self.name} now. Clients are not affected`;
   const { follows, cleaner } = quality.nics[nic.nic]!.avoided!;
-  const config = bridgedNetConfig(world, net.name);
+  const config = bridgedNetConfig(env, net.name);
   if (config.heartbeat === 'private') return 'Heartbeats also use the other paths. Clients are not affected';
   if (config.quality?.reportOnly) return 'Traffic stays on it, because the network has "reportOnly: true"';
   if (follows !== null) return `Traffic stays on it, because the loss followed the move from ${nicText(follows)}`;
@@ -113,15 +113,15 @@ function describeOutcome(
 }
 
 export function updateLatencyAlarm(context: HealthContext, net: NetState, quality: NetQuality): void {
-  const { world, state, now } = context;
-  const pace = paceOf(world.cluster);
+  const { env, state, now } = context;
+  const pace = paceOf(env.cluster);
   const key = `path-slow ${net.name}`;
   for (const name in quality.nics)
     for (const [from, { reception }] of Object.entries(quality.nics[name]!.pairs)) {
       if (!reception?.latency || now - reception.at > 2 * pace.outageMs) continue;
       const { slowSince, lastMs, leastMs } = reception.latency;
       if (slowSince === null || reception.at - slowSince < DELAY_SAMPLES.slow * pace.sampleMs) continue;
-      const limitMs = bridgedNetConfig(world, net.name).quality?.latencyMs;
+      const limitMs = bridgedNetConfig(env, net.name).quality?.latencyMs;
       const norm = limitMs === undefined ? `instead of ${timeText(leastMs)}` : `and the limit is ${timeText(limitMs)}`;
       const ends = `${nicText(state.nics[name]!.key)} and ${nicText(from)}`;
       const text = `on network ${net.name}, a round trip between ${ends} takes ${timeText(lastMs)}, ${norm}`;

@@ -70,7 +70,7 @@ function updateFindings(
 
 /** Returns the NICs with which this one has a lossy path, and discards the witness's evidence about an earlier fault. */
 function trackLossyPartners(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   key: string,
   own: NicQuality,
   { paths, witnesses }: LossMatrix,
@@ -80,7 +80,7 @@ function trackLossyPartners(
   const before = Object.keys(own.lossySince);
   if (before.some((other) => !partners.includes(other))) own.witness = [];
   else if (before.length === 0 && partners.length > 0)
-    own.witness = own.witness.filter(({ at }) => now - at < ONSET_SAMPLES * paceOf(world.cluster).sampleMs);
+    own.witness = own.witness.filter(({ at }) => now - at < ONSET_SAMPLES * paceOf(env.cluster).sampleMs);
   if (key in witnesses) witnesses[key] = witnessTallies(own);
   own.lossySince = Object.fromEntries(partners.map((other) => [other, own.lossySince[other] ?? now]));
   return partners;
@@ -106,7 +106,7 @@ function updateBlame(
 
 /** The rows of the matrix differ in age, so a finding counts only if it is made again a sample later. */
 function confirm(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   { suspectedAt }: NicQuality,
   finding: keyof NicQuality['suspectedAt'],
   partners: string[] | null,
@@ -116,11 +116,11 @@ function confirm(
     return null;
   }
   const since = (suspectedAt[finding] ??= now);
-  return now - since >= paceOf(world.cluster).sampleMs ? { since, partners } : null;
+  return now - since >= paceOf(env.cluster).sampleMs ? { since, partners } : null;
 }
 
 function updateAvoidance(context: HealthContextWithoutActions, nic: NicState, quality: NetQuality): void {
-  const { world, now } = context;
+  const { env, now } = context;
   const own = quality.nics[nic.nic]!;
   const isBad = own.blame.sends !== undefined || own.blame.receives !== undefined || own.detour !== null;
   if (isBad === (own.avoided !== null)) return;
@@ -133,28 +133,28 @@ function updateAvoidance(context: HealthContextWithoutActions, nic: NicState, qu
   const isRelapse = now < own.heldUntil + Math.max(RELAPSE_WITHIN_MS, own.holdMs);
   own.holdMs = isRelapse ? Math.min(2 * own.holdMs, LONGEST_HOLD_MS) : FIRST_HOLD_MS;
   own.avoided = { since: now, follows: findNicThatLossFollowed(context, nic, quality), cleaner: [] };
-  if (hasAddresses(world, nic.nic)) quality.lastLeft = { nic: nic.key, at: now };
+  if (hasAddresses(env, nic.nic)) quality.lastLeft = { nic: nic.key, at: now };
 }
 
 /** Returns the NIC whose traffic came to this one just before its loss began, or null. */
 function findNicThatLossFollowed(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   nic: NicState,
   { lastLeft, nics }: NetQuality,
 ): string | null {
-  const { sampleMs, windowMs } = paceOf(world.cluster);
+  const { sampleMs, windowMs } = paceOf(env.cluster);
   if (lastLeft === null || lastLeft.nic === nic.key || now - lastLeft.at > 2 * windowMs) return null;
   const hasTakenTraffic =
-    lastLeft.nic.startsWith(`${world.self.name}/`) ||
-    Object.values(world.jobs).some(({ state, since }) => state === 'running' && since > lastLeft.at - sampleMs);
+    lastLeft.nic.startsWith(`${env.self.name}/`) ||
+    Object.values(env.jobs).some(({ state, since }) => state === 'running' && since > lastLeft.at - sampleMs);
   const others = Object.entries(nics[nic.nic]!.lossySince).filter(([other]) => other !== lastLeft.nic);
   // Loss that began with the move cannot be found in less than a few samples.
   const isNew = Math.min(now, ...others.map(([, since]) => since)) - lastLeft.at > 4 * sampleMs;
   return hasTakenTraffic && isNew ? lastLeft.nic : null;
 }
 
-function avoidedNics({ world, state, now }: HealthContextWithoutActions, net: NetState, quality: NetQuality): string[] {
-  const freshAfter = now - 2 * paceOf(world.cluster).outageMs;
+function avoidedNics({ env, state, now }: HealthContextWithoutActions, net: NetState, quality: NetQuality): string[] {
+  const freshAfter = now - 2 * paceOf(env.cluster).outageMs;
   return [
     ...net.nics.filter((name) => quality.nics[name]!.avoided).map((name) => state.nics[name]!.key),
     ...Object.entries(quality.rows).flatMap(([key, row]) => (row.isAvoided && row.at > freshAfter ? key : [])),
@@ -162,7 +162,7 @@ function avoidedNics({ world, state, now }: HealthContextWithoutActions, net: Ne
 }
 
 function chooseCleanerNics(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   nic: NicState,
   { avoided: state, detour }: NicQuality,
   matrix: LossMatrix,
@@ -170,9 +170,9 @@ function chooseCleanerNics(
 ): string[] {
   const { since, follows, cleaner } = state!;
   // If the NIC that was left still loses frames without any traffic, the two faults are unrelated.
-  if (follows !== null && now - since > paceOf(world.cluster).windowMs && avoided.includes(follows))
+  if (follows !== null && now - since > paceOf(env.cluster).windowMs && avoided.includes(follows))
     state!.follows = null;
-  if (state!.follows !== null || bridgedNetConfig(world, nic.net).quality?.reportOnly) return [];
+  if (state!.follows !== null || bridgedNetConfig(env, nic.net).quality?.reportOnly) return [];
   const proven = detour?.partners ?? findCleanerNics(matrix, nic.key, avoided);
   // After the test, the evidence no longer suffices for a new proof, but it would still show a new loss.
   const isStillClean = (other: string): boolean =>
@@ -185,8 +185,8 @@ function chooseCleanerNics(
 }
 
 function updateVerdict(context: HealthContext, nic: NicState, own: NicQuality): boolean {
-  const { world, state } = context;
-  const config = bridgedNetConfig(world, nic.net);
+  const { env, state } = context;
+  const config = bridgedNetConfig(env, nic.net);
   const { verdict } = nic;
   const local = state.nets[nic.net]!.nics.filter((name) => own.avoided?.cleaner.includes(state.nics[name]!.key));
   if (own.holdMs > 0 && !config.quality?.reportOnly)

@@ -1,7 +1,7 @@
 /** Classifies the traffic on a NIC, so that the loss in a full queue is not taken for a fault. */
 import { isMovableAddress } from '../../movable-address.js';
 import type { NicLoadLevel, NicLoadLevels } from '../../wire/link-probe.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { nicLoad } from '../link-facts.js';
 import type { HealthContextWithoutActions } from '../state.js';
 
@@ -34,6 +34,6 @@ export function loadOnPath(sender: NicLoadLevels, receiver: NicLoadLevels): NicL
 }
 
 /** Returns whether the NIC is the active one of a network, as opposed to a standby. */
-export function hasAddresses({ host }: NodeContext, nic: string): boolean {
+export function hasAddresses({ host }: NodeEnvironment, nic: string): boolean {
   return host[nic]?.addresses.some(isMovableAddress) === true;
 }

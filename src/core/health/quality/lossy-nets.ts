@@ -2,7 +2,7 @@
 import { isDeepEqual } from '../../equality.js';
 import { decodeLossyNets, encodeLossyNets } from '../../wire/lossy-nets.js';
 import type { HeartbeatPart } from '../../wire/part.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { bridgedNetName } from '../bridged.js';
 import type { NetState } from '../nic-state.js';
 import { countDroppedInput, type HealthContextWithoutActions, type HealthState } from '../state.js';
@@ -10,16 +10,16 @@ import { qualityOf } from './access.js';
 import type { LossyNet, NetQuality } from './state.js';
 
 /** Returns null if the node has a clean NIC on that network, or nothing is known. */
-export function lossOnNet(world: NodeContext, { quality }: HealthState, node: string, net: string): LossyNet | null {
-  return quality?.lossyNets[node]?.[bridgedNetName(world, net)] ?? null;
+export function lossOnNet(env: NodeEnvironment, { quality }: HealthState, node: string, net: string): LossyNet | null {
+  return quality?.lossyNets[node]?.[bridgedNetName(env, net)] ?? null;
 }
 
 export function updateOwnLossyNet(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   net: NetState,
   quality: NetQuality,
 ): void {
-  const { name: self } = world.self;
+  const { name: self } = env.self;
   const usable = net.nics.filter((name) => state.nics[name]!.verdict.health !== 'down');
   const isHeld = (name: string): boolean => now < (state.nics[name]!.verdict.loss?.heldUntil ?? now);
   const { lossyNets } = qualityOf(state);
@@ -28,15 +28,15 @@ export function updateOwnLossyNet(
   const isLossy = avoided.length === usable.length;
   const isCleaner = (node: string): boolean =>
     node !== self && avoided.every(({ cleaner }) => cleaner.some((key) => key.startsWith(`${node}/`)));
-  const entry = { isLossy, cleaner: isLossy ? world.cluster.nodes.map(({ name }) => name).filter(isCleaner) : [] };
+  const entry = { isLossy, cleaner: isLossy ? env.cluster.nodes.map(({ name }) => name).filter(isCleaner) : [] };
   // The entry is replaced and never changed, because the placement stage keeps the old one for comparison.
   if (!isDeepEqual(lossyNets[self]?.[net.name], entry)) (lossyNets[self] ??= {})[net.name] = entry;
 }
 
-export function buildLossyNetsReport({ world, state }: HealthContextWithoutActions): HeartbeatPart | null {
-  const own = state.quality?.lossyNets[world.self.name];
+export function buildLossyNetsReport({ env, state }: HealthContextWithoutActions): HeartbeatPart | null {
+  const own = state.quality?.lossyNets[env.self.name];
   if (own === undefined) return null;
-  const { nets, nodes } = world.cluster;
+  const { nets, nodes } = env.cluster;
   return encodeLossyNets(
     Object.entries(own).map(([net, { isLossy, cleaner }]) => ({
       net: nets.findIndex(({ name }) => name === net),
@@ -47,13 +47,13 @@ export function buildLossyNetsReport({ world, state }: HealthContextWithoutActio
 }
 
 export function handleLossyNetsReport(
-  { world, state }: HealthContextWithoutActions,
+  { env, state }: HealthContextWithoutActions,
   node: string,
   bytes: Uint8Array,
 ): void {
   const entries = decodeLossyNets(bytes);
   if (entries === null) return countDroppedInput(state, 'heartbeat-malformed');
-  const { nets, nodes } = world.cluster;
+  const { nets, nodes } = env.cluster;
   const reported: Record<string, LossyNet> = {};
   for (const { net, isLossy, cleaner } of entries)
     if (net < nets.length)

@@ -20,9 +20,9 @@ export interface LossMatrix {
   witnesses: Record<string, WitnessTallies>;
 }
 
-export function limitsOf(world: { cluster: Cluster }, net: string): PathLimits {
-  const { lossRatio = DEFAULT_LOSS_THRESHOLD, latencyMs } = bridgedNetConfig(world, net).quality ?? {};
-  return { pace: paceOf(world.cluster), lossRatio, latencyMs };
+export function limitsOf(env: { cluster: Cluster }, net: string): PathLimits {
+  const { lossRatio = DEFAULT_LOSS_THRESHOLD, latencyMs } = bridgedNetConfig(env, net).quality ?? {};
+  return { pace: paceOf(env.cluster), lossRatio, latencyMs };
 }
 
 /** Returns the number that tells whether two nodes list the NICs of a network in the same order. */
@@ -33,8 +33,8 @@ export function witnessTallies({ witness }: NicQuality): WitnessTallies {
 }
 
 /** Returns the paths from which a probe or a report has arrived recently. */
-export function buildLossMatrix({ world, state, now }: HealthContextWithoutActions, net: NetState): LossMatrix {
-  const pace = paceOf(world.cluster);
+export function buildLossMatrix({ env, state, now }: HealthContextWithoutActions, net: NetState): LossMatrix {
+  const pace = paceOf(env.cluster);
   const freshAfter = now - 2 * pace.outageMs;
   const { nics = {}, rows = {} } = state.quality?.nets[net.name] ?? {};
   const matrix: LossMatrix = { paths: [], witnesses: {} };

@@ -32,10 +32,10 @@ const OPEN_SCORE = 1.2;
  * in `testing`. Returns whether any verdict changed.
  */
 export function runLinkProbes(context: HealthContext, net: NetState): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const quality = netQualityOf(state, net.name);
   const { testing } = qualityOf(state);
-  const { idleMs, testMs, sampleMs } = paceOf(world.cluster);
+  const { idleMs, testMs, sampleMs } = paceOf(env.cluster);
   const { dueAt } = state;
   const rate = updateProbeRate(context, net.name);
   // A test that begins here sends its first round now, and needs no wake-up for it.
@@ -44,9 +44,9 @@ export function runLinkProbes(context: HealthContext, net: NetState): boolean {
     if (now < testing[net.name]!) return false;
     testing[net.name] = testing[net.name]! + testMs > now ? testing[net.name]! + testMs : now + testMs;
     // Full polling also pings the targets more often, which the witness needs.
-    if (bridgedNetConfig(world, net.name).targets.length > 0) enterFullPolling(context, net, sampleMs, 'loss-test', {});
+    if (bridgedNetConfig(env, net.name).targets.length > 0) enterFullPolling(context, net, sampleMs, 'loss-test', {});
   } else {
-    const intervalMs = rate === 'idle' ? idleMs : 0.9 * world.cluster.timing.pollMs;
+    const intervalMs = rate === 'idle' ? idleMs : 0.9 * env.cluster.timing.pollMs;
     if (now - (rate === 'idle' ? quality.sentAt : quality.watchedAt) < intervalMs) return false;
     quality.watchedAt = now;
   }
@@ -61,8 +61,8 @@ function receptions({ nics }: NetQuality): Reception[] {
 }
 
 function evaluate(context: HealthContext, net: NetState, quality: NetQuality): boolean {
-  const { world, state, now } = context;
-  const { sampleMs, outageMs, windowMs } = paceOf(world.cluster);
+  const { env, state, now } = context;
+  const { sampleMs, outageMs, windowMs } = paceOf(env.cluster);
   updateLatencyAlarm(context, net, quality);
   const paths = receptions(quality);
   for (const path of paths) if (now - path.at > 2 * outageMs) discardEvidence(path);
@@ -96,9 +96,9 @@ function evaluate(context: HealthContext, net: NetState, quality: NetQuality): b
 }
 
 /** Discards the samples of the last moments and the next, in which this daemon may have missed probes that arrived. */
-export function discardUnsteadySamples({ world, state, now }: HealthContextWithoutActions): void {
+export function discardUnsteadySamples({ env, state, now }: HealthContextWithoutActions): void {
   const quality = qualityOf(state);
-  quality.unsteadyUntil = now + paceOf(world.cluster).sampleMs;
+  quality.unsteadyUntil = now + paceOf(env.cluster).sampleMs;
   for (const net of Object.values(quality.nets)) for (const path of receptions(net)) path.open = null;
 }
 

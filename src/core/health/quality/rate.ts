@@ -51,9 +51,9 @@ export function updateProbeRate({ state, now }: HealthContextWithoutActions, net
 
 /** Starts a test unless one runs, or the pause after the last one still lasts. */
 export function startTest(context: HealthContextWithoutActions, net: string, endsPause = false): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const quality = netQualityOf(state, net);
-  const { sampleMs } = paceOf(world.cluster);
+  const { sampleMs } = paceOf(env.cluster);
   const idleForMs = now - quality.wanted.test;
   if (idleForMs < 0 || (idleForMs < quality.pauseMs && !endsPause)) return;
   const longestMs = PAUSE_SAMPLES.max * sampleMs;
@@ -64,8 +64,8 @@ export function startTest(context: HealthContextWithoutActions, net: string, end
 }
 
 /** Keeps this node's test running while its result is open, within the limit. */
-export function extendTest({ world, now }: HealthContextWithoutActions, quality: NetQuality): void {
-  const { sampleMs } = paceOf(world.cluster);
+export function extendTest({ env, now }: HealthContextWithoutActions, quality: NetQuality): void {
+  const { sampleMs } = paceOf(env.cluster);
   if (now >= quality.wanted.test) return;
   const until = Math.min(now + 3 * sampleMs, quality.testSince + TEST_SAMPLES.max * sampleMs);
   quality.wanted.test = Math.max(quality.wanted.test, until);
@@ -73,11 +73,11 @@ export function extendTest({ world, now }: HealthContextWithoutActions, quality:
 
 /** Handles `lost` frames in a row that did not get from the NIC `from` to a local one. They were no probes. */
 export function noteLostFrames(context: HealthContextWithoutActions, nic: NicState, from: string, lost: number): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const quality = state.quality?.nets[nic.net];
   const path = quality?.nics[nic.nic]?.pairs[from]?.reception;
   if (!quality || !path || path.lossy !== null || now < qualityOf(state).unsteadyUntil) return;
-  const pace = paceOf(world.cluster);
+  const pace = paceOf(env.cluster);
   if (lost >= 3) {
     recordBurst(path, now, pace);
     quality.wanted.watch = Math.max(quality.wanted.watch, now + 2 * pace.windowMs);
@@ -98,15 +98,15 @@ export function noteLostHeartbeats(
   path: HeartbeatPathState,
   gap: number,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const nic = state.nics[path.nic];
-  if (nic === undefined || !isRoutedNet(world.cluster, path.net)) return;
+  if (nic === undefined || !isRoutedNet(env.cluster, path.net)) return;
   const silentMs = now - path.heardAt;
   const isActive = isActiveHeartbeatPath(peer, path);
-  const intervalMs = world.cluster.timing.heartbeatMs * (isActive ? 1 : HEARTBEATS_PER_IDLE_PATH_CHECK);
+  const intervalMs = env.cluster.timing.heartbeatMs * (isActive ? 1 : HEARTBEATS_PER_IDLE_PATH_CHECK);
   // With several paths, the missing heartbeats may have been sent on another one.
   const isLoss = peer.paths.length === 1 || silentMs > 1.5 * intervalMs;
   const from = state.nets[nic.net]!.members.find(({ node }) => node === peer.node);
-  if (from && isLoss && silentMs < paceOf(world.cluster).outageMs)
+  if (from && isLoss && silentMs < paceOf(env.cluster).outageMs)
     noteLostFrames(context, nic, from.key, isActive ? gap : 1);
 }

@@ -29,15 +29,15 @@ export function handleProbeFrame(
   nic: NicState,
   { bytes, hostDelayMs = 0 }: FrameInput,
 ): void {
-  const { world, state } = context;
-  const probe = decodeLinkProbeFrame(bytes, state.clusterTag, world.seal, acceptedKeys(state));
+  const { env, state } = context;
+  const probe = decodeLinkProbeFrame(bytes, state.clusterTag, env.seal, acceptedKeys(state));
   if (typeof probe === 'string') return countDroppedInput(state, probe);
   // Only the time on the wire counts, so the probe is taken to have been sent that much later.
   probe.time += hostDelayMs;
   probe.heldMs += hostDelayMs;
   const refused = handleProbe(context, nic, probe);
   if (refused !== null) countDroppedInput(state, refused);
-  else if (probe.node !== world.self.name) state.macs[nicKey(probe.node, probe.nic)] = readMac(bytes, 6);
+  else if (probe.node !== env.self.name) state.macs[nicKey(probe.node, probe.nic)] = readMac(bytes, 6);
 }
 
 /** Handles the probe in a heartbeat of `node`. */
@@ -55,12 +55,12 @@ function handleProbe(
   nic: NicState,
   probe: LinkProbe,
 ): HealthInputDropReason | null {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const from = nicKey(probe.node, probe.nic);
   // A switch floods a frame whose destination it has forgotten.
   if (state.netOf[from] !== nic.net || probe.toNic !== nic.nic) return 'probe-misdirected';
-  const accepted = probe.node === world.self.name ? world.incarnation : state.sessions[probe.node]?.accepted;
-  if (probe.toIncarnation !== world.incarnation) return 'probe-misdirected';
+  const accepted = probe.node === env.self.name ? env.incarnation : state.sessions[probe.node]?.accepted;
+  if (probe.toIncarnation !== env.incarnation) return 'probe-misdirected';
   if (probe.incarnation !== accepted) return 'probe-unproven';
   const sequence = probe.small + probe.large;
   const known = state.quality?.nets[nic.net]?.nics[nic.nic]?.pairs[from]?.reception;
@@ -73,18 +73,18 @@ function handleProbe(
   markReceived(path.seen, sequence);
   if (isLate) countLateProbe(path, probe);
   else if (isKnown) measure(context, nic, path, probe);
-  if (isLate || probe.node === world.self.name) return null;
+  if (isLate || probe.node === env.self.name) return null;
   if (probe.report !== null) storeRow(context, nic.net, from, probe.report);
   if (probe.asks !== 'idle') {
-    quality.asked[probe.asks] = now + limitsOf(world, nic.net).pace.sampleMs * (probe.asks === 'test' ? 2 : 6);
+    quality.asked[probe.asks] = now + limitsOf(env, nic.net).pace.sampleMs * (probe.asks === 'test' ? 2 : 6);
     updateProbeRate(context, nic.net);
   }
   return null;
 }
 
 function measure(context: HealthContextWithoutActions, nic: NicState, path: Reception, probe: LinkProbe): void {
-  const { world, state, now } = context;
-  const limits = limitsOf(world, nic.net);
+  const { env, state, now } = context;
+  const limits = limitsOf(env, nic.net);
   const { small, large, mtu, time, echo, heldMs } = probe;
   const load = loadOnPath(probe.load, loadLevels(context, nic.nic));
   if (probe.isUnsteady) path.open = null;
@@ -102,21 +102,21 @@ function measure(context: HealthContextWithoutActions, nic: NicState, path: Rece
 }
 
 /** On a busy NIC, even the shortest round trip may have met a queue. The other paths to that node are as long, and may have none. */
-function shortestRoundTripToNode({ world, state }: HealthContextWithoutActions, net: string, node: string): Ms {
-  if (node === world.self.name) return 0;
+function shortestRoundTripToNode({ env, state }: HealthContextWithoutActions, net: string, node: string): Ms {
+  if (node === env.self.name) return 0;
   const pairs = Object.values(netQualityOf(state, net).nics).flatMap((nic) => Object.entries(nic.pairs));
   const toNode = pairs.filter(([key]) => key.startsWith(`${node}/`));
   return Math.min(...toNode.map(([, { reception }]) => reception?.latency?.leastMs ?? Infinity));
 }
 
 function storeRow(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   net: string,
   of: string,
   report: QualityReport,
 ): void {
   const { digest, entries, ...findings } = report;
-  if (digest !== digestTag(world.cluster)) return;
+  if (digest !== digestTag(env.cluster)) return;
   const quality = netQualityOf(state, net);
   if (findings.isAvoided && quality.rows[of]?.isAvoided === false) quality.lastLeft = { nic: of, at: now };
   const paths: RemoteRow['paths'] = {};

@@ -32,10 +32,10 @@ type Member = NetState['members'][number];
 type Transport = (probe: LinkProbe) => void;
 
 export function sendProbeRound(context: HealthContext, net: NetState, rate: ProbeRate): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const quality = netQualityOf(state, net.name);
-  const pace = paceOf(world.cluster);
-  const { routed } = bridgedNetConfig(world, net.name);
+  const pace = paceOf(env.cluster);
+  const { routed } = bridgedNetConfig(env, net.name);
   const isIdleRound = now - quality.sentAt >= pace.idleMs;
   if (isIdleRound) Object.assign(quality, { sentAt: now, rounds: quality.rounds + 1 });
   for (const nic of nicsWithCarrier(state, net)) {
@@ -62,18 +62,18 @@ function heartbeatTransport(context: HealthContext, net: NetState, { node }: Mem
 }
 
 function frameTransport(context: HealthContext, nic: NicState, own: NicQuality, partner: Member): Transport | null {
-  const { world, state, out } = context;
+  const { env, state, out } = context;
   const { node } = partner;
-  const isLocal = node === world.self.name;
+  const isLocal = node === env.self.name;
   const isReady = isLocal
     ? state.nics[partner.nic]!.link === 'up'
     : qualityOf(state).takers[node] === (state.sessions[node]?.accepted ?? null) &&
       state.peers[node]?.health !== 'lost';
-  const destination = isLocal ? world.host[partner.nic]?.mac : state.macs[partner.key];
-  const observed = world.host[nic.nic];
+  const destination = isLocal ? env.host[partner.nic]?.mac : state.macs[partner.key];
+  const observed = env.host[nic.nic];
   if (!isReady || destination === undefined || observed === undefined || destination === observed.mac) return null;
   const mtu = Math.min(observed.mtu, own.pairs[partner.key]?.reception?.mtu ?? 0, MTU_MAX);
-  const envelope = { cluster: world.cluster.name, destination, source: observed.mac, seal: world.seal };
+  const envelope = { cluster: env.cluster.name, destination, source: observed.mac, seal: env.seal };
   return (probe) => {
     const length = probe.isLarge ? mtu + ETHERNET_HEADER_LENGTH : 0;
     const bytes = encodeLinkProbeFrame(probe, { ...envelope, key: keyForMulticast(state), length });
@@ -88,34 +88,34 @@ function nextProbe(
   partner: Member,
   isLarge: boolean,
 ): LinkProbe {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const quality = netQualityOf(state, net.name);
   const own = nicQualityOf(quality, nic.nic);
   const pair = pairOf(own, partner.key, now);
-  const toIncarnation = partner.node === world.self.name ? world.incarnation : state.sessions[partner.node]!.accepted;
+  const toIncarnation = partner.node === env.self.name ? env.incarnation : state.sessions[partner.node]!.accepted;
   const heard = pair.reception?.incarnation === toIncarnation ? pair.reception : null;
   pair[isLarge ? 'large' : 'small']++;
   return {
-    ...{ node: world.self.name, nic: nic.nic, toNic: partner.nic, incarnation: world.incarnation, toIncarnation },
+    ...{ node: env.self.name, nic: nic.nic, toNic: partner.nic, incarnation: env.incarnation, toIncarnation },
     ...{ series: pair.series, small: pair.small, large: pair.large, isLarge },
-    mtu: world.host[nic.nic]?.mtu ?? 0,
+    mtu: env.host[nic.nic]?.mtu ?? 0,
     asks: rateUntil(quality.wanted, now),
     load: loadLevels(context, nic.nic),
     isUnsteady: now < qualityOf(state).unsteadyUntil,
     time: now,
     echo: heard?.time ?? 0,
     heldMs: heard ? now - heard.at : 0,
-    report: partner.node === world.self.name ? null : reportIfDue(context, net, own, pair),
+    report: partner.node === env.self.name ? null : reportIfDue(context, net, own, pair),
   };
 }
 
 function reportIfDue(
-  { world, now }: HealthContextWithoutActions,
+  { env, now }: HealthContextWithoutActions,
   net: NetState,
   own: NicQuality,
   pair: Pair,
 ): QualityReport | null {
-  const pace = paceOf(world.cluster);
+  const pace = paceOf(env.cluster);
   if (now - pair.reportedAt < pace.sampleMs / 3) return null;
   pair.reportedAt = now;
   const entries = net.members.flatMap(({ key }, member) => {
@@ -123,7 +123,7 @@ function reportIfDue(
     return path && now - path.at < 2 * pace.outageMs ? { member, measured: measurePath(path, now, pace) } : [];
   });
   return {
-    digest: digestTag(world.cluster),
+    digest: digestTag(env.cluster),
     sends: own.blame.sends !== undefined,
     receives: own.blame.receives !== undefined,
     isAvoided: own.avoided !== null,

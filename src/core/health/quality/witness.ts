@@ -17,12 +17,12 @@ export function isUnderTest({ quality }: HealthContextWithoutActions['state'], n
 
 /** Records that a request is being sent, and counts the previous one of that kind. */
 export function recordWitnessRequest(
-  { world, state, now }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   nic: NicState,
   target: PingTargetTracker,
   kind: 'echo' | 'probe',
 ): void {
-  const { windowMs, sampleMs } = paceOf(world.cluster);
+  const { windowMs, sampleMs } = paceOf(env.cluster);
   const quality = state.quality?.nets[nic.net];
   const isIdle = !quality || (rateUntil(quality.wanted, now) === 'idle' && rateUntil(quality.asked, now) === 'idle');
   if (isIdle || now < state.quality!.unsteadyUntil) return void (target.witness &&= {});

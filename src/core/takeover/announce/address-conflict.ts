@@ -37,11 +37,11 @@ const DEADLINE_STEP_MS: Ms = 100;
  * address if so.
  */
 export function checkForAddressConflict(context: TakeoverContext, nic: string, claim: AddressClaim): void {
-  const { world } = context;
-  const floating = findFloatingAddress(world.cluster, claim.address);
-  if (floating === undefined || !netsOfNic(world.self, nic).some(({ net }) => net === floating.net)) return;
+  const { env } = context;
+  const floating = findFloatingAddress(env.cluster, claim.address);
+  if (floating === undefined || !netsOfNic(env.self, nic).some(({ net }) => net === floating.net)) return;
   if (
-    world.jobs[floating.package]?.state !== 'running' ||
+    env.jobs[floating.package]?.state !== 'running' ||
     packageEpochIfAllowedToServe(context, floating.package) === null
   )
     return;
@@ -60,9 +60,9 @@ function isDuplicateOfOurMac(
   claim: AddressClaim,
   nic: string,
 ): boolean {
-  const { state, now, world } = context;
+  const { state, now, env } = context;
   if (!claim.gratuitous || nic !== activeNicForNet(context, net)) return false;
-  if (claim.mac !== mac && claim.mac !== world.host[nic]?.mac) return false;
+  if (claim.mac !== mac && claim.mac !== env.host[nic]?.mac) return false;
   return now - lastAnnouncedAt(state.announcer, net, prefix.address) > LOOP_ECHO_MS;
 }
 
@@ -130,9 +130,9 @@ export function reannounceAfterConflictEnds(context: TakeoverContext): void {
 }
 
 function sendFinalAnnouncement(context: TakeoverContext, address: string, conflict: AddressConflict): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   Object.assign(conflict, { toldAt: now, lastWordAt: now, lastWordDue: null });
-  const floating = findFloatingAddress(world.cluster, address);
+  const floating = findFloatingAddress(env.cluster, address);
   const nic = floating === undefined ? null : activeNicForNet(context, floating.net);
   if (floating === undefined || nic === null) return;
   announceOnce(state.announcer, now, { net: floating.net, nic, address, cause: 'address-conflict' });
@@ -143,14 +143,14 @@ function sendFinalAnnouncement(context: TakeoverContext, address: string, confli
  * forced start, both sides of a partition may serve, and the one that gives up may have announced last.
  */
 export function reannounceAfterSplitBrain(context: TakeoverContext): void {
-  const { world, state, now, peers } = context;
+  const { env, state, now, peers } = context;
   const before = state.floating.shared;
-  const running = world.cluster.packages.filter(({ name }) => world.jobs[name]?.state === 'running');
+  const running = env.cluster.packages.filter(({ name }) => env.jobs[name]?.state === 'running');
   const shared = running.filter((pkg) => peers.mayShare(pkg));
   state.floating.shared = shared.map(({ name }) => name);
   for (const pkg of running) {
     if (shared.includes(pkg) || !before.includes(pkg.name)) continue;
-    for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, pkg.name)) {
+    for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, pkg.name)) {
       const nic = activeNicForNet(context, net);
       if (nic !== null)
         startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'rival' });

@@ -15,7 +15,7 @@ import { arpRequest, gratuitousArpReply, gratuitousArpRequest } from '../../wire
 import { ipFamily } from '../../wire/ip.js';
 import { neighborSolicitationFrame, unsolicitedAdvertisement } from '../../wire/ndp.js';
 import type { Ms } from '../../input.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { burstKey, BurstScheduler } from './burst-order.js';
 import type { AnnouncerState, AnnouncementBurst, AnnouncementBursts } from './state.js';
 
@@ -97,9 +97,9 @@ export function lastAnnouncedAt(state: AnnouncerState, net: string, address: str
 }
 
 /** Returns the time at which `sendDueAnnouncements` next has a frame to send, or Infinity if there is none. */
-export function announceDeadline(world: NodeContext, state: AnnouncerState): Ms {
+export function announceDeadline(env: NodeEnvironment, state: AnnouncerState): Ms {
   const restUntil = state.restUntil ?? -Infinity;
-  return orderOf(state.bursts).deadline((net) => Math.max(allowedAt(world, state, net), restUntil));
+  return orderOf(state.bursts).deadline((net) => Math.max(allowedAt(env, state, net), restUntil));
 }
 
 /**
@@ -107,7 +107,7 @@ export function announceDeadline(world: NodeContext, state: AnnouncerState): Ms 
  * other work.
  */
 export function sendDueAnnouncements(
-  world: NodeContext,
+  env: NodeEnvironment,
   state: AnnouncerState,
   now: Ms,
   stillOurs: AddressOwnershipPredicate,
@@ -116,7 +116,7 @@ export function sendDueAnnouncements(
 ): void {
   if (now < (state.restUntil ?? -Infinity)) return;
   const order = orderOf(state.bursts);
-  const netAllowsFrame = (net: string): boolean => allowedAt(world, state, net) <= now;
+  const netAllowsFrame = (net: string): boolean => allowedAt(env, state, net) <= now;
   for (let sent = 0; ;) {
     const burst = order.popNextDue(now, netAllowsFrame);
     if (burst === undefined) return;
@@ -124,16 +124,16 @@ export function sendDueAnnouncements(
       state.restUntil = now + PAUSE_BETWEEN;
       return order.add(burst);
     }
-    const nic = world.host[burst.nic];
+    const nic = env.host[burst.nic];
     const ours = stillOurs(burst.nic, burst.address);
-    if (isRoutedNet(world.cluster, burst.net)) cancelAnnouncements(state, burst.net, burst.address);
+    if (isRoutedNet(env.cluster, burst.net)) cancelAnnouncements(state, burst.net, burst.address);
     else if (nic === undefined) end(state, burst, 'announcement-nic-missing');
     else if (ours === false) end(state, burst, 'announcement-not-ours');
     else {
       const mac = macOf(burst.nic, burst.address) ?? nic.mac;
       if (burst.rounds > 1 && burst.round === 0 && burst.form === 0) logAnnouncement(burst, mac, now, out);
       const router = nic.settings['ipv6/conf/{nic}/forwarding'] === '1';
-      const targets = targetsToAsk(world, burst);
+      const targets = targetsToAsk(env, burst);
       const target = targets[burst.form - formCount(burst.address)];
       const bytes =
         target === undefined
@@ -141,7 +141,7 @@ export function sendDueAnnouncements(
           : (ipFamily(target) === 4 ? arpRequest : neighborSolicitationFrame)(mac, burst.address, target);
       out.push({ kind: 'send-frame', nic: burst.nic, bytes, ...(ours === true ? {} : { until: ours }) });
       sent++;
-      countSent(world, state, burst.net, now);
+      countSent(env, state, burst.net, now);
       state.lastAt[burstKey(burst.net, burst.address)] = now;
       if (advance(state, burst, now, targets.length)) order.add(burst);
     }
@@ -154,7 +154,7 @@ function formCount(address: string): number {
   return ipFamily(address) === 4 ? 2 : 1;
 }
 
-function targetsToAsk({ cluster, self }: NodeContext, { net, address, round }: AnnouncementBurst): string[] {
+function targetsToAsk({ cluster, self }: NodeEnvironment, { net, address, round }: AnnouncementBurst): string[] {
   if (!ROUNDS_WITH_REQUESTS.includes(round)) return [];
   return pingTargetsOf(cluster, self.name, net).flatMap((it) => (it.family === ipFamily(address) ? it.address : []));
 }
@@ -190,8 +190,8 @@ function drop(state: AnnouncerState, reason: AnnounceDropReason): void {
  * Returns the network's rate limit as a number of frames per window, or null if it has none. A rate of 0.5 per second
  * becomes one frame in two seconds.
  */
-function limitOf(world: NodeContext, net: string): { frames: number; windowMs: Ms } | null {
-  const rate = world.cluster.nets.find((candidate) => candidate.name === net)?.announceRate;
+function limitOf(env: NodeEnvironment, net: string): { frames: number; windowMs: Ms } | null {
+  const rate = env.cluster.nets.find((candidate) => candidate.name === net)?.announceRate;
   if (rate === undefined) return null;
   const frames = Math.max(1, Math.floor(rate));
   return { frames, windowMs: (frames / rate) * 1000 };
@@ -201,15 +201,15 @@ function limitOf(world: NodeContext, net: string): { frames: number; windowMs: M
  * Returns the earliest time at which the network's rate limit allows the next frame. Both ARP forms count, because a
  * switch with ARP inspection counts all frames per second.
  */
-function allowedAt(world: NodeContext, state: AnnouncerState, net: string): Ms {
-  const limit = limitOf(world, net);
+function allowedAt(env: NodeEnvironment, state: AnnouncerState, net: string): Ms {
+  const limit = limitOf(env, net);
   const sentAt = state.sentAt[net];
   if (limit === null || sentAt === undefined || sentAt.length < limit.frames) return -Infinity;
   return (sentAt[sentAt.length - limit.frames] ?? -Infinity) + limit.windowMs;
 }
 
-function countSent(world: NodeContext, state: AnnouncerState, net: string, now: Ms): void {
-  const limit = limitOf(world, net);
+function countSent(env: NodeEnvironment, state: AnnouncerState, net: string, now: Ms): void {
+  const limit = limitOf(env, net);
   if (limit === null) return;
   const sentAt = (state.sentAt[net] ??= []);
   sentAt.push(now);

@@ -22,9 +22,9 @@ const PAUSE_MIN: Ms = 250;
 const RATE_SHARE = 1 / 10;
 
 export function probeForConflicts(context: TakeoverContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const seeking = (state.floating.seeking ??= {});
-  for (const { net } of world.self.nets) {
+  for (const { net } of env.self.nets) {
     const known = seeking[net];
     if (known !== undefined && known.dueAt > now) continue;
     const running = runningAddressesOnNet(context, net);
@@ -37,8 +37,8 @@ export function probeForConflicts(context: TakeoverContext): void {
   }
 }
 
-function pauseMs({ world }: TakeoverContext, net: string, addresses: number): Ms {
-  const rate = findNetConfig(world, net)?.announceRate;
+function pauseMs({ env }: TakeoverContext, net: string, addresses: number): Ms {
+  const rate = findNetConfig(env, net)?.announceRate;
   return Math.max(PROBE_INTERVAL_MS / addresses, PAUSE_MIN, rate === undefined ? 0 : 1000 / (rate * RATE_SHARE));
 }
 
@@ -55,7 +55,7 @@ function nextAddressToProbe({ state }: TakeoverContext, running: FloatingAddress
 
 function sendProbe(context: TakeoverContext, net: string, { prefix }: FloatingAddress): void {
   const nic = activeNicForNet(context, net);
-  const observed = nic === null ? undefined : context.world.host[nic];
+  const observed = nic === null ? undefined : context.env.host[nic];
   if (nic === null || !observed?.carrier) return;
   context.out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(observed, prefix.family, prefix.address) });
 }

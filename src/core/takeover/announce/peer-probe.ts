@@ -35,14 +35,14 @@ export function startAddressProbeForPeer(
 }
 
 function probe(context: TakeoverContext, address: string): boolean {
-  const { world, state, out } = context;
-  const floating = findFloatingAddress(world.cluster, address);
+  const { env, state, out } = context;
+  const floating = findFloatingAddress(env.cluster, address);
   if (floating === undefined) {
     countDroppedInput(state, 'inquiry-foreign-address');
     return false;
   }
   const nic = activeNicForNet(context, floating.net);
-  const seen = nic === null ? undefined : world.host[nic];
+  const seen = nic === null ? undefined : env.host[nic];
   if (nic === null || !seen?.carrier || !isWithinProbeRate(context, floating.net)) return false;
   const { family } = floating.prefix;
   const bytes = family === 4 ? arpProbe(seen.mac, address) : neighborProbeFrame(seen.mac, address);
@@ -54,8 +54,8 @@ function probe(context: TakeoverContext, address: string): boolean {
  * Returns whether the network's rate limit allows another probe. A switch with ARP inspection disables a port that
  * sends too many.
  */
-export function isWithinProbeRate({ world, state, now }: TakeoverContext, net: string): boolean {
-  const rate = findNetConfig(world, net)?.announceRate;
+export function isWithinProbeRate({ env, state, now }: TakeoverContext, net: string): boolean {
+  const rate = findNetConfig(env, net)?.announceRate;
   if (rate === undefined) return true;
   const most = Math.max(1, Math.floor(rate));
   const probedAt = (state.floating.peerProbes.probedAt[net] ?? []).filter((at) => now - at < (most / rate) * 1000);

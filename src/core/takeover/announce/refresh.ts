@@ -13,8 +13,8 @@ import { announceOnce, startAnnouncementBurst } from './announce.js';
 import type { PeriodicAnnouncementSchedule } from './state.js';
 
 /** Returns the addresses to announce and probe for periodically. A routed network has none. */
-export function runningAddressesOnNet({ world }: TakeoverContext, net: string): FloatingAddress[] {
-  const { cluster, jobs } = world;
+export function runningAddressesOnNet({ env }: TakeoverContext, net: string): FloatingAddress[] {
+  const { cluster, jobs } = env;
   if (isRoutedNet(cluster, net) || !floatingNets(cluster).includes(net)) return [];
   return cluster.packages
     .filter(({ name }) => jobs[name]?.state === 'running')
@@ -22,12 +22,12 @@ export function runningAddressesOnNet({ world }: TakeoverContext, net: string): 
 }
 
 export function refreshAnnouncements(context: TakeoverContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { refresh } = state.floating;
-  for (const { net } of world.self.nets) {
+  for (const { net } of env.self.nets) {
     const known = refresh[net];
     if (known !== undefined && known.dueAt > now) continue;
-    const everyMs = findNetConfig(world, net)?.announceEveryMs;
+    const everyMs = findNetConfig(env, net)?.announceEveryMs;
     const running = everyMs === undefined ? [] : runningAddressesOnNet(context, net);
     if (running.length === 0 || everyMs === undefined) {
       delete refresh[net];
@@ -53,9 +53,9 @@ export function announceUnreachablePackages(
   context: TakeoverContext,
   { packages, announcedAt }: ReachabilityState,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { repeatedAt = NEVER } = state.announcer;
-  for (const { net } of world.self.nets) {
+  for (const { net } of env.self.nets) {
     const nic = activeNicForNet(context, net);
     for (const { prefix, package: name } of runningAddressesOnNet(context, net))
       if (nic !== null && (packages[name]?.announcedAt ?? NEVER) > repeatedAt)

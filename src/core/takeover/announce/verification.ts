@@ -12,7 +12,7 @@ import { memoizeByObject } from '../../computed-once.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeProbeRequest, PROBE_ADDRESSES_MAX, type AddressProbeResult } from '../../wire/address-probe.js';
 import type { Ms } from '../../input.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../back-off.js';
 import { isOtherOwnMac, isOwnMac, ownMacs } from '../claim.js';
@@ -39,11 +39,11 @@ const RETRY_DELAY_MS: Ms = 5000;
 const RETRY_DELAY_MAX_MS: Ms = 60_000;
 
 /** Starts verifying the addresses of a package that has just been announced. */
-export function startAddressVerification({ world, state, now }: TakeoverContext, name: string): void {
+export function startAddressVerification({ env, state, now }: TakeoverContext, name: string): void {
   const { unconfirmed } = state.floating.verification;
   const counts = countsOf(unconfirmed);
-  for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, name)) {
-    if (isRoutedNet(world.cluster, net)) continue;
+  for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, name)) {
+    if (isRoutedNet(env.cluster, net)) continue;
     if (!(prefix.address in unconfirmed)) counts.set(name, (counts.get(name) ?? 0) + 1);
     unconfirmed[prefix.address] = { package: name, since: now, tries: 0, askAt: now, others: [] };
     state.floating.verification.askAt = now;
@@ -61,16 +61,16 @@ const countsOf = memoizeByObject((unconfirmed: Readonly<Record<string, Unconfirm
 });
 
 export function advanceAddressVerification(context: TakeoverContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { verification } = state.floating;
   const { unconfirmed } = verification;
-  const isOver = (name: string): boolean => world.jobs[name]?.state !== 'running';
+  const isOver = (name: string): boolean => env.jobs[name]?.state !== 'running';
   if ([...countsOf(unconfirmed).keys()].some(isOver)) {
     for (const [address, { package: name }] of Object.entries(unconfirmed))
       if (isOver(name)) stopVerifying(context, address);
-  } else if (verification.askAt !== undefined && now < verificationDeadline(verification, world)) return;
-  for (const { net } of world.self.nets) requestProbes(context, net);
-  verification.askAt = firstRequestAt(verification, world);
+  } else if (verification.askAt !== undefined && now < verificationDeadline(verification, env)) return;
+  for (const { net } of env.self.nets) requestProbes(context, net);
+  verification.askAt = firstRequestAt(verification, env);
 }
 
 /**
@@ -78,7 +78,7 @@ export function advanceAddressVerification(context: TakeoverContext): void {
  * storm of probes.
  */
 function requestProbes(context: TakeoverContext, net: string): void {
-  const { world, state, now, peers } = context;
+  const { env, state, now, peers } = context;
   const { verification } = state.floating;
   const round = verification.rounds[net];
   if (round !== undefined) {
@@ -87,19 +87,19 @@ function requestProbes(context: TakeoverContext, net: string): void {
     for (const address of round.waiting) handleUnconfirmed(context, address, round);
   }
   const due = Object.entries(verification.unconfirmed).filter(
-    ([address, { askAt }]) => askAt <= now && findFloatingAddress(world.cluster, address)?.net === net,
+    ([address, { askAt }]) => askAt <= now && findFloatingAddress(env.cluster, address)?.net === net,
   );
   if (due.length === 0) return;
-  const limit = findNetConfig(world, net)?.announceRate;
+  const limit = findNetConfig(env, net)?.announceRate;
   const rate = limit === undefined ? Infinity : limit * PROBE_RATE_SHARE;
-  const askable = isRoutedNet(world.cluster, net) ? [] : peers.askable(net);
+  const askable = isRoutedNet(env.cluster, net) ? [] : peers.askable(net);
   // A peer that cannot reach this node at all knows nothing about what clients can reach.
   const asked = askable.filter((node) => !peers.isCutOff(node, net)).slice(0, limit === undefined ? ASKED_PEERS : 1);
   if (asked.length === 0) {
     // No peer can be asked to probe, and none could hold the address by mistake, so stop verifying the addresses for
     // which no probe has been requested yet.
     for (const [address, { tries }] of due)
-      if (tries === 0 || isRoutedNet(world.cluster, net)) stopVerifying(context, address);
+      if (tries === 0 || isRoutedNet(env.cluster, net)) stopVerifying(context, address);
     for (const [, each] of due) each.askAt = now + RETRY_DELAY_MS;
     return;
   }
@@ -119,19 +119,19 @@ function requestProbes(context: TakeoverContext, net: string): void {
 }
 
 export function handleProbeResult(context: TakeoverContext, node: string, { token, seen }: AddressProbeResult): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { verification } = state.floating;
   const net = Object.keys(verification.rounds).find((each) => verification.rounds[each]?.token === token);
   const round = net === undefined ? undefined : verification.rounds[net];
   if (net === undefined || round === undefined) return;
   round.isAnswered = true;
   for (const { address, mac } of seen) {
-    const floating = findFloatingAddress(world.cluster, address);
+    const floating = findFloatingAddress(env.cluster, address);
     const open = verification.unconfirmed[address];
     if (floating === undefined || open === undefined || !round.waiting.includes(address)) continue;
     const nic = activeNicForNet(context, net);
     // A balance-alb bond answers each host with the MAC address of the port that it has assigned to that host.
-    const isBondPort = nic !== null && world.host[nic]?.ports !== undefined && isOtherOwnMac(context, mac);
+    const isBondPort = nic !== null && env.host[nic]?.ports !== undefined && isOtherOwnMac(context, mac);
     if (isBondPort || mac === macOfInterface(context, targetInterfaceFor(context, floating)))
       confirm(context, address, node);
     else if (!isOwnMac(context, mac)) {
@@ -144,13 +144,13 @@ export function handleProbeResult(context: TakeoverContext, node: string, { toke
 }
 
 function confirm(context: TakeoverContext, address: string, by: string): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { unconfirmed } = state.floating.verification;
   const open = unconfirmed[address];
   if (open === undefined) return;
   stopVerifying(context, address);
   if (countsOf(unconfirmed).has(open.package)) return;
-  const addresses = floatingAddressesOfPackage(world.cluster, open.package).length;
+  const addresses = floatingAddressesOfPackage(env.cluster, open.package).length;
   const evidence = { by, addresses, lastMs: Math.round((now - open.since) * 1000) / 1000, tries: open.tries };
   logEvent(context, { event: 'announce-confirmed', package: open.package, cause: 'sighted', evidence });
 }
@@ -160,9 +160,9 @@ function handleUnconfirmed(
   address: string,
   { isAnswered }: AnnouncementVerificationRound,
 ): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const open = state.floating.verification.unconfirmed[address];
-  const floating = findFloatingAddress(world.cluster, address);
+  const floating = findFloatingAddress(env.cluster, address);
   if (open === undefined || floating === undefined) return;
   const over = open.tries - TRIES_UNTIL_ALARM;
   open.askAt = over < 0 ? now : now + backOffDelayMs(over, RETRY_DELAY_MS, RETRY_DELAY_MAX_MS);
@@ -199,18 +199,18 @@ function stopVerifying(context: TakeoverContext, address: string): void {
 }
 
 /** Returns when the next request is due on a network that has no round in progress, or null if none is. */
-function firstRequestAt({ rounds, unconfirmed }: AnnouncementVerificationState, world: NodeContext): Ms | null {
-  if (floatingNets(world.cluster).every((net) => net in rounds)) return null;
+function firstRequestAt({ rounds, unconfirmed }: AnnouncementVerificationState, env: NodeEnvironment): Ms | null {
+  if (floatingNets(env.cluster).every((net) => net in rounds)) return null;
   let at: Ms | null = null;
   for (const address in unconfirmed) {
-    const net = findFloatingAddress(world.cluster, address)?.net ?? '';
+    const net = findFloatingAddress(env.cluster, address)?.net ?? '';
     if (!(net in rounds)) at = Math.min(at ?? Infinity, unconfirmed[address]!.askAt);
   }
   return at;
 }
 
-export function verificationDeadline(verification: AnnouncementVerificationState, world: NodeContext): Ms {
-  const { rounds, askAt = firstRequestAt(verification, world) } = verification;
+export function verificationDeadline(verification: AnnouncementVerificationState, env: NodeEnvironment): Ms {
+  const { rounds, askAt = firstRequestAt(verification, env) } = verification;
   let at = askAt ?? Infinity;
   for (const { until } of Object.values(rounds)) at = Math.min(at, until);
   return at;

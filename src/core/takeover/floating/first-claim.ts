@@ -15,7 +15,7 @@ import { isRoutedNet } from '../../routed.js';
 import { buildAddressProbeFrame } from '../../health/target-frames.js';
 import type { Address, Ms } from '../../input.js';
 import type { OperatorRequest } from '../../request.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { isWithinProbeRate } from '../announce/peer-probe.js';
 import { type AddressClaim, isOtherOwnMac, isOwnMac } from '../claim.js';
@@ -52,13 +52,13 @@ const HUNG_NODE_ADVICE =
 const alarmKey = (name: string): string => `in use ${name}`;
 
 /** `inherited` lists the virtual IPs that other software was serving on this host when the daemon started. */
-export function enableFirstClaimChecks({ world, state }: TakeoverContext, inherited: readonly string[]): void {
+export function enableFirstClaimChecks({ env, state }: TakeoverContext, inherited: readonly string[]): void {
   const claims: FirstClaimsState = { served: {}, probes: {}, inherited: {}, isAllServed: false };
   for (const address of inherited) {
-    const name = findFloatingAddress(world.cluster, address)?.package;
+    const name = findFloatingAddress(env.cluster, address)?.package;
     if (name === undefined) continue;
     (claims.inherited[name] ??= { addresses: [], wasSeen: false, isReleased: false }).addresses.push(address);
-    world.jobs[name]!.servedByOther = 'here';
+    env.jobs[name]!.servedByOther = 'here';
   }
   state.floating.firstClaims = claims;
 }
@@ -81,25 +81,25 @@ export function probeAgainIfForced({ state }: TakeoverContext, request: Operator
 }
 
 /** Rule O7: returns whether the package may start or resume only after a probe, because the peer may still answer. */
-function isContested({ world, state, peers }: TakeoverContext, name: string): boolean {
-  const job = world.jobs[name]!.state;
+function isContested({ env, state, peers }: TakeoverContext, name: string): boolean {
+  const job = env.jobs[name]!.state;
   if ((job !== 'halted' && job !== 'suspended') || state.floating.adopting.includes(name)) return false;
-  return peers.mayServeUnleased() && findPackage(world.cluster, name)!.nodes.length > 1;
+  return peers.mayServeUnleased() && findPackage(env.cluster, name)!.nodes.length > 1;
 }
 
 /**
  * Records an address claim if it comes from another host and concerns a package that is being probed. The next round
  * draws the conclusion, because a package that starts elsewhere causes several frames for each of its addresses.
  */
-export function recordFirstClaimAnswer({ world, state, now }: TakeoverContext, { address, mac }: AddressClaim): void {
-  const floating = findFloatingAddress(world.cluster, address);
+export function recordFirstClaimAnswer({ env, state, now }: TakeoverContext, { address, mac }: AddressClaim): void {
+  const floating = findFloatingAddress(env.cluster, address);
   const probe = floating && state.floating.firstClaims?.probes[floating.package];
-  if (!probe || findNetConfig(world, floating.net)?.probeBeforeClaim === false) return;
+  if (!probe || findNetConfig(env, floating.net)?.probeBeforeClaim === false) return;
   // Every node has the address's virtual MAC, but this one does not answer for a package that it probes.
   // keepalived, too, may have given one MAC to an interface on each of its hosts.
   const isInherited = state.floating.firstClaims?.inherited[floating.package]?.addresses.includes(address) === true;
   const mayBeShared = mac === floating.mac || (!isInherited && isOtherOwnMac({ state }, mac));
-  if (isOwnMac({ world, state }, mac) && !mayBeShared) return;
+  if (isOwnMac({ env, state }, mac) && !mayBeShared) return;
   probe.firstAnsweredAt ??= now;
   if (!probe.answer || probe.silentRounds > 0) probe.answeredRounds++;
   probe.answer = { address, mac };
@@ -127,21 +127,21 @@ export function addFirstClaimInputs({ state, peers, servingPermission }: Takeove
 }
 
 /** Returns whether a package with inherited addresses now runs, so that the gate must begin to guard them. */
-export function hasAdoptedAddresses({ world, state }: TakeoverContext): boolean {
-  return Object.keys(state.floating.firstClaims?.inherited ?? {}).some((name) => world.jobs[name]?.state === 'running');
+export function hasAdoptedAddresses({ env, state }: TakeoverContext): boolean {
+  return Object.keys(state.floating.firstClaims?.inherited ?? {}).some((name) => env.jobs[name]?.state === 'running');
 }
 
 /** Decides for each package whether it may be started, and sends the probes that are due. */
 export function advanceFirstClaims(context: TakeoverContext): void {
-  const { world, state, servingPermission } = context;
+  const { env, state, servingPermission } = context;
   const claims = state.floating.firstClaims;
   if (claims === undefined) return;
   const orders = servingPermission.document?.orders;
   claims.isAllServed = true;
   claims.waiting = [];
   for (const name of Object.keys({ ...claims.probes, ...claims.inherited }))
-    if (!(name in world.jobs)) forgetPackage(context, claims, name);
-  for (const [name, job] of Object.entries(world.jobs)) {
+    if (!(name in env.jobs)) forgetPackage(context, claims, name);
+  for (const [name, job] of Object.entries(env.jobs)) {
     if (job.state !== 'halted' || state.floating.adopting.includes(name)) claims.served[name] = true;
     // Other software may take the addresses of a package that an operator has stopped.
     else if (orders?.clusterHalted || orders?.packages[name]?.halted) delete claims.served[name];
@@ -171,21 +171,19 @@ function endInheritance({ state }: TakeoverContext, claims: FirstClaimsState, na
   delete claims.inherited[name];
 }
 
-function observedLocations(world: NodeContext, addresses: readonly string[]): { nic: string; address: Address }[] {
-  return floatingInterfaceNames(world).flatMap((nic) =>
-    (world.host[nic]?.addresses ?? []).flatMap((address) =>
-      addresses.includes(address.local) ? { nic, address } : [],
-    ),
+function observedLocations(env: NodeEnvironment, addresses: readonly string[]): { nic: string; address: Address }[] {
+  return floatingInterfaceNames(env).flatMap((nic) =>
+    (env.host[nic]?.addresses ?? []).flatMap((address) => (addresses.includes(address.local) ? { nic, address } : [])),
   );
 }
 
 function advanceInheritance(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const inherited = claims.inherited[name]!;
-  const job = world.jobs[name]!;
+  const job = env.jobs[name]!;
   // The addresses stay ungated while the package starts, because the gate opens only once its programs run.
   if (job.state === 'starting') return;
-  const found = observedLocations(world, inherited.addresses);
+  const found = observedLocations(env, inherited.addresses);
   if (claims.served[name] || (inherited.wasSeen && found.length === 0)) return endInheritance(context, claims, name);
   inherited.wasSeen ||= found.length > 0;
   inherited.isReleased = found.length > 0 && found.every(({ address }) => address.validS !== undefined);
@@ -198,12 +196,12 @@ function advanceInheritance(context: TakeoverContext, claims: FirstClaimsState, 
 
 /** Returns the package's addresses that this node can probe for and does not have itself. */
 function addressesToProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): FloatingAddress[] {
-  const { world } = context;
-  return floatingAddressesOfPackage(world.cluster, name).filter(
+  const { env } = context;
+  return floatingAddressesOfPackage(env.cluster, name).filter(
     ({ net, prefix }) =>
       activeNicForNet(context, net) !== null &&
-      !isRoutedNet(world.cluster, net) &&
-      findNetConfig(world, net)?.probeBeforeClaim !== false &&
+      !isRoutedNet(env.cluster, net) &&
+      findNetConfig(env, net)?.probeBeforeClaim !== false &&
       !claims.inherited[name]?.addresses.includes(prefix.address),
   );
 }
@@ -220,7 +218,7 @@ const isSilent = ({ answer, silentRounds }: FirstClaimProbe): boolean =>
   silentRounds > (answer ? SILENT_ROUNDS_AFTER_ANSWER : SILENT_ROUNDS);
 
 function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
-  const { world, now, out } = context;
+  const { env, now, out } = context;
   const dueAt = isPlacedHere(context, name) ? now : now + STANDBY_DELAY_MS;
   const probe = (claims.probes[name] ??= { dueAt, silentRounds: 0, answeredRounds: 0, next: 0 });
   if (probe.dueAt > now) return;
@@ -239,7 +237,7 @@ function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: 
       return;
     }
     const nic = activeNicForNet(context, net)!;
-    const observed = world.host[nic];
+    const observed = env.host[nic];
     if (observed?.carrier)
       out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(observed, prefix.family, prefix.address) });
   }
@@ -249,8 +247,7 @@ function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: 
 export function isFirstClaimPending(context: TakeoverContext, name: string): boolean {
   const claims = context.state.floating.firstClaims;
   if (claims === undefined || context.state.floating.adopting.includes(name)) return false;
-  if ((claims.served[name] || context.world.jobs[name]!.state !== 'halted') && !isContested(context, name))
-    return false;
+  if ((claims.served[name] || context.env.jobs[name]!.state !== 'halted') && !isContested(context, name)) return false;
   if (claims.inherited[name]?.isReleased === false) return true;
   const probe = claims.probes[name];
   return addressesToProbe(context, claims, name).length > 0 && (probe === undefined || !isSilent(probe));
@@ -258,7 +255,7 @@ export function isFirstClaimPending(context: TakeoverContext, name: string): boo
 
 /** Decides at the start of a round whether the answers so far prove that other software serves the package's addresses. */
 function judgeAnswers(context: TakeoverContext, name: string, probe: FirstClaimProbe): void {
-  const { world, now, peers, servingPermission } = context;
+  const { env, now, peers, servingPermission } = context;
   delete probe.owner;
   if (isSilent(probe)) {
     // The next answer may come from the package's own node, so the wait for its heartbeats begins again.
@@ -270,7 +267,7 @@ function judgeAnswers(context: TakeoverContext, name: string, probe: FirstClaimP
   if (heardAt > (probe.heard?.at ?? probe.firstAnsweredAt ?? now))
     probe.heard = { at: heardAt, rounds: (probe.heard?.rounds ?? 0) + 1 };
   if (probe.answeredRounds < ANSWERED_ROUNDS_UNTIL_ALARM) return;
-  const waitMs = HEARTBEATS_UNTIL_STANDBY_ALARM * world.cluster.timing.heartbeatMs;
+  const waitMs = HEARTBEATS_UNTIL_STANDBY_ALARM * env.cluster.timing.heartbeatMs;
   const hasPeerNotStarted =
     now >= (probe.firstAnsweredAt ?? -Infinity) + waitMs &&
     (probe.heard?.rounds ?? 0) >= HEARD_ROUNDS_UNTIL_STANDBY_ALARM;
@@ -278,7 +275,7 @@ function judgeAnswers(context: TakeoverContext, name: string, probe: FirstClaimP
 }
 
 function reportOtherOwner(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
-  const job = context.world.jobs[name]!;
+  const job = context.env.jobs[name]!;
   const [inherited, probe] = [claims.inherited[name], claims.probes[name]];
   const raise = (text: string): void => raiseTakeoverAlarm(context, alarmKey(name), 'address-in-use', text);
   if (inherited !== undefined && job.state === 'halted') {
@@ -289,7 +286,7 @@ function reportOtherOwner(context: TakeoverContext, claims: FirstClaimsState, na
   } else if (probe?.owner !== undefined) {
     job.servedByOther = 'elsewhere';
     const { address, mac } = probe.owner;
-    const hint = context.world.cluster.nodes.length > 1 ? HUNG_NODE_ADVICE : '';
+    const hint = context.env.cluster.nodes.length > 1 ? HUNG_NODE_ADVICE : '';
     raise(
       `${address} is served by another host (MAC address ${mac}), so baton does not start ${name} until that host stops answering. If it runs keepalived, run "baton cutover" there${hint}`,
     );

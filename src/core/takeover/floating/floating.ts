@@ -15,7 +15,7 @@ import type { Input, Ms } from '../../input.js';
 import { addressesBlockedByConfigChange } from '../../membership/lease-config.js';
 import { maintenanceLeaseEnd } from '../../membership/maintenance.js';
 import { DAEMON_RESTART_GRACE_MS } from '../../membership/restart.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { startAnnouncementBurst } from '../announce/announce.js';
 import {
   startAddressProbeForPeer,
@@ -109,9 +109,9 @@ import { isListed } from '../../lookup.js';
 
 /** Stops serving all addresses if the lease has expired. It runs before any address is handled in a step. */
 export function stopServingIfLeaseExpired(context: TakeoverContext): void {
-  if (context.world.cluster.packages.length === 0) return;
+  if (context.env.cluster.packages.length === 0) return;
   context.state.floating.leaseEnd = context.servingPermission.leaseEnd;
-  if (!hasValidLease(context) && context.state.ready && hasMatchingPackageJob(context.world, jobNeedsAddresses))
+  if (!hasValidLease(context) && context.state.ready && hasMatchingPackageJob(context.env, jobNeedsAddresses))
     reconcileAll(context);
 }
 
@@ -120,8 +120,8 @@ export function stopServingIfLeaseExpired(context: TakeoverContext): void {
  * from one input.
  */
 export function applyInputToFloatingAddresses(context: TakeoverContext, input: Input): void {
-  if (context.world.cluster.packages.length === 0) return;
-  if (context.world.heard.length > 0) handleProbeParts(context);
+  if (context.env.cluster.packages.length === 0) return;
+  if (context.env.heard.length > 0) handleProbeParts(context);
   applyInputToRelays(context, input);
   switch (input.kind) {
     case 'gate-written':
@@ -144,7 +144,7 @@ export function applyInputToFloatingAddresses(context: TakeoverContext, input: I
 
 /** Handles an address claim in a frame. Frames are frequent, so nothing here may look at other addresses or packages. */
 function handleFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
-  const { cluster } = context.world;
+  const { cluster } = context.env;
   const claim = parseAddressClaim(bytes);
   const floating = claim && findFloatingAddress(cluster, claim.address);
   // On a routed network, the gateway may answer ARP for any address.
@@ -159,8 +159,8 @@ function handleFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): 
  * with this input.
  */
 function handleProbeParts(context: TakeoverContext): void {
-  const { world, state } = context;
-  for (const { node, parts } of world.heard) {
+  const { env, state } = context;
+  for (const { node, parts } of env.heard) {
     for (const { kind, bytes } of parts) {
       if (kind !== PART_KIND.inquiry && kind !== PART_KIND.probeResult) continue;
       const decoded = kind === PART_KIND.inquiry ? decodeProbeRequest(bytes) : decodeProbeResult(bytes);
@@ -185,16 +185,16 @@ export function handleFloatingChangeResult(
 
 /** Announces an address of a running package that has moved to another NIC or has been restored. */
 function announceMovedAddress(
-  { world, state, now }: TakeoverContext,
+  { env, state, now }: TakeoverContext,
   { nic, address: { local: address } }: AddressLocation,
 ): void {
-  const floating = findFloatingAddress(world.cluster, address);
-  if (floating === undefined || world.jobs[floating.package]?.state !== 'running') return;
+  const floating = findFloatingAddress(env.cluster, address);
+  if (floating === undefined || env.jobs[floating.package]?.state !== 'running') return;
   if (state.floating.newcomers?.includes(address)) return;
   const cause = address in state.floating.tampering ? 'removed-by-other' : 'local-switch';
   startAnnouncementBurst(state.announcer, now, {
     net: floating.net,
-    nic: world.host[nic]?.below ?? nic,
+    nic: env.host[nic]?.below ?? nic,
     address,
     cause,
   });
@@ -211,7 +211,7 @@ export function forgetFloatingAddressesOnNic(context: TakeoverContext, nic: stri
 export function advanceFloatingAddresses(context: TakeoverContext, input: Input): void {
   const { state, now } = context;
   if (!state.ready) return;
-  if (context.world.cluster.packages.length === 0) {
+  if (context.env.cluster.packages.length === 0) {
     // Even without packages, an earlier configuration may have left programs running.
     handleFinishedProgramCommands(context);
     forgetStoppedPrograms(context);
@@ -226,7 +226,7 @@ export function advanceFloatingAddresses(context: TakeoverContext, input: Input)
   else if (context.peers.mayShareAny() || floating.shared.length > 0) reannounceAfterSplitBrain(context);
   // Schedule another step now. The stages that run before this one learn that the package has stopped only with the
   // next input, and none may come for a while.
-  if (input.kind === 'program-changed' && context.world.jobs[input.run.package]?.held === false) floating.lookAt = now;
+  if (input.kind === 'program-changed' && context.env.jobs[input.run.package]?.held === false) floating.lookAt = now;
   markPackagesStoppingAtLeaseEnd(context);
   floating.facts = facts;
   // A relay needs every lease extension in the gate, even on a node that may serve nothing.
@@ -255,7 +255,7 @@ const INPUTS_FORCING_EVALUATION: ReadonlySet<Input['kind']> = new Set([
  * reports. Evaluating on every input instead takes a tenth more CPU (measured with `scenario explore` over 12 seeds).
  */
 function decisionInputs(context: TakeoverContext): DecisionInputs {
-  const { world, state, servingPermission } = context;
+  const { env, state, servingPermission } = context;
   const { gate, macTests: tests } = state.floating;
   const facts: DecisionInputs = [
     state.stopping?.phase ?? null,
@@ -266,16 +266,16 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
   ];
   if (servingPermission.unleased) facts.push(servingPermission.unleased);
   addFirstClaimInputs(context, facts);
-  for (const { net } of world.self.nets)
+  for (const { net } of env.self.nets)
     facts.push(activeNicForNet(context, net), isWaitingForHostScripts(state.nets[net]!, context.now));
   for (const name in servingPermission.may)
-    if (world.jobs[name]?.state === 'halted' && !servingPermission.passesRequiredChecks(name)) facts.push(name);
+    if (env.jobs[name]?.state === 'halted' && !servingPermission.passesRequiredChecks(name)) facts.push(name);
   for (const name in tests.own) facts.push(name, tests.own[name]!.use);
   facts.push(gate.known === null, addressListsGateMayAllow(gate));
   facts.push(gate.known?.relays ?? null);
   for (const { relays } of gate.pending) if (relays !== undefined) facts.push(relays);
   // With a gate, a lease extension needs no full evaluation. A starting package needs to know only for what it is open.
-  if (usesGate(world.cluster)) facts.push(isGateOpenFor(gate, context.now, []), gate.known?.held ?? null);
+  if (usesGate(env.cluster)) facts.push(isGateOpenFor(gate, context.now, []), gate.known?.held ?? null);
   else facts.push(servingPermission.leaseEnd);
   return facts;
 }
@@ -285,16 +285,16 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
  * gate (baton's nftables rules).
  */
 function handleLeaseExtension(context: TakeoverContext): void {
-  if (hasMatchingPackageJob(context.world, (job) => isBlockedByClosedGate(context, job))) return reconcileAll(context);
+  if (hasMatchingPackageJob(context.env, (job) => isBlockedByClosedGate(context, job))) return reconcileAll(context);
   // Do a full evaluation if the addresses' kernel lifetimes are due for renewal. Also do one while addresses left by
   // the previous daemon await adoption, because its nftables rules must keep allowing them.
   if (nextAddressRenewalAt(context) <= context.now || context.state.floating.adopting.length > 0)
     return reconcileAll(context);
   // Rule N7: a lease extension must not trigger this daemon's first write of the gate (its nftables rules) either,
   // because the new rules would no longer block old addresses that are still being removed.
-  if (usesGate(context.world.cluster) && isGateAwaitingFirstWrite(context.state.floating.gate))
+  if (usesGate(context.env.cluster) && isGateAwaitingFirstWrite(context.state.floating.gate))
     return reconcileAll(context);
-  updateGate(context, servedPackages(context.world));
+  updateGate(context, servedPackages(context.env));
   reannounceAfterSplitBrain(context);
   context.state.floating.lookAt = nextEvaluationAt(context);
 }
@@ -303,18 +303,18 @@ function handleLeaseExtension(context: TakeoverContext): void {
  * Adopts the floating addresses that an earlier daemon left, when the NICs are first read. They stay in place until it
  * is known whether this node may still serve them (rule N7).
  */
-export function adoptLeftoverFloatingAddresses({ world, state, now }: TakeoverContext): void {
+export function adoptLeftoverFloatingAddresses({ env, state, now }: TakeoverContext): void {
   const { floating } = state;
   const left = new Set<string>();
-  for (const nic of floatingInterfaceNames(world)) {
-    for (const address of world.host[nic]?.addresses ?? []) {
-      const known = findFloatingAddress(world.cluster, address.local);
+  for (const nic of floatingInterfaceNames(env)) {
+    for (const address of env.host[nic]?.addresses ?? []) {
+      const known = findFloatingAddress(env.cluster, address.local);
       if (known === undefined || !isAddedByBaton(address)) continue;
       if (floating.firstClaims?.inherited[known.package]) continue;
       left.add(known.package);
       const until = observedAddressExpiresAt(state.seenAt[nic] ?? now, address);
       floating.until[nicAddressKey(nic, address)] = until;
-      if (isUnleasedExpiry(until, now)) world.jobs[known.package]!.wasUnleased = true;
+      if (isUnleasedExpiry(until, now)) env.jobs[known.package]!.wasUnleased = true;
     }
   }
   floating.adopting = [...left];
@@ -324,14 +324,14 @@ export function adoptLeftoverFloatingAddresses({ world, state, now }: TakeoverCo
  * Returns the time by which the previous daemon's lease has run out, so that its nftables rules block the addresses
  * that it left.
  */
-function adoptionEnd({ world, state, servingPermission: { document } }: TakeoverContext): Ms {
-  const { nodeTimeoutMs, marginMs } = world.cluster.timing;
-  const wasGivenTime = document?.restarts?.[world.self.name] !== undefined && document.digest === world.cluster.digest;
+function adoptionEnd({ env, state, servingPermission: { document } }: TakeoverContext): Ms {
+  const { nodeTimeoutMs, marginMs } = env.cluster.timing;
+  const wasGivenTime = document?.restarts?.[env.self.name] !== undefined && document.digest === env.cluster.digest;
   return state.floating.startedAt + nodeTimeoutMs - marginMs + (wasGivenTime ? DAEMON_RESTART_GRACE_MS : 0);
 }
 
 function reconcileAll(context: TakeoverContext): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { floating } = state;
   floating.lastEvaluation = null;
   // Keep the previous daemon's addresses of a package that is placed on this node, because serving it may be allowed in
@@ -350,7 +350,7 @@ function reconcileAll(context: TakeoverContext): void {
   advanceRelays(context);
   startOrStopPackagesAsPermitted(context);
   forgetStoppedPrograms(context);
-  const served = servedPackages(world);
+  const served = servedPackages(env);
   const spared = floating.adopting.filter((name) => !isListed(served, name));
   const waits = isGateAwaitingFirstWrite(floating.gate);
   if (!waits) updateGate(context, served);
@@ -372,7 +372,7 @@ function reconcileAll(context: TakeoverContext): void {
   reannounceAfterSplitBrain(context);
   endGateAlarm(context);
   floating.lastEvaluation = {
-    held: addressesForGate(context, servedPackages(world)),
+    held: addressesForGate(context, servedPackages(env)),
     programsDueAt: nextProgramDeadline(context),
     firstExpiryAt: firstAddressExpiryAt(context),
   };
@@ -388,10 +388,10 @@ function advanceAllPrograms(context: TakeoverContext): void {
 
 /** Returns the package's addresses that belong on this node now. */
 function addressesDue(context: TakeoverContext, name: string): readonly FloatingAddress[] {
-  const all = floatingAddressesOfPackage(context.world.cluster, name);
+  const all = floatingAddressesOfPackage(context.env.cluster, name);
   const isInService = context.state.floating.firstClaims?.inherited[name] !== undefined;
   const withheld = new Set(isInService ? [] : addressesAwaitingTheirTurn(context, name));
-  const barred = addressesBlockedByConfigChange(context.world, context.servingPermission.document);
+  const barred = addressesBlockedByConfigChange(context.env, context.servingPermission.document);
   if (withheld.size === 0 && barred.length === 0) return all;
   return all.filter((floating) => !withheld.has(floating) && !barred.includes(floating.prefix.address));
 }
@@ -403,11 +403,11 @@ function isLeaving({ state }: TakeoverContext): boolean {
 }
 
 function wantedInterfaces(context: TakeoverContext, served: readonly string[]): Set<string> {
-  const mine = served.flatMap((name) => floatingAddressesOfPackage(context.world.cluster, name));
+  const mine = served.flatMap((name) => floatingAddressesOfPackage(context.env.cluster, name));
   return new Set(mine.flatMap((floating) => targetInterfaceFor(context, floating) ?? []));
 }
 
-function servedPackages({ jobs }: NodeContext): string[] {
+function servedPackages({ jobs }: NodeEnvironment): string[] {
   return Object.keys(jobs).filter((name) => jobNeedsAddresses(jobs[name]!));
 }
 
@@ -417,7 +417,7 @@ function addressesForGate(context: TakeoverContext, served: readonly string[]): 
 }
 
 function updateGate(context: TakeoverContext, served: readonly string[]): void {
-  if (!usesGate(context.world.cluster)) return;
+  if (!usesGate(context.env.cluster)) return;
   const held = context.state.floating.lastEvaluation?.held ?? addressesForGate(context, served);
   const leaseEnd = gateEnd(context);
   const relays = desiredGateRelays(context);
@@ -431,13 +431,13 @@ function gateEnd({ servingPermission: { leaseEnd, unleased }, now }: TakeoverCon
 }
 
 function nextEvaluationAt(context: TakeoverContext): Ms | null {
-  const { world, state, now, servingPermission } = context;
+  const { env, state, now, servingPermission } = context;
   const { adopting, gate, lastEvaluation } = state.floating;
   let next = Infinity;
   const wait = (at: Ms): void => {
     if (at > now && at < next) next = at;
   };
-  if (servingPermission.leaseEnd !== null && hasMatchingPackageJob(world, jobNeedsAddresses))
+  if (servingPermission.leaseEnd !== null && hasMatchingPackageJob(env, jobNeedsAddresses))
     wait(servingPermission.leaseEnd);
   if (adopting.length > 0) wait(adoptionEnd(context));
   wait((lastEvaluation ? lastEvaluation.programsDueAt : nextProgramDeadline(context)) ?? Infinity);
@@ -455,13 +455,13 @@ function nextEvaluationAt(context: TakeoverContext): Ms | null {
   return next === Infinity ? null : next;
 }
 
-export function nextFloatingAddressWorkAt(world: NodeContext, { floating, relays }: TakeoverState): Ms {
+export function nextFloatingAddressWorkAt(env: NodeEnvironment, { floating, relays }: TakeoverState): Ms {
   return Math.min(
     floating.lookAt ?? Infinity,
     relays?.repeatAt ?? Infinity,
     nextPeriodicAnnouncementAt(floating.refresh),
     nextPeriodicAnnouncementAt(floating.seeking ?? {}),
-    verificationDeadline(floating.verification, world),
+    verificationDeadline(floating.verification, env),
     peerProbeDeadline(floating.peerProbes),
     macTestsDeadline(floating.macTests),
   );
@@ -472,13 +472,13 @@ export function nextFloatingAddressWorkAt(world: NodeContext, { floating, relays
  * only the active node with a valid lease may announce (invariant S9).
  */
 export function mayAnnounce(context: TakeoverContext, nic: string, address: string): boolean {
-  const floating = findFloatingAddress(context.world.cluster, address);
+  const floating = findFloatingAddress(context.env.cluster, address);
   if (
     floating === undefined ||
-    addressesBlockedByConfigChange(context.world, context.servingPermission.document).includes(address)
+    addressesBlockedByConfigChange(context.env, context.servingPermission.document).includes(address)
   )
     return false;
-  const job = context.world.jobs[floating.package];
+  const job = context.env.jobs[floating.package];
   if (job?.state !== 'running' || packageEpochIfAllowedToServe(context, floating.package) === null) return false;
   const place = targetInterfaceFor(context, floating);
   return activeNicForNet(context, floating.net) === nic && place !== null && isAddressOnNic(context, place, floating);
@@ -489,27 +489,24 @@ export function mayAnnounce(context: TakeoverContext, nic: string, address: stri
  * this node, except what failed to stop cleanly.
  */
 export function hasReleasedAllPackages(context: TakeoverContext): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   if (
-    hasMatchingPackageJob(world, (job) => (job.held && !job.isUnreachable) || isJobServing(job)) ||
+    hasMatchingPackageJob(env, (job) => (job.held && !job.isUnreachable) || isJobServing(job)) ||
     !areProgramsReadyForDaemonExit(context)
   )
     return false;
-  return !usesGate(world.cluster) || state.floating.gate.known?.leaseEnd === null;
+  return !usesGate(env.cluster) || state.floating.gate.known?.leaseEnd === null;
 }
 
 /** Returns the floating addresses of these networks that are on the NIC or its macvlans, for the status output. */
 export function floatingAddressesOnNic(
-  { world }: Pick<TakeoverContext, 'world'>,
+  { env }: Pick<TakeoverContext, 'env'>,
   nic: string,
   nets: readonly string[],
 ): string[] {
-  const mine = floatingAddresses(world.cluster).filter(({ net }) => nets.includes(net));
-  const places = [
-    nic,
-    ...requiredMacvlans(world.cluster, world.self).flatMap((one) => (one.nic === nic ? one.name : [])),
-  ];
-  const there = places.flatMap((place) => world.host[place]?.addresses ?? []);
+  const mine = floatingAddresses(env.cluster).filter(({ net }) => nets.includes(net));
+  const places = [nic, ...requiredMacvlans(env.cluster, env.self).flatMap((one) => (one.nic === nic ? one.name : []))];
+  const there = places.flatMap((place) => env.host[place]?.addresses ?? []);
   const texts = new Map(there.map(({ local, prefixLength }) => [local, `${local}/${prefixLength}`]));
   return mine.flatMap(({ prefix }) => texts.get(prefix.address) ?? []);
 }

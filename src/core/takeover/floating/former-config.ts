@@ -20,10 +20,10 @@ import { CLOSED_GATE, usesGate } from './gate-request.js';
  * are not observed, so all recorded addresses are deleted from them and the netlink worker ignores the missing ones.
  */
 export function removeFormerFloatingAddresses(context: TakeoverContext): void {
-  const { world, state } = context;
-  const mine = floatingInterfaceNames(world);
+  const { env, state } = context;
+  const mine = floatingInterfaceNames(env);
   const steps: KernelNetworkChange[] = mine.flatMap((nic) =>
-    (world.host[nic]?.addresses ?? [])
+    (env.host[nic]?.addresses ?? [])
       .filter((address) => isFormerFloatingAddress(context, address))
       .map((address): KernelNetworkChange => ({ do: 'delete-address', nic, address })),
   );
@@ -69,8 +69,8 @@ export function handleFormerAddressesRemoved(context: TakeoverContext): void {
  * Forgets the floating addresses of the earlier configuration. If the current configuration uses no gate (nftables
  * rules), the old rules have nothing left to block and are emptied.
  */
-function forgetFormerAddresses({ world, state, out }: TakeoverContext): void {
+function forgetFormerAddresses({ env, state, out }: TakeoverContext): void {
   state.former.places = [];
   const wasThere = state.run !== null || state.former.addresses.length > 0;
-  if (wasThere && !usesGate(world.cluster)) out.push({ kind: 'write-gate', id: state.nextId++, ...CLOSED_GATE });
+  if (wasThere && !usesGate(env.cluster)) out.push({ kind: 'write-gate', id: state.nextId++, ...CLOSED_GATE });
 }

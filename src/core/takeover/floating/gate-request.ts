@@ -188,8 +188,8 @@ export function isGateOpenFor(gate: GateState, now: Ms, addresses: readonly stri
   return addresses.every((address) => isListed(known.held, address));
 }
 
-export function gateStatus(context: Pick<TakeoverContext, 'world' | 'state'>, now: Ms): 'open' | 'closed' | 'off' {
-  if (!usesGate(context.world.cluster)) return 'off';
+export function gateStatus(context: Pick<TakeoverContext, 'env' | 'state'>, now: Ms): 'open' | 'closed' | 'off' {
+  if (!usesGate(context.env.cluster)) return 'off';
   const { known } = context.state.floating.gate;
   if (known === null || known.leaseEnd === null || known.leaseEnd <= now) return 'closed';
   return known.held.length > 0 ? 'open' : 'closed';

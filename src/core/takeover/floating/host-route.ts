@@ -26,15 +26,15 @@ const REPAIRS_UNTIL_ALARM = 5;
 const ALARM_KEY = 'host routes';
 
 /** Returns the metric that the address must have, as a field of `Address`. Only routed networks use one. */
-export function metricField({ world }: TakeoverContext, floating: FloatingAddress): Pick<Address, 'metric'> {
-  const epoch = isRoutedNet(world.cluster, floating.net) ? world.jobs[floating.package]?.epoch : null;
+export function metricField({ env }: TakeoverContext, floating: FloatingAddress): Pick<Address, 'metric'> {
+  const epoch = isRoutedNet(env.cluster, floating.net) ? env.jobs[floating.package]?.epoch : null;
   return epoch ? { metric: metricOfEpoch(epoch) } : {};
 }
 
 /** Returns the host route of an address on a NIC, or nothing if the address has none. */
-function hostRouteOf({ world }: TakeoverContext, nic: string, { family, local, metric, validS }: Address): Route[] {
-  const floating = metric === undefined ? undefined : findFloatingAddress(world.cluster, local);
-  if (metric === undefined || floating === undefined || !isRoutedNet(world.cluster, floating.net)) return [];
+function hostRouteOf({ env }: TakeoverContext, nic: string, { family, local, metric, validS }: Address): Route[] {
+  const floating = metric === undefined ? undefined : findFloatingAddress(env.cluster, local);
+  if (metric === undefined || floating === undefined || !isRoutedNet(env.cluster, floating.net)) return [];
   const common = {
     family,
     table: MAIN_TABLE,
@@ -94,12 +94,12 @@ function dueRepairs(context: TakeoverContext, steps: readonly KernelNetworkChang
 
 /** Compares the observed host routes with the observed addresses, except for the addresses that are being changed. */
 function findWrongRoutes(context: TakeoverContext, steps: readonly KernelNetworkChange[]): Repairs {
-  const { world, state } = context;
+  const { env, state } = context;
   const repairs: Repairs = { stale: [], missing: [] };
-  for (const { net, primary } of world.self.nets) {
-    const observed = world.host[primary];
+  for (const { net, primary } of env.self.nets) {
+    const observed = env.host[primary];
     // The kernel keeps no routes on a NIC that is administratively down.
-    if (!observed?.admin || !isRoutedNet(world.cluster, net)) continue;
+    if (!observed?.admin || !isRoutedNet(env.cluster, net)) continue;
     const changes = [...steps, ...Object.values(state.floating.ordered)];
     const changing = new Set(changes.flatMap((change) => ('address' in change ? change.address.local : [])));
     const without = (routes: Route[], others: Route[]): Route[] => {

@@ -14,7 +14,7 @@
 import { isRoutedNet } from '../../routed.js';
 import type { Cause } from '../../cause.js';
 import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/cluster-state.js';
-import type { LocalPackageState } from '../../world.js';
+import type { LocalPackageState } from '../../environment.js';
 import { logEvent, recordDecision } from '../alarms.js';
 import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
 import { startAddressVerification } from '../announce/verification.js';
@@ -38,7 +38,7 @@ import { isFirstClaimPending } from './first-claim.js';
 import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
 import { areAddressesInPlace, kernelAddressLookup } from './placing.js';
 
-export function initializePackageJobs({ cluster, jobs }: TakeoverContext['world'], now: number): void {
+export function initializePackageJobs({ cluster, jobs }: TakeoverContext['env'], now: number): void {
   for (const { name } of cluster.packages) jobs[name] ??= { state: 'halted', epoch: null, since: now, held: true };
 }
 
@@ -47,7 +47,7 @@ export function initializePackageJobs({ cluster, jobs }: TakeoverContext['world'
  * cheap.
  */
 export function hasMatchingPackageJob(
-  { jobs }: TakeoverContext['world'],
+  { jobs }: TakeoverContext['env'],
   matches: (job: LocalPackageState) => boolean,
 ): boolean {
   for (const name in jobs) if (matches(jobs[name]!)) return true;
@@ -68,7 +68,7 @@ export function jobNeedsAddresses(job: LocalPackageState): boolean {
  * to serve it.
  */
 export function startOrStopPackagesAsPermitted(context: TakeoverContext): void {
-  for (const [name, job] of Object.entries(context.world.jobs)) {
+  for (const [name, job] of Object.entries(context.env.jobs)) {
     const epoch = packageEpochIfAllowedToServe(context, name);
     if (epoch !== null && isFirstClaimPending(context, name)) continue;
     // A package that has begun to stop must finish stopping before it starts again (invariant S11).
@@ -76,7 +76,7 @@ export function startOrStopPackagesAsPermitted(context: TakeoverContext): void {
     else if (isJobServing(job)) {
       const waits = isPlacedHere(context, name) && !hasShutdownHandoverEnded(context) && job.failure === undefined;
       if (!waits && mayDrain(context, name, job)) job.draining = mayAnswerClients(context, name) ? 'answering' : 'mute';
-      for (const { net, prefix } of floatingAddressesOfPackage(context.world.cluster, name))
+      for (const { net, prefix } of floatingAddressesOfPackage(context.env.cluster, name))
         cancelAnnouncements(context.state.announcer, net, prefix.address);
       setJobState(context, name, waits ? 'suspended' : 'halting', causeOfEnd(context, name));
     } else if (
@@ -94,13 +94,13 @@ export function startOrStopPackagesAsPermitted(context: TakeoverContext): void {
  */
 function mayDrain(context: TakeoverContext, name: string, { epoch }: LocalPackageState): boolean {
   const placement = context.servingPermission.document?.placements[name];
-  const isOurs = placement?.node === context.world.self.name && compareVersions(placement.epoch, epoch!) === 0;
+  const isOurs = placement?.node === context.env.self.name && compareVersions(placement.epoch, epoch!) === 0;
   return isOurs && hasValidLease(context) && hasProgramsToStopInOrder(context, name);
 }
 
 /** Returns whether a package may be served although the evaluation has just left it stopped or suspended. */
 export function hasPackageAwaitingStart(context: TakeoverContext): boolean {
-  const { jobs } = context.world;
+  const { jobs } = context.env;
   return Object.keys(jobs).some(
     (name) =>
       (jobs[name]!.state === 'halted' || jobs[name]!.state === 'suspended') &&
@@ -128,10 +128,10 @@ function serve(context: TakeoverContext, name: string, job: LocalPackageState, e
 
 function causeOfEnd(context: TakeoverContext, name: string): Cause {
   if (hasShutdownHandoverEnded(context)) return 'stop';
-  if (context.world.jobs[name]?.failure) return 'program-failed';
+  if (context.env.jobs[name]?.failure) return 'program-failed';
   if (isPlacedHere(context, name)) return hasValidLease(context) ? 'not-allowed' : 'lease-over';
   const placement = context.servingPermission.document?.placements[name];
-  return placement?.node === context.world.self.name ? 'halt' : 'placed-elsewhere';
+  return placement?.node === context.env.self.name ? 'halt' : 'placed-elsewhere';
 }
 
 /**
@@ -146,8 +146,8 @@ export function setJobState(
   state: LocalPackageState['state'],
   cause: Cause,
 ): void {
-  const { world, now } = context;
-  const job = world.jobs[name];
+  const { env, now } = context;
+  const job = env.jobs[name];
   if (job === undefined) return;
   const epoch = job.epoch === null ? null : formatStateVersion(job.epoch);
   const evidence = {
@@ -170,9 +170,9 @@ export function setJobState(
  * allows.
  */
 export function updatePackageStatesFromKernel(context: TakeoverContext): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const mayKernelHave = kernelAddressLookup(context);
-  for (const [name, job] of Object.entries(world.jobs)) {
+  for (const [name, job] of Object.entries(env.jobs)) {
     // A package that is being served always counts as present on this node, because baton restores its missing
     // addresses, at the latest when their NIC returns.
     const hasAny = isJobServing(job) || isHeld(context, name, mayKernelHave);
@@ -200,7 +200,7 @@ export function isBlockedByClosedGate(context: TakeoverContext, job: LocalPackag
 }
 
 /** Returns when the running packages count as blocked, unless a lease extension is written to the gate before then. */
-export function gateBlocksPackagesAt({ world: { cluster }, state }: TakeoverContext): number {
+export function gateBlocksPackagesAt({ env: { cluster }, state }: TakeoverContext): number {
   const closesAt = usesGate(cluster) ? state.floating.gate.known?.leaseEnd : null;
   return (closesAt ?? Infinity) + cluster.timing.nodeTimeoutMs / 2;
 }
@@ -214,22 +214,20 @@ function isHeld(
   name: string,
   mayKernelHave: ReturnType<typeof kernelAddressLookup>,
 ): boolean {
-  const { world, state } = context;
-  if (state.ready && world.jobs[name]!.servedByOther === 'here') return false;
-  if (!state.ready || mayKernelHave(floatingAddressesOfPackage(world.cluster, name))) return true;
+  const { env, state } = context;
+  if (state.ready && env.jobs[name]!.servedByOther === 'here') return false;
+  if (!state.ready || mayKernelHave(floatingAddressesOfPackage(env.cluster, name))) return true;
   if (mayAcceptThroughRelay(state.floating.gate, name)) return true;
   return (
-    usesGate(world.cluster) &&
-    floatingAddressesOfPackage(world.cluster, name).some(({ prefix }) =>
-      mayPassGate(state.floating.gate, prefix.address),
-    )
+    usesGate(env.cluster) &&
+    floatingAddressesOfPackage(env.cluster, name).some(({ prefix }) => mayPassGate(state.floating.gate, prefix.address))
   );
 }
 
 function isReady(context: TakeoverContext, name: string): boolean {
-  const mine = floatingAddressesOfPackage(context.world.cluster, name);
+  const mine = floatingAddressesOfPackage(context.env.cluster, name);
   // Rule M3: the destination node of a relayed move does not hold or announce the addresses before the switch.
-  if (context.world.jobs[name]!.relay !== undefined) return false;
+  if (context.env.jobs[name]!.relay !== undefined) return false;
   return hasValidLease(context) && areProgramsUp(context, name) && areAddressesReady(context, name, mine);
 }
 
@@ -242,22 +240,22 @@ export function areAddressesReady(
   name: string,
   addresses: readonly FloatingAddress[],
 ): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (!areAddressesInPlace(context, addresses)) return false;
-  const opens = world.jobs[name]!.state === 'starting' && mayAnswerClients(context, name);
-  if (!opens || !usesGate(world.cluster) || addresses.length === 0) return true;
+  const opens = env.jobs[name]!.state === 'starting' && mayAnswerClients(context, name);
+  if (!opens || !usesGate(env.cluster) || addresses.length === 0) return true;
   const texts = addresses.map(({ prefix }) => prefix.address);
   return isGateOpenFor(state.floating.gate, now, texts);
 }
 
 /** Announces all of the package's addresses on their active NICs. */
 function announcePackage(context: TakeoverContext, name: string, cause: Cause): void {
-  const { world, state, now } = context;
-  for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, name)) {
-    if (isRoutedNet(world.cluster, net)) state.floating.hasUnreportedStart = true;
+  const { env, state, now } = context;
+  for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, name)) {
+    if (isRoutedNet(env.cluster, net)) state.floating.hasUnreportedStart = true;
     const nic = activeNicForNet(context, net);
     if (nic !== null) startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause });
-    if (nic !== null && context.verdict(nic).health === 'down') world.jobs[name]!.isUntold = true;
+    if (nic !== null && context.verdict(nic).health === 'down') env.jobs[name]!.isUntold = true;
   }
 }
 
@@ -266,14 +264,14 @@ function announcePackage(context: TakeoverContext, name: string, cause: Cause): 
  * baton's nftables rules let it through.
  */
 export function announceNewAddresses(context: TakeoverContext, addresses: readonly string[]): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const waiting = addresses.filter((address) => {
-    const floating = findFloatingAddress(world.cluster, address)!;
+    const floating = findFloatingAddress(env.cluster, address)!;
     // Skip a package that is not running, because it announces all of its addresses when it starts.
-    if (world.jobs[floating.package]!.state !== 'running') return false;
+    if (env.jobs[floating.package]!.state !== 'running') return false;
     if (
       !areAddressesInPlace(context, [floating]) ||
-      (usesGate(world.cluster) && !isGateOpenFor(state.floating.gate, now, [address]))
+      (usesGate(env.cluster) && !isGateOpenFor(state.floating.gate, now, [address]))
     )
       return true;
     startAnnouncementBurst(state.announcer, now, {
@@ -293,7 +291,7 @@ export function announceNewAddresses(context: TakeoverContext, addresses: readon
  * previous owner.
  */
 export function reannounceWhenNicsUp(context: TakeoverContext): void {
-  const { cluster, jobs } = context.world;
+  const { cluster, jobs } = context.env;
   const isUp = (nic: string | null): boolean => nic === null || context.verdict(nic).health === 'up';
   for (const name in jobs) {
     const job = jobs[name]!;

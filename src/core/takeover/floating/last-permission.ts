@@ -4,7 +4,7 @@
  */
 import type { Ms } from '../../input.js';
 import { compareVersions, type StateVersion } from '../../membership/cluster-state.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import type { PermissionToServePackages } from '../context.js';
 import { hasMatchingPackageJob, jobNeedsAddresses } from './job.js';
 import type { PermissionToServeSnapshot } from './state.js';
@@ -31,7 +31,7 @@ export function isPermissionToServeUnexpired({ leaseEnd }: PermissionToServeSnap
 }
 
 export function isSamePermissionToServe(
-  world: NodeContext,
+  env: NodeEnvironment,
   { leaseEnd, may, version, isKept, unleased }: PermissionToServeSnapshot,
   now: PermissionToServePackages,
 ): boolean {
@@ -44,7 +44,7 @@ export function isSamePermissionToServe(
   }
   for (const name in now.may) if (may[name] === undefined) return false;
   // A lease extension matters only if a package may be served, or keeps its addresses while its programs stop.
-  return leaseEnd === now.leaseEnd || (isIdle && !hasMatchingPackageJob(world, jobNeedsAddresses));
+  return leaseEnd === now.leaseEnd || (isIdle && !hasMatchingPackageJob(env, jobNeedsAddresses));
 }
 
 function isSame(first: StateVersion | null, second: StateVersion | null): boolean {

@@ -10,26 +10,26 @@ import { usesGate } from './gate-request.js';
 import { isUnleasedExpiry, servesWithoutLease } from './lifetime.js';
 
 export function markPackagesStoppingAtLeaseEnd(context: TakeoverContext): void {
-  const { world, servingPermission } = context;
+  const { env, servingPermission } = context;
   const isAwaited =
-    servingPermission.unleased === 'ending' || mayNodeGateBeOpenPastLease(servingPermission.document, world.self.name);
+    servingPermission.unleased === 'ending' || mayNodeGateBeOpenPastLease(servingPermission.document, env.self.name);
   const isLeased = isAwaited && !servesWithoutLease(context) && isBoundByLease(context);
-  for (const name in world.jobs) {
-    const job = world.jobs[name]!;
+  for (const name in env.jobs) {
+    const job = env.jobs[name]!;
     if (isLeased) job.isLeased = true;
     else if (job.isLeased) delete job.isLeased;
     if (job.wasUnleased && !context.state.floating.adopting.includes(name)) delete job.wasUnleased;
   }
 }
 
-function isBoundByLease({ world, state, now, servingPermission }: TakeoverContext): boolean {
+function isBoundByLease({ env, state, now, servingPermission }: TakeoverContext): boolean {
   const { gate, until } = state.floating;
   if (Object.values(until).some((end) => isUnleasedExpiry(end, now))) return false;
-  if (!usesGate(world.cluster)) return true;
+  if (!usesGate(env.cluster)) return true;
   if (gate.known === null || gate.doubtful.length > 0) return false;
   // A sole voter never disarms its watchdog, so it has no need to wait for one that does not work.
-  const awaitsWatchdog = usesWatchdog(world) && mayNodeGateBeOpenPastLease(servingPermission.document, world.self.name);
+  const awaitsWatchdog = usesWatchdog(env) && mayNodeGateBeOpenPastLease(servingPermission.document, env.self.name);
   if (awaitsWatchdog && mayAnyExclusiveProgramBeRunning(state.programs) && !state.watchdog.isArmed) return false;
-  const latest = now + world.cluster.timing.nodeTimeoutMs;
+  const latest = now + env.cluster.timing.nodeTimeoutMs;
   return [gate.known, ...gate.pending].every(({ leaseEnd }) => (leaseEnd ?? now) <= latest);
 }

@@ -27,9 +27,9 @@ export function servesWithoutLease({ servingPermission }: TakeoverContext): bool
  * lease is left.
  */
 export function addressLifetimeS(context: TakeoverContext): number {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (servesWithoutLease(context)) return MAINTENANCE_ADDRESS_LIFETIME_S;
-  if (world.cluster.fence !== 'lifetime') return FLOATING_LIFETIME_S;
+  if (env.cluster.fence !== 'lifetime') return FLOATING_LIFETIME_S;
   return Math.floor(((state.floating.leaseEnd ?? now) - now) / 1000);
 }
 
@@ -38,11 +38,11 @@ export function addressLifetimeS(context: TakeoverContext): number {
  * this daemon did before, and needs one so that a restarted daemon recognizes it.
  */
 export function mustRenewAddress(context: TakeoverContext, key: string, nic: string, address: Address): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   if (address.validS === undefined) state.floating.until[key] = NO_END;
   const until = (state.floating.until[key] ??= observedAddressExpiresAt(state.seenAt[nic] ?? now, address));
   if (isUnleasedExpiry(until, now) !== servesWithoutLease(context)) return true;
-  if (world.cluster.fence === 'lifetime') return now + addressLifetimeS(context) * 1000 - until >= GAIN_MIN;
+  if (env.cluster.fence === 'lifetime') return now + addressLifetimeS(context) * 1000 - until >= GAIN_MIN;
   return until === NO_END || until - RENEW_BELOW <= now;
 }
 
@@ -65,9 +65,9 @@ export function hasAddressExpired(until: Ms, now: Ms): boolean {
 
 /** Returns the first time after `after` at which a renewal is due, or Infinity if there is none. */
 export function nextAddressRenewalAt(context: TakeoverContext, after: Ms = -Infinity): Ms {
-  const { world, state } = context;
+  const { env, state } = context;
   // Because lifetimes are rounded down, a renewal can become worthwhile even if the lease is not extended.
-  const aheadMs = world.cluster.fence === 'lifetime' ? addressLifetimeS(context) * 1000 - GAIN_MIN : RENEW_BELOW;
+  const aheadMs = env.cluster.fence === 'lifetime' ? addressLifetimeS(context) * 1000 - GAIN_MIN : RENEW_BELOW;
   if (aheadMs <= 0) return Infinity;
   const known = state.floating.lastEvaluation?.firstExpiryAt;
   if (known === null) return Infinity;

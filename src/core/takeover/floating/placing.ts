@@ -67,7 +67,7 @@ export interface AddressLocation {
 }
 
 /** Returns where each floating address will be once all requested changes are done. */
-function expectedLocations({ world, state }: TakeoverContext): Map<string, AddressLocation[]> {
+function expectedLocations({ env, state }: TakeoverContext): Map<string, AddressLocation[]> {
   const found = new Map<string, AddressLocation[]>();
   const put = (location: AddressLocation): void => {
     const known = found.get(location.address.local);
@@ -75,9 +75,9 @@ function expectedLocations({ world, state }: TakeoverContext): Map<string, Addre
     else found.set(location.address.local, [location]);
   };
   const { ordered } = state.floating;
-  for (const nic of floatingInterfaceNames(world)) {
-    for (const address of world.host[nic]?.addresses ?? []) {
-      if (findFloatingAddress(world.cluster, address.local) && !(nicAddressKey(nic, address) in ordered))
+  for (const nic of floatingInterfaceNames(env)) {
+    for (const address of env.host[nic]?.addresses ?? []) {
+      if (findFloatingAddress(env.cluster, address.local) && !(nicAddressKey(nic, address) in ordered))
         put({ nic, address });
     }
   }
@@ -100,7 +100,7 @@ export function reconcileAddresses(
   const deletes: KernelNetworkChange[] = [];
   const used = new Set<string>();
   const leaving = new Set<string>();
-  for (const floating of floatingAddresses(context.world.cluster)) {
+  for (const floating of floatingAddresses(context.env.cluster)) {
     if (spared.has(floating.package)) continue;
     const found = there.get(floating.prefix.address) ?? [];
     const isServed = served.has(floating);
@@ -143,19 +143,19 @@ export function reconcileAddresses(
 
 /** Returns the steps that remove the prefix routes of the deleted addresses. A macvlan loses them when it is set down. */
 function prefixRouteDeletions(
-  { world }: TakeoverContext,
+  { env }: TakeoverContext,
   expected: readonly AddressLocation[],
   adds: readonly KernelNetworkChange[],
   deletes: readonly KernelNetworkChange[],
 ): KernelNetworkChange[] {
-  return configuredNicNames(world.self).flatMap((nic) => {
+  return configuredNicNames(env.self).flatMap((nic) => {
     const addressesHere = (items: readonly (KernelNetworkChange | AddressLocation)[]): Address[] =>
       items.flatMap((item) => ('address' in item && item.nic === nic ? item.address : []));
-    const observed = world.host[nic];
+    const observed = env.host[nic];
     const leaving = new Set(addressesHere(deletes));
     if (observed === undefined || leaving.size === 0) return [];
     const staying = [
-      ...observed.addresses.filter(({ local }) => !findFloatingAddress(world.cluster, local)),
+      ...observed.addresses.filter(({ local }) => !findFloatingAddress(env.cluster, local)),
       ...addressesHere([...expected, ...adds]).filter((address) => !leaving.has(address)),
     ];
     return orphanedPrefixRoutes(observed, [...leaving], staying).map((route) => ({ do: 'delete-route', route }));
@@ -168,7 +168,7 @@ function prefixRouteDeletions(
  * the primary address of their subnet, which would then have no route.
  */
 function waitsForHost(context: TakeoverContext, floating: FloatingAddress, found: readonly AddressLocation[]): boolean {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const net = state.nets[floating.net];
   if (net === undefined || !isWaitingForHostScripts(net, now) || targetInterfaceFor(context, floating) !== net.active)
     return false;
@@ -179,19 +179,19 @@ function waitsForHost(context: TakeoverContext, floating: FloatingAddress, found
   const sharesSubnet = inSubnet.length > 0;
   if (found.some(({ nic }) => nic === net.active)) {
     if (!sharesSubnet) return false;
-    const { admin, addresses } = world.host[net.active]!;
+    const { admin, addresses } = env.host[net.active]!;
     // Without the subnet's route, the kernel would also refuse the routes that were lost with the link.
     const isPromoted = !inSubnet.some((own) => addresses.some(({ local }) => local === own.local));
     return !admin || (isPromoted && net.linkLost !== null);
   }
   delete state.floating.until[nicAddressKey(net.active, { family, local: address, prefixLength, scope: 0, flags: 0 })];
-  return sharesSubnet || world.jobs[floating.package]?.state === 'running';
+  return sharesSubnet || env.jobs[floating.package]?.state === 'running';
 }
 
 /** Returns the steps that bring up the macvlans in use. Macvlans stay down until they are needed. */
-function macvlanUpSteps({ world }: TakeoverContext, used: ReadonlySet<string>): KernelNetworkChange[] {
+function macvlanUpSteps({ env }: TakeoverContext, used: ReadonlySet<string>): KernelNetworkChange[] {
   return [...used]
-    .filter((nic) => world.host[nic]?.below !== undefined && !world.host[nic].admin && !(nic in world.moving))
+    .filter((nic) => env.host[nic]?.below !== undefined && !env.host[nic].admin && !(nic in env.moving))
     .map((nic) => ({ do: 'set-link', nic, up: true }));
 }
 
@@ -250,17 +250,17 @@ function hasMetricOfEarlierTurn(
 ): boolean {
   const { metric } = metricField(context, floating);
   if (metric === undefined || metric === address.metric) return false;
-  return address.metric === undefined || context.world.jobs[floating.package]!.state === 'starting';
+  return address.metric === undefined || context.env.jobs[floating.package]!.state === 'starting';
 }
 
-function labelField({ world }: TakeoverContext, { label }: FloatingAddress, nic: string): Pick<Address, 'label'> {
-  return label === undefined ? {} : { label: labelOnInterface(world.cluster, label, nic) };
+function labelField({ env }: TakeoverContext, { label }: FloatingAddress, nic: string): Pick<Address, 'label'> {
+  return label === undefined ? {} : { label: labelOnInterface(env.cluster, label, nic) };
 }
 
 /** Returns the addresses whose prefix routes make one for the floating address unnecessary. */
-function stationaryOn({ world, state }: TakeoverContext, { net, prefix }: FloatingAddress): readonly Address[] {
+function stationaryOn({ env, state }: TakeoverContext, { net, prefix }: FloatingAddress): readonly Address[] {
   // FRR 10 derives no connected route from an address with `noprefixroute`. A single address shadows no subnet's route.
-  if (isRoutedNet(world.cluster, net) && isSingle(prefix)) return [];
+  if (isRoutedNet(env.cluster, net) && isSingle(prefix)) return [];
   return state.nets[net]?.portfolio.addresses ?? [];
 }
 
@@ -342,8 +342,8 @@ function requestSteps(context: TakeoverContext, steps: KernelNetworkChange[]): v
  * interface failover, because the address is useless there, and its MAC can be tested on another NIC only after the
  * removal.
  */
-function isOffDeadMacvlan({ world, verdict }: TakeoverContext, step: KernelNetworkChange): boolean {
-  const below = step.do === 'delete-address' ? world.host[step.nic]?.below : undefined;
+function isOffDeadMacvlan({ env, verdict }: TakeoverContext, step: KernelNetworkChange): boolean {
+  const below = step.do === 'delete-address' ? env.host[step.nic]?.below : undefined;
   return below !== undefined && verdict(below).reason === 'carrier';
 }
 
@@ -376,13 +376,13 @@ export function recordAddressChangeResult(
 
 /** Schedules a retry of the refused step with increasing delay. The steps after it are retried immediately. */
 function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure): void {
-  const { state, now, world } = context;
+  const { state, now, env } = context;
   const left = Object.entries(state.floating.ordered).filter(([, x]) => x.change === id && x.outcome === 'failed');
   const refused = left.filter(([, { step }]) => step === failed.step);
   for (const [key, { nic, address, does }] of refused.length > 0 ? refused : left) {
     const times = (state.floating.refusals[key]?.times ?? 0) + 1;
     state.floating.refusals[key] = { times, until: now + backOffDelayMs(times - 1, RETRY_FIRST, RETRY_LONGEST) };
-    const owner = findFloatingAddress(world.cluster, address.local)?.package ?? '';
+    const owner = findFloatingAddress(env.cluster, address.local)?.package ?? '';
     const evidence = { does, text: failed.text, times };
     logEvent(context, {
       event: 'switch-failed',
@@ -403,14 +403,14 @@ function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure)
  * that expired or were lost with the link are forgotten.
  */
 export function handleInterfacesObserved(context: TakeoverContext, nics: readonly string[]): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { ordered, until, unlit } = state.floating;
   const observedNics = new Set(nics);
   for (const [key, { nic, outcome }] of Object.entries(ordered)) {
     if (outcome !== null && observedNics.has(nic)) delete ordered[key];
   }
   for (const nic of nics) {
-    const observed = world.host[nic];
+    const observed = env.host[nic];
     const ended = Object.keys(until).filter(
       (key) =>
         key.startsWith(`${nic} `) &&
@@ -443,17 +443,17 @@ export function requestOverdueNicObservations({ state, now, out }: TakeoverConte
  * as usual, and baton's nftables rules block it.
  */
 export function kernelAddressLookup({
-  world,
+  env,
   state,
-}: Pick<TakeoverContext, 'world' | 'state'>): (addresses: readonly FloatingAddress[]) => boolean {
+}: Pick<TakeoverContext, 'env' | 'state'>): (addresses: readonly FloatingAddress[]) => boolean {
   const collect = (): Set<string> => {
     const { ordered } = state.floating;
     const isGone = (known: RequestedAddressChange | undefined): boolean =>
       known?.does === 'delete' && known.outcome === 'done';
     const found = new Set<string>();
     for (const known of Object.values(ordered)) if (!isGone(known)) found.add(known.address.local);
-    for (const nic of floatingInterfaceNames(world))
-      for (const address of world.host[nic]?.addresses ?? [])
+    for (const nic of floatingInterfaceNames(env))
+      for (const address of env.host[nic]?.addresses ?? [])
         if (!isGone(ordered[nicAddressKey(nic, address)])) found.add(address.local);
     return found;
   };
@@ -473,14 +473,14 @@ export function areAddressesInPlace(context: TakeoverContext, addresses: readonl
  * Returns whether the address is on that NIC, by the latest information. Until the NIC is observed again, that is the
  * result of the last change.
  */
-export function isAddressOnNic({ world, state }: TakeoverContext, nic: string, floating: FloatingAddress): boolean {
+export function isAddressOnNic({ env, state }: TakeoverContext, nic: string, floating: FloatingAddress): boolean {
   const { address, prefixLength, family } = floating.prefix;
   const key = nicAddressKey(nic, { family, local: address, prefixLength, scope: 0, flags: 0 });
   const ordered = state.floating.ordered[key];
   if (ordered !== undefined) {
     return ordered.does === 'add' && (ordered.outcome === 'done' || ordered.renew);
   }
-  const observed = world.host[nic];
+  const observed = env.host[nic];
   return observed !== undefined && usableAddressKeys(observed).has(key);
 }
 

@@ -32,9 +32,9 @@ export function withPrefixLengthForReplies(context: TakeoverContext, floating: F
  * Returns whether the node can reach the address's neighbors, through its own address in their subnet or through any
  * route.
  */
-function hasReplyRoute({ world, state }: TakeoverContext, { package: owner, net, prefix }: FloatingAddress): boolean {
+function hasReplyRoute({ env, state }: TakeoverContext, { package: owner, net, prefix }: FloatingAddress): boolean {
   // On a routed network, the routes to the clients usually belong to a routing daemon, and baton does not record them.
-  if (!isSingle(prefix) || isRoutedNet(world.cluster, net)) return true;
+  if (!isSingle(prefix) || isRoutedNet(env.cluster, net)) return true;
   const contains = (family: 4 | 6, address: string, prefixLength: number): boolean =>
     family === prefix.family &&
     !isSingle({ family, prefixLength }) &&
@@ -47,20 +47,20 @@ function hasReplyRoute({ world, state }: TakeoverContext, { package: owner, net,
   if (portfolio?.addresses.some((own) => contains(own.family, own.local, own.prefixLength))) return true;
   if (Object.values(state.nets).some((each) => each.portfolio.routes.some(covers))) return true;
   // The subnet route of another package's address leaves with that package, so it does not count.
-  return floatingAddressesOfPackage(world.cluster, owner).some(({ prefix: other }) =>
+  return floatingAddressesOfPackage(env.cluster, owner).some(({ prefix: other }) =>
     contains(other.family, other.address, other.prefixLength),
   );
 }
 
 /** Returns why the address could not answer on this node, and how to fix that. Returns null if it could. */
 function whyCannotAnswer(context: TakeoverContext, floating: FloatingAddress): string | null {
-  const { world } = context;
+  const { env } = context;
   const { net, prefix } = floating;
   const nic = activeNicForNet(context, net);
   if (nic === null) return null;
   if (prefix.family === 6) {
     // A kernel without IPv6 does not have the setting.
-    const disabled = world.host[nic]!.settings['ipv6/conf/{nic}/disable_ipv6'];
+    const disabled = env.host[nic]!.settings['ipv6/conf/{nic}/disable_ipv6'];
     if (disabled === undefined) return 'the kernel has no IPv6. Remove ipv6.disable=1 from its command line and reboot';
     if (disabled === '0') return null;
     return `IPv6 is disabled on ${nic}. Run: sysctl -w net/ipv6/conf/${nic}/disable_ipv6=0, and correct /etc/sysctl.d`;
@@ -72,19 +72,17 @@ function whyCannotAnswer(context: TakeoverContext, floating: FloatingAddress): s
 
 /** Raises an alarm for each floating address that this node may have to serve and could not. */
 export function raiseMissingReplyRouteAlarms(context: TakeoverContext): void {
-  const { world, state, now } = context;
-  const mine = new Set(
-    world.cluster.packages.flatMap(({ name, nodes }) => (nodes.includes(world.self.name) ? name : [])),
-  );
+  const { env, state, now } = context;
+  const mine = new Set(env.cluster.packages.flatMap(({ name, nodes }) => (nodes.includes(env.self.name) ? name : [])));
   const before = state.floating.unanswerable ?? {};
   const since: Record<string, Ms> = {};
-  for (const floating of floatingAddresses(world.cluster)) {
+  for (const floating of floatingAddresses(env.cluster)) {
     const problem = mine.has(floating.package) ? whyCannotAnswer(context, floating) : null;
     if (problem === null) continue;
     const { address } = floating.prefix;
     since[address] = before[address] ?? now;
     if (now < since[address] + ALARM_AFTER) continue;
-    const text = `${address} of package ${floating.package} cannot answer clients when it is on ${world.self.name}: ${problem}`;
+    const text = `${address} of package ${floating.package} cannot answer clients when it is on ${env.self.name}: ${problem}`;
     raiseTakeoverAlarm(context, `unanswerable ${address}`, 'unsuitable', text);
   }
   for (const address in before) if (!(address in since)) clearTakeoverAlarm(context, `unanswerable ${address}`);

@@ -27,9 +27,9 @@ const addressOrder = memoizeByObject((cluster: Cluster) =>
 
 /** Returns whether the kernel prefers this virtual IP to the node's own addresses, and adding it again would end that. */
 export function precedesOwnAddress(context: TakeoverContext, nic: string, address: Address): boolean {
-  const observed = context.world.host[nic];
+  const observed = context.env.host[nic];
   if (address.family === 6 || observed === undefined) return false;
-  const { positions, own } = addressOrder(context.world.cluster)(observed);
+  const { positions, own } = addressOrder(context.env.cluster)(observed);
   const position = positions.get(address.local) ?? Infinity;
   if ((own.at(-1)?.position ?? -1) < position || endangersSecondaries(context, observed, address)) return false;
   const inSubnet = own.filter((other) => isSecondaryOf(other, address));

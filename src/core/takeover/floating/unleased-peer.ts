@@ -13,17 +13,17 @@ import { setJobState } from './job.js';
 
 /** Suspends the package if the claim is the absent peer's reply for one of its addresses. Returns whether it did. */
 export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim: AddressClaim): boolean {
-  const { world, state, now, peers, servingPermission } = context;
+  const { env, state, now, peers, servingPermission } = context;
   const { firstClaims } = state.floating;
-  const floating = findFloatingAddress(world.cluster, claim.address);
+  const floating = findFloatingAddress(env.cluster, claim.address);
   // This node serves without a lease only while it hears nothing from the peer's daemon, which would also announce.
   if (servingPermission.unleased !== 'on' || !claim.answers || claim.gratuitous || !peers.mayServeUnleased())
     return false;
-  if (!firstClaims || !floating || world.jobs[floating.package]!.state !== 'running') return false;
+  if (!firstClaims || !floating || env.jobs[floating.package]!.state !== 'running') return false;
   // A standby NIC also receives this node's own replies.
   if (nic !== activeNicForNet(context, floating.net)) return false;
   const node = nodeOfMac(context, claim.mac);
-  if (claim.mac !== floating.mac && (node === null || node === world.self.name)) return false;
+  if (claim.mac !== floating.mac && (node === null || node === env.self.name)) return false;
   const answer = { address: claim.address, mac: claim.mac };
   firstClaims.probes[floating.package] = {
     dueAt: now,
@@ -32,7 +32,7 @@ export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim
     next: 0,
     answer,
   };
-  for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, floating.package))
+  for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, floating.package))
     cancelAnnouncements(state.announcer, net, prefix.address);
   setJobState(context, floating.package, 'suspended', 'rival');
   state.floating.lookAt = now;

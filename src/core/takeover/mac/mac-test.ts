@@ -52,12 +52,12 @@ const PROBED_NEIGHBORS_MAX = 4;
  * `served` packages come and go.
  */
 export function startOrEndMacReachabilityTests(context: TakeoverContext, served: ReadonlySet<string>): void {
-  const { world, state } = context;
-  if (floatingMacs(world.cluster).size === 0) return;
+  const { env, state } = context;
+  if (floatingMacs(env.cluster).size === 0) return;
   const { own } = state.floating.macTests;
   const wanted = new Map<string, FloatingAddress>();
-  const barred = addressesBlockedByConfigChange(world, context.servingPermission.document);
-  for (const floating of floatingAddresses(world.cluster)) {
+  const barred = addressesBlockedByConfigChange(env, context.servingPermission.document);
+  for (const floating of floatingAddresses(env.cluster)) {
     // Skip an address that a configuration change has put on hold (rule F4), because its MAC may still be in use on
     // another node.
     if (barred.includes(floating.prefix.address)) continue;
@@ -65,7 +65,7 @@ export function startOrEndMacReachabilityTests(context: TakeoverContext, served:
       served.has(floating.package) && floating.mac !== undefined ? activeNicForNet(context, floating.net) : null;
     const name = nic === null ? null : macvlanName(nic, floating.mac ?? '');
     // Skip a package that briefly keeps running on a node that a new configuration excludes, where it has no macvlan.
-    if (name !== null && floatingInterfaceNames(world).includes(name)) wanted.set(name, floating);
+    if (name !== null && floatingInterfaceNames(env).includes(name)) wanted.set(name, floating);
   }
   for (const [name, test] of Object.entries(own)) {
     if (test.of === 'follow' || wanted.has(name)) continue;
@@ -79,7 +79,7 @@ export function startOrEndMacReachabilityTests(context: TakeoverContext, served:
     const { address } = probeAddressFor(context, mac, net) ?? prefix;
     // If the previous daemon fell back to the NIC's own MAC (`plain`), delay the retest for as long as its lease may
     // last, because a daemon restart must not disturb clients (invariant S13).
-    const nextAt = use === 'plain' ? context.now + Math.max(ASK_SOON, world.cluster.timing.nodeTimeoutMs) : context.now;
+    const nextAt = use === 'plain' ? context.now + Math.max(ASK_SOON, env.cluster.timing.nodeTimeoutMs) : context.now;
     own[name] = { of: 'floating', net, nic, mac, address, use, asking: null, nextAt };
     logEvent(context, {
       event: 'mac-taken',
@@ -97,7 +97,7 @@ export function startOrEndMacReachabilityTests(context: TakeoverContext, served:
  */
 function usedBefore(context: TakeoverContext, name: string, nic: string, mac: string): MacReachabilityTest['use'] {
   if (isMacvlanInUse(context, name)) return 'mac';
-  const { cluster, host } = context.world;
+  const { cluster, host } = context.env;
   const isLeft = host[nic]?.addresses.some(
     (address) => isAddedByBaton(address) && findFloatingAddress(cluster, address.local)?.mac === mac,
   );
@@ -105,8 +105,8 @@ function usedBefore(context: TakeoverContext, name: string, nic: string, mac: st
 }
 
 /** Returns an IPv4 floating address with that MAC to probe for, if there is one. */
-function probeAddressFor({ world }: TakeoverContext, mac: string, net: string): FloatingAddress['prefix'] | undefined {
-  const mine = floatingAddresses(world.cluster).filter((x) => x.mac === mac && x.net === net);
+function probeAddressFor({ env }: TakeoverContext, mac: string, net: string): FloatingAddress['prefix'] | undefined {
+  const mine = floatingAddresses(env.cluster).filter((x) => x.mac === mac && x.net === net);
   return mine.find(({ prefix }) => prefix.family === 4)?.prefix;
 }
 
@@ -213,11 +213,11 @@ function sendTest(context: TakeoverContext, { of, nic, mac, net, address }: MacR
  * this MAC address. The peers listen for a probe, which therefore names the node's own address.
  */
 function followTestFrames(context: TakeoverContext, net: string, mac: string): Uint8Array[] {
-  const { world, state } = context;
+  const { env, state } = context;
   const own = (state.nets[net]?.portfolio.addresses ?? []).filter(({ local }) => !isLinkLocal(local));
   const requests = probeTargets(context, net).map((target) => {
     if (ipFamily(target) === 6) return neighborSolicitationFrame(mac, linkLocalAddressOfMac(mac), target);
-    return arpRequest(mac, ownSenderAddress(world, own, target) ?? unownedSenderAddress(world, target), target);
+    return arpRequest(mac, ownSenderAddress(env, own, target) ?? unownedSenderAddress(env, target), target);
   });
   return [
     ...requests,
@@ -233,10 +233,10 @@ function probeFor(mac: string, address: string): Uint8Array {
  * Returns the hosts that can answer a test frame directly at its source MAC: ping targets and other nodes. They are
  * needed because a request by heartbeat cannot be sent over a dead NIC.
  */
-function probeTargets({ world }: TakeoverContext, net: string): string[] {
-  const others = world.cluster.nodes.filter(({ name }) => name !== world.self.name);
+function probeTargets({ env }: TakeoverContext, net: string): string[] {
+  const others = env.cluster.nodes.filter(({ name }) => name !== env.self.name);
   const nodes = others.flatMap(({ nets }) => nets.filter((own) => own.net === net).flatMap((own) => own.addresses));
-  const known = [...(findNetConfig(world, net)?.targets ?? []), ...nodes];
+  const known = [...(findNetConfig(env, net)?.targets ?? []), ...nodes];
   const sorted = [...known.filter(({ family }) => family === 4), ...known.filter(({ family }) => family === 6)];
   return sorted.slice(0, PROBED_NEIGHBORS_MAX).map(({ address }) => address);
 }
@@ -311,12 +311,12 @@ function pass(
 
 /** Handles the test frames and the MAC test messages that came with this input. */
 export function applyInputToMacTests(context: TakeoverContext, input: Input): void {
-  const { world, state } = context;
+  const { env, state } = context;
   if (input.kind === 'frame-received') {
     recordMacTestFrame(context, input.nic, input.bytes);
     handleProbeReply(context, input.nic, input.bytes);
   }
-  for (const { node, parts } of world.heard) {
+  for (const { node, parts } of env.heard) {
     for (const { kind, bytes } of parts) {
       if (kind !== PART_KIND.macTest && kind !== PART_KIND.heard) continue;
       const decoded = decodeMacTest(bytes);

@@ -27,9 +27,9 @@ const RETRY_FIRST: Ms = 100;
 const RETRY_LONGEST: Ms = 60_000;
 
 /** Returns whether the macvlan exists on the right NIC with the right MAC, and this daemon has applied its settings. */
-export function isMacvlanPrepared({ world, state }: TakeoverContext, name: string): boolean {
-  const spec = requiredMacvlans(world.cluster, world.self).find((known) => known.name === name);
-  const observed = world.host[name];
+export function isMacvlanPrepared({ env, state }: TakeoverContext, name: string): boolean {
+  const spec = requiredMacvlans(env.cluster, env.self).find((known) => known.name === name);
+  const observed = env.host[name];
   if (spec === undefined || observed === undefined || !isInPlace(spec, observed)) return false;
   return state.floating.macvlans[name]?.settled === observed.ifindex;
 }
@@ -43,13 +43,13 @@ function isInPlace({ nic, mac }: MacvlanSpec, observed: NicObservation): boolean
 }
 
 /** Returns whether the macvlan holds a floating address or is about to. */
-export function isMacvlanInUse({ world, state }: TakeoverContext, name: string): boolean {
+export function isMacvlanInUse({ env, state }: TakeoverContext, name: string): boolean {
   const { ordered } = state.floating;
   // An address counts as gone once the kernel has acknowledged its deletion, even before the interface is read again.
   const isGone = (known: RequestedAddressChange | undefined): boolean =>
     known?.does === 'delete' && known.outcome === 'done';
   if (Object.values(ordered).some((known) => known.nic === name && !isGone(known))) return true;
-  const there = world.host[name]?.addresses.filter(({ local }) => findFloatingAddress(world.cluster, local)) ?? [];
+  const there = env.host[name]?.addresses.filter(({ local }) => findFloatingAddress(env.cluster, local)) ?? [];
   return there.some((address) => !isGone(ordered[nicAddressKey(name, address)]));
 }
 
@@ -59,7 +59,7 @@ export function isMacvlanInUse({ world, state }: TakeoverContext, name: string):
  * no longer configured, until that macvlan is gone.
  */
 export function isMacUnusedOnOtherNics(context: TakeoverContext, mac: string, name: string): boolean {
-  const { cluster, self } = context.world;
+  const { cluster, self } = context.env;
   const { places } = context.state.former;
   if (places.some((nic) => !hasConfiguredNic(self, nic) && places.includes(macvlanName(nic, mac)))) return false;
   const others = requiredMacvlans(cluster, self).filter((one) => one.mac === mac && one.name !== name);
@@ -71,12 +71,12 @@ export function isMacUnusedOnOtherNics(context: TakeoverContext, mac: string, na
  * belong now.
  */
 export function reconcileMacvlans(context: TakeoverContext, wanted: ReadonlySet<string>): void {
-  const { world, state, now } = context;
-  for (const spec of requiredMacvlans(world.cluster, world.self)) {
-    const below = world.host[spec.nic];
+  const { env, state, now } = context;
+  for (const spec of requiredMacvlans(env.cluster, env.self)) {
+    const below = env.host[spec.nic];
     if (below === undefined) continue;
     const known = (state.floating.macvlans[spec.name] ??= initialMacvlanState());
-    const observed = world.host[spec.name];
+    const observed = env.host[spec.name];
     if (known.isChanging || now < known.retryAt) continue;
     const isThere = observed !== undefined && isInPlace(spec, observed);
     if (isThere && known.fresh) {
@@ -84,7 +84,7 @@ export function reconcileMacvlans(context: TakeoverContext, wanted: ReadonlySet<
       known.settled = observed.ifindex;
     }
     // Wait for a macvlan that was created but has not been observed yet.
-    const isAwaited = observed === undefined ? known.fresh : spec.name in world.moving;
+    const isAwaited = observed === undefined ? known.fresh : spec.name in env.moving;
     const isDue = isThere ? known.settled !== observed.ifindex : !isAwaited;
     if (state.stopping === null && isDue) requestChange(context, spec, preparationSteps(spec, below, observed));
     else if (observed?.admin === true && !wanted.has(spec.name) && !isMacvlanInUse(context, spec.name))
@@ -154,7 +154,7 @@ export function handleMacvlanChangeResult(context: TakeoverContext, name: string
   if (failure === null) {
     // Mark the macvlan as newly configured (`fresh`) only if its settings had not been applied to this device before.
     // Merely setting it down does not count.
-    known.fresh = known.settled === 0 || context.world.host[name]?.ifindex !== known.settled;
+    known.fresh = known.settled === 0 || context.env.host[name]?.ifindex !== known.settled;
     known.refusals = 0;
     known.retryAt = 0;
     clearTakeoverAlarm(context, `macvlan ${name}`);
@@ -200,11 +200,11 @@ export function removeStaleMacvlans(context: TakeoverContext): void {
  * with `all`, every one.
  */
 export function macvlanDeletionSteps(
-  { world }: TakeoverContext,
+  { env }: TakeoverContext,
   all: boolean,
 ): (KernelNetworkChange & { do: 'delete-macvlan' })[] {
-  const needed = new Set(all ? [] : requiredMacvlans(world.cluster, world.self).map(({ name }) => name));
-  const there = configuredNicNames(world.self).flatMap((nic) => world.host[nic]?.children ?? []);
+  const needed = new Set(all ? [] : requiredMacvlans(env.cluster, env.self).map(({ name }) => name));
+  const there = configuredNicNames(env.self).flatMap((nic) => env.host[nic]?.children ?? []);
   return [...new Set(there)]
     .filter((name) => isMacvlanName(name) && !needed.has(name))
     .map((nic) => ({ do: 'delete-macvlan', nic }));
@@ -220,6 +220,6 @@ export function macvlansDeadline({ state, now }: TakeoverContext): Ms {
  * Returns the MAC under which an address is known while it is on that interface, or null if the interface does not
  * exist.
  */
-export function macOfInterface({ world }: TakeoverContext, interfaceName: string | null): string | null {
-  return interfaceName === null ? null : (world.host[interfaceName]?.mac ?? null);
+export function macOfInterface({ env }: TakeoverContext, interfaceName: string | null): string | null {
+  return interfaceName === null ? null : (env.host[interfaceName]?.mac ?? null);
 }

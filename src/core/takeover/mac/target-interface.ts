@@ -23,7 +23,7 @@ export function targetInterfaceFor(
   const name = macvlanName(nic, floating.mac);
   const use = macTestResult(context, name);
   if (use !== 'mac') return use === 'plain' ? nic : null;
-  return isMacvlanPrepared(context, name) || (acceptsLeftover && context.world.host[name]?.mac === floating.mac)
+  return isMacvlanPrepared(context, name) || (acceptsLeftover && context.env.host[name]?.mac === floating.mac)
     ? name
     : null;
 }

@@ -39,26 +39,26 @@ export function handleMacTestRequest(context: TakeoverContext, node: string, { t
  * Returns whether the NIC belongs to a network on which the primary NIC's MAC moves with the addresses in a failover
  * (`mac: follow`).
  */
-function mayTest(world: TakeoverContext['world'], nic: string): boolean {
-  return netsOfNic(world.self, nic).some(({ net }) => findNetConfig(world, net)?.mac === 'follow');
+function mayTest(env: TakeoverContext['env'], nic: string): boolean {
+  return netsOfNic(env.self, nic).some(({ net }) => findNetConfig(env, net)?.mac === 'follow');
 }
 
 /** Returns whether frames on the NIC may be other nodes' MAC tests, or replies to this node's. */
 export function mayReceiveMacTests(
-  world: TakeoverContext['world'],
+  env: TakeoverContext['env'],
   { own }: MacReachabilityTestsState,
   nic: string,
 ): boolean {
-  if (floatingMacs(world.cluster).size > 0 || mayTest(world, nic)) return true;
+  if (floatingMacs(env.cluster).size > 0 || mayTest(env, nic)) return true;
   for (const _ in own) return true;
   return false;
 }
 
 /** Records a received frame if it may be another node's MAC test. */
 export function recordMacTestFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
-  const { world, state, now } = context;
-  const macs = floatingMacs(world.cluster);
-  const mayFollow = mayTest(world, nic);
+  const { env, state, now } = context;
+  const macs = floatingMacs(env.cluster);
+  const mayFollow = mayTest(env, nic);
   if ((macs.size === 0 && !mayFollow) || bytes.length < 12) return;
   const mac = readMac(bytes, 6);
   if (!(mayFollow || macs.has(mac)) || !isProbe(bytes)) return;

@@ -45,7 +45,7 @@ export function startProgram(
   programState: PackageProgramState,
   program: PackageProgram,
 ): void {
-  const { cluster, jobs } = context.world;
+  const { cluster, jobs } = context.env;
   const subject = subjectOf(name, programState, program);
   if (findPackage(cluster, name)!.exclusive && !program.warm)
     subject.exclusive = { epoch: jobs[name]!.epoch!, hasMonitor: program.commands.monitor !== undefined };
@@ -105,12 +105,12 @@ function requestRun(
   does: TrackedProgramRun['does'],
   depth?: number,
 ): void {
-  const { world, state, servingPermission, out } = context;
-  const id = `${world.incarnation}-${state.nextId++}`;
+  const { env, state, servingPermission, out } = context;
+  const id = `${env.incarnation}-${state.nextId++}`;
   const run: ProgramRun = { id, ...subject, does, isBegun: false, outcome: null, isGone: false };
   if (does === 'halt' && !run.isCleanUp && isHealthyStop(context, programState, run.package))
-    run.decidesIn = formatStateVersion(world.jobs[run.package]!.epoch!);
-  const program = findProgramOfRun(world.cluster, run);
+    run.decidesIn = formatStateVersion(env.jobs[run.package]!.epoch!);
+  const program = findProgramOfRun(env.cluster, run);
   const device = program?.ocf?.parameters['device'];
   const isService = run.kind === 'service';
   const isReadOnly = does === 'monitor' || does === 'look';
@@ -147,14 +147,14 @@ function requestRun(
  * is already dead or its address is gone, and that must not disable the package.
  */
 function isHealthyStop(context: TakeoverContext, programState: PackageProgramState, name: string): boolean {
-  const job = context.world.jobs[name];
+  const job = context.env.jobs[name];
   return (
     job?.draining !== undefined && job.failure === undefined && causeOf(context, programState, name) !== 'check-failed'
   );
 }
 
-function currentTimeouts({ world }: TakeoverContext, run: TrackedProgramRun): ProgramTimeouts {
-  return timeoutsOf(findProgramOfRun(world.cluster, run) ?? run);
+function currentTimeouts({ env }: TakeoverContext, run: TrackedProgramRun): ProgramTimeouts {
+  return timeoutsOf(findProgramOfRun(env.cluster, run) ?? run);
 }
 
 /** Returns the cause of the current start or stop. It is the coordinator's reason, unless this node has its own. */
@@ -172,16 +172,16 @@ function environmentOf(
   programState: PackageProgramState,
   run: ProgramRun,
 ): Record<string, string> {
-  const { world, servingPermission } = context;
-  const epoch = world.jobs[run.package]?.epoch ?? null;
+  const { env, servingPermission } = context;
+  const epoch = env.jobs[run.package]?.epoch ?? null;
   const arrivalReason =
     servingPermission.document === null ? undefined : placementReasons(servingPermission.document, run.package).at(-1);
-  const addresses = floatingAddressesOfPackage(world.cluster, run.package).map(({ prefix }) => prefix.address);
+  const addresses = floatingAddressesOfPackage(env.cluster, run.package).map(({ prefix }) => prefix.address);
   return {
     BATON_PACKAGE: run.package,
     BATON_PROGRAM: run.name,
     BATON_ACTION: run.does === 'look' ? 'monitor' : run.does,
-    BATON_NODE: world.self.name,
+    BATON_NODE: env.self.name,
     BATON_EPOCH: epoch === null ? '' : formatStateVersion(epoch),
     BATON_ADDRESSES: addresses.join(' '),
     BATON_REASON: programState.strays?.[run.program] ? 'unclean' : causeOf(context, programState, run.package),

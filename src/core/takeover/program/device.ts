@@ -35,21 +35,21 @@ export function nextDeviceCheckAt({ deviceCheck }: TrackedProgramRun): Ms {
 }
 
 export function checkDeviceIsFree(
-  { world, state, now, out }: TakeoverContext,
+  { env, state, now, out }: TakeoverContext,
   programState: PackageProgramState,
   start: TrackedProgramRun,
 ): void {
   if (now < nextDeviceCheckAt(start)) return;
   const { package: owner, program, name, kind, rank } = start;
   const run: ProgramRun = {
-    id: `${world.incarnation}-${state.nextId++}`,
+    id: `${env.incarnation}-${state.nextId++}`,
     ...{ package: owner, program, name, kind, rank, timeoutMs: WITHIN_MS, isCleanUp: false },
     ...{ does: 'look', device: start.device!, isBegun: false, outcome: null, isGone: false },
   };
   programState.runs.push({ ...run });
   // Rule X6: never kill the processes that use the device if the package has already moved to another node (`isStale`).
   // Killing the last one unmounts the file system, which would overwrite the new active node's data.
-  const killsHolders = !start.isStale && findProgramOfRun(world.cluster, start)?.commands.force !== undefined;
+  const killsHolders = !start.isStale && findProgramOfRun(env.cluster, start)?.commands.force !== undefined;
   const limits = { withinMs: WITHIN_MS, leaves: false, awaitsStuck: true } as const;
   out.push({
     kind: 'run-program',
@@ -71,7 +71,7 @@ export function handleFinishedDeviceFreeChecks(context: TakeoverContext, program
     if (does !== 'look' || device === undefined || !run.isGone) continue;
     discardProgramRunRecord(context, programState, run);
     const start = findRunForProgram(programState, run, 'start');
-    if (start === undefined || outcome === null || !run.id.startsWith(context.world.incarnation)) continue;
+    if (start === undefined || outcome === null || !run.id.startsWith(context.env.incarnation)) continue;
     const code = outcome.how === 'exited' ? outcome.code : null;
     const finding = code === FREE ? 'gone' : code === BUSY ? 'there' : 'unknown';
     const failure = `baton cannot tell whether ${device.path} is still in use, because the check ${describeAgentOutcome(outcome)}${lastLine ? `: ${lastLine}` : ''}`;

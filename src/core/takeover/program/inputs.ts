@@ -70,11 +70,11 @@ function handleOperatorRequest(context: TakeoverContext, { id, request }: Input 
   if (!Object.hasOwn(state.programs, request.package))
     return answer({ ok: false, text: `package ${request.package} does not exist or has no programs` });
   answer(request.ask === 'package-clear' ? clearPackage(context, request) : handleAgentReport(context, request));
-  if (context.world.cluster.packages.length === 0) return;
+  if (context.env.cluster.packages.length === 0) return;
   const { floating } = state;
   const { lastEvaluation } = floating;
   // Hundreds of programs may report every few seconds, so their reports are evaluated together.
-  const dueAt = request.ask === 'agent-report' ? now + batchIntervalMs(context.world.cluster) : now;
+  const dueAt = request.ask === 'agent-report' ? now + batchIntervalMs(context.env.cluster) : now;
   if (lastEvaluation) lastEvaluation.programsDueAt = Math.min(lastEvaluation.programsDueAt ?? dueAt, dueAt);
   floating.lookAt = Math.min(floating.lookAt ?? dueAt, dueAt);
 }
@@ -87,7 +87,7 @@ function clearPackage(
   context: TakeoverContext,
   { package: name, force, dryRun }: Request<'package-clear'>,
 ): OperatorAnswer {
-  const { cluster, self } = context.world;
+  const { cluster, self } = context.env;
   const programState = context.state.programs[name]!;
   const leftover = findLeftoverProgram(cluster, name, programState);
   if (leftover === null)
@@ -111,12 +111,10 @@ function clearPackage(
 }
 
 function handleAgentReport(context: TakeoverContext, request: Request<'agent-report'>): OperatorAnswer {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { package: name, state: result } = request;
   const programState = state.programs[name]!;
-  const reporting = programsOfPackage(world.cluster, name).filter(
-    ({ reportsWithinMs }) => reportsWithinMs !== undefined,
-  );
+  const reporting = programsOfPackage(env.cluster, name).filter(({ reportsWithinMs }) => reportsWithinMs !== undefined);
   if (reporting.length === 0)
     return {
       ok: false,
@@ -130,7 +128,7 @@ function handleAgentReport(context: TakeoverContext, request: Request<'agent-rep
     };
   const start = programStartRunsOldestFirst(programState).find((run) => run.program === program.id);
   if (start === undefined || isProgramStopping(programState, start))
-    return { ok: false, text: `${program.name} of package ${name} is not running on ${world.self.name}` };
+    return { ok: false, text: `${program.name} of package ${name} is not running on ${env.self.name}` };
   const message = request.text?.replace(/\p{Cc}+/gu, ' ').slice(0, TEXT_MAX);
   const text = `${program.name} reports ${result}${message ? `: ${message}` : ''}`;
   if (request.dryRun) return { ok: true, text: `dry run: ${text}` };

@@ -64,9 +64,9 @@ export interface FloatingAddressQueries {
 }
 
 export function advancePrograms(context: TakeoverContext, addresses: FloatingAddressQueries): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   for (const [name, programState] of Object.entries(state.programs)) {
-    const job = world.jobs[name];
+    const job = env.jobs[name];
     // The programs on this host are in service under other software, and are not strays.
     if (job?.servedByOther === 'here' && programState.runs.length === 0) continue;
     handleFinishedStandbyProbes(context, name, programState);
@@ -74,7 +74,7 @@ export function advancePrograms(context: TakeoverContext, addresses: FloatingAdd
     probeUnverifiedPrograms(context, name, programState);
     probeForStrayProgramsOnStandby(context, name, programState);
     if (job?.state === 'starting' || job?.state === 'running') {
-      bringUp(context, name, programState, programsOfPackage(world.cluster, name), addresses);
+      bringUp(context, name, programState, programsOfPackage(env.cluster, name), addresses);
     } else if (now >= programStopDeferredUntil(context, name)) bringDown(context, name, programState, addresses);
     reportProgramsNotStopped(context, name, programState);
     updateDegradedAlarm(context, name, programState);
@@ -99,13 +99,13 @@ function isAtWork(run: TrackedProgramRun): boolean {
  * because it may be again in a moment.
  */
 export function programStopDeferredUntil(context: TakeoverContext, name: string): Ms {
-  const { world, state } = context;
-  const job = world.jobs[name];
+  const { env, state } = context;
+  const job = env.jobs[name];
   if (job === undefined || job.failure !== undefined || hasShutdownHandoverEnded(context)) return -Infinity;
   if (state.programs[name]!.runs.some(({ isStale }) => isStale)) return -Infinity;
   // The programs serve the remaining connections until the drain ends.
   if (job.relay === 'outgoing') return Infinity;
-  const graceMs = GRACE_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
+  const graceMs = GRACE_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
   const isUndecided = job.epoch === null && (!hasValidLease(context) || isPlacedHere(context, name));
   if (job.state !== 'suspended' && !isUndecided) return -Infinity;
   if ((job.state === 'suspended' || !hasValidLease(context)) && mayOutlastLease(context, name)) return Infinity;
@@ -114,10 +114,10 @@ export function programStopDeferredUntil(context: TakeoverContext, name: string)
 
 /** Returns whether the programs may safely run on two nodes, and this node has no sign that the package has left it. */
 function mayOutlastLease(context: TakeoverContext, name: string): boolean {
-  const { world, state } = context;
-  if (findPackage(world.cluster, name)!.exclusive || world.file.leftWith !== undefined) return false;
+  const { env, state } = context;
+  if (findPackage(env.cluster, name)!.exclusive || env.file.leftWith !== undefined) return false;
   if (!isPlacedHere(context, name)) return false;
-  return startRunsOfMovingPrograms(world.cluster, state.programs[name]!).length > 0;
+  return startRunsOfMovingPrograms(env.cluster, state.programs[name]!).length > 0;
 }
 
 /** Takes the next step toward running `programs`, which are the ones that should run on this node. */
@@ -156,10 +156,10 @@ function mayStart(
   next: PackageProgram,
   addresses: FloatingAddressQueries,
 ): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   if (packageEpochIfAllowedToServe(context, name) === null || programState.unseen.length > 0) return false;
-  if (findPackage(world.cluster, name)!.onLeaseLoss === 'reboot' && !state.watchdog.isArmed) return false;
-  if (next.deferred && world.jobs[name]!.state !== 'running') return false;
+  if (findPackage(env.cluster, name)!.onLeaseLoss === 'reboot' && !state.watchdog.isArmed) return false;
+  if (next.deferred && env.jobs[name]!.state !== 'running') return false;
   const before = addressesByStartPosition(
     context,
     name,
@@ -182,7 +182,7 @@ function bringDown(
   programState: PackageProgramState,
   addresses: FloatingAddressQueries,
 ): void {
-  const { cluster } = context.world;
+  const { cluster } = context.env;
   const moving = startRunsOfMovingPrograms(cluster, programState);
   if (moving.length === 0) return bringUp(context, name, programState, warmPrograms(context, name), addresses);
   if (
@@ -202,7 +202,7 @@ function bringDown(
  * package cannot move to.
  */
 function warmPrograms(context: TakeoverContext, name: string): PackageProgram[] {
-  const { cluster, self } = context.world;
+  const { cluster, self } = context.env;
   const orders = context.servingPermission.document?.orders;
   const pkg = findPackage(cluster, name);
   if (!orders || !pkg || hasShutdownHandoverEnded(context) || !shouldRunWarmStandbyOnNode(orders, pkg, self.name))

@@ -116,6 +116,6 @@ export function updateDegradedAlarm(context: TakeoverContext, name: string, prog
       context,
       `degraded ${name}`,
       'program-degraded',
-      `${packageLabelByName(context.world.cluster, name)} is degraded: ${texts.join('; ')}`,
+      `${packageLabelByName(context.env.cluster, name)} is degraded: ${texts.join('; ')}`,
     );
 }

@@ -25,7 +25,7 @@ export function probeForStrayProgramsOnStandby(
   name: string,
   programState: PackageProgramState,
 ): void {
-  const { world, now } = context;
+  const { env, now } = context;
   if (!isStandby(context, name, programState)) {
     for (const probe of programState.probes ?? []) terminateRun(context, programState, probe, 'at-once');
     delete programState.probeAt;
@@ -33,13 +33,13 @@ export function probeForStrayProgramsOnStandby(
   }
   if (now < (programState.probeAt ??= now + STANDBY_PROGRAM_PROBE_INTERVAL_MS)) return;
   programState.probeAt = now + STANDBY_PROGRAM_PROBE_INTERVAL_MS;
-  for (const program of programsOfPackage(world.cluster, name))
+  for (const program of programsOfPackage(env.cluster, name))
     if (needsProbe(context, programState, program)) probeStandbyProgram(context, name, programState, program);
 }
 
 function isStandby(context: TakeoverContext, name: string, programState: PackageProgramState): boolean {
-  const { world, state } = context;
-  const { cluster, self, jobs } = world;
+  const { env, state } = context;
+  const { cluster, self, jobs } = env;
   if (!exclusivePackages(cluster).get(name)?.nodes.includes(self.name) || state.stopping !== null) return false;
   if (jobs[name]!.state !== 'halted' || startRunsOfMovingPrograms(cluster, programState).length > 0) return false;
   // Do not probe while programs of an earlier configuration remain, because one may be the same service under another
@@ -63,11 +63,11 @@ export function handleFinishedStandbyProbes(
   name: string,
   programState: PackageProgramState,
 ): void {
-  const { world } = context;
+  const { env } = context;
   for (const probe of programState.probes ?? []) {
     if (!probe.isGone) continue;
     discardProgramRunRecord(context, programState, probe);
-    const isCurrent = probe.id.startsWith(world.incarnation) && findProgramOfRun(world.cluster, probe) !== undefined;
+    const isCurrent = probe.id.startsWith(env.incarnation) && findProgramOfRun(env.cluster, probe) !== undefined;
     if (!isCurrent || probe.ending !== undefined || !isStandby(context, name, programState)) continue;
     const { program: id } = probe;
     const finding = interpretProgramProbe(probe);

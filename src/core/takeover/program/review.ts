@@ -4,7 +4,7 @@
  */
 import type { Ms } from '../../input.js';
 import { compareVersions, formatStateVersion } from '../../membership/cluster-state.js';
-import type { LocalPackageState } from '../../world.js';
+import type { LocalPackageState } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { backOffDelayMs } from '../back-off.js';
 import type { TakeoverContext } from '../context.js';
@@ -62,10 +62,10 @@ function reviewProgram(context: TakeoverContext, programState: PackageProgramSta
   else giveUp(context, programState, start, commandResult(start) === 'everywhere' ? 'everywhere' : 'here', text);
 }
 
-function isKeptWarm({ world }: TakeoverContext, start: TrackedProgramRun): boolean {
+function isKeptWarm({ env }: TakeoverContext, start: TrackedProgramRun): boolean {
   return (
-    findProgramOfRun(world.cluster, start)?.warm === true &&
-    !['starting', 'running'].includes(world.jobs[start.package]!.state)
+    findProgramOfRun(env.cluster, start)?.warm === true &&
+    !['starting', 'running'].includes(env.jobs[start.package]!.state)
   );
 }
 
@@ -90,14 +90,14 @@ function restartOrGiveUp(
   start: TrackedProgramRun,
   text: string,
 ): void {
-  const { world, now } = context;
+  const { env, now } = context;
   logProgramState(context, start, 'failed', 'failed', text);
-  const program = findProgramOfRun(world.cluster, start);
+  const program = findProgramOfRun(env.cluster, start);
   if (program === undefined) return;
   const recentRestarts = (programState.restarts[program.id] ?? []).filter((at) => now - at < program.restartWindowMs);
   if (recentRestarts.length >= program.restarts) {
-    if (findPackage(world.cluster, start.package)?.onFailure === 'kill')
-      for (const each of startRunsOfMovingPrograms(world.cluster, programState)) each.isDoomed = true;
+    if (findPackage(env.cluster, start.package)?.onFailure === 'kill')
+      for (const each of startRunsOfMovingPrograms(env.cluster, programState)) each.isDoomed = true;
     return giveUp(context, programState, start, 'here', text);
   }
   programState.restarts[program.id] = [...recentRestarts, now];
@@ -120,23 +120,23 @@ function giveUp(
   failure: NonNullable<LocalPackageState['failure']>,
   text: string,
 ): void {
-  const { world, servingPermission, now } = context;
+  const { env, servingPermission, now } = context;
   const name = run.package;
-  const job = world.jobs[name];
+  const job = env.jobs[name];
   const placement = servingPermission.document?.placements[name];
-  if (job === undefined || placement?.node !== world.self.name) return;
+  if (job === undefined || placement?.node !== env.self.name) return;
   job.epoch = placement.epoch;
   job.failure = failure;
   programState.cause = 'program-failed';
   programState.lastFailure = text;
-  programState.barredUntil = now + findPackage(world.cluster, name)!.movesWindowMs;
+  programState.barredUntil = now + findPackage(env.cluster, name)!.movesWindowMs;
   programState.resetsAtFailure = servingPermission.document?.orders.packages[name]?.resets ?? 0;
   recordDecision(context, name, text, 'program-failed', {});
   raiseTakeoverAlarm(
     context,
     `program ${name}`,
     'program-failed',
-    `${packageLabelByName(world.cluster, name)} has failed on ${world.self.name}: ${text}`,
+    `${packageLabelByName(env.cluster, name)} has failed on ${env.self.name}: ${text}`,
   );
 }
 
@@ -145,12 +145,12 @@ function giveUp(
  * time is up, or with `package reset-failed`.
  */
 function endFailure(context: TakeoverContext, name: string, programState: PackageProgramState): void {
-  const { world, servingPermission, now } = context;
-  const job = world.jobs[name];
+  const { env, servingPermission, now } = context;
+  const job = env.jobs[name];
   if (job?.failure === undefined) return;
   const placement = servingPermission.document?.placements[name];
   const hasNewPlacement = placement !== undefined && compareVersions(placement.epoch, job.epoch!) !== 0;
-  const isBackHere = hasNewPlacement && placement.node === world.self.name;
+  const isBackHere = hasNewPlacement && placement.node === env.self.name;
   const isReset =
     (servingPermission.document?.orders.packages[name]?.resets ?? 0) !== (programState.resetsAtFailure ?? 0);
   if (job.failure === 'here' ? !isBackHere && !isReset && now < programState.barredUntil : !hasNewPlacement) return;
@@ -192,7 +192,7 @@ function reviewHalt(context: TakeoverContext, programState: PackageProgramState,
       context,
       `halt ${start.package}`,
       'program-failed',
-      `${packageLabelByName(context.world.cluster, start.package)} may not have stopped completely on this node: ${text}`,
+      `${packageLabelByName(context.env.cluster, start.package)} may not have stopped completely on this node: ${text}`,
     );
   // Ignore the failed stop command of a program that was killed or died with the process supervisor (keeper), because
   // the command found nothing to stop.

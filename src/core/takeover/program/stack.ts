@@ -24,14 +24,14 @@ export function findProgramOfRun(cluster: Cluster, run: ProgramRun): PackageProg
 /** Returns the runs of programs that have been removed from the configuration. */
 export function runsOfRemovedPrograms(context: TakeoverContext): TrackedProgramRun[] {
   return statesWithRemovedPrograms(context).flatMap(({ runs }) =>
-    runs.filter((run) => findProgramOfRun(context.world.cluster, run) === undefined),
+    runs.filter((run) => findProgramOfRun(context.env.cluster, run) === undefined),
   );
 }
 
 /** Every package asks for the removed programs, so the search is made once per step. No package gains one during a step. */
-const statesWithRemovedPrograms = memoizeByObject(({ world, state }: TakeoverContext) =>
+const statesWithRemovedPrograms = memoizeByObject(({ env, state }: TakeoverContext) =>
   Object.values(state.programs).filter(({ runs }) =>
-    runs.some((run) => findProgramOfRun(world.cluster, run) === undefined),
+    runs.some((run) => findProgramOfRun(env.cluster, run) === undefined),
   ),
 );
 

@@ -35,14 +35,14 @@ const addressPositions = memoizeByObject(({ resources }: Package): readonly numb
  * before each address.
  */
 export function addressesByStartPosition(
-  { world }: TakeoverContext,
+  { env }: TakeoverContext,
   name: string,
   isChosen: (position: number) => boolean,
 ): FloatingAddress[] {
-  const pkg = findPackage(world.cluster, name);
+  const pkg = findPackage(env.cluster, name);
   return pkg === undefined
     ? []
-    : floatingAddressesOfPackage(world.cluster, name).filter((_, i) => isChosen(addressPositions(pkg)[i]!));
+    : floatingAddressesOfPackage(env.cluster, name).filter((_, i) => isChosen(addressPositions(pkg)[i]!));
 }
 
 /**
@@ -50,23 +50,23 @@ export function addressesByStartPosition(
  * them yet or the stop order has already passed them.
  */
 export function addressesAwaitingTheirTurn(context: TakeoverContext, name: string): readonly FloatingAddress[] {
-  const { world, state } = context;
+  const { env, state } = context;
   const programState = state.programs[name];
-  const job = world.jobs[name]!;
+  const job = env.jobs[name]!;
   // The addresses stay while a program is being restarted, and while the package's connections drain.
   if (programState === undefined || job.state === 'running' || job.relay === 'outgoing') return [];
   if (isMonitoringSuspended(context, name)) return [];
   const started = programStartRunsOldestFirst(programState).length;
-  const up = job.state === 'starting' ? runningProgramCount(programState, programsOfPackage(world.cluster, name)) : -1;
+  const up = job.state === 'starting' ? runningProgramCount(programState, programsOfPackage(env.cluster, name)) : -1;
   return addressesByStartPosition(context, name, (position) => up < position && started <= position);
 }
 
 /** Returns whether all programs that clients wait for are running. */
 export function areProgramsUp(context: TakeoverContext, name: string): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   const programState = state.programs[name];
   if (programState === undefined || isMonitoringSuspended(context, name)) return true;
-  const programs = programsOfPackage(world.cluster, name);
+  const programs = programsOfPackage(env.cluster, name);
   return programs.slice(runningProgramCount(programState, programs)).every(({ deferred }) => deferred);
 }
 
@@ -75,10 +75,10 @@ export function areProgramsUp(context: TakeoverContext, name: string): boolean {
  * because a client that gets no answer retries, while one whose connection is refused gives up.
  */
 export function mayAnswerClients(context: TakeoverContext, name: string): boolean {
-  const { state, draining, relay } = context.world.jobs[name]!;
+  const { state, draining, relay } = context.env.jobs[name]!;
   if (relay !== undefined) return false;
   if (state !== 'starting') return draining !== 'mute';
-  return areProgramsUp(context, name) || findPackage(context.world.cluster, name)!.answers === 'in-order';
+  return areProgramsUp(context, name) || findPackage(context.env.cluster, name)!.answers === 'in-order';
 }
 
 /**
@@ -86,7 +86,7 @@ export function mayAnswerClients(context: TakeoverContext, name: string): boolea
  * stop command cleans up, unless it is exclusive.
  */
 export function mayPackageHaveProgramsRunning(context: TakeoverContext, name: string): boolean {
-  const { cluster } = context.world;
+  const { cluster } = context.env;
   const programState = context.state.programs[name];
   if (programState === undefined) return false;
   if (mayBeRunningExclusiveProgram(programState)) return true;
@@ -99,16 +99,16 @@ export function mayPackageHaveProgramsRunning(context: TakeoverContext, name: st
 }
 
 /** Returns whether the package has programs that are given time for an orderly stop. */
-export function hasProgramsToStopInOrder({ world: { cluster }, state }: TakeoverContext, name: string): boolean {
+export function hasProgramsToStopInOrder({ env: { cluster }, state }: TakeoverContext, name: string): boolean {
   const programState = state.programs[name];
   if (programState === undefined || findLeftoverProgram(cluster, name, programState) !== null) return false;
   return startRunsOfMovingPrograms(cluster, programState).some(({ isDoomed }) => !isDoomed);
 }
 
 /** Returns whether a stopping daemon has nothing left to do for its programs. */
-export function areProgramsReadyForDaemonExit({ world, state }: TakeoverContext): boolean {
+export function areProgramsReadyForDaemonExit({ env, state }: TakeoverContext): boolean {
   return Object.entries(state.programs).every(
     ([name, programState]) =>
-      programState.runs.length === 0 || findLeftoverProgram(world.cluster, name, programState) !== null,
+      programState.runs.length === 0 || findLeftoverProgram(env.cluster, name, programState) !== null,
   );
 }

@@ -3,7 +3,7 @@ import type { Cluster, Package } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { findLeftoverProgram } from './leftovers.js';
 import { hasProgramFailedOrExited, isProgramStopping, isRunInProgress, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, ProgramStatesByPackage, TrackedProgramRun } from './state.js';
@@ -11,7 +11,7 @@ import { degradedReason } from './monitoring.js';
 
 /** Returns the status of each package's programs, in start order. */
 export function buildProgramStatuses(
-  { cluster }: NodeContext,
+  { cluster }: NodeEnvironment,
   programStates: ProgramStatesByPackage,
   now: Ms,
 ): Record<string, ProgramStatus[]> {

@@ -46,10 +46,10 @@ const STRAY_REPROBE_MS: Ms = 2000;
  * stopped, because records can be lost and others may have mounted the storage.
  */
 export function markProgramsToProbeAtStartup(
-  { world, state }: Pick<TakeoverContext, 'world' | 'state'>,
+  { env, state }: Pick<TakeoverContext, 'env' | 'state'>,
   isNew: (name: string) => boolean = () => true,
 ): void {
-  for (const pkg of exclusivePackages(world.cluster).values()) {
+  for (const pkg of exclusivePackages(env.cluster).values()) {
     if (!isNew(pkg.name)) continue;
     const programState = state.programs[pkg.name]!;
     for (const { id, commands, warm } of programsInStartOrder(pkg)) {
@@ -57,7 +57,7 @@ export function markProgramsToProbeAtStartup(
       const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
       const hasMonitor = commands.monitor !== undefined;
       if (start) start.exclusive = { epoch: start.exclusive?.epoch ?? BLANK_VERSION, hasMonitor };
-      else if (hasMonitor && pkg.nodes.includes(world.self.name)) programState.unseen.push(id);
+      else if (hasMonitor && pkg.nodes.includes(env.self.name)) programState.unseen.push(id);
     }
   }
 }
@@ -68,7 +68,7 @@ export function handleFinishedStopProbes(context: TakeoverContext, programState:
   for (const run of programState.runs) {
     if (run.does !== 'look' || !run.isGone) continue;
     discardProgramRunRecord(context, programState, run);
-    if (run.endedBy !== undefined || !run.id.startsWith(context.world.incarnation)) continue;
+    if (run.endedBy !== undefined || !run.id.startsWith(context.env.incarnation)) continue;
     const finding = interpretProgramProbe(run);
     programState.looks[run.program] = { sight: finding, text: describeRunEnd(run), at: context.now };
     if (finding === 'gone' || finding === 'unwell')
@@ -85,11 +85,11 @@ export function markProgramsOfMovedAwayPackage(
   name: string,
   programState: PackageProgramState,
 ): void {
-  const { world, servingPermission } = context;
+  const { env, servingPermission } = context;
   const placement = servingPermission.document?.placements[name];
-  if (placement?.node == null || placement.node === world.self.name) return;
-  const isCutOff = servingPermission.document?.fences?.[world.self.name]?.cut === 'storage';
-  const job = world.jobs[name];
+  if (placement?.node == null || placement.node === env.self.name) return;
+  const isCutOff = servingPermission.document?.fences?.[env.self.name]?.cut === 'storage';
+  const job = env.jobs[name];
   for (const start of programState.runs) {
     if (!start.exclusive || compareVersions(start.exclusive.epoch, placement.epoch) >= 0) continue;
     if (job && !start.isStale && !isCutOff) job.ranBeside = { node: placement.node, epoch: placement.epoch };
@@ -100,12 +100,12 @@ export function markProgramsOfMovedAwayPackage(
 }
 
 export function nextProbeAt(
-  { world }: TakeoverContext,
+  { env }: TakeoverContext,
   name: string,
   programState: PackageProgramState,
   program: string,
 ): Ms {
-  const everyMs = programsOfPackage(world.cluster, name).find(({ id }) => id === program)?.everyMs ?? Infinity;
+  const everyMs = programsOfPackage(env.cluster, name).find(({ id }) => id === program)?.everyMs ?? Infinity;
   const lastProbe = programState.looks[program];
   if (lastProbe === undefined || lastProbe.isOutdated) return -Infinity;
   return lastProbe.at + Math.min(everyMs, programState.strays?.[program] ? STRAY_REPROBE_MS : REPROBE_MS);
@@ -120,11 +120,11 @@ export function probeUnverifiedPrograms(
   name: string,
   programState: PackageProgramState,
 ): void {
-  const { world, now } = context;
+  const { env, now } = context;
   if (programState.unseen.length === 0 || programState.runs.some(isRunInProgress)) return;
   if (runsOfRemovedPrograms(context).length > 0) return;
   const dueAt = ({ id }: PackageProgram): Ms => nextProbeAt(context, name, programState, id);
-  const [due] = programsOfPackage(world.cluster, name)
+  const [due] = programsOfPackage(env.cluster, name)
     .filter((program) => programState.unseen.includes(program.id) && now >= dueAt(program))
     .sort((a, b) => dueAt(a) - dueAt(b) || 0);
   if (due) probeUnstartedProgram(context, name, programState, due);
@@ -138,7 +138,7 @@ export function verifyProgramStopped(
 ): void {
   if (isProgramGone(programState, start) && awaitsDeviceRelease(programState, start))
     return checkDeviceIsFree(context, programState, start);
-  if (isLeftOverAfterStop(programState, start) && mayForceStop(context.world.cluster, start)) {
+  if (isLeftOverAfterStop(programState, start) && mayForceStop(context.env.cluster, start)) {
     if (!findRunForProgram(programState, start, 'force'))
       return runProgramCommand(context, programState, start, 'force');
     start.isForced = true;
@@ -158,15 +158,15 @@ export function reportProgramsNotStopped(
   name: string,
   programState: PackageProgramState,
 ): void {
-  const { world, servingPermission } = context;
-  const leftover = findLeftoverProgram(world.cluster, name, programState);
-  const job = world.jobs[name];
+  const { env, servingPermission } = context;
+  const leftover = findLeftoverProgram(env.cluster, name, programState);
+  const job = env.jobs[name];
   if (leftover === null) {
     if (job?.isUnclean) delete job.isUnclean;
     return clearTakeoverAlarm(context, `unclean ${name}`);
   }
   if (job) job.isUnclean = true;
-  const stray = programsOfPackage(world.cluster, name).find(
+  const stray = programsOfPackage(env.cluster, name).find(
     ({ id }) => id === leftover.program && programState.strays?.[id],
   );
   if (stray) {
@@ -175,9 +175,9 @@ export function reportProgramsNotStopped(
   }
   const start = programStartRunsOldestFirst(programState).find(({ program }) => program === leftover.program);
   if (start) logProgramState(context, start, 'unclean', 'failed', leftover.text);
-  const self = world.self.name;
+  const self = env.self.name;
   const owner = servingPermission.document?.placements[name]?.node ?? self;
-  const label = packageLabelByName(world.cluster, name);
+  const label = packageLabelByName(env.cluster, name);
   const mayUnmount = owner === self || !(start?.isStale ?? programState.looks[leftover.program]?.sight === 'there');
   const text = mayUnmount
     ? `${label} did not stop completely on ${self} and cannot start on any node: ${leftover.text}. Stop it manually, or reboot ${self}. If you are certain that it has stopped, run: baton package clear ${name}`

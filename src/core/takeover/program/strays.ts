@@ -45,9 +45,9 @@ function isStorageProgram({ kind, commands, ocf, mountPoint }: PackageProgram): 
 }
 
 /** Returns the other node that may be running the package, or null if there is none. */
-function activeNode({ world, servingPermission: { document } }: TakeoverContext, name: string): string | null {
+function activeNode({ env, servingPermission: { document } }: TakeoverContext, name: string): string | null {
   const { node = null, isLetGo } = document?.placements[name] ?? {};
-  if (node === null || node === world.self.name || isLetGo) return null;
+  if (node === null || node === env.self.name || isLetGo) return null;
   return document!.fences?.[node]?.cut === undefined ? node : null;
 }
 
@@ -68,7 +68,7 @@ export function stopStrayProgramInstances(
   programState: PackageProgramState,
 ): void {
   if (programState.unseen.length === 0 && programState.strays === undefined) return;
-  const programs = programsOfPackage(context.world.cluster, name);
+  const programs = programsOfPackage(context.env.cluster, name);
   updateStrays(context, name, programState, programs);
   const { document } = context.servingPermission;
   if (document === null || operatorReason(document, name) !== null) return;
@@ -120,7 +120,7 @@ function mayStop(
   program: PackageProgram,
   isMounted: boolean,
 ): boolean {
-  const { world, now } = context;
+  const { env, now } = context;
   const stray = programState.strays?.[program.id];
   if (stray === undefined || isStorageProgram(program) || isProgramStartedOnThisNode(context, program.id)) return false;
   const lastProbe = programState.looks[program.id];
@@ -128,7 +128,7 @@ function mayStop(
   if (program.kind === 'systemd') return true;
   // Once this node has reported the unwanted instance for one node timeout and has a lease, the coordinator knows of it
   // and starts the package nowhere.
-  const isKnown = hasValidLease(context) && now >= stray.since + world.cluster.timing.nodeTimeoutMs;
+  const isKnown = hasValidLease(context) && now >= stray.since + env.cluster.timing.nodeTimeoutMs;
   return isKnown && !isMounted && activeNode(context, name) === null;
 }
 
@@ -148,10 +148,10 @@ export function buildStrayProgramAlarm(
   name: string,
   program: PackageProgram,
 ): { what: ProgramAlarm; text: string } {
-  const { world, servingPermission } = context;
-  const self = world.self.name;
+  const { env, servingPermission } = context;
+  const self = env.self.name;
   const active = activeNode(context, name);
-  const found = `${program.name} of the exclusive package ${packageLabelByName(world.cluster, name)} is active on ${self}, but baton did not start it.`;
+  const found = `${program.name} of the exclusive package ${packageLabelByName(env.cluster, name)} is active on ${self}, but baton did not start it.`;
   const impact =
     active === null
       ? `${name} is down and cannot start until this instance is gone.`

@@ -1,6 +1,6 @@
 /** Rule X7: feeds the watchdog while this node has a lease, or while it holds no resource of any exclusive package. */
 import type { Ms } from '../../input.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { hasValidLease } from '../serving-permission.js';
@@ -9,7 +9,7 @@ import { mayAnyExclusiveProgramBeRunning } from './leftovers.js';
 /** The watchdog is fed often, so that nearly its whole timeout is left for stopping the packages when the lease ends. */
 const FEED_INTERVAL_MS: Ms = 1000;
 
-export function usesWatchdog({ cluster, self }: NodeContext): boolean {
+export function usesWatchdog({ cluster, self }: NodeEnvironment): boolean {
   if (cluster.watchdog === undefined) return false;
   return cluster.packages.some(({ onLeaseLoss, nodes }) => onLeaseLoss === 'reboot' && nodes.includes(self.name));
 }
@@ -18,11 +18,11 @@ export function feedWatchdog(context: TakeoverContext): void {
   // Do not feed the watchdog during the grace period of a daemon restart, which extends only the nftables rules. A node
   // that waits for this node's watchdog counts from the end of the ordinary lease (rule X1).
   if (context.servingPermission.restart?.until != null) return;
-  const { world, state, now, servingPermission, out } = context;
-  if (!usesWatchdog(world) || now < state.watchdog.feedAt) return;
+  const { env, state, now, servingPermission, out } = context;
+  if (!usesWatchdog(env) || now < state.watchdog.feedAt) return;
   const holds = mayAnyExclusiveProgramBeRunning(state.programs);
   if (holds && !hasValidLease(context)) return;
-  state.watchdog.feedAt = now + Math.min(FEED_INTERVAL_MS, world.cluster.watchdog!.timeoutMs / 4);
+  state.watchdog.feedAt = now + Math.min(FEED_INTERVAL_MS, env.cluster.watchdog!.timeoutMs / 4);
   out.push({ kind: 'feed-watchdog', until: holds ? servingPermission.leaseEnd : null });
 }
 
@@ -30,8 +30,8 @@ export function feedWatchdog(context: TakeoverContext): void {
  * Disarms the watchdog when the daemon exits, if that is safe. If the daemon leaves exclusive storage in use, the
  * watchdog stays armed and the next daemon must start before it fires.
  */
-export function disarmWatchdogOnExit({ world, state, servingPermission, out }: TakeoverContext): void {
-  if (usesWatchdog(world) && (servingPermission.isKept || !mayAnyExclusiveProgramBeRunning(state.programs)))
+export function disarmWatchdogOnExit({ env, state, servingPermission, out }: TakeoverContext): void {
+  if (usesWatchdog(env) && (servingPermission.isKept || !mayAnyExclusiveProgramBeRunning(state.programs)))
     out.push({ kind: 'disarm-watchdog' });
 }
 

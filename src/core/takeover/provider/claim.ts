@@ -11,7 +11,7 @@ import type { Ms } from '../../input.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../../journal.js';
 import { formatStateVersion } from '../../membership/cluster-state.js';
 import type { ProviderAnswer } from '../../provider-command.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../back-off.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
 import { apiPacing, type ProviderContext } from './context.js';
@@ -57,7 +57,7 @@ export function handleProviderAnswer(
   claim: ClaimState,
   answer: ProviderAnswer,
 ): void {
-  const { world, now } = context;
+  const { env, now } = context;
   if (answer.is === 'rate-limited') return pauseApi(context, target, claim, answer);
   if (answer.is === 'failed') return retryLater(context, target, claim, answer.text);
   apiPacing(context, target).pauses = 0;
@@ -66,7 +66,7 @@ export function handleProviderAnswer(
     return schedule(claim, 'holder', now);
   }
   claim.seen = { holder: answer.id, at: now };
-  if (answer.id === target.entry.ids[world.self.name]) return confirm(context, target, claim);
+  if (answer.id === target.entry.ids[env.self.name]) return confirm(context, target, claim);
   if (isConfirmed(context, target)) return claimBack(context, target, claim, answer.id);
   if (claim.accepted === null) return schedule(claim, 'claim', now);
   if (isAwaitingEffect(context, target, claim))
@@ -85,9 +85,9 @@ function isAwaitingEffect({ now }: ProviderContext, { entry }: ProviderTarget, {
 }
 
 function confirm(context: ProviderContext, target: ProviderTarget, claim: ClaimState): void {
-  const { world, provider, now } = context;
+  const { env, provider, now } = context;
   if (!isConfirmed(context, target)) {
-    provider.confirmed[target.key] = runningEpoch(world, target.package)!;
+    provider.confirmed[target.key] = runningEpoch(env, target.package)!;
     saveRunDirectoryRecord(context);
     logProviderEvent(context, target, 'confirmed', { tookMs: Math.round(now - claim.since) });
     claim.since = now;
@@ -157,7 +157,7 @@ function recordFailure(
 }
 
 /** Returns the epoch in which the package runs on this node, or null if it does not run here. */
-export function runningEpoch({ jobs }: NodeContext, name: string): string | null {
+export function runningEpoch({ jobs }: NodeEnvironment, name: string): string | null {
   const job = jobs[name];
   return job?.state === 'running' && job.epoch !== null ? formatStateVersion(job.epoch) : null;
 }

@@ -2,7 +2,7 @@
 import type { TakeoverContext } from '../context.js';
 import type { ApiPacing, ProviderState, ProviderTarget } from './state.js';
 
-export type ProviderContext = Pick<TakeoverContext, 'world' | 'state' | 'now' | 'out'> & {
+export type ProviderContext = Pick<TakeoverContext, 'env' | 'state' | 'now' | 'out'> & {
   readonly provider: ProviderState;
 };
 

@@ -20,10 +20,10 @@ function locksServer({ entry }: ProviderTarget, { command }: ClaimState): boolea
  * Infinity if it has to wait for a running one.
  */
 export function startDueProviderCommands(context: ProviderContext, leaseEnd: Ms): Ms {
-  const { world, provider, now, out } = context;
+  const { env, provider, now, out } = context;
   const running: Record<string, number> = {};
   let isServerLocked = false;
-  const queue = providerTargets(world.cluster).flatMap((target) => {
+  const queue = providerTargets(env.cluster).flatMap((target) => {
     const claim = provider.claims[target.key];
     running[target.api] = (running[target.api] ?? 0) + (claim?.run ? 1 : 0);
     if (claim?.run && locksServer(target, claim)) isServerLocked = true;
@@ -45,7 +45,7 @@ export function startDueProviderCommands(context: ProviderContext, leaseEnd: Ms)
     isServerLocked ||= locksServer(target, claim);
     if (verifies) api.verifyAt = now + VERIFY_SPACING_MS;
     claim.run = `${PROVIDER_RUN_PREFIX}${provider.nextRun++}`;
-    const names = { cluster: world.cluster.name, package: target.package, node: world.self.name };
+    const names = { cluster: env.cluster.name, package: target.package, node: env.self.name };
     const options = providerCommandOptions(target.entry, claim.command, names);
     out.push({ kind: 'run-agent', id: claim.run, ...options, until: leaseEnd });
   }

@@ -40,19 +40,19 @@ export function advanceProviderAddresses(
 }
 
 function forgetRemovedAddresses(context: ProviderContext): void {
-  const { world, provider } = context;
-  const keys = new Set(providerTargets(world.cluster).map(({ key }) => key));
+  const { env, provider } = context;
+  const keys = new Set(providerTargets(env.cluster).map(({ key }) => key));
   for (const key in provider.claims) if (!keys.has(key)) abandonClaim(context, key);
   for (const key in provider.confirmed) if (!keys.has(key)) delete provider.confirmed[key];
-  for (const job of Object.values(world.jobs)) delete job.provider;
+  for (const job of Object.values(env.jobs)) delete job.provider;
 }
 
 function followPackages(context: ProviderContext): void {
-  const { world, provider } = context;
+  const { env, provider } = context;
   let hasChanged = false;
-  for (const target of providerTargets(world.cluster)) {
+  for (const target of providerTargets(env.cluster)) {
     const { key } = target;
-    const epoch = runningEpoch(world, target.package);
+    const epoch = runningEpoch(env, target.package);
     if (epoch === null) {
       if (key in provider.claims) abandonClaim(context, key);
       continue;
@@ -83,8 +83,8 @@ function endCommand({ provider, out }: ProviderContext, key: string): void {
 }
 
 function handleCommandExited(context: ProviderContext, input: Input & { kind: 'agent-exited' }): void {
-  const { world, provider } = context;
-  const target = providerTargets(world.cluster).find(({ key }) => provider.claims[key]?.run === input.id);
+  const { env, provider } = context;
+  const target = providerTargets(env.cluster).find(({ key }) => provider.claims[key]?.run === input.id);
   if (target === undefined) return;
   const claim = provider.claims[target.key]!;
   claim.run = null;
@@ -102,9 +102,9 @@ function hasPeerComeOnline({ provider }: ProviderContext, { peers }: HealthState
 
 /** Returns the time at which the next alarm is due. */
 function updateAlarms(context: ProviderContext): Ms {
-  const { world, provider, now } = context;
+  const { env, provider, now } = context;
   let next = Infinity;
-  for (const target of providerTargets(world.cluster)) {
+  for (const target of providerTargets(env.cluster)) {
     const claim = provider.claims[target.key];
     if (claim === undefined) continue;
     const key = unconfirmedAlarmKey(target.key);
@@ -113,7 +113,7 @@ function updateAlarms(context: ProviderContext): Ms {
     if (isConfirmed(context, target)) clearAlarm(context, key, about);
     else if (now < dueAt) next = Math.min(next, dueAt);
     else {
-      const text = `package ${target.package} is waiting for the provider to direct ${target.label} to ${world.self.name}`;
+      const text = `package ${target.package} is waiting for the provider to direct ${target.label} to ${env.self.name}`;
       raiseAlarm(context, key, 'provider-unconfirmed', text, about);
     }
   }
@@ -122,16 +122,16 @@ function updateAlarms(context: ProviderContext): Ms {
 
 /** Sums up each package's addresses in its local state, which the heartbeats carry to the other nodes. */
 function publishPackageStates(context: ProviderContext): void {
-  const { world, state, provider } = context;
+  const { env, state, provider } = context;
   const found = new Map<string, 'waiting' | 'unverified' | undefined>();
-  for (const target of providerTargets(world.cluster)) {
+  for (const target of providerTargets(env.cluster)) {
     let worst = found.get(target.package);
     if (target.key in provider.claims && !isConfirmed(context, target)) worst = 'waiting';
     else if (failingAlarmKey(target.key) in state.alarms) worst ??= 'unverified';
     found.set(target.package, worst);
   }
   for (const [name, worst] of found) {
-    const job = world.jobs[name]!;
+    const job = env.jobs[name]!;
     if (worst !== undefined) job.provider = worst;
     else if (job.provider) delete job.provider;
   }

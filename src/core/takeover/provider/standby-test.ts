@@ -27,12 +27,12 @@ const targetsByAccount = memoizeByObject((cluster: Cluster): ReadonlyMap<string,
 
 /** `leaseEnd` is null if no command may start. Needs no timer of its own, because it runs with every heartbeat. */
 export function advanceStandbyTests(context: ProviderContext, leaseEnd: Ms | null, input: Input): void {
-  const { world, state, provider, now } = context;
+  const { env, state, provider, now } = context;
   const tests = (provider.tests ??= {});
-  const accounts = targetsByAccount(world.cluster);
+  const accounts = targetsByAccount(env.cluster);
   for (const [account, test] of Object.entries(tests)) if (!accounts.has(account)) endTest(context, account, test);
   for (const [account, all] of accounts) {
-    const targets = all.filter(({ key, entry }) => world.self.name in entry.ids && !(key in provider.claims));
+    const targets = all.filter(({ key, entry }) => env.self.name in entry.ids && !(key in provider.claims));
     const test = tests[account];
     // The addresses take turns, so that a fault of one address does not count against the whole account.
     const target = targets[(test?.turn ?? 0) % targets.length];
@@ -46,19 +46,19 @@ export function advanceStandbyTests(context: ProviderContext, leaseEnd: Ms | nul
     }
   }
   const isFailing = Object.keys(tests).some((account) => alarmKey(account) in state.alarms);
-  for (const target of providerTargets(world.cluster)) {
-    const job = world.jobs[target.package];
+  for (const target of providerTargets(env.cluster)) {
+    const job = env.jobs[target.package];
     if (job && isFailing) job.failsProviderTest = true;
     else if (job?.failsProviderTest) delete job.failsProviderTest;
   }
 }
 
 function startIfDue(context: ProviderContext, test: StandbyTest, target: ProviderTarget, leaseEnd: Ms): void {
-  const { world, provider, now, out } = context;
+  const { env, provider, now, out } = context;
   if (test.run !== null || now < Math.max(test.dueAt, apiPacing(context, target).pausedUntil)) return;
   provider.testRuns = (provider.testRuns ?? 0) + 1;
   test.run = `${PROVIDER_RUN_PREFIX}test ${provider.testRuns}`;
-  const names = { cluster: world.cluster.name, package: target.package, node: world.self.name };
+  const names = { cluster: env.cluster.name, package: target.package, node: env.self.name };
   const options = providerCommandOptions(target.entry, 'holder', names);
   out.push({ kind: 'run-agent', id: test.run, ...options, until: leaseEnd });
 }

@@ -3,21 +3,21 @@ import type { Ms } from '../../input.js';
 import { findPackage } from '../../lookup.js';
 import type { MembershipState } from '../../membership/state.js';
 import type { PackageStatus, ProviderAddressStatus, ProviderStatus } from '../../status.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { describeHolder } from './claim.js';
 import { providerTargets, type ProviderState, type ProviderTarget } from './state.js';
 
 /** Returns undefined if the package has no provider addresses. */
 export function providerStatus(
-  world: NodeContext,
+  env: NodeEnvironment,
   provider: ProviderState | undefined,
   { peers }: MembershipState,
   now: Ms,
   { name, node, state }: PackageStatus,
 ): ProviderStatus | undefined {
-  if (findPackage(world.cluster, name)?.providerAddresses === undefined) return undefined;
-  const job = node === world.self.name ? world.jobs[name] : peers[node ?? '']?.standing?.jobs[name];
-  const addresses = providerTargets(world.cluster)
+  if (findPackage(env.cluster, name)?.providerAddresses === undefined) return undefined;
+  const job = node === env.self.name ? env.jobs[name] : peers[node ?? '']?.standing?.jobs[name];
+  const addresses = providerTargets(env.cluster)
     .filter((target) => target.package === name)
     .map((target) => addressStatus(provider, now, target));
   if (state !== 'running') return { state: 'inactive', addresses };

@@ -28,7 +28,7 @@ export function finishDrain(
     ...(uncovered && { uncovered: uncovered.slice(0, TEXT_MAX) }),
     ...(evidence.text && { endedEarly: evidence.text.slice(0, TEXT_MAX) }),
   };
-  recordDrainResult(context, name, { epoch, node: context.world.self.name, outcome });
+  recordDrainResult(context, name, { epoch, node: context.env.self.name, outcome });
 }
 
 /** Keeps the result unless it is a repetition, or belongs to an earlier move than the known one. */

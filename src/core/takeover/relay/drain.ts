@@ -6,7 +6,7 @@ import { compareVersions, type ClusterState } from '../../membership/cluster-sta
 import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../relay.js';
 import { secretsInCommand } from '../../secret.js';
 import type { PackageStatus } from '../../status.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
@@ -19,14 +19,14 @@ const CONNECTIONS_PER_MS = 20;
 const HOOK_OUTPUT_MAX = 1000;
 
 export function askAboutConnections(
-  { world, out }: TakeoverContext,
+  { env, out }: TakeoverContext,
   name: string,
   relay: OutgoingRelay,
   does: DrainAction['does'],
 ): void {
-  const floating = floatingAddressesOfPackage(world.cluster, name);
+  const floating = floatingAddressesOfPackage(env.cluster, name);
   const addresses = floating.map(({ prefix }) => prefix.address);
-  const peerAddresses = world.cluster.nodes
+  const peerAddresses = env.cluster.nodes
     .find((node) => node.name === relay.peer)!
     .nets.filter(({ net }) => floating.some((one) => one.net === net))
     .flatMap((net) => net.addresses.map(({ address }) => address));
@@ -61,8 +61,8 @@ export function handleConnectionsCounted(
 }
 
 /** Starts the package's `onDrain` command, if it has one. The drain does not wait for it. */
-export function runDrainHook({ world, out }: TakeoverContext, name: string, relay: OutgoingRelay): void {
-  const command = findPackage(world.cluster, name)?.onDrain;
+export function runDrainHook({ env, out }: TakeoverContext, name: string, relay: OutgoingRelay): void {
+  const command = findPackage(env.cluster, name)?.onDrain;
   if (command === undefined) return;
   const withinMs = relay.drainMs!;
   out.push({
@@ -71,9 +71,9 @@ export function runDrainHook({ world, out }: TakeoverContext, name: string, rela
     command,
     stdin: '',
     environment: {
-      BATON_CLUSTER: world.cluster.name,
+      BATON_CLUSTER: env.cluster.name,
       BATON_PACKAGE: name,
-      BATON_NODE: world.self.name,
+      BATON_NODE: env.self.name,
       BATON_TO: relay.peer,
       BATON_DRAIN_MS: String(withinMs),
     },
@@ -95,7 +95,7 @@ export function handleDrainHookExited(
 
 /** Returns the drains that are in progress on this node or on another one, by package. */
 export function drainStatuses(
-  { self }: NodeContext,
+  { self }: NodeEnvironment,
   relays: RelayState | undefined,
   document: ClusterState | null,
   now: Ms,

@@ -12,19 +12,19 @@ import { rulesIn } from './written-rules.js';
 
 type Rule = Pick<GateRelay, 'step' | 'drains' | 'returns'>;
 
-export function netsOfPackage({ world }: TakeoverContext, name: string): string[] {
-  return [...new Set(floatingAddressesOfPackage(world.cluster, name).map(({ net }) => net))];
+export function netsOfPackage({ env }: TakeoverContext, name: string): string[] {
+  return [...new Set(floatingAddressesOfPackage(env.cluster, name).map(({ net }) => net))];
 }
 
 /** Returns this node's active interface on the network with its MAC address, or null if there is none. */
 export function activeInterface(context: TakeoverContext, net: string): { nic: string; mac: string } | null {
   const nic = activeNicForNet(context, net);
-  return nic === null ? null : { nic, mac: context.world.host[nic]!.mac };
+  return nic === null ? null : { nic, mac: context.env.host[nic]!.mac };
 }
 
-function idleInterfaces({ world }: TakeoverContext, net: string, active: string): { nic: string; mac: string }[] {
-  const own = world.self.nets.find((one) => one.net === net)!;
-  return otherObservedNics(world, own, active).map(({ nic, mac }) => ({ nic, mac }));
+function idleInterfaces({ env }: TakeoverContext, net: string, active: string): { nic: string; mac: string }[] {
+  const own = env.self.nets.find((one) => one.net === net)!;
+  return otherObservedNics(env, own, active).map(({ nic, mac }) => ({ nic, mac }));
 }
 
 function sourceRule(context: TakeoverContext, name: string, { step, drainMs }: OutgoingRelay): Rule | null {
@@ -35,23 +35,23 @@ function sourceRule(context: TakeoverContext, name: string, { step, drainMs }: O
 }
 
 function destinationRule(context: TakeoverContext, name: string, { peerStep, drainMs }: IncomingRelay): Rule | null {
-  const { world } = context;
+  const { env } = context;
   const drains = drainMs !== undefined;
-  const job = world.jobs[name]!;
+  const job = env.jobs[name]!;
   // The addresses of a stopping package answer until its programs have stopped, and the source node may still drain.
   if (peerStep === 'switched' && drains && jobNeedsAddresses(job)) return { step: 'returning', drains };
   if (!isJobServing(job) || peerStep !== 'offered' || !areProgramsUp(context, name)) return null;
-  const isReady = areAddressesInPlace(context, floatingAddressesOfPackage(world.cluster, name));
+  const isReady = areAddressesInPlace(context, floatingAddressesOfPackage(env.cluster, name));
   return isReady ? { step: 'armed', drains } : null;
 }
 
 /** Returns the relay rules that the gate should have now. */
 export function desiredGateRelays(context: TakeoverContext): GateRelay[] {
-  const { world, state } = context;
+  const { env, state } = context;
   const wanted: GateRelay[] = [];
   const add = (name: string, relay: OutgoingRelay | IncomingRelay, rule: Rule | null): void => {
     if (rule === null || relay.isRefused) return;
-    const all = floatingAddressesOfPackage(world.cluster, name);
+    const all = floatingAddressesOfPackage(env.cluster, name);
     // Rule M8: on the active interface, the tracking rules of a move back also return the segments.
     const outgoing = state.relays?.outgoing[name];
     const isTracking = outgoing !== undefined && sourceRule(context, name, outgoing)?.returns === true;

@@ -28,7 +28,7 @@ export function localEnd(
   context: TakeoverContext,
   { net, family }: Pick<RelayPath, 'net' | 'family'>,
 ): LocalEnd | null {
-  const { host, cluster } = context.world;
+  const { host, cluster } = context.env;
   const nic = activeNicForNet(context, net);
   if (nic === null) return null;
   const { mac, mtu, addresses } = host[nic]!;

@@ -43,10 +43,10 @@ export interface PathTestContext extends TakeoverContext {
 }
 
 /** Returns whether `advancePathTests` has anything to do. This is all that path tests cost between moves. */
-export function hasPathTestWork({ world, state }: Pick<TakeoverContext, 'world' | 'state'>): boolean {
+export function hasPathTestWork({ env, state }: Pick<TakeoverContext, 'env' | 'state'>): boolean {
   if (state.pathTests !== undefined) return true;
   for (const name in state.relays?.outgoing) if (isUntested(state.relays.outgoing[name]!)) return true;
-  for (const { parts } of world.heard) for (const { kind } of parts) if (kind === PART_KIND.pathTest) return true;
+  for (const { parts } of env.heard) for (const { kind } of parts) if (kind === PART_KIND.pathTest) return true;
   return false;
 }
 
@@ -78,7 +78,7 @@ function handleFrame(context: PathTestContext, tests: PathTests, frame: PathTest
 }
 
 function handleMessages(context: PathTestContext, tests: PathTests): void {
-  for (const { node, parts } of context.world.heard)
+  for (const { node, parts } of context.env.heard)
     for (const { kind, bytes } of parts) {
       if (kind !== PART_KIND.pathTest) continue;
       const message = decodePathTestMessage(bytes);
@@ -121,15 +121,15 @@ function finish(context: PathTestContext, test: OwnPathTest, failure: string | n
   sendResult(context, test, failure);
 }
 
-function sendResult({ world, peers, now }: PathTestContext, test: OwnPathTest, failure: string | null): void {
+function sendResult({ env, peers, now }: PathTestContext, test: OwnPathTest, failure: string | null): void {
   const part = encodePathTestMessage({ is: 'result', path: test.path, length: test.length, failure });
-  for (const node of otherNodeNames(world)) peers.tell(node, part);
+  for (const node of otherNodeNames(env)) peers.tell(node, part);
   test.dueAt = now + ROUND_MS;
 }
 
 /** Starts the tests that new relays need, and gives the relays their results. Returns the keys of the awaited tests. */
 function updateRelays(context: PathTestContext, { own }: PathTests): Set<string> {
-  const { world, state, membership, now } = context;
+  const { env, state, membership, now } = context;
   const needed = new Set<string>();
   for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {})) {
     if (!isUntested(relay)) continue;
@@ -137,7 +137,7 @@ function updateRelays(context: PathTestContext, { own }: PathTests): Set<string>
       settle(context, relay, 'skipped');
       continue;
     }
-    const paths = relayPathsOf(findPackage(world.cluster, name)!, world.self.name, relay.peer);
+    const paths = relayPathsOf(findPackage(env.cluster, name)!, env.self.name, relay.peer);
     const results = paths.map((path) => (own[relayPathKey(path)] ??= newTest(context, path, now)).result);
     const failure = results.find((result) => result?.failure != null)?.failure;
     if (failure != null) settle(context, relay, { failure });
@@ -156,8 +156,8 @@ function settle({ state, now }: PathTestContext, relay: OutgoingRelay, result: P
 }
 
 function newTest(context: PathTestContext, path: RelayPath, dueAt: Ms): OwnPathTest {
-  const { world, state } = context;
-  const token = world.incarnation + (state.nextId++ % 2 ** 32).toString(16).padStart(8, '0');
+  const { env, state } = context;
+  const token = env.incarnation + (state.nextId++ % 2 ** 32).toString(16).padStart(8, '0');
   const mtu = localEnd(context, path)?.mtu ?? 0;
   const length = Math.max(PATH_TEST_HEAD_BYTES, Math.min(mtu, PATH_TEST_MAX_BYTES));
   return { path, token, length, round: 0, peerEnd: null, there: ARRIVAL.none, back: ARRIVAL.none, dueAt };

@@ -12,13 +12,13 @@ import { isBeforeSwitch } from './state.js';
  * once the source node has offered the package (rule M1) or has left the placement.
  */
 export function servableEpochDuringRelay(context: TakeoverContext, name: string): StateVersion | null {
-  const { world, state, servingPermission } = context;
+  const { env, state, servingPermission } = context;
   const granted = servingPermission.may[name] ?? null;
   const outgoing = state.relays?.outgoing[name];
   if (outgoing !== undefined && (granted === null || compareVersions(granted, outgoing.epoch) < 0))
-    return isBeforeSwitch(outgoing) ? world.jobs[name]!.epoch : null;
+    return isBeforeSwitch(outgoing) ? env.jobs[name]!.epoch : null;
   const placement = servingPermission.document?.placements[name];
-  if (granted === null || placement?.giver === undefined || placement.node !== world.self.name) return granted;
+  if (granted === null || placement?.giver === undefined || placement.node !== env.self.name) return granted;
   const incoming = state.relays?.incoming[name];
   if (incoming === undefined || compareVersions(incoming.epoch, granted) !== 0)
     return isRelayed(placement) ? null : granted;

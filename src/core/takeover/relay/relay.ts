@@ -27,8 +27,8 @@ import {
 
 /** Records what the input reports about relayed moves. Call it before the gate's state is updated from the input. */
 export function applyInputToRelays(context: TakeoverContext, input: Input): void {
-  const { world, state, now } = context;
-  if (world.heard.length > 0 && recordRelayReports(context)) state.floating.lookAt = now;
+  const { env, state, now } = context;
+  if (env.heard.length > 0 && recordRelayReports(context)) state.floating.lookAt = now;
   if (input.kind === 'agent-exited') handleDrainHookExited(context, input);
   if (input.kind === 'connections-counted') {
     handleConnectionsCounted(context, input);
@@ -53,10 +53,10 @@ function markConnectionsAsLost({ state, now }: TakeoverContext): void {
 
 /** Gives up the relays of a failed write, so that they cannot keep the gate from renewing the lease. */
 function markAsRefused(context: TakeoverContext, rules: readonly GateRelay[]): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   // If an interface failover has overtaken the write, the next write names another interface and may well succeed.
-  const active = world.self.nets.map(({ net }) => activeNicForNet(context, net));
-  if (rules.some(({ step, nic }) => (step === 'returning' ? !(nic in world.host) : !active.includes(nic)))) return;
+  const active = env.self.nets.map(({ net }) => activeNicForNet(context, net));
+  if (rules.some(({ step, nic }) => (step === 'returning' ? !(nic in env.host) : !active.includes(nic)))) return;
   for (const { id, step } of rules) {
     const side = step === 'armed' || step === 'returning' ? 'incoming' : 'outgoing';
     const relay = state.relays?.[side][packageOfRelayId(id)];
@@ -67,19 +67,19 @@ function markAsRefused(context: TakeoverContext, rules: readonly GateRelay[]): v
 
 /** Advances the relays, and marks the packages whose addresses are on this node without being held by its gate. */
 export function advanceRelays(context: TakeoverContext): void {
-  const { world, state, servingPermission } = context;
+  const { env, state, servingPermission } = context;
   const { document } = servingPermission;
-  const moves = document?.digest === world.cluster.digest ? relayedMoves(document) : [];
+  const moves = document?.digest === env.cluster.digest ? relayedMoves(document) : [];
   if (moves.length === 0 && state.relays === undefined) return;
   const relays = (state.relays ??= initialRelayState());
   endIncomingRelays(context, relays);
   for (const [name, move] of moves) {
-    if (move.node === world.self.name) incomingRelay(relays, name, move);
-    else if (move.giver.node === world.self.name) offerIfDue(context, relays, name, move);
+    if (move.node === env.self.name) incomingRelay(relays, name, move);
+    else if (move.giver.node === env.self.name) offerIfDue(context, relays, name, move);
   }
   retainEntries(relays.outgoing, (name, relay) => advanceOutgoingRelay(context, name, relay));
   retainEntries(relays.incoming, (name, relay) => !isReplacedByMoveBack(relay, relays.outgoing[name]));
-  for (const [name, job] of Object.entries(world.jobs)) {
+  for (const [name, job] of Object.entries(env.jobs)) {
     const outgoing = relays.outgoing[name];
     if (outgoing !== undefined && !isBeforeSwitch(outgoing) && outgoing.step !== 'forwarding') job.relay = 'outgoing';
     else if (mustAwaitSource(relays.incoming[name])) job.relay = 'incoming';
@@ -114,7 +114,7 @@ function endIncomingRelays(context: TakeoverContext, relays: RelayState): void {
     if (isOver) delete relays.incoming[name];
     if (relay.drainMs === undefined || !(isOver || relay.peerStep === 'released')) continue;
     delete relay.drainMs;
-    if (context.world.jobs[name]!.state === 'running') announceAfterDrain(context, name);
+    if (context.env.jobs[name]!.state === 'running') announceAfterDrain(context, name);
   }
 }
 
@@ -123,8 +123,8 @@ function endIncomingRelays(context: TakeoverContext, relays: RelayState): void {
  * solicitations may have pointed a client back to it.
  */
 function announceAfterDrain(context: TakeoverContext, name: string): void {
-  const { world, state, now } = context;
-  for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, name)) {
+  const { env, state, now } = context;
+  for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, name)) {
     const nic = activeNicForNet(context, net);
     if (nic !== null)
       startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'drained' });
@@ -152,7 +152,7 @@ export function isRelayDelayingStop({ relays }: TakeoverState, now: Ms): boolean
 }
 
 /** Ends all relays, because a new configuration may have changed the packages and their addresses. */
-export function forgetRelays({ world, state }: Pick<TakeoverContext, 'world' | 'state'>): void {
+export function forgetRelays({ env, state }: Pick<TakeoverContext, 'env' | 'state'>): void {
   delete state.relays;
-  for (const job of Object.values(world.jobs)) delete job.relay;
+  for (const job of Object.values(env.jobs)) delete job.relay;
 }

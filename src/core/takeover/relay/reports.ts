@@ -44,9 +44,9 @@ export function incomingRelay(relays: RelayState, name: string, { epoch, giver }
 
 /** Records the reports in the heartbeats that came with this input. Returns whether one of them brought news. */
 export function recordRelayReports(context: TakeoverContext): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   let hasNews = false;
-  for (const { node, parts } of world.heard) {
+  for (const { node, parts } of env.heard) {
     for (const { kind, bytes } of parts) {
       if (kind !== PART_KIND.relay) continue;
       const report = decodeRelayReport(bytes);
@@ -64,16 +64,16 @@ function recordReportedResult(
   epoch: StateVersion,
   { index, finished, reset, uncovered, endedEarly }: NonNullable<RelayReport['drained']>,
 ): void {
-  const name = context.world.cluster.packages[index]?.name;
+  const name = context.env.cluster.packages[index]?.name;
   const outcome = { finished, reset, ...(uncovered && { uncovered }), ...(endedEarly && { endedEarly }) };
   if (name !== undefined) recordDrainResult(context, name, { epoch, node, outcome });
 }
 
 function recordReport(context: TakeoverContext, node: string, report: RelayReport, entry: ReportedPackage): boolean {
-  const { world, state, now, servingPermission } = context;
+  const { env, state, now, servingPermission } = context;
   const { step, epoch, uncovered } = report;
   const [index, connections, remainingMs] = entry;
-  const name = world.cluster.packages[index]?.name ?? '';
+  const name = env.cluster.packages[index]?.name ?? '';
   const placement = servingPermission.document?.placements[name];
   if (!isRelayed(placement) || compareVersions(placement.epoch, epoch) !== 0) return false;
   const relays = (state.relays ??= initialRelayState());
@@ -81,7 +81,7 @@ function recordReport(context: TakeoverContext, node: string, report: RelayRepor
     if (node !== placement.giver.node) return false;
     if (connections !== undefined)
       relays.drains[name] = { epoch, connections, endsAt: now + remainingMs!, ...(uncovered && { uncovered }) };
-    if (placement.node !== world.self.name) return false;
+    if (placement.node !== env.self.name) return false;
     const relay = incomingRelay(relays, name, placement);
     if (relay.peerStep !== null && SOURCE_STEPS.indexOf(step) < SOURCE_STEPS.indexOf(relay.peerStep)) return false;
     const isNew = step !== relay.peerStep;
@@ -98,10 +98,10 @@ function recordReport(context: TakeoverContext, node: string, report: RelayRepor
 }
 
 /** Copies the reported MAC addresses into `known`. Returns whether one has changed. */
-function recordMacs({ world }: TakeoverContext, known: Record<string, string>, { macs }: RelayReport): boolean {
+function recordMacs({ env }: TakeoverContext, known: Record<string, string>, { macs }: RelayReport): boolean {
   let hasChanged = false;
   for (const [index, mac] of Object.entries(macs)) {
-    const net = world.cluster.nets[Number(index)]?.name;
+    const net = env.cluster.nets[Number(index)]?.name;
     if (net === undefined || known[net] === mac) continue;
     known[net] = mac;
     hasChanged = true;
@@ -111,7 +111,7 @@ function recordMacs({ world }: TakeoverContext, known: Record<string, string>, {
 
 /** Returns what this node can report as the source node of the move, or null if there is nothing to report yet. */
 function sourceStep(context: TakeoverContext, name: string, { epoch }: RelayedPlacement): SourceStep | null {
-  const { world, state, servingPermission } = context;
+  const { env, state, servingPermission } = context;
   const known = state.relays?.outgoing[name];
   const relay = known !== undefined && compareVersions(known.epoch, epoch) === 0 ? known : undefined;
   const rules = possibleRules(state.floating.gate, name);
@@ -120,7 +120,7 @@ function sourceStep(context: TakeoverContext, name: string, { epoch }: RelayedPl
   if (relay !== undefined && (isBeforeSwitch(relay) || relay.step === 'switching'))
     return rules.every(({ id, returns }) => id === relayId(name, relay) && !returns) ? 'offered' : null;
   // Rule M3: report the switch only when the kernel has confirmed it, and when it can no longer be undone.
-  if (mayHoldAddresses(context, name) || isJobServing(world.jobs[name]!)) return null;
+  if (mayHoldAddresses(context, name) || isJobServing(env.jobs[name]!)) return null;
   if (relay === undefined && !servingPermission.isCommitted(epoch)) return null;
   return rules.some(({ drains }) => drains) ? 'switched' : 'released';
 }
@@ -134,7 +134,7 @@ function earlierDrainStep(context: TakeoverContext, name: string): DestinationSt
 }
 
 function destinationStep(context: TakeoverContext, name: string, relay: IncomingRelay): DestinationStep | null {
-  const job = context.world.jobs[name]!;
+  const job = context.env.jobs[name]!;
   if (relay.peerStep === 'returning') return earlierDrainStep(context, name);
   if (relay.peerStep === null || relay.peerStep === 'released' || !isJobServing(job)) return null;
   if (relay.isRefused) return 'declined';
@@ -144,7 +144,7 @@ function destinationStep(context: TakeoverContext, name: string, relay: Incoming
 
 /** Collects the reports that are due for each node. Packages with the same step and epoch share a report. */
 function collectReports(context: TakeoverContext, relays: RelayState): Map<string, RelayReport & { to: string }> {
-  const { world, now, servingPermission } = context;
+  const { env, now, servingPermission } = context;
   const reports = new Map<string, RelayReport & { to: string }>();
   const add = (
     to: string,
@@ -156,24 +156,24 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
     const key = `${to} ${step} ${formatStateVersion(epoch)}`;
     const report = reports.get(key) ?? { to, step, epoch, macs: {}, packages: [] };
     reports.set(key, report);
-    const index = packageIndex(world.cluster, name);
+    const index = packageIndex(env.cluster, name);
     const uncovered = drain && relays.outgoing[name]!.uncovered;
     if (uncovered) report.uncovered = uncovered;
     report.packages.push(drain === undefined ? [index] : [index, ...drain]);
     for (const net of netsOfPackage(context, name)) {
       const mac = activeInterface(context, net)?.mac;
-      if (mac !== undefined) report.macs[world.cluster.nets.findIndex((one) => one.name === net)] = mac;
+      if (mac !== undefined) report.macs[env.cluster.nets.findIndex((one) => one.name === net)] = mac;
     }
   };
   for (const [name, move] of servingPermission.document === null ? [] : relayedMoves(servingPermission.document)) {
-    const step = move.giver.node === world.self.name && name in world.jobs ? sourceStep(context, name, move) : null;
+    const step = move.giver.node === env.self.name && name in env.jobs ? sourceStep(context, name, move) : null;
     if (step === null) continue;
     const relay = relays.outgoing[name];
     if (step !== 'switched' || relay?.step !== 'draining') add(move.node, step, move.epoch, name);
     else {
       // Every node gets the progress of a drain, for its status output.
       const remainingMs = Math.max(0, Math.round(relay.since + relay.drainMs! - now));
-      for (const node of otherNodeNames(world)) add(node, step, move.epoch, name, [relay.connections, remainingMs]);
+      for (const node of otherNodeNames(env)) add(node, step, move.epoch, name, [relay.connections, remainingMs]);
     }
   }
   for (const [name, relay] of Object.entries(relays.incoming)) {
@@ -181,9 +181,9 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
     if (step !== null) add(relay.peer, step, relay.epoch, name);
   }
   for (const [name, { epoch, node, outcome, at }] of Object.entries(context.state.drainResults ?? {})) {
-    if (node !== world.self.name || now >= at + RESULT_HEARTBEATS * world.cluster.timing.heartbeatMs) continue;
-    const drained = { index: packageIndex(world.cluster, name), ...outcome };
-    for (const to of otherNodeNames(world))
+    if (node !== env.self.name || now >= at + RESULT_HEARTBEATS * env.cluster.timing.heartbeatMs) continue;
+    const drained = { index: packageIndex(env.cluster, name), ...outcome };
+    for (const to of otherNodeNames(env))
       reports.set(`${to} drained ${name}`, { to, step: 'released', epoch, macs: {}, packages: [], drained });
   }
   return reports;
@@ -194,7 +194,7 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
  * reports of a drain can wait for a whole heartbeat interval.
  */
 export function sendRelayReports(context: TakeoverContext, relays: RelayState): void {
-  const { world, now, peers } = context;
+  const { env, now, peers } = context;
   const reports = [...collectReports(context, relays)];
   const summary = JSON.stringify(reports.map(([key, { macs, packages }]) => [key, macs, packages.map(([at]) => at)]));
   if (summary === relays.reported && now < (relays.repeatAt ?? Infinity)) return;
@@ -204,5 +204,5 @@ export function sendRelayReports(context: TakeoverContext, relays: RelayState): 
     reports.every(([, { step }]) => step === 'switched' || step === 'serving') &&
     Object.values(relays.outgoing).every(({ step, peerStep }) => step === 'forwarding' || peerStep === 'serving');
   relays.reported = summary;
-  relays.repeatAt = reports.length === 0 ? null : now + world.cluster.timing.heartbeatMs / (isSteady ? 1 : 4);
+  relays.repeatAt = reports.length === 0 ? null : now + env.cluster.timing.heartbeatMs / (isSteady ? 1 : 4);
 }

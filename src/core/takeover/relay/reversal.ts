@@ -16,13 +16,9 @@ export function reverses(placement: Placement | undefined, earlier: OutgoingRela
 }
 
 /** Returns whether the package is on its way back to this node, which is the source node of `relay`. */
-export function isComingBack(
-  { world, servingPermission }: TakeoverContext,
-  name: string,
-  relay: OutgoingRelay,
-): boolean {
+export function isComingBack({ env, servingPermission }: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
   const placement = servingPermission.document?.placements[name];
-  return reverses(placement, relay) && placement!.node === world.self.name && placement!.state === 'run';
+  return reverses(placement, relay) && placement!.node === env.self.name && placement!.state === 'run';
 }
 
 /** Returns whether this node must still send the segments of other connections to a node that is draining them. */

@@ -39,8 +39,8 @@ const RESET_TIMEOUT_MS: Ms = 3000;
  * Returns how long the source node waits for a silent destination node. The coordinator declares a dead node lost
  * sooner than that, and so returns the package while the source node still has it.
  */
-export function silenceTimeoutMs({ world }: TakeoverContext): Ms {
-  return 1.5 * world.cluster.timing.nodeTimeoutMs;
+export function silenceTimeoutMs({ env }: TakeoverContext): Ms {
+  return 1.5 * env.cluster.timing.nodeTimeoutMs;
 }
 
 /**
@@ -48,9 +48,9 @@ export function silenceTimeoutMs({ world }: TakeoverContext): Ms {
  * stored here and committed.
  */
 export function offerIfDue(context: TakeoverContext, relays: RelayState, name: string, move: RelayedPlacement): void {
-  const { world, now, servingPermission } = context;
+  const { env, now, servingPermission } = context;
   const { node: peer, epoch, giver } = move;
-  const job = world.jobs[name]!;
+  const job = env.jobs[name]!;
   if (name in relays.outgoing || job.state !== 'running' || compareVersions(job.epoch!, giver.epoch) !== 0) return;
   if (giver.relay !== 'run' || name in servingPermission.may || !servingPermission.isCommitted(epoch)) return;
   relays.outgoing[name] = {
@@ -69,8 +69,8 @@ export function offerIfDue(context: TakeoverContext, relays: RelayState, name: s
 
 /** Advances one relay. Returns false if it has ended. */
 export function advanceOutgoingRelay(context: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
-  const { world, now, servingPermission } = context;
-  const job = world.jobs[name]!;
+  const { env, now, servingPermission } = context;
+  const job = env.jobs[name]!;
   const granted = servingPermission.may[name];
   const isReversed = isComingBack(context, name, relay);
   // Rule M8: the drain goes on until the other node has switched in the move back.
@@ -84,7 +84,7 @@ export function advanceOutgoingRelay(context: TakeoverContext, name: string, rel
   }
   if (isReversed) relay.giveUpAt = now + silenceTimeoutMs(context);
   if (relay.step === 'forwarding')
-    return mayContinue(context, relay) && now < relay.since + forwardingMs(context.world.cluster, name);
+    return mayContinue(context, relay) && now < relay.since + forwardingMs(context.env.cluster, name);
   if (!mayContinue(context, relay) || job.failure !== undefined)
     return abandon(context, name, relay, whyNodeCannotContinue(context, relay));
   // The destination node may have started under the new epoch, so the package must not start again under the old one.
@@ -150,7 +150,7 @@ function whyDrainHarmsClients(
  * Returns the longest time of a step before the switch. It exceeds the time after which the coordinator declares the
  * start on the destination node failed and returns the package.
  */
-function stepTimeoutMs({ world: { cluster } }: TakeoverContext, name: string): Ms {
+function stepTimeoutMs({ env: { cluster } }: TakeoverContext, name: string): Ms {
   return 1000 + 4 * cluster.timing.nodeTimeoutMs + maxMoveDelayFromProgramsMs(findPackage(cluster, name)!);
 }
 
@@ -195,10 +195,10 @@ function maySwitch(context: TakeoverContext, name: string, relay: OutgoingRelay)
 }
 
 /** Returns whether the gate may still hold an address of the package, so that this node would answer ARP for it. */
-export function mayHoldAddresses({ world, state }: TakeoverContext, name: string): boolean {
+export function mayHoldAddresses({ env, state }: TakeoverContext, name: string): boolean {
   const { gate } = state.floating;
   if (gate.known === null) return true;
-  return floatingAddressesOfPackage(world.cluster, name).some(({ prefix }) => mayPassGate(gate, prefix.address));
+  return floatingAddressesOfPackage(env.cluster, name).some(({ prefix }) => mayPassGate(gate, prefix.address));
 }
 
 function finishSwitch(context: TakeoverContext, name: string, relay: OutgoingRelay): void {
@@ -276,7 +276,5 @@ export function outgoingRelayDeadlines(context: TakeoverContext, name: string, r
   if (step === 'lingering') return [since + RELAY_LINGER_MS];
   if (step === 'draining') return [giveUpAt, since + drainMs, countAt ?? Infinity];
   if (step === 'resetting') return [since + RESET_TIMEOUT_MS];
-  return step === 'forwarding'
-    ? [since + FORWARDING_AT_STOP_MS, since + forwardingMs(context.world.cluster, name)]
-    : [];
+  return step === 'forwarding' ? [since + FORWARDING_AT_STOP_MS, since + forwardingMs(context.env.cluster, name)] : [];
 }

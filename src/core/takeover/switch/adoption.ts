@@ -22,16 +22,16 @@ import { probeForAbsentAddresses } from './own-addresses.js';
 import { type NetState, NO_PREEXISTING_NIC_CONFIG } from './state.js';
 
 export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: NetState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const saved = state.run?.nets[own.net];
   const known = saved && matchesConfiguration(saved, own) ? saved : undefined;
   net.active = known ? (known.plan?.from ?? known.carrier) : nicWithMostAddresses(context, own);
-  net.unfinished = known?.plan ? (known.plan.to in world.host ? known.plan.to : known.plan.from) : null;
+  net.unfinished = known?.plan ? (known.plan.to in env.host ? known.plan.to : known.plan.from) : null;
   net.manual = known?.manual ?? false;
   net.macs = { ...known?.macs };
   net.refusedRoutes = (known?.refusedRoutes ?? []).map((refused) => ({ ...refused, until: now }));
   net.residents = (known?.carrier === net.active ? known.residents : undefined) ?? NO_PREEXISTING_NIC_CONFIG;
-  const observed = world.host[net.active];
+  const observed = env.host[net.active];
   const found = observed ? readNetConfigFromNic(context, own, net, observed) : emptyNicConfig(now);
   // The kernel's state is trusted if the primary interface is active and has carrier. A primary without a link may have
   // had its addresses removed.
@@ -66,9 +66,9 @@ export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: N
  * attract heartbeats to a place where no socket listens.
  */
 export function cleanUpUnconfiguredNics(context: TakeoverContext): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { addresses, routes, neighbours, groups, settings } = state.ledger;
-  const isUnconfigured = ({ nic }: { nic: string }): boolean => !hasConfiguredNic(world.self, nic);
+  const isUnconfigured = ({ nic }: { nic: string }): boolean => !hasConfiguredNic(env.self, nic);
   const putBack = settings.filter((record) => isUnconfigured(record) && record.name !== ARP_IGNORE_SYSCTL);
   const steps: KernelNetworkChange[] = [
     ...routes.filter(isUnconfigured).map((route): KernelNetworkChange => ({ do: 'delete-route', route })),
@@ -84,7 +84,7 @@ export function cleanUpUnconfiguredNics(context: TakeoverContext): void {
   if (steps.length === 0) return;
   if (addresses.some(isUnconfigured)) for (const net of Object.values(state.nets)) net.owesAddresses = true;
   const nics = [...new Set(steps.map(nicOfStep))];
-  state.ledger = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(world.self));
+  state.ledger = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(env.self));
   state.ledger.settings = settings.filter((record) => !putBack.includes(record));
   logEvent(context, { event: 'mended', cause: 'left-by-earlier-run', evidence: { nics, steps: steps.length } });
   requestKernelChange(context, { for: 'leftovers', of: 'unnamed-nics' }, { steps });
@@ -102,8 +102,8 @@ function matchesConfiguration(saved: SavedNetState, own: NodeNet): boolean {
 }
 
 /** Returns the interface that has the most of the configured addresses. The primary interface wins a tie. */
-function nicWithMostAddresses({ world }: TakeoverContext, own: NodeNet): string {
+function nicWithMostAddresses({ env }: TakeoverContext, own: NodeNet): string {
   const wanted = own.addresses.map((prefix) => prefix.address);
-  const count = (nic: string): number => world.host[nic]?.addresses.filter((x) => wanted.includes(x.local)).length ?? 0;
+  const count = (nic: string): number => env.host[nic]?.addresses.filter((x) => wanted.includes(x.local)).length ?? 0;
   return primaryAndStandbyNics(own).reduce((best, nic) => (count(nic) > count(best) ? nic : best), own.primary);
 }

@@ -24,8 +24,8 @@ export function findDuplicateAddresses(observed: readonly NicObservation[]): str
   return [...new Set(failed.map(({ local }) => local))].filter((local) => !alive.has(local));
 }
 
-export function duplicateAddressesOfNet({ world }: TakeoverContext, own: NodeNet): string[] {
-  return findDuplicateAddresses(primaryAndStandbyNics(own).flatMap((nic) => world.host[nic] ?? []));
+export function duplicateAddressesOfNet({ env }: TakeoverContext, own: NodeNet): string[] {
+  return findDuplicateAddresses(primaryAndStandbyNics(own).flatMap((nic) => env.host[nic] ?? []));
 }
 
 const DAD_RETRY_MS: Ms = 60_000;

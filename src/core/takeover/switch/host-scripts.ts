@@ -23,8 +23,8 @@ const SLOW_IFDOWN_DURATION_MS: Ms = 10_000;
  * administratively down.
  */
 export function detectIfdownOnPrimaryNic(context: TakeoverContext, own: NodeNet, net: NetState): void {
-  const { world, now } = context;
-  const primary = world.host[own.primary];
+  const { env, now } = context;
+  const primary = env.host[own.primary];
   const isOnPrimary = net.active === own.primary;
   const there = new Set(primary?.addresses.map(addressKey));
   const wanted =

@@ -87,7 +87,7 @@ export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeN
     watchOwnAddresses(context, own, net);
     if (net.dirty) learnNextHopsViaOtherNets(context, own, net);
     const { health, reason } = context.verdict(net.active);
-    if (health !== 'down' && context.world.host[net.active]?.carrier) net.wasUp = true;
+    if (health !== 'down' && context.env.host[net.active]?.carrier) net.wasUp = true;
     if (net.unsuitable === null) act(context, own, net);
     else if (!withdrawLeasedAddresses(context, own, net)) net.dirty = false;
     net.health = health;
@@ -97,14 +97,14 @@ export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeN
 }
 
 function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const verdict = context.verdict(net.active);
   if (net.active === own.primary && !isAvoidedForLoss(verdict)) net.manual = false;
   detectIfdownOnPrimaryNic(context, own, net);
   // The retry delay after a failed repair must not keep the network on an interface that has failed since then.
   const hasDied = verdict.health === 'down' && net.health !== 'down';
   if (now < net.retryAt && !hasDied) return;
-  const active = world.host[net.active];
+  const active = env.host[net.active];
   if (active?.admin === false) markLinkLost(context, net);
   // Postpone configuring the active interface while it is set down, because it accepts no routes then, and while `ifup`
   // may still be configuring it.
@@ -125,7 +125,7 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (!hasLink || verdict.health === 'down') {
     net.missingSince = {};
     // The ping targets of a routed network may be silent only because the route to them was lost with the link.
-    if (hasLink && isRoutedNet(world.cluster, net.net)) restoreAfterLinkLoss(context, own, net, active);
+    if (hasLink && isRoutedNet(env.cluster, net.net)) restoreAfterLinkLoss(context, own, net, active);
     return;
   }
   if (hasMisplacedMac(context, own, net)) return completeUnfinishedMove(context, own, net, net.active);
@@ -151,7 +151,7 @@ function switchTo(
   cause: Cause,
   evidence: Record<string, unknown>,
 ): void {
-  const target = context.world.host[to];
+  const target = context.env.host[to];
   if (!target) return;
   clearTakeoverAlarm(context, `refused ${net.net}`);
   beginNetChange(context, own, net, {
@@ -169,7 +169,7 @@ function switchTo(
  * because baton itself removed them or they were lost with the interface.
  */
 function completeUnfinishedMove(context: TakeoverContext, own: NodeNet, net: NetState, to: string): void {
-  const target = context.world.host[to];
+  const target = context.env.host[to];
   if (!target) {
     net.unfinished = null;
     net.dirty = true;
@@ -206,9 +206,9 @@ function reportRefusal(context: TakeoverContext, net: NetState, choice: ActiveNi
 }
 
 function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const reasons = primaryAndStandbyNics(own).flatMap((nic) => {
-    const observed = world.host[nic];
+    const observed = env.host[nic];
     if (!observed || (nic !== own.primary && nic !== net.active)) return [];
     const slave = describePortMembership(observed);
     if (slave !== null) return [`${nic} ${slave}`];
@@ -243,8 +243,8 @@ function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState)
  * down since startup may only be slow to come up. One that was up before is known to have failed and gets no grace
  * period.
  */
-function graceUntil({ world, state }: TakeoverContext, net: NetState): Ms {
-  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(world);
+function graceUntil({ env, state }: TakeoverContext, net: NetState): Ms {
+  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);
 }
 
 /**

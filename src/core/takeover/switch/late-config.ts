@@ -19,8 +19,8 @@ import type { NetState } from './state.js';
 const HOST_CONFIGURATION_MS: Ms = 2000;
 
 /** Returns the routes on the primary interface that are not yet part of the network's recorded configuration. */
-export function unrecordedRoutesOnPrimaryNic({ world, now }: TakeoverContext, own: NodeNet, net: NetState): Route[] {
-  const primary = world.host[own.primary];
+export function unrecordedRoutesOnPrimaryNic({ env, now }: TakeoverContext, own: NodeNet, net: NetState): Route[] {
+  const primary = env.host[own.primary];
   if (primary === undefined || net.active === own.primary) return [];
   const known = new Set(net.portfolio.routes.map(routeIdentity));
   return readNicConfig(primary, own.primary, now).routes.filter(
@@ -43,8 +43,8 @@ function routeIdentity(route: Route): string {
  * still answer for the address.
  */
 export function isHostConfiguringPrimary(context: TakeoverContext, own: NodeNet, net: NetState): boolean {
-  const { world, now } = context;
-  const there = new Set(world.host[own.primary]?.addresses.map(addressKey));
+  const { env, now } = context;
+  const there = new Set(env.host[own.primary]?.addresses.map(addressKey));
   // Wait only if a network script (`ifup`) configures the primary. Waiting for a network daemon would let its IPv6
   // default route merge with the standby's into a multipath route.
   const isScripted = net.expectsIfup === true && net.portfolio.routes.some(isRouteFromScript);
@@ -86,11 +86,11 @@ export function withHostAdditionsFromPrimaryNic(
   net: NetState,
   late: readonly Route[],
 ): NicConfig {
-  const { world, now } = context;
-  const primary = world.host[own.primary];
+  const { env, now } = context;
+  const primary = env.host[own.primary];
   const { portfolio } = net;
   if (primary === undefined || (late.length === 0 && net.configuredFrom === null)) return portfolio;
-  const here = new Set((world.host[net.active]?.routes ?? []).map(canonicalRouteText));
+  const here = new Set((env.host[net.active]?.routes ?? []).map(canonicalRouteText));
   const isGone = (route: Route): boolean => !here.has(canonicalRouteText(routeOnNic(route, own.primary, net.active)));
   const known = portfolio.routes.filter((route) => !(isGone(route) && isRouteSuperseded(route, late)));
   const asConfigured = new Map(readNicConfig(primary, own.primary, now).addresses.map((x) => [addressKey(x), x]));

@@ -101,9 +101,9 @@ export function existingAddressesAndRoutesOnStandby(
 }
 
 function readNet(context: TakeoverContext, own: NodeNet, net: NetState, seen: NicObservation): NicConfig {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const read = withoutFloatingAddresses(context, readNicConfig(seen, own.primary, state.seenAt[seen.nic] ?? now));
-  const sharing = netsOfNic(world.self, seen.nic);
+  const sharing = netsOfNic(env.self, seen.nic);
   if (sharing.length < 2) return read;
   const otherNets = sharing.flatMap((other) => (other.net === net.net ? [] : (state.nets[other.net] ?? [])));
   const addresses = new Set(otherNets.flatMap((x) => x.portfolio.addresses.map(addressKey)));
@@ -131,7 +131,7 @@ export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetS
   if (isSameNicConfig(before, fresh)) {
     net.missingSince = {};
     net.portfolio = { ...before, at: fresh.at };
-    if (!isRoutedNet(context.world.cluster, net.net)) logUnmovableItems(context, net, seen);
+    if (!isRoutedNet(context.env.cluster, net.net)) logUnmovableItems(context, net, seen);
     return;
   }
   const owned = managedAddressKeys(context, own);
@@ -205,11 +205,11 @@ export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetS
  * next hops move with their own networks, and the kernel rejects a next hop through an interface that a network has
  * left.
  */
-export function learnNextHopsViaOtherNets({ world }: TakeoverContext, own: NodeNet, net: NetState): void {
+export function learnNextHopsViaOtherNets({ env }: TakeoverContext, own: NodeNet, net: NetState): void {
   const { routes } = net.portfolio;
   if (!routes.some((route) => isShared(route, own.primary))) return;
   const seen = primaryAndStandbyNics(own).flatMap((nic) => {
-    const there = world.host[nic]?.routes.filter((route) => isShared(route, nic)) ?? [];
+    const there = env.host[nic]?.routes.filter((route) => isShared(route, nic)) ?? [];
     return there.map((route) => routeOnNic(route, nic, own.primary));
   });
   const keyOf = (route: Route): string =>
@@ -302,7 +302,7 @@ export function dhcpAddressOn(context: TakeoverContext, seen: NicObservation): A
       x.validS !== undefined &&
       (x.flags & IFA_F_PERMANENT) === 0 &&
       x.protocol !== BATON_ADDRESS_PROTOCOL &&
-      !findFloatingAddress(context.world.cluster, x.local) &&
+      !findFloatingAddress(context.env.cluster, x.local) &&
       !isFormerFloatingAddress(context, x),
   );
 }

@@ -18,8 +18,8 @@ import { primaryAndStandbyNics } from '../own-nets.js';
 import type { NetState } from './state.js';
 
 /** Returns the addresses on all interfaces of the network. */
-export function addressesOfNet({ world }: TakeoverContext, own: NodeNet): Address[] {
-  return primaryAndStandbyNics(own).flatMap((nic) => world.host[nic]?.addresses ?? []);
+export function addressesOfNet({ env }: TakeoverContext, own: NodeNet): Address[] {
+  return primaryAndStandbyNics(own).flatMap((nic) => env.host[nic]?.addresses ?? []);
 }
 
 /** Returns whether baton added the address for good, because the host lacked it. */
@@ -28,14 +28,14 @@ export function isSupplied({ protocol, validS }: Address): boolean {
 }
 
 function isLeased(context: TakeoverContext, address: Address): boolean {
-  if (address.validS === undefined || findFloatingAddress(context.world.cluster, address.local)) return false;
+  if (address.validS === undefined || findFloatingAddress(context.env.cluster, address.local)) return false;
   return !isFormerFloatingAddress(context, address);
 }
 
 /** Returns the host's DHCP address in the subnet of this configured address. IPv6 hosts often mix both kinds. */
 export function leaseInSubnet(context: TakeoverContext, own: NodeNet, prefix: IpPrefix): Address | undefined {
   if (prefix.family === 6) return undefined;
-  return context.world.host[own.primary]?.addresses.find(
+  return context.env.host[own.primary]?.addresses.find(
     (address) =>
       address.family === 4 &&
       samePrefix(address.local, prefix.address, address.prefixLength) &&
@@ -48,13 +48,13 @@ export function leaseInSubnet(context: TakeoverContext, own: NodeNet, prefix: Ip
  * DHCP has assigned another address in its subnet. Only the host's own static configuration clears the record.
  */
 export function trackLeasedAddresses(context: TakeoverContext, observed: readonly string[]): void {
-  const { world, state, out } = context;
+  const { env, state, out } = context;
   const before = state.leased ?? [];
-  const leased = world.self.nets.flatMap((own) => {
+  const leased = env.self.nets.flatMap((own) => {
     const configured = own.addresses.map(({ address }) => address);
     if (!observed.includes(own.primary)) return configured.filter((address) => before.includes(address));
     return configured.filter((address, i) => {
-      const found = world.host[own.primary]?.addresses.find(({ local }) => local === address);
+      const found = env.host[own.primary]?.addresses.find(({ local }) => local === address);
       if (found && !isSupplied(found)) return isLeased(context, found);
       return before.includes(address) || leaseInSubnet(context, own, own.addresses[i]!) !== undefined;
     });

@@ -32,8 +32,8 @@ import type { PendingMacMove, MacChange, NetState, NetChangeRequest } from './st
 /** An interface that was set down to change its MAC address must regain carrier within this time. */
 const CARRIER_TIMEOUT_MS: Ms = 10_000;
 
-function usesMacFollow({ world }: Pick<TakeoverContext, 'world'>, net: string): boolean {
-  return findNetConfig(world, net)?.mac === 'follow';
+function usesMacFollow({ env }: Pick<TakeoverContext, 'env'>, net: string): boolean {
+  return findNetConfig(env, net)?.mac === 'follow';
 }
 
 function primaryMac(own: NodeNet, net: NetState): string | undefined {
@@ -45,13 +45,13 @@ function primaryMac(own: NodeNet, net: NetState): string | undefined {
  * the network is on its primary interface becomes that interface's original address.
  */
 export function learnOriginalMacs(context: TakeoverContext): void {
-  const { world, state } = context;
-  state.remade = state.remade.filter((nic) => nic in world.moving);
-  for (const own of world.self.nets) {
+  const { env, state } = context;
+  state.remade = state.remade.filter((nic) => nic in env.moving);
+  for (const own of env.self.nets) {
     const net = state.nets[own.net];
     if (!net || !usesMacFollow(context, own.net)) continue;
     for (const nic of primaryAndStandbyNics(own)) {
-      const observed = world.host[nic];
+      const observed = env.host[nic];
       if (observed === undefined) continue;
       const known = net.macs[nic];
       const isNew = known?.ifindex !== observed.ifindex;
@@ -76,15 +76,15 @@ export function hasMisplacedMac(context: TakeoverContext, own: NodeNet, net: Net
  */
 function misplacedMacFixes(context: TakeoverContext, own: NodeNet, net: NetState): MacChange[] {
   if (net.active === own.primary) return changesToOriginalMacs(context, own, net);
-  return context.world.host[net.active]?.mac === primaryMac(own, net)
+  return context.env.host[net.active]?.mac === primaryMac(own, net)
     ? changesToMoveMac(context, own, net, net.active)
     : [];
 }
 
 /** Returns the changes that give every interface its original MAC address, with the primary last. */
-function changesToOriginalMacs({ world }: TakeoverContext, own: NodeNet, net: NetState): MacChange[] {
+function changesToOriginalMacs({ env }: TakeoverContext, own: NodeNet, net: NetState): MacChange[] {
   return [...own.standby, own.primary].flatMap((nic) => {
-    const observed = world.host[nic];
+    const observed = env.host[nic];
     const original = net.macs[nic];
     return observed && original && observed.mac !== original.mac ? [{ nic, from: observed.mac, to: original.mac }] : [];
   });
@@ -94,12 +94,12 @@ function changesToOriginalMacs({ world }: TakeoverContext, own: NodeNet, net: Ne
  * Returns the changes that give the primary's MAC address to the standby `to`. Any interface that currently has that
  * address gets a different one first.
  */
-function changesToMoveMac({ world }: TakeoverContext, own: NodeNet, net: NetState, to: string): MacChange[] {
+function changesToMoveMac({ env }: TakeoverContext, own: NodeNet, net: NetState, to: string): MacChange[] {
   const mac = primaryMac(own, net);
-  const observed = world.host[to];
+  const observed = env.host[to];
   if (mac === undefined || observed === undefined) return [];
   const holders = primaryAndStandbyNics(own).flatMap((nic): MacChange[] => {
-    const other = world.host[nic];
+    const other = env.host[nic];
     if (nic === to || other?.mac !== mac) return [];
     return [
       {
@@ -166,8 +166,8 @@ function markMacChanged({ state }: TakeoverContext, changes: readonly MacChange[
   state.remade = [...new Set([...state.remade, ...changes.map(({ nic }) => nic)])];
 }
 
-function changeToOriginalMac({ world }: TakeoverContext, net: NetState, nic: string): MacChange[] {
-  const observed = world.host[nic];
+function changeToOriginalMac({ env }: TakeoverContext, net: NetState, nic: string): MacChange[] {
+  const observed = env.host[nic];
   const original = net.macs[nic];
   return observed && original && observed.mac !== original.mac ? [{ nic, from: observed.mac, to: original.mac }] : [];
 }
@@ -214,14 +214,14 @@ export function handleMacMoveResult(
   net: NetState,
   failure: string | null,
 ): void {
-  const { world } = context;
+  const { env } = context;
   const { following } = net;
   if (following === null) return;
   following.isMoving = false;
   if (following.isOff) {
     net.following = null;
     net.dirty = true;
-    net.unseen = following.back.map(({ nic }) => nic).filter((nic) => nic in world.host);
+    net.unseen = following.back.map(({ nic }) => nic).filter((nic) => nic in env.host);
     net.unseenSince = context.now;
     if (failure !== null)
       raiseTakeoverAlarm(
@@ -279,10 +279,10 @@ function fallBackToPlainFailover(
  * heard under the new address does not cancel the failover, because the test exists to detect that.
  */
 export function cancelFailoverIfStandbyFailed(context: TakeoverContext, own: NodeNet, net: NetState): void {
-  const { world, state } = context;
+  const { env, state } = context;
   const { following } = net;
   // The observed state of an interface is out of date while the interface is being changed.
-  if (following === null || following.isMoving || following.to in world.moving) return;
+  if (following === null || following.isMoving || following.to in env.moving) return;
   const key = keyOf(own, following);
   const verdict = context.verdict(following.to);
   const isLost = verdict.health === 'down' && !isDownByPolling(verdict);
@@ -316,7 +316,7 @@ function cancelFailover(
   following: PendingMacMove,
   why: string,
 ): void {
-  const { world, out } = context;
+  const { env, out } = context;
   const { request, back } = following;
   const cause = 'standby-lost';
   const home = primaryMac(own, net);
@@ -326,7 +326,7 @@ function cancelFailover(
     const answer = { ok: false, text: `network ${net.net} stays on ${net.active}: ${why}` } as const;
     out.push({ kind: 'answer-operator', id: request.operator, answer });
   }
-  following.back = back.filter(({ nic }) => nic in world.host);
+  following.back = back.filter(({ nic }) => nic in env.host);
   for (const { nic, to: mac } of following.back)
     if (mac === home) logEvent(context, { event: 'mac-taken', net: net.net, nic, cause, evidence: { mac } });
   following.isOff = true;
@@ -345,12 +345,12 @@ export function popFailoverRequestAfterMacTest(
   own: NodeNet,
   net: NetState,
 ): NetChangeRequest | null {
-  const { world } = context;
+  const { env } = context;
   const { following } = net;
-  if (following === null || following.isMoving || following.to in world.moving) return null;
+  if (following === null || following.isMoving || following.to in env.moving) return null;
   const { to, request } = following;
   const key = keyOf(own, following);
-  const observed = world.host[to];
+  const observed = env.host[to];
   const use = request.mac ?? macTestResult(context, key);
   if (use === null || observed === undefined) return null;
   endMacTest(context, key);

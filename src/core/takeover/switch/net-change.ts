@@ -69,7 +69,7 @@ export function planNetChange(
   to: NicObservation,
   portfolio: NicConfig,
 ): KernelChangePlan {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const net = state.nets[own.net];
   const active = net?.active;
   const mine = primaryAndStandbyNics(own);
@@ -78,13 +78,11 @@ export function planNetChange(
     portfolio: configForTarget(context, own, taken, to),
     home: own.primary,
     target: to,
-    others: otherObservedNics(world, own, to.nic),
-    gone: active === undefined || active in world.host || active === to.nic ? [] : [active],
-    beside: Object.values(world.host).filter((observed) => !mine.includes(observed.nic)),
+    others: otherObservedNics(env, own, to.nic),
+    gone: active === undefined || active in env.host || active === to.nic ? [] : [active],
+    beside: Object.values(env.host).filter((observed) => !mine.includes(observed.nic)),
     ledger: ownedResourcesForNet(context, own),
-    virtualIps: floatingAddresses(world.cluster).flatMap((floating) =>
-      floating.net === own.net ? floating.prefix : [],
-    ),
+    virtualIps: floatingAddresses(env.cluster).flatMap((floating) => (floating.net === own.net ? floating.prefix : [])),
     asksAgain: isDadRetryDue(context, net),
     expectsIfup: net?.expectsIfup === true,
   });
@@ -124,7 +122,7 @@ export function beginNetChange(
   given?: KernelChangePlan,
 ): boolean {
   const { state, now } = context;
-  if (onlyMonitors(context.world) && !net.owesAddresses && request.cause !== 'left-by-former-file') return false;
+  if (onlyMonitors(context.env) && !net.owesAddresses && request.cause !== 'left-by-former-file') return false;
   if (given === undefined && startStandbyMacTestIfNeeded(context, own, net, request)) return true;
   const plan = given ?? planNetChange(context, own, request.to, request.portfolio);
   if (given === undefined) prependMacSteps(context, own, net, request, plan);
@@ -149,7 +147,7 @@ export function beginNetChange(
   // Set `promote_secondaries` before deleting an address on a standby that several networks share. Otherwise the kernel
   // would also delete another network's addresses in the same subnet.
   for (const step of steps)
-    if (step.do === 'delete-address' && netsOfNic(context.world.self, step.nic).length > 1)
+    if (step.do === 'delete-address' && netsOfNic(context.env.self, step.nic).length > 1)
       enablePromoteSecondaries(context, step.nic, step.address);
   net.change = {
     ...{ kind, from, to, cause, at: now, steps, residents, operator, late: false },
@@ -178,12 +176,12 @@ export function finishNetChange(
   failed: KernelStepFailure | undefined,
   undone: boolean,
 ): void {
-  const { world, now } = context;
+  const { env, now } = context;
   const { change } = net;
   if (change === null) return;
   net.change = null;
   if (failed) net.macSet = null;
-  net.unseen = touchedNics(change.steps).filter((nic) => primaryAndStandbyNics(own).includes(nic) && nic in world.host);
+  net.unseen = touchedNics(change.steps).filter((nic) => primaryAndStandbyNics(own).includes(nic) && nic in env.host);
   net.unseenSince = now;
   if (failed) fail(context, net, change, failed, undone);
   else succeed(context, own, net, change);
@@ -192,9 +190,9 @@ export function finishNetChange(
 }
 
 function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: PendingNetChange): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const { from, to, cause } = change;
-  state.ledger = ownedResourcesAfterSteps(state.ledger, change.steps, primaryNicNames(world.self));
+  state.ledger = ownedResourcesAfterSteps(state.ledger, change.steps, primaryNicNames(env.self));
   net.active = to;
   net.leftOn = null;
   // A repair that restores only the addresses that baton manages does not complete an unfinished move of the whole
@@ -242,7 +240,7 @@ function fail(
   failed: KernelStepFailure,
   undone: boolean,
 ): void {
-  const { world, state, now, out } = context;
+  const { env, state, now, out } = context;
   const { from, to, cause, kind, steps, operator } = change;
   const step = steps[failed.step];
   const text = `${step ? `${step.do} on ${nicOfStep(step)} failed with ` : ''}${failed.code} ${failed.text}`.trim();
@@ -260,7 +258,7 @@ function fail(
   // Steps that were not rolled back may have left items on the target interface. The next repair removes them.
   if (!undone) net.leftOn = to;
   if (!undone)
-    state.ledger = ownedResourcesAfterSteps(state.ledger, steps.slice(0, failed.step), primaryNicNames(world.self));
+    state.ledger = ownedResourcesAfterSteps(state.ledger, steps.slice(0, failed.step), primaryNicNames(env.self));
   // The addresses are announced again from the old interface, because a neighbor may have learned the target's MAC
   // address while they were on the target.
   for (const address of addressesAddedTo(to, steps.slice(0, failed.step)))

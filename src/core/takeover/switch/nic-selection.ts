@@ -10,7 +10,7 @@ import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/nic-state.js';
 import { FAR_FUTURE } from '../../health/state.js';
 import type { Ms } from '../../input.js';
-import type { NodeContext } from '../../world.js';
+import type { NodeEnvironment } from '../../environment.js';
 import type { TakeoverContext } from '../context.js';
 import { describePortMembership, findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
 import type { NetState } from './state.js';
@@ -40,13 +40,13 @@ export function reasonNicCannotTakeAddresses(
   nic: string,
   maxWaitMs: Ms = Infinity,
 ): string | null {
-  const { world, state, now } = context;
-  const observed = world.host[nic];
+  const { env, state, now } = context;
+  const observed = env.host[nic];
   if (observed === undefined) return 'is missing';
   const enslaved = describePortMembership(observed);
   if (enslaved !== null) return enslaved;
   if (!observed.admin) return 'is administratively down';
-  const primary = world.host[own.primary];
+  const primary = env.host[own.primary];
   if (primary && primary.linkType !== observed.linkType)
     return `has link type ${observed.linkType}, but the primary has ${primary.linkType}`;
   const unfit = state.unfit[nic];
@@ -172,7 +172,7 @@ function considerFailback(
   net: NetState,
   current: NicHealthVerdict,
 ): ActiveNicDecision {
-  if (net.active === own.primary || net.manual || !findNetConfig(context.world, own.net)?.autoSwitchBack)
+  if (net.active === own.primary || net.manual || !findNetConfig(context.env, own.net)?.autoSwitchBack)
     return { do: 'stay' };
   // Do not fail back while a network script is still configuring the primary, because the script would fail on the
   // addresses and routes that the failback adds.
@@ -213,12 +213,12 @@ export function isPrimaryFitForFailback(context: TakeoverContext, own: NodeNet, 
  * every interface with carrier counts as up until it is evaluated, even a primary that the previous daemon found
  * silent. The primary therefore waits for its up delay first, as a repaired interface does.
  */
-export function earliestFailbackAt({ world, state }: TakeoverContext, own: NodeNet): Ms {
-  return state.startedAt + Math.max(findNetConfig(world, own.net)?.upDelayMs ?? 0, startupGraceMs(world));
+export function earliestFailbackAt({ env, state }: TakeoverContext, own: NodeNet): Ms {
+  return state.startedAt + Math.max(findNetConfig(env, own.net)?.upDelayMs ?? 0, startupGraceMs(env));
 }
 
 /** Returns the grace period after startup, during which links come up and the first health verdicts are reached. */
-export function startupGraceMs({ cluster: { timing } }: NodeContext): Ms {
+export function startupGraceMs({ cluster: { timing } }: NodeEnvironment): Ms {
   return GRACE_WINDOWS * timing.pollMs * timing.pollMisses;
 }
 

@@ -54,12 +54,12 @@ function linkSwitch(
   id: number,
   request: OperatorRequest & { ask: 'link-switch' },
 ): OperatorAnswer | null {
-  const { world, state } = context;
-  const own = world.self.nets.find((x) => x.net === request.net);
+  const { env, state } = context;
+  const own = env.self.nets.find((x) => x.net === request.net);
   const net = state.nets[request.net];
   if (!own || !net)
     return refusal(
-      `this node has no network named ${request.net}. Its networks are: ${world.self.nets.map((x) => x.net).join(', ')}`,
+      `this node has no network named ${request.net}. Its networks are: ${env.self.nets.map((x) => x.net).join(', ')}`,
     );
   if (!state.ready) return refusal('batond is still reading the state of the interfaces. Try again in a moment');
   if (state.stopping) return refusal('batond is stopping');
@@ -82,7 +82,7 @@ function linkSwitch(
   const reason =
     reasonNicCannotTakeAddresses(context, own, to, 0) ??
     (context.verdict(to).health === 'down' ? `is ${describeNicHealth(context.verdict(to))}` : null);
-  const target = world.host[to];
+  const target = env.host[to];
   if (reason !== null || !target) return refusal(`${to} ${reason ?? 'is missing'}`);
   if (request.dryRun) {
     const { steps } = planNetChange(context, own, target, net.portfolio);
@@ -109,11 +109,11 @@ function linkSwitch(
 }
 
 function lock(context: TakeoverContext, request: OperatorRequest & { ask: 'link-lock' }): OperatorAnswer {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const { nic, owner, reason, forMs } = request;
-  if (!hasConfiguredNic(world.self, nic))
+  if (!hasConfiguredNic(env.self, nic))
     return refusal(
-      `${nic} is not configured for this node. The configured interfaces are: ${configuredNicNames(world.self).join(', ')}`,
+      `${nic} is not configured for this node. The configured interfaces are: ${configuredNicNames(env.self).join(', ')}`,
     );
   const held = state.locks[nic];
   if (held && held.owner !== owner) return refusal(`${nic} ${lockedByText(held.owner, held.reason)}`);

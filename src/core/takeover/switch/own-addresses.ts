@@ -40,9 +40,9 @@ export function probeForAbsentAddresses(
   net: NetState,
   known: readonly Address[],
 ): void {
-  const { world, state, now } = context;
-  if (state.floating.firstClaims === undefined || onlyMonitors(world) || isRoutedNet(world.cluster, net.net)) return;
-  if (findNetConfig(world, net.net)?.probeBeforeClaim === false) return;
+  const { env, state, now } = context;
+  if (state.floating.firstClaims === undefined || onlyMonitors(env) || isRoutedNet(env.cluster, net.net)) return;
+  if (findNetConfig(env, net.net)?.probeBeforeClaim === false) return;
   const addresses = own.addresses
     .map(({ address }) => address)
     .filter((address) => !known.some(({ local }) => local === address) && !isLeftToHost(context, net, address));
@@ -51,33 +51,33 @@ export function probeForAbsentAddresses(
 
 /** Records a frame in which another host uses one of this node's configured addresses. */
 export function recordClaimOfOwnAddress(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
-  const { world, state, now } = context;
+  const { env, state, now } = context;
   const claim = parseAddressClaim(bytes);
-  const own = claim && netsByOwnAddress(world.self).get(claim.address);
+  const own = claim && netsByOwnAddress(env.self).get(claim.address);
   const net = own && state.nets[own.net];
   if (!claim || !own || !net || !primaryAndStandbyNics(own).includes(nic) || isOwnMac(context, claim.mac)) return;
   const { address, mac } = claim;
   const known = net.claims?.[address];
   if (net.probe?.addresses.includes(address)) (net.taken ??= {})[address] = mac;
   if (context.peers.isCloned?.()) return;
-  const reportAt = known?.reportAt ?? now + CLAIM_GRACE_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
+  const reportAt = known?.reportAt ?? now + CLAIM_GRACE_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
   (net.claims ??= {})[address] = { mac, reportAt, lastAt: now };
   if (known === undefined) net.dirty = true;
 }
 
 export function watchOwnAddresses(context: TakeoverContext, own: NodeNet, net: NetState): void {
   sendDueProbes(context, net);
-  const { world, state } = context;
+  const { env, state } = context;
   const needsWatching = state.leased?.length || net.taken || net.claims || net.lackingSince !== undefined;
-  if (!needsWatching && !onlyMonitors(world)) return;
+  if (!needsWatching && !onlyMonitors(env)) return;
   const present = addressesOfNet(context, own);
   reportMissingAddresses(context, own, net, present);
   reportConflicts(context, own, net, present);
 }
 
-function sendDueProbes({ world, now, out }: TakeoverContext, net: NetState): void {
+function sendDueProbes({ env, now, out }: TakeoverContext, net: NetState): void {
   const { probe } = net;
-  const active = world.host[net.active];
+  const active = env.host[net.active];
   if (probe === undefined || now < probe.dueAt || !active?.carrier) return;
   if (probe.sent++ === PROBES) {
     delete net.probe;
@@ -94,7 +94,7 @@ function sendDueProbes({ world, now, out }: TakeoverContext, net: NetState): voi
 }
 
 function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
-  const { world, now } = context;
+  const { env, now } = context;
   const key = `address-missing ${net.net}`;
   const problems = own.addresses.flatMap((prefix) => {
     const found = present.find(({ local }) => local === prefix.address);
@@ -102,7 +102,7 @@ function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: Net
     return describeProblem(context, own, net, prefix, found) ?? [];
   });
   // An interface without a link is reported as such, and its DHCP client can do nothing.
-  if (problems.length === 0 || !world.host[net.active]?.carrier) {
+  if (problems.length === 0 || !env.host[net.active]?.carrier) {
     delete net.lackingSince;
     return clearTakeoverAlarm(context, key);
   }
@@ -129,7 +129,7 @@ function describeProblem(
   const user = mac === undefined ? '' : `. The host with the MAC address ${mac} uses it`;
   const missing = `${net.active} does not have this node's address ${address}${assigned}${user}`;
   if (isLeased) return `${missing}. baton does not add a leased address`;
-  return net.taken?.[address] !== undefined || onlyMonitors(context.world) ? missing : null;
+  return net.taken?.[address] !== undefined || onlyMonitors(context.env) ? missing : null;
 }
 
 function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
@@ -141,7 +141,7 @@ function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, 
       now < lastAt + CLAIM_DURATION_MS &&
       !isOwnMac(context, mac) &&
       !context.peers.isCloned?.() &&
-      netsByOwnAddress(context.world.self).get(address) === own,
+      netsByOwnAddress(context.env.self).get(address) === own,
   );
   if (claims.length > 0) net.claims = Object.fromEntries(claims);
   else delete net.claims;

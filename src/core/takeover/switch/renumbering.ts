@@ -27,9 +27,9 @@ export function removeFormerOwnAddresses(
   net: NetState,
   active: NicObservation,
 ): boolean {
-  const { world, state } = context;
+  const { env, state } = context;
   if (state.suppliedAddresses === undefined) return false;
-  const configured = world.self.nets.flatMap(configuredAddressKeys);
+  const configured = env.self.nets.flatMap(configuredAddressKeys);
   const former = state.suppliedAddresses.filter((key) => !configured.includes(key));
   const recorded = net.portfolio.addresses.filter((address) => former.includes(addressKey(address)));
   if (recorded.length === 0) return false;
@@ -54,8 +54,8 @@ export function removeFormerOwnAddresses(
  * the network must wait for that. One that an earlier daemon added stays, so that an upgrade cuts off no heartbeats.
  */
 export function withdrawLeasedAddresses(context: TakeoverContext, own: NodeNet, net: NetState): boolean {
-  const { world, state, now } = context;
-  const active = world.host[net.active];
+  const { env, state, now } = context;
+  const active = env.host[net.active];
   if (!active || !state.leased || !net.supplied || now < net.retryAt) return false;
   const keys = state.leased.filter((address) => net.supplied!.includes(address));
   const leaving = active.addresses.filter((address) => isSupplied(address) && keys.includes(address.local));

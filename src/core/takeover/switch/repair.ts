@@ -105,7 +105,7 @@ export function repairNicConfigIfNeeded(
   const supplied = found.missing.filter(
     (key) => configuredAddressKeys(own).includes(key) && !found.astray.includes(key),
   );
-  if (!onlyMonitors(context.world)) net.portfolio = withTaggedAddresses(known, supplied);
+  if (!onlyMonitors(context.env)) net.portfolio = withTaggedAddresses(known, supplied);
   const cause = causeOf(found, net);
   const request = {
     kind: 'mend',
@@ -136,7 +136,7 @@ function withTaggedAddresses(config: NicConfig, keys: readonly string[]): NicCon
 
 function readdWithoutDad(context: TakeoverContext, own: NodeNet, net: NetState, active: NicObservation): boolean {
   if (context.now < net.retryAt) return false;
-  const plan = planReaddWithoutDad(net, context.world.host[own.primary]!);
+  const plan = planReaddWithoutDad(net, context.env.host[own.primary]!);
   const request = { kind: 'mend', to: active, cause: 'configured-late', evidence: {}, operator: null } as const;
   return beginNetChange(context, own, net, { ...request, portfolio: net.portfolio }, plan);
 }
@@ -273,7 +273,7 @@ function findDrift(
   const missing = managedKeys.filter((key) => !alive.has(key) && !duplicate.includes(key));
   const lost: string[] = [];
   const ended: string[] = [];
-  const others = otherObservedNics(context.world, own, active.nic);
+  const others = otherObservedNics(context.env, own, active.nic);
   const elsewhere = new Set(others.flatMap((observed) => observed.addresses.map(addressKey)));
   const astray = managedKeys.filter((key) => elsewhere.has(key));
   // While the network is on its primary, a route on a standby belongs to someone else. While it is on a standby, a

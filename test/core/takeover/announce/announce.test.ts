@@ -7,7 +7,7 @@ import { decodeNdp } from '../../../../src/core/wire/ndp.js';
 import type { NicObservation } from '../../../../src/core/input.js';
 import * as announcer from '../../../../src/core/takeover/announce/announce.js';
 import * as state from '../../../../src/core/takeover/announce/state.js';
-import type { NodeContext } from '../../../../src/core/world.js';
+import type { NodeEnvironment } from '../../../../src/core/environment.js';
 
 const V4 = '10.77.0.1';
 const V6 = 'fd77::1';
@@ -19,12 +19,12 @@ function nic(name: string, forwarding = '0'): NicObservation {
 }
 
 /**
- * Returns a world with only the fields that the announcer may read. It has two networks, of which `slow` can have a
+ * Returns an environment with only the fields that the announcer may read. It has two networks, of which `slow` can have a
  * rate limit.
  */
-function makeWorld(rate?: number, host = { eth0: nic('eth0'), eth1: nic('eth1') }): NodeContext {
+function makeWorld(rate?: number, host = { eth0: nic('eth0'), eth1: nic('eth1') }): NodeEnvironment {
   const nets = [{ name: 'public' }, { name: 'slow', ...(rate === undefined ? {} : { announceRate: rate }) }];
-  return { cluster: { nets, nodes: [] }, self: { name: 'alpha' }, host } as unknown as NodeContext;
+  return { cluster: { nets, nodes: [] }, self: { name: 'alpha' }, host } as unknown as NodeEnvironment;
 }
 
 interface Sent {
@@ -69,7 +69,7 @@ class AnnouncerBench {
   now = 0;
   stillOurs: announcer.AddressOwnershipPredicate = always;
 
-  constructor(public world: NodeContext = makeWorld()) {}
+  constructor(public env: NodeEnvironment = makeWorld()) {}
 
   announce(address: string, nicName = 'eth1', net = 'public'): void {
     announcer.startAnnouncementBurst(this.state, this.now, { net, nic: nicName, address, cause: 'carrier' });
@@ -78,7 +78,7 @@ class AnnouncerBench {
 
   collectFrames(): void {
     const out: Action[] = [];
-    announcer.sendDueAnnouncements(this.world, this.state, this.now, this.stillOurs, out);
+    announcer.sendDueAnnouncements(this.env, this.state, this.now, this.stillOurs, out);
     for (const action of out) {
       if (action.kind === 'send-frame') this.sent.push(read(this.now, action.nic, action.bytes));
       else this.journal.push(action);
@@ -87,7 +87,7 @@ class AnnouncerBench {
 
   runUntil(end: number): void {
     for (;;) {
-      const deadline = announcer.announceDeadline(this.world, this.state);
+      const deadline = announcer.announceDeadline(this.env, this.state);
       if (deadline > end) break;
       expect(deadline).toBeGreaterThanOrEqual(this.now);
       this.now = deadline;
@@ -139,11 +139,11 @@ describe('an announcement burst', () => {
 
   test('the announcer requests a wake-up for each round, and none after the last one', () => {
     const bench = new AnnouncerBench();
-    expect(announcer.announceDeadline(bench.world, bench.state)).toBe(Infinity);
+    expect(announcer.announceDeadline(bench.env, bench.state)).toBe(Infinity);
     bench.announce(V4);
-    expect(announcer.announceDeadline(bench.world, bench.state)).toBe(200);
+    expect(announcer.announceDeadline(bench.env, bench.state)).toBe(200);
     bench.runUntil(3400);
-    expect(announcer.announceDeadline(bench.world, bench.state)).toBe(Infinity);
+    expect(announcer.announceDeadline(bench.env, bench.state)).toBe(Infinity);
     expect(bench.state.bursts).toEqual({});
   });
 
@@ -160,7 +160,7 @@ describe('an announcement burst', () => {
   test('each announcement carries the MAC that the NIC has at the time of sending', () => {
     const bench = new AnnouncerBench();
     bench.announce(V4);
-    bench.world = makeWorld(undefined, { eth0: nic('eth0'), eth1: { ...nic('eth1'), mac: '02:00:00:00:00:99' } });
+    bench.env = makeWorld(undefined, { eth0: nic('eth0'), eth1: { ...nic('eth1'), mac: '02:00:00:00:00:99' } });
     bench.runUntil(200);
     expect(bench.sent.map((sent) => sent.mac)).toEqual([
       MACS['eth1'],
@@ -218,7 +218,7 @@ describe('checking that the node still owns an announced address', () => {
     bench.announce(V4);
     expect(bench.sent).toEqual([]);
     expect(bench.journal).toEqual([]);
-    expect(announcer.announceDeadline(bench.world, bench.state)).toBe(Infinity);
+    expect(announcer.announceDeadline(bench.env, bench.state)).toBe(Infinity);
   });
 
   test('ownership is checked with the NIC and the address before each frame', () => {
@@ -233,7 +233,7 @@ describe('checking that the node still owns an announced address', () => {
   test('no announcement is sent from a NIC that no longer exists', () => {
     const bench = new AnnouncerBench();
     bench.announce(V4);
-    bench.world = makeWorld(undefined, { eth0: nic('eth0') } as never);
+    bench.env = makeWorld(undefined, { eth0: nic('eth0') } as never);
     bench.runUntil(60_000);
     expect(bench.sent).toHaveLength(2);
     expect(bench.state.dropped).toEqual({ 'announcement-nic-missing': 1 });

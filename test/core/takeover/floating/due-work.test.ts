@@ -21,7 +21,7 @@ it('S23: a relay report that is due is repeated on any input', () => {
   bench.servingPermission.may = {};
   bench.servingPermission.document = {
     ...bench.servingPermission.document!,
-    digest: bench.world.cluster.digest,
+    digest: bench.env.cluster.digest,
     version: versionInFirstTerm(2),
     placements: { web: { node: 'beta', epoch: versionInFirstTerm(2), state: 'run', giver } },
   };

@@ -17,7 +17,7 @@ import type { PermissionToServePackages } from '../../../../src/core/takeover/co
 import { initializePackageJobs } from '../../../../src/core/takeover/floating/job.js';
 import { initialTakeoverState, type TakeoverState } from '../../../../src/core/takeover/state.js';
 import { nextTakeoverStepAt, runTakeoverStep } from '../../../../src/core/takeover/step.js';
-import type { LocalPackageState, NodeContext } from '../../../../src/core/world.js';
+import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
 import { PACKAGE_DEFAULTS } from '../../../bare-cluster.js';
 import type { ModelKernel } from '../model-kernel.js';
 import {
@@ -66,7 +66,7 @@ export interface GateOrder {
 export class FloatingBench {
   now: Ms = 10_000;
   state: TakeoverState;
-  readonly world: NodeContext;
+  readonly env: NodeEnvironment;
   readonly servingPermission: { -readonly [K in keyof PermissionToServePackages]: PermissionToServePackages[K] } = {
     may: {},
     leaseEnd: null,
@@ -114,9 +114,9 @@ export class FloatingBench {
     if (options.announceRate !== undefined) file.nets[0]!.announceRate = options.announceRate;
     if (options.announceEveryMs !== undefined) file.nets[0]!.announceEveryMs = options.announceEveryMs;
     file.nodes.push({ name: 'beta', nets: [{ net: 'public', primary: 'eth0', standby: ['eth1'], addresses: [] }] });
-    this.world = makeBenchWorld(file);
+    this.env = makeBenchWorld(file);
     for (const nic of ['eth0', 'eth1']) this.health(nic, 'up');
-    this.state = initialTakeoverState(this.world, this.now);
+    this.state = initialTakeoverState(this.env, this.now);
   }
 
   health(nic: string, health: NicHealth, reason?: HealthReason): void {
@@ -126,14 +126,14 @@ export class FloatingBench {
 
   /** Starts a new run of the daemon. The gate and the kernel keep their state. */
   start(inherited?: string[]): this {
-    for (const name of Object.keys(this.world.jobs)) delete this.world.jobs[name];
-    for (const nic of Object.keys(this.world.host)) delete (this.world.host as Record<string, unknown>)[nic];
+    for (const name of Object.keys(this.env.jobs)) delete this.env.jobs[name];
+    for (const nic of Object.keys(this.env.host)) delete (this.env.host as Record<string, unknown>)[nic];
     this.pendingChanges.length = 0;
     this.gateOrders.length = 0;
     this.exited = null;
     Object.assign(this.servingPermission, { may: {}, leaseEnd: null, mayGo: false });
-    initializePackageJobs(this.world, this.now);
-    this.state = initialTakeoverState(this.world, this.now);
+    initializePackageJobs(this.env, this.now);
+    this.state = initialTakeoverState(this.env, this.now);
     const { run } = this;
     this.handleInput({
       kind: 'started',
@@ -160,7 +160,7 @@ export class FloatingBench {
 
   /** Changes only the cluster state. The listed packages are placed on this node, and the others on `elsewhere`. */
   place(epoch: Record<string, number>, elsewhere: string | null = 'beta', state: 'run' | 'halt' = 'run'): void {
-    const names = this.world.cluster.packages.map(({ name }) => name);
+    const names = this.env.cluster.packages.map(({ name }) => name);
     const newest = (this.servingPermission.document?.version.revision ?? 0) + 1;
     const document: ClusterState = {
       version: { term: 1, revision: newest },
@@ -210,13 +210,13 @@ export class FloatingBench {
     for (let i = 0; i < 100_000 && this.exited === null; i++) {
       const beat =
         renewing && this.servingPermission.leaseEnd !== null ? Math.floor(this.now / 200) * 200 + 200 : Infinity;
-      const at = Math.min(nextTakeoverStepAt(this.world, this.state), beat);
+      const at = Math.min(nextTakeoverStepAt(this.env, this.state), beat);
       if (at > until) break;
       if (at < this.now) throw new Error(`deadline ${at} is behind ${this.now}`);
       this.now = at;
       if (at === beat) this.renew();
       else this.expire();
-      if (nextFloatingAddressWorkAt(this.world, this.state) < this.now) throw new Error('the deadline does not move');
+      if (nextFloatingAddressWorkAt(this.env, this.state) < this.now) throw new Error('the deadline does not move');
     }
     this.now = until;
     this.expire();
@@ -233,8 +233,8 @@ export class FloatingBench {
 
   handleInput(input: Input): void {
     const actions: Action[] = [];
-    recordHostObservation(this.world, input);
-    const { world, state, now, servingPermission } = this;
+    recordHostObservation(this.env, input);
+    const { env, state, now, servingPermission } = this;
     const verdict = (nic: string): NicHealthVerdict => this.verdicts[nic]!;
     const peers = {
       isCutOff: () => false,
@@ -243,11 +243,11 @@ export class FloatingBench {
       nodeOf: (mac: string) => (mac.endsWith(':bb') ? 'beta' : null),
       heardAt: () => this.haltedReportAt ?? 0,
       reportsHalted: () => this.haltedReportAt !== null,
-      mayShareAny: () => world.cluster.quorum === 'none',
+      mayShareAny: () => env.cluster.quorum === 'none',
       mayServeUnleased: () => false,
       mayShare: ({ name }: Package) => this.alsoServed.includes(name),
     };
-    runTakeoverStep({ world, state, now, verdict, servingPermission, peers, out: actions }, input);
+    runTakeoverStep({ env, state, now, verdict, servingPermission, peers, out: actions }, input);
     this.state = JSON.parse(JSON.stringify(this.state)) as TakeoverState;
     for (const action of actions) this.perform(action);
     this.check();
@@ -302,7 +302,7 @@ export class FloatingBench {
   private sent(nic: string, bytes: Uint8Array, until?: Ms): void {
     const isArp = bytes[13] === 0x06;
     const address = formatIp(isArp ? bytes.subarray(38, 42) : bytes.subarray(62, 78));
-    if (!findFloatingAddress(this.world.cluster, address)) return;
+    if (!findFloatingAddress(this.env.cluster, address)) return;
     const asks = isArp ? bytes.subarray(28, 32).every((octet) => octet === 0) : bytes[54] === 135;
     if (asks) this.probes.push({ nic, at: this.now, address });
     else this.frames.push({ nic, at: this.now, address, until });
@@ -323,12 +323,12 @@ export class FloatingBench {
   }
 
   job(name = 'web'): LocalPackageState {
-    return this.world.jobs[name]!;
+    return this.env.jobs[name]!;
   }
 
   addresses(nic = 'eth0'): string[] {
     return this.kernel.nics[nic]!.addresses.map((x) => x.local)
-      .filter((x) => findFloatingAddress(this.world.cluster, x) !== undefined)
+      .filter((x) => findFloatingAddress(this.env.cluster, x) !== undefined)
       .sort();
   }
 

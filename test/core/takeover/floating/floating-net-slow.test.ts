@@ -32,9 +32,9 @@ function receiveFrame(bench: FloatingBench, bytes: Uint8Array, nic = 'eth0'): vo
 }
 
 function receiveHeartbeatPart(bench: FloatingBench, kind: number, bytes: Uint8Array): void {
-  bench.world.heard.push({ node: 'beta', incarnation: 'ab', sequence: 1, parts: [{ kind, bytes }] });
+  bench.env.heard.push({ node: 'beta', incarnation: 'ab', sequence: 1, parts: [{ kind, bytes }] });
   bench.handleInput({ kind: 'datagram-received', nic: 'hb0', to: '', from: '', bytes: new Uint8Array() });
-  bench.world.heard.length = 0;
+  bench.env.heard.length = 0;
 }
 
 /** Delivers beta's result for the latest verification request, with the MACs that answered its probes. */
@@ -250,7 +250,7 @@ describe('address conflicts', () => {
     const bench = new FloatingBench().start();
     bench.peers = ['beta'];
     bench.grant({ web: 5 });
-    const nics = [{ ...bench.world.host['eth0']!, ...(ports && { ports }) }];
+    const nics = [{ ...bench.env.host['eth0']!, ...(ports && { ports }) }];
     bench.handleInput({ kind: 'host-observed', nics, missing: [], otherMacs: [FOREIGN_MAC] });
     answer(bench, { address: FLOATING_V4, mac: FOREIGN_MAC }, { address: FLOATING_V6, mac: OWN });
     expect(bench.events('announce-confirmed')).toHaveLength(confirmed);

@@ -13,7 +13,7 @@ describe('taking over floating addresses', () => {
   it('after startup, a package whose addresses are not on the host is reported as stopped and released', () => {
     const bench = new FloatingBench();
     bench.handsIdle = false;
-    const { jobs } = bench.world;
+    const { jobs } = bench.env;
     bench.start();
     expect(jobs['web']).toMatchObject({ state: 'halted', held: false });
   });
@@ -34,7 +34,7 @@ describe('taking over floating addresses', () => {
     bench.pass(5000);
     bench.gateIdle = false;
     bench.renew(15_000);
-    bench.pass(LEASE_MS + bench.world.cluster.timing.nodeTimeoutMs / 2, false);
+    bench.pass(LEASE_MS + bench.env.cluster.timing.nodeTimeoutMs / 2, false);
     expect(bench.journal.filter(({ cause }) => cause === 'gate-shut')).toHaveLength(1);
     expect(bench.job().state).toBe('starting');
   });
@@ -279,7 +279,7 @@ describe('releasing floating addresses', () => {
       bench.halt();
       const seen: string[] = [];
       bench.check = () => {
-        const shown = bench.world.host['eth0']!.addresses.some(({ local }) => local === FLOATING_V6);
+        const shown = bench.env.host['eth0']!.addresses.some(({ local }) => local === FLOATING_V6);
         seen.push(`${shown ? 'shown' : 'gone'}, ${bench.job().held ? 'held' : 'not held'}`);
       };
       bench.change();

@@ -10,7 +10,7 @@ import {
   snapshotPermissionToServe,
   isPermissionToServeUnexpired,
 } from '../../../../src/core/takeover/floating/last-permission.js';
-import type { LocalPackageState, NodeContext } from '../../../../src/core/world.js';
+import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
 
 const EPOCH = { term: 3, revision: 2 };
 
@@ -27,9 +27,9 @@ function servingPermission(change: Partial<PermissionToServePackages> = {}): Per
   };
 }
 
-function worldWith(change: Partial<LocalPackageState>): NodeContext {
-  const jobs: NodeContext['jobs'] = { web: { state: 'halting', epoch: EPOCH, since: 0, held: true, ...change } };
-  return { jobs } as NodeContext;
+function worldWith(change: Partial<LocalPackageState>): NodeEnvironment {
+  const jobs: NodeEnvironment['jobs'] = { web: { state: 'halting', epoch: EPOCH, since: 0, held: true, ...change } };
+  return { jobs } as NodeEnvironment;
 }
 
 const idle: Partial<PermissionToServePackages> = { may: {} };

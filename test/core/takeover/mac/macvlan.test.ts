@@ -18,7 +18,7 @@ function benchWithMacvlan(): { stand: FloatingBench; macvlan: string; host: Reco
   stand.refuses = (step) => step.do === 'add-macvlan';
   stand.start();
   const macvlan = macvlanName('eth0', MAC);
-  const host = stand.world.host as Record<string, NicObservation>;
+  const host = stand.env.host as Record<string, NicObservation>;
   const below = host['eth0']!;
   host[macvlan] = { ...below, nic: macvlan, below: 'eth0', mac: MAC, addresses: [HELD] };
   stand.state.floating.macvlans[macvlan] = {
@@ -42,9 +42,9 @@ describe('S8: a virtual MAC is tested on a NIC only while no other NIC can send 
     (_, health, reason, carrier) => {
       const { stand, macvlan, host } = benchWithMacvlan();
       stand.health('eth0', health, reason);
-      const { world, state } = stand;
+      const { env, state } = stand;
       host['eth0'] = { ...host['eth0']!, carrier };
-      const turn = { world, state, verdict: (nic: string) => stand.verdicts[nic]! } as unknown as TakeoverContext;
+      const turn = { env, state, verdict: (nic: string) => stand.verdicts[nic]! } as unknown as TakeoverContext;
       expect(isMacUnusedOnOtherNics(turn, MAC, macvlanName('eth1', MAC))).toBe(false);
       host[macvlan] = { ...host[macvlan]!, addresses: [] };
       expect(isMacUnusedOnOtherNics(turn, MAC, macvlanName('eth1', MAC))).toBe(true);

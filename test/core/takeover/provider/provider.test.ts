@@ -8,7 +8,7 @@ import { parseProviderAnswer } from '../../../../src/core/provider-command.js';
 import { advanceProviderAddresses } from '../../../../src/core/takeover/provider/provider.js';
 import { initialProviderState } from '../../../../src/core/takeover/provider/state.js';
 import { initialTakeoverState } from '../../../../src/core/takeover/state.js';
-import type { LocalPackageState, NodeContext } from '../../../../src/core/world.js';
+import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
 import { twoNodeConfigWith } from '../../../config/two-nodes.js';
 
 type Run = Action & { kind: 'run-agent' };
@@ -22,12 +22,12 @@ function clusterWith(count: number, keys = 'claim: /c, holder: /h, ids: { alpha:
 function activeNode(count = 1, confirmed: Record<string, string> = {}, keys?: string) {
   const job: LocalPackageState = { state: 'running', epoch: { term: 1, revision: 1 }, since: 0, held: true };
   const cluster = clusterWith(count, keys);
-  const world = { cluster, self: cluster.nodes[0]!, jobs: { web: job } };
-  const state = initialTakeoverState(world as unknown as NodeContext, 0);
+  const env = { cluster, self: cluster.nodes[0]!, jobs: { web: job } };
+  const state = initialTakeoverState(env as unknown as NodeEnvironment, 0);
   const provider = initialProviderState(confirmed);
   const beta = { health: 'alive' };
   const node = {
-    ...{ job, world, beta, now: 0, hasLease: true },
+    ...{ job, env, beta, now: 0, hasLease: true },
     running: [] as Run[],
     /** Each started command, as in `claim@0`. */
     started: [] as string[],
@@ -35,7 +35,7 @@ function activeNode(count = 1, confirmed: Record<string, string> = {}, keys?: st
     alarms: () => Object.values(state.alarms).map(({ what }) => what),
     step(input: Input = { kind: 'woke' }): void {
       const out: Action[] = [];
-      const context = { world: world as unknown as NodeContext, state, provider, now: node.now, out };
+      const context = { env: env as unknown as NodeEnvironment, state, provider, now: node.now, out };
       const health = { peers: { beta } } as unknown as HealthState;
       advanceProviderAddresses(context, health, node.hasLease ? node.now + 900 : null, input);
       for (const action of out) {
@@ -170,7 +170,7 @@ test('removing an address from the configuration ends its command and its alarms
   node.answerTimes(2, '', 1);
   node.now = 20_000;
   node.step();
-  node.world.cluster = clusterWith(0);
+  node.env.cluster = clusterWith(0);
   node.step({ kind: 'file-taken' } as Input);
   expect([node.running, node.alarms(), node.job.provider]).toEqual([[], [], undefined]);
 });

@@ -29,9 +29,9 @@ async function cluster(web: object, more: object = {}) {
     },
   );
   const frames: string[] = [];
-  const { world } = fixture.lab.network;
-  const { onSent } = world;
-  world.onSent = (host, nic, cable, frame) => {
+  const { sim } = fixture.lab.network;
+  const { onSent } = sim;
+  sim.onSent = (host, nic, cable, frame) => {
     if (decodePathTestFrame(frame.bytes) !== null) frames.push(`${host} ${frame.bytes.length}`);
     onSent?.(host, nic, cable, frame);
   };

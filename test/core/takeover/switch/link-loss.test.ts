@@ -144,7 +144,7 @@ it.each([false, true])(
   'a routed network gets back the routes without which its ping targets are silent (restart while down: %s)',
   (restarts) => {
     const bench = new TakeoverBench(undefined, { standby: [], packageNodes: ['alpha'] });
-    bench.world.cluster.nets[0]!.routed = true;
+    bench.env.cluster.nets[0]!.routed = true;
     bench.start().pass(3000);
     setDown(bench);
     bench.health('eth0', 'down', 'admin');

@@ -253,7 +253,7 @@ describe('interface failover', () => {
     bench.health('eth1', 'down', 'carrier');
     bench.pass(4900);
     expect(bench.waiting.length).toBe(1);
-    expect(statusOf(bench.world, bench.state, bench.now, null).nets['public']).toEqual({
+    expect(statusOf(bench.env, bench.state, bench.now, null).nets['public']).toEqual({
       carrier: 'eth0',
       switching: true,
       switches: 0,
@@ -409,7 +409,7 @@ describe('interface failover', () => {
   it('the status shows the addresses and the lock of each NIC', () => {
     const bench = new TakeoverBench().start();
     bench.ask({ ask: 'link-lock', nic: 'eth1', owner: 'ann', reason: 'cabling' });
-    const status = statusOf(bench.world, bench.state, bench.now, null);
+    const status = statusOf(bench.env, bench.state, bench.now, null);
     expect(status.nics).toEqual({
       eth0: { carrying: ['10.77.0.1/24', '10.77.0.5/24', 'fd77::1/64'] },
       eth1: { carrying: [], locked: { owner: 'ann', reason: 'cabling' } },

@@ -24,14 +24,14 @@ function benchWithMultipath(): TakeoverBench {
   bench.health('eth3', 'up');
   const net = { net: 'public', primary: 'eth0', standby: ['eth1'] };
   const addresses = (address: string) => [{ family: 4 as const, address, prefixLength: 24 }];
-  bench.world.self.nets.splice(
+  bench.env.self.nets.splice(
     0,
     1,
     { ...net, addresses: addresses('10.77.0.1') },
     { net: 'lan', primary: 'eth2', standby: ['eth3'], addresses: addresses('10.88.0.1') },
   );
-  bench.world.cluster.nets.push({ ...bench.world.cluster.nets[0]!, name: 'lan' });
-  bench.state = initialTakeoverState(bench.world, bench.now);
+  bench.env.cluster.nets.push({ ...bench.env.cluster.nets[0]!, name: 'lan' });
+  bench.state = initialTakeoverState(bench.env, bench.now);
   return bench.start();
 }
 

@@ -7,7 +7,7 @@ import { initialTakeoverState } from '../../../../src/core/takeover/state.js';
 function shared(standby = ['eth1'], kernel?: ModelKernel, lan = '10.88.0.1'): TakeoverBench {
   const bench = new TakeoverBench(kernel, { standby: ['eth1', 'eth2', ...standby] });
   for (const nic of standby) bench.health(nic, 'up');
-  const nets = bench.world.self.nets;
+  const nets = bench.env.self.nets;
   nets.splice(
     0,
     1,
@@ -24,8 +24,8 @@ function shared(standby = ['eth1'], kernel?: ModelKernel, lan = '10.88.0.1'): Ta
       addresses: [{ family: 4, address: lan, prefixLength: 24 }],
     },
   );
-  bench.world.cluster.nets.push({ ...bench.world.cluster.nets[0]!, name: 'lan' });
-  bench.state = initialTakeoverState(bench.world, bench.now);
+  bench.env.cluster.nets.push({ ...bench.env.cluster.nets[0]!, name: 'lan' });
+  bench.state = initialTakeoverState(bench.env, bench.now);
   return bench.start();
 }
 

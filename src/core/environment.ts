@@ -84,7 +84,7 @@ export interface LocalPackageState {
   failure?: 'here' | 'everywhere';
 }
 
-export interface NodeContext {
+export interface NodeEnvironment {
   readonly cluster: Cluster;
   /** This node's section of the configuration file. */
   readonly self: ClusterNode;
