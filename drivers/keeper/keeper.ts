@@ -39,7 +39,7 @@ export interface KeeperOptions {
   /** Receives each line of a program's output. */
   said: (run: ProgramRun, line: string) => void;
   /** Receives the reason why the keeper (the process supervisor) is unavailable, or null once it is connected. */
-  trouble: (error: Error | null) => void;
+  onError: (error: Error | null) => void;
 }
 
 export class KeeperClient {
@@ -104,14 +104,14 @@ export class KeeperClient {
   }
 
   async #connect(): Promise<void> {
-    const { asUnit, trouble } = this.#options;
+    const { asUnit, onError } = this.#options;
     clearTimeout(this.#retry);
-    const overdue = setTimeout(() => trouble(new Error('baton-keeper does not respond')), RETRY_MS).unref();
+    const overdue = setTimeout(() => onError(new Error('baton-keeper does not respond')), RETRY_MS).unref();
     try {
       this.#connection = await connectKeeper(this.#folder, asUnit);
-      trouble(null);
+      onError(null);
     } catch (error) {
-      trouble(error as Error);
+      onError(error as Error);
       this.#retry = setTimeout(() => this.open(), RETRY_MS).unref();
     }
     clearTimeout(overdue);

@@ -156,8 +156,8 @@ export class NetlinkWorker {
 
   #readDurable({ stateDir }: NetlinkWorkerConfig): { durable: unknown; damaged: boolean } {
     if (stateDir === undefined) return { durable: null, damaged: false };
-    const { durable, damaged, trouble } = readDurableState(stateDir);
-    if (trouble !== undefined) this.log(trouble);
+    const { durable, damaged, damage } = readDurableState(stateDir);
+    if (damage !== undefined) this.log(damage);
     return { durable, damaged };
   }
 

@@ -169,7 +169,7 @@ export interface StateReadResult {
   durable: unknown;
   damaged: boolean;
   /** The reason why the record cannot be trusted, for the log. */
-  trouble?: string;
+  damage?: string;
 }
 
 /**
@@ -187,11 +187,11 @@ export function readDurableState(directory: string): StateReadResult {
     fdatasyncSync(file);
     syncDirectory(directory);
     if ('text' in found) return { durable: JSON.parse(found.text.toString()), damaged: false };
-    return { durable: null, damaged: true, trouble: `${path} is damaged: ${found.wrong}` };
+    return { durable: null, damaged: true, damage: `${path} is damaged: ${found.wrong}` };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return { durable: null, damaged: false };
-    return { durable: null, damaged: true, trouble: `${path} cannot be read: ${message}` };
+    return { durable: null, damaged: true, damage: `${path} cannot be read: ${message}` };
   } finally {
     if (file !== undefined) closeSync(file);
   }

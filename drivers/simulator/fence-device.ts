@@ -29,7 +29,7 @@ export class FenceDevice {
   readonly #targets: FenceTargets;
   readonly #plan: Plan;
   readonly #fenced = new Map<string, HealFault>();
-  trouble: FenceDeviceFault | null = null;
+  fault: FenceDeviceFault | null = null;
 
   constructor(targets: FenceTargets, plan: Plan) {
     this.#targets = targets;
@@ -38,15 +38,15 @@ export class FenceDevice {
 
   /** The time that a fence command takes. It is null if the command hangs. */
   get tookMs(): Ms | null {
-    if (this.trouble?.how === 'hang') return null;
-    return this.#plan.takes + (this.trouble?.how === 'slow' ? this.trouble.forMs : 0);
+    if (this.fault?.how === 'hang') return null;
+    return this.#plan.takes + (this.fault?.how === 'slow' ? this.fault.forMs : 0);
   }
 
   /** Performs the fence action on the node and returns the exit code. */
   act(action: string, node: string): number {
-    const { trouble } = this;
-    if (trouble?.how === 'fail' || !this.#targets.hosts.has(node)) return 1;
-    if (trouble?.how === 'lie') return 0;
+    const { fault } = this;
+    if (fault?.how === 'fail' || !this.#targets.hosts.has(node)) return 1;
+    if (fault?.how === 'lie') return 0;
     if (action === 'off' || action === 'reboot') this.#fence(node);
     if (action === 'on' || action === 'reboot') this.#unfence(node);
     return 0;

@@ -20,8 +20,8 @@ const HEURISTICS_MS: Ms = 20;
 export function injectFenceFault(network: Network, fault: FenceFault): HealFault {
   const device = network.fences.get(fault.device);
   if (!device) throw new Error(`the topology has no fence device "${fault.device}"`);
-  device.trouble = toDeviceFault(fault);
-  return () => (device.trouble = null);
+  device.fault = toDeviceFault(fault);
+  return () => (device.fault = null);
 }
 
 function toDeviceFault(fault: FenceFault): FenceDeviceFault {

@@ -14,10 +14,10 @@ export const HTML_FLAG_DESCRIPTION =
  * directory, plus an index.
  */
 export async function writeHtmlReports(reports: readonly ScenarioReport[], path: string): Promise<string> {
-  const { renderScenarioReport: pictureOfDrill } = await import('../simulation/pages/scenario-page.js');
+  const { renderScenarioReport: diagramOfDrill } = await import('../simulation/pages/scenario-page.js');
   const [only] = reports;
   if (only && reports.length === 1 && !path.endsWith('/') && !(await isDirectory(path)))
-    return writeTextFile(path, pictureOfDrill(only));
+    return writeTextFile(path, diagramOfDrill(only));
   const { renderScenarioIndex: indexOfDrills } = await import('../simulation/pages/index-page.js');
   await ensureDirectory(path);
   const counts = new Map<string, number>();
@@ -26,7 +26,7 @@ export async function writeHtmlReports(reports: readonly ScenarioReport[], path:
     counts.set(report.scenario, count);
     return { report, file: `${report.scenario}${count === 1 ? '' : `-${count}`}.html` };
   });
-  for (const { report, file } of drills) await writeTextFile(join(path, file), pictureOfDrill(report));
+  for (const { report, file } of drills) await writeTextFile(join(path, file), diagramOfDrill(report));
   return writeTextFile(join(path, 'index.html'), indexOfDrills(drills));
 }
 

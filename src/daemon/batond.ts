@@ -120,10 +120,10 @@ class Daemon {
   #logging: ReturnType<typeof openLog> & { settings: Cluster['log'] };
   #keys: readonly Uint8Array[];
   /**
-   * The action to take once the engine thread has stopped: `exit`, or `anew` to re-execute the process for a
+   * The action to take once the engine thread has stopped: `exit`, or `re-exec` to re-execute the process for a
    * configuration that it could not apply while running.
    */
-  #ending: 'exit' | 'anew' | null = null;
+  #ending: 'exit' | 're-exec' | null = null;
   /** Whether a signal asked the daemon to stop, rather than to restart. */
   #isStopping = false;
   #keepalivedPackagesAtStop: string[] | undefined;
@@ -147,7 +147,7 @@ class Daemon {
       watchdog: cluster.watchdog,
       take: (input) => this.#engine.send({ ask: 'take', input }),
       tell: (entry) => this.#journal.add(entry),
-      trouble: this.#alarmReporter(
+      onError: this.#alarmReporter(
         'keeper',
         'batond cannot start or stop programs, because the keeper process is not available',
       ),
@@ -230,7 +230,7 @@ class Daemon {
     await hooksEnded;
     const writers = [this.#journal, this.#recorder, this.#linkHistory, this.#leased, this.#files, this.#logging];
     await Promise.all(writers.map((writer) => writer.close()));
-    if (this.#ending === 'anew') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
+    if (this.#ending === 're-exec') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
     if (code !== 0 && !engine.wasReady)
       await delayBeforeFailedExit('batond failed during startup; the log has the reason');
     return code;
@@ -314,8 +314,8 @@ class Daemon {
         void this.#logging.close();
         this.#logging = this.#openLog(cluster);
       },
-      restart: () => void this.#stop('restart', 'anew'),
-      trouble: this.#alarmReporter('file-not-written', unwritten),
+      restart: () => void this.#stop('restart', 're-exec'),
+      onError: this.#alarmReporter('file-not-written', unwritten),
       unsafeFiles: (text) =>
         text === null ? this.#alarms.clear('file-unsafe') : this.#alarms.raise('file-unsafe', text),
       unapplied: (text) =>
@@ -354,7 +354,7 @@ class Daemon {
     return { ...daemon, status, ...(diskFile !== null && diskFile.state !== 'in-force' && { diskFile }) };
   }
 
-  async #stop(how: 'stop' | 'restart', then: 'exit' | 'anew'): Promise<void> {
+  async #stop(how: 'stop' | 'restart', then: 'exit' | 're-exec'): Promise<void> {
     // An exit that a signal requested takes precedence over a re-execution.
     if (this.#ending !== 'exit') this.#ending = then;
     this.#isStopping ||= how === 'stop';

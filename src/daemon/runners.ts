@@ -16,7 +16,7 @@ import { isSystemdService } from './startup/systemd-notify.js';
 import { CheckQueue } from '../../drivers/agent/check-queue.js';
 import { ServiceWatch } from '../../drivers/agent/service-watch.js';
 
-interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'trouble'> {
+interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'onError'> {
   watchdog: Cluster['watchdog'];
   take: (input: AgentChannelInput) => void;
   /** Writes an entry to the event log and the daemon's log. */

@@ -65,8 +65,8 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/placement/failback.ts',
-        find: 'isDue: picture.lasts(condition, delayMs) };',
-        replace: 'isDue: picture.lasts(condition, delayMs) || true };',
+        find: 'isDue: snapshot.lasts(condition, delayMs) };',
+        replace: 'isDue: snapshot.lasts(condition, delayMs) || true };',
       },
     ],
     caughtBy: ['L6', 'S10'],
@@ -79,8 +79,8 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/placement/placement.ts',
-        find: ' &&\n      whyPackageWillNotRun(picture, name, requestedNode) === null;',
-        replace: ' && (whyPackageWillNotRun(picture, name, requestedNode) === null || true);',
+        find: ' &&\n      whyPackageWillNotRun(snapshot, name, requestedNode) === null;',
+        replace: ' && (whyPackageWillNotRun(snapshot, name, requestedNode) === null || true);',
       },
       {
         file: 'src/core/placement/task.ts',
@@ -147,7 +147,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
         file: 'src/core/placement/leaving.ts',
         find: '  const mayMove = canMoveAutomatically(inputs);',
         replace:
-          '  const mayMove = canMoveAutomatically(inputs) && (picture.memory.moves[candidate.name] ?? []).length < candidate.movesMax;',
+          '  const mayMove = canMoveAutomatically(inputs) && (snapshot.memory.moves[candidate.name] ?? []).length < candidate.movesMax;',
       },
     ],
     caughtBy: ['L1'],
@@ -182,7 +182,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/placement/failback.ts',
-        find: '  if (movedTooOften(picture, candidate)) return',
+        find: '  if (movedTooOften(snapshot, candidate)) return',
         replace: '  if (false) return',
       },
     ],

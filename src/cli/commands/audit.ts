@@ -49,7 +49,7 @@ export default class Audit extends FaultAnalysisCommand {
   }
 
   private async writeHtmlReport(report: AuditReport, path: string): Promise<string> {
-    const { renderAuditReport: pictureOfAudit } = await import('../../simulation/pages/audit-page.js');
-    return writeHtmlPage(pictureOfAudit(report), path, 'audit.html');
+    const { renderAuditReport: diagramOfAudit } = await import('../../simulation/pages/audit-page.js');
+    return writeHtmlPage(diagramOfAudit(report), path, 'audit.html');
   }
 }

@@ -63,7 +63,7 @@ export class PeerPoller {
       if (askedAt - other.accountAt > MAX_AGE_MS) other.account = null;
       Object.assign(other, { isAsked: true, askedAt });
       void this.#pollPeer(name, other, own.now - askedAt)
-        .catch((error: unknown): PeerStatusOrError => ({ trouble: this.#failureAdvice(other, error) }))
+        .catch((error: unknown): PeerStatusOrError => ({ error: this.#failureAdvice(other, error) }))
         .then((account) => Object.assign(other, { account, accountAt: performance.now(), isAsked: false }));
     }
   }
@@ -76,7 +76,7 @@ export class PeerPoller {
     const all = new Map<string, PeerStatusOrError>();
     for (const [name, { account, accountAt, isAsked }] of this.#others) {
       if (account === null || !isNodeOnline(own, name)) continue;
-      if (performance.now() - accountAt <= MAX_AGE_MS || (isAsked && 'trouble' in account)) all.set(name, account);
+      if (performance.now() - accountAt <= MAX_AGE_MS || (isAsked && 'error' in account)) all.set(name, account);
     }
     return all;
   }

@@ -16,7 +16,7 @@ import type { Ms } from '../../core/input.js';
 import type { KnownCable } from './switch-map.js';
 
 /** The status that another node has reported, or a sentence that explains why it has not and how to fix that. */
-export type PeerStatusOrError = { status: NodeStatus } | { trouble: string };
+export type PeerStatusOrError = { status: NodeStatus } | { error: string };
 
 export interface ConsoleSnapshot {
   cluster: Cluster;
@@ -93,7 +93,7 @@ export function statusReportedBy(
 /** Returns the reason why an online node's status could not be fetched, if there is one. */
 export function whyPeerStatusIsMissing({ accounts }: ConsoleSnapshot, node: string): string | undefined {
   const report = accounts.get(node);
-  return report && 'trouble' in report ? report.trouble : undefined;
+  return report && 'error' in report ? report.error : undefined;
 }
 
 export function colorForSeverity(severity: Severity): DisplayState['tone'] {

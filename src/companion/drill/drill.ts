@@ -174,12 +174,12 @@ export class LiveFailoverDrill {
     const { package: name, stayMs } = this.#options;
     this.#onProgress(`moving ${name} to ${standby}`);
     const there = await runAndMeasureDrillMove(this.#environment, name, home, standby);
-    if ('trouble' in there) {
+    if ('failure' in there) {
       // Bring the package back to its original node. It may be on the standby although the move failed, because a move
       // also fails if only a dependent package does not start, or if the package starts late.
       await this.#recover(name, [home]);
       this.#hasStandbyServed = nodeRunningPackage(await this.#environment.status(), name) === standby;
-      return [there.trouble, ...(this.#hasStandbyServed ? await this.#goBack(route) : [])];
+      return [there.failure, ...(this.#hasStandbyServed ? await this.#goBack(route) : [])];
     }
     this.#legs.push(there.leg);
     this.#onProgress(`keeping ${name} on ${standby} for ${formatConfigDuration(stayMs)}`);
@@ -202,7 +202,7 @@ export class LiveFailoverDrill {
     const { package: name } = this.#options;
     this.#onProgress(`moving ${name} back to ${home}`);
     const back = await runAndMeasureDrillMove(this.#environment, name, standby, home);
-    if ('trouble' in back) return [back.trouble];
+    if ('failure' in back) return [back.failure];
     this.#legs.push(back.leg);
     return [];
   }

@@ -47,16 +47,16 @@ export async function runAndMeasureDrillMove(
   name: string,
   from: string,
   to: string,
-): Promise<{ leg: DrillMoveMeasurement; epoch: string | null } | { trouble: string }> {
+): Promise<{ leg: DrillMoveMeasurement; epoch: string | null } | { failure: string }> {
   const askedAt = (await environment.status()).now;
   const answer = await environment.ask({ ask: 'package-move', package: name, to });
-  if (!answer.ok) return { trouble: `the move to ${to} failed: ${answer.text}` };
+  if (!answer.ok) return { failure: `the move to ${to} failed: ${answer.text}` };
   for (let polls = 0, providerPolls = 0; polls < POLLS_MAX;) {
     const status = await environment.status();
     const isThere = nodeRunningPackage(status, name) === to;
     if (isThere && findPackageStatus(status, name)!.provider?.state === 'waiting') {
       if (++providerPolls > POLLS_FOR_PROVIDER_MAX)
-        return { trouble: `${name} runs on ${to}, but the provider has not directed its address there` };
+        return { failure: `${name} runs on ${to}, but the provider has not directed its address there` };
       await environment.sleep(POLL_INTERVAL_MS);
       continue;
     }
@@ -76,7 +76,7 @@ export async function runAndMeasureDrillMove(
     polls++;
     await environment.sleep(POLL_INTERVAL_MS);
   }
-  return { trouble: `the move was accepted, but ${name} was not seen running on ${to}` };
+  return { failure: `the move was accepted, but ${name} was not seen running on ${to}` };
 }
 
 /**

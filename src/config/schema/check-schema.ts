@@ -139,17 +139,17 @@ export function withCrashDetection(
 
 /**
  * `baton import` wraps a tracked file and a reversed script in a shell that has one of these names. Such a check only
- * steers the package, and files from before the key `preference` cannot say so.
+ * expresses a preference for a node, and files from before the key `preference` cannot say so.
  */
-const STEERING_SHELL_NAMES = ['track_file', 'reverse'];
+const PREFERENCE_SHELL_NAMES = ['track_file', 'reverse'];
 
 export function withImpliedPreference(
   check: HealthCheck,
   { command, weight, preference }: HealthCheckInput,
 ): HealthCheck {
   const [shell, option, , name = ''] = command ?? [];
-  const steers = shell === '/bin/sh' && option === '-c' && STEERING_SHELL_NAMES.includes(name);
-  return steers && weight !== undefined && preference === undefined ? { ...check, preference: true } : check;
+  const isPreference = shell === '/bin/sh' && option === '-c' && PREFERENCE_SHELL_NAMES.includes(name);
+  return isPreference && weight !== undefined && preference === undefined ? { ...check, preference: true } : check;
 }
 
 /** Returns whether the check tests a process or listener of the node that runs it. */

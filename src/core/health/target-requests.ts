@@ -51,7 +51,7 @@ interface Path {
   target: PingTargetTracker;
 }
 
-/** A wish to send an ARP request or a neighbor solicitation. */
+/** A request to send an ARP request or a neighbor solicitation. */
 interface Request {
   pace: RequestPace;
   /** Whether the request must wait for the target's next reply to a holder. */

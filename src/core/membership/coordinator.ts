@@ -277,8 +277,8 @@ export function runCoordinator(context: MembershipContext, election: Coordinator
   if (isRecordOnDisk(state))
     recordAck(election, selfVoterKey(context), NEVER, clusterStateVersionInRecord(state.durable));
   advanceCommit(context, election);
-  const due = advanceHandovers(context, election, (name, giver) =>
-    isPackageReleasedByNode(context, election, name, giver, 'halt'),
+  const due = advanceHandovers(context, election, (name, source) =>
+    isPackageReleasedByNode(context, election, name, source, 'halt'),
   );
   endHandovers(context, election);
   endRelays(context, election);

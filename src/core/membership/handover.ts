@@ -142,7 +142,7 @@ export function mayNewOwnerHaveStartedPackage(
 export function advanceHandovers(
   context: MembershipContextWithoutActions,
   election: CoordinatorState,
-  hasReleased: (name: string, giver: string) => boolean,
+  hasReleased: (name: string, source: string) => boolean,
 ): string[] {
   const { env, state } = context;
   const hasStored = (node: string | null, version: StateVersion): boolean => {

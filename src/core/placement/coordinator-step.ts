@@ -25,7 +25,7 @@ import { findPackage } from '../lookup.js';
 export function coordinatePlacements(
   context: PlacementStageContext,
   timers: ConditionDurationTracker,
-): { picture: ClusterSnapshot; decided: PlacementDecision } | null {
+): { snapshot: ClusterSnapshot; decided: PlacementDecision } | null {
   const document = membership.changeableClusterState(context.env, context.membership, context.now);
   if (document === null) return null;
   const snapshot = buildClusterSnapshot(context, document, timers);
@@ -46,7 +46,7 @@ export function coordinatePlacements(
   if (orders === null && Object.keys(placements).length === 0) {
     for (const task of beginning.tasks) task.begun = true;
     if (beginning.tasks.length > 0) answerFinishedOperatorTasks(context, snapshot);
-    return { picture: snapshot, decided };
+    return { snapshot, decided };
   }
   const causes = Object.keys(decided.change).map((name) => decided.verdicts[name]!.cause);
   const cause = causes[0] ?? 'operator';
@@ -70,7 +70,7 @@ export function coordinatePlacements(
     for (const task of beginning.tasks) task.begun = true;
     recordProposal(context, snapshot, decided, formatStateVersion(version));
   }
-  return { picture: snapshot, decided };
+  return { snapshot, decided };
 }
 
 /**

@@ -90,20 +90,20 @@ export function explainFailoverDelay(
   cause: PlacementVerdictCause,
   to: string,
 ): Pick<PlacementVerdict, 'alarm' | 'delay'> | null {
-  const { picture, orders, candidate } = inputs;
+  const { snapshot, orders, candidate } = inputs;
   const { name, movesWindowMs } = candidate;
-  const recent = recentFailovers(picture, orders, candidate);
+  const recent = recentFailovers(snapshot, orders, candidate);
   if (recent === null) return null;
-  const stopped = whyMoveLimitForbidsFailover(picture, orders, candidate, cause);
+  const stopped = whyMoveLimitForbidsFailover(snapshot, orders, candidate, cause);
   const backOffMs = dampedKind(candidate, cause) === recent.kind ? recent.backOffMs : 0;
   const leftMs = (stopped === null ? Math.min(backOffMs, movesWindowMs) : movesWindowMs) - recent.agoMs;
   if (leftMs <= 0) return null;
   const leftSeconds = Math.ceil(leftMs / 1000);
   // The alarm's text shows the seconds left until the failover, so evaluate the package again at each full second.
-  picture.wakeAt(picture.now + Math.max(1, leftMs - 1000 * (leftSeconds - 1)));
+  snapshot.wakeAt(snapshot.now + Math.max(1, leftMs - 1000 * (leftSeconds - 1)));
   const reason = stopped ?? `failover is delayed after ${recent.count} ${recent.count === 1 ? 'attempt' : 'attempts'}`;
   const delay = `${reason}. The next attempt, on ${to}, is in ${leftSeconds} s. ${retryAdvice(name)}`;
-  const isAlarming = stopped !== null || picture.lasts(`delayed ${name}`, ALARM_AFTER_MS);
+  const isAlarming = stopped !== null || snapshot.lasts(`delayed ${name}`, ALARM_AFTER_MS);
   return { delay, ...(isAlarming && { alarm: 'too-many-moves' }) };
 }
 

@@ -28,10 +28,10 @@ export function moveToPreferredNode(
   node: string,
   stay: PlacementVerdict,
 ): PlacementVerdict {
-  const { picture, orders, candidate } = inputs;
+  const { snapshot, orders, candidate } = inputs;
   if (candidate.failback !== 'automatic' || !canMoveAutomatically(inputs)) return stay;
-  const preferred = outrankingNodes(picture, candidate, node).filter((it) => canTakeOver(inputs, it, node));
-  const healthier = preferred.find((it) => isMoreDegraded(picture, candidate, node, it));
+  const preferred = outrankingNodes(snapshot, candidate, node).filter((it) => canTakeOver(inputs, it, node));
+  const healthier = preferred.find((it) => isMoreDegraded(snapshot, candidate, node, it));
   if (healthier !== undefined) return failOverByPriority(inputs, node, healthier, stay);
   if (orders.packages[candidate.name]?.at === node) return stay;
   // Every preferred node has its own wait, and the waits run at the same time.
@@ -41,7 +41,7 @@ export function moveToPreferredNode(
   const suspended = whyFailbackIsSuspended(inputs);
   if (suspended !== null) return { ...stay, failback: { ...due, suspended } };
   const why = candidate.nodePriorities
-    ? describePriorityLead(picture, candidate, due.node, node)
+    ? describePriorityLead(snapshot, candidate, due.node, node)
     : `${due.node} is its preferred node and is healthy again`;
   return { to: 'node', node: due.node, cause: 'failback', why: [why], failback: due };
 }
@@ -54,16 +54,16 @@ export function mayFailBack(snapshot: ClusterSnapshot, candidate: Package, node:
 
 /** Returns whether the package can move to the preferred node without harm to itself or to other packages. */
 function canTakeOver(inputs: PackagePlacementInputs, preferred: string, node: string): boolean {
-  const { picture, orders, placements, candidate, allowed } = inputs;
+  const { snapshot, orders, placements, candidate, allowed } = inputs;
   return (
     allowed.includes(preferred) &&
     // If the package failed on the preferred node before, do not give up a running service to find out whether it
     // starts there now.
-    !(`${candidate.name}@${preferred}` in picture.memory.failed) &&
+    !(`${candidate.name}@${preferred}` in snapshot.memory.failed) &&
     !wouldLoseGroupMember(inputs, preferred, node) &&
-    !group.isNodeWantedByConflictingPackage(picture, orders, candidate, preferred) &&
-    !group.groupHasManualStartPackage(picture, orders, candidate) &&
-    !group.wouldSplitGroup(picture, orders, placements, candidate, preferred)
+    !group.isNodeWantedByConflictingPackage(snapshot, orders, candidate, preferred) &&
+    !group.groupHasManualStartPackage(snapshot, orders, candidate) &&
+    !group.wouldSplitGroup(snapshot, orders, placements, candidate, preferred)
   );
 }
 
@@ -72,30 +72,30 @@ function canTakeOver(inputs: PackagePlacementInputs, preferred: string, node: st
  * the preferred node.
  */
 function wouldLoseGroupMember(
-  { picture, orders, placements, candidate }: PackagePlacementInputs,
+  { snapshot, orders, placements, candidate }: PackagePlacementInputs,
   preferred: string,
   node: string,
 ): boolean {
-  if (group.whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, preferred, false) !== null)
+  if (group.whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, preferred, false) !== null)
     return true;
   const suits = (where: string): boolean =>
-    group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, where) === null;
+    group.whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, where) === null;
   return !suits(preferred) && suits(node);
 }
 
-function pendingFailback({ picture, candidate }: PackagePlacementInputs, node: string): PendingFailback {
+function pendingFailback({ snapshot, candidate }: PackagePlacementInputs, node: string): PendingFailback {
   // Restart the wait before a failback whenever the preferred node's daemon restarts, because a delayed heartbeat may
   // have described an earlier daemon run.
-  const run = picture.nodes[node]?.incarnation ?? '';
+  const run = snapshot.nodes[node]?.incarnation ?? '';
   const condition = `home-fit ${candidate.name} ${run}${candidate.nodePriorities ? ` ${node}` : ''}`;
-  const delayMs = candidate.failbackDelayMs ?? FAILBACK_TIMEOUTS * picture.nodeTimeoutMs;
-  return { node, condition, delayMs, isDue: picture.lasts(condition, delayMs) };
+  const delayMs = candidate.failbackDelayMs ?? FAILBACK_TIMEOUTS * snapshot.nodeTimeoutMs;
+  return { node, condition, delayMs, isDue: snapshot.lasts(condition, delayMs) };
 }
 
-function whyFailbackIsSuspended({ picture, orders, candidate }: PackagePlacementInputs): string | null {
-  if (movedTooOften(picture, candidate)) return `the package has reached movesMax (${candidate.movesMax})`;
+function whyFailbackIsSuspended({ snapshot, orders, candidate }: PackagePlacementInputs): string | null {
+  if (movedTooOften(snapshot, candidate)) return `the package has reached movesMax (${candidate.movesMax})`;
   // Do not fail back if a further failover would be refused, because the preferred node may fail again.
-  return whyMoveLimitForbidsFailover(picture, orders, candidate, 'node-lost');
+  return whyMoveLimitForbidsFailover(snapshot, orders, candidate, 'node-lost');
 }
 
 /** Like any failover after a failed check, this one is subject to the back-off, and not to `movesMax`. */
@@ -105,9 +105,9 @@ function failOverByPriority(
   to: string,
   stay: PlacementVerdict,
 ): PlacementVerdict {
-  const { picture, candidate } = inputs;
-  const why = [describePriorityLead(picture, candidate, to, node)];
-  if (!picture.lasts(`outranked ${candidate.name}@${node}`, confirmationMs(picture, candidate))) return stay;
+  const { snapshot, candidate } = inputs;
+  const why = [describePriorityLead(snapshot, candidate, to, node)];
+  if (!snapshot.lasts(`outranked ${candidate.name}@${node}`, confirmationMs(snapshot, candidate))) return stay;
   const delay = explainFailoverDelay(inputs, 'check-failed', to);
   return delay === null ? { to: 'node', node: to, cause: 'check-failed', why } : { ...stay, why, ...delay };
 }

@@ -38,8 +38,8 @@ export function decidePackageMoveOffNode(
   cause: PlacementVerdictCause,
   why: string[],
 ): PlacementVerdict {
-  const { picture, candidate, allowed } = inputs;
-  const failsRequired = cause === 'check-failed' && unmetRequiredCheck(picture, candidate, node) !== null;
+  const { snapshot, candidate, allowed } = inputs;
+  const failsRequired = cause === 'check-failed' && unmetRequiredCheck(snapshot, candidate, node) !== null;
   // Rule X3: an exclusive package must stop on a node that is leaving, so that the node can still report that the
   // storage is released.
   const must =
@@ -56,7 +56,7 @@ export function decidePackageMoveOffNode(
     return stayOr([`the package is configured with "failover: ${candidate.failover}"`]);
   const others = mayMove ? allowed.filter((it) => it !== node) : [];
   const steady = others.filter(
-    (it) => isSteadyFor(inputs, cause, node, it) || (failsRequired && failsOnlyOptionalChecks(picture, candidate, it)),
+    (it) => isSteadyFor(inputs, cause, node, it) || (failsRequired && failsOnlyOptionalChecks(snapshot, candidate, it)),
   );
   const chosen = destination(inputs, node, cause, steady, failsRequired);
   if (chosen.node === null) {
@@ -66,7 +66,7 @@ export function decidePackageMoveOffNode(
   }
   // Skip the failover back-off if a move is being canceled, because returning the package to the node that still serves
   // it is not a failover.
-  const delay = picture.sourceNodes[candidate.name] ? null : explainFailoverDelay(inputs, cause, chosen.node);
+  const delay = snapshot.sourceNodes[candidate.name] ? null : explainFailoverDelay(inputs, cause, chosen.node);
   if (delay !== null) return { ...stayOr([]), ...delay };
   if (chosen.node === node && !hasHalted(inputs, node)) return stayOr([]);
   return { to: 'node', node: chosen.node, cause, why: [...why, ...chosen.why] };
@@ -80,14 +80,14 @@ function destination(
   nodes: readonly string[],
   failsRequired: boolean,
 ): ReturnType<typeof chooseBestNode> {
-  const { picture, orders, placements, candidate } = inputs;
-  const healthy = chooseBestNode(picture, orders, placements, candidate, nodes);
+  const { snapshot, orders, placements, candidate } = inputs;
+  const healthy = chooseBestNode(snapshot, orders, placements, candidate, nodes);
   // If the package is leaving because its node keeps losing its lease, accept only a healthy destination. An
   // intermittent service is better than a node on which the package has failed.
   if (healthy.node !== null || cause === 'loses-lease') return healthy;
   const isNoBetterElsewhere =
     cause === 'not-started' || cause === 'probe-failed' || (cause === 'check-failed' && !failsRequired);
-  const views = [...progressivelyRelaxedSnapshots(picture)].slice(1, isNoBetterElsewhere ? -1 : undefined);
+  const views = [...progressivelyRelaxedSnapshots(snapshot)].slice(1, isNoBetterElsewhere ? -1 : undefined);
   if (cause === 'program-failed' || cause === 'not-started') {
     // The nodes are retried in turn. By preference alone, two nodes that always fail would keep a third from being tried.
     const at = candidate.nodes.indexOf(node) + 1;
@@ -107,8 +107,8 @@ function destination(
  * Returns whether the package has stopped on its node. Only then can it be retried there, because a retry needs a new
  * placement.
  */
-function hasHalted({ picture, placements, candidate: { name } }: PackagePlacementInputs, node: string): boolean {
-  return placements[name]!.state === 'halt' && picture.nodes[node]!.jobs[name]?.held === false;
+function hasHalted({ snapshot, placements, candidate: { name } }: PackagePlacementInputs, node: string): boolean {
+  return placements[name]!.state === 'halt' && snapshot.nodes[node]!.jobs[name]?.held === false;
 }
 
 /**
@@ -116,37 +116,37 @@ function hasHalted({ picture, placements, candidate: { name } }: PackagePlacemen
  * moment, so a package must not move to a node that only seems better.
  */
 function isSteadyFor(
-  { picture, candidate }: PackagePlacementInputs,
+  { snapshot, candidate }: PackagePlacementInputs,
   cause: PlacementVerdictCause,
   from: string,
   to: string,
 ): boolean {
-  if (cause === 'net-down') return hasStableNets(picture, candidate, to);
-  return cause !== 'check-failed' || passedChecksSinceFailure(picture, candidate, to, from);
+  if (cause === 'net-down') return hasStableNets(snapshot, candidate, to);
+  return cause !== 'check-failed' || passedChecksSinceFailure(snapshot, candidate, to, from);
 }
 
 function unsteadyText(
-  { picture, candidate }: PackagePlacementInputs,
+  { snapshot, candidate }: PackagePlacementInputs,
   cause: PlacementVerdictCause,
   node: string,
 ): string {
-  const down = packageNetsDownOrUnknown(picture, candidate, node, false);
-  const health = picture.nodes[node]?.health ?? 'unheard';
+  const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
+  const health = snapshot.nodes[node]?.health ?? 'unheard';
   if (health !== 'alive') return nodeHealthText(node, health);
   if (cause === 'check-failed')
     return (
-      describeCheckFailure(picture, candidate, node) ?? `${node} has not passed its health checks since the failure`
+      describeCheckFailure(snapshot, candidate, node) ?? `${node} has not passed its health checks since the failure`
     );
-  const nets = (down.length > 0 ? down : packageNets(picture, candidate)).join(', ');
+  const nets = (down.length > 0 ? down : packageNets(snapshot, candidate)).join(', ');
   return down.length > 0 ? `network ${nets} is down on ${node}` : `network ${nets} has only just come up on ${node}`;
 }
 
 /** Cancels a halt that began as part of a move, if the package can still run on its node. */
 function stayOnNode(
-  { picture }: PackagePlacementInputs,
+  { snapshot }: PackagePlacementInputs,
   node: string,
   cause: PlacementVerdictCause,
 ): { to: 'node'; node: string } | { to: 'as-is' } {
-  const isThere = picture.nodes[node]?.health === 'alive' && cause !== 'node-leaving';
+  const isThere = snapshot.nodes[node]?.health === 'alive' && cause !== 'node-leaving';
   return isThere ? { to: 'node', node } : { to: 'as-is' };
 }

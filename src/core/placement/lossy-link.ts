@@ -7,20 +7,20 @@ import { canMoveAutomatically, type PackagePlacementInputs, type PlacementVerdic
 
 /** The move is a planned one. It counts toward no limit on failovers, because it must never keep a package down later. */
 export function moveOffLossyLink(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate, allowed } = inputs;
-  if (picture.nodes[node]?.lossyNets === undefined || candidate.dependsOn.length > 0) return null;
-  const group = dependencyGroup(picture.packages, candidate);
+  const { snapshot, orders, placements, candidate, allowed } = inputs;
+  if (snapshot.nodes[node]?.lossyNets === undefined || candidate.dependsOn.length > 0) return null;
+  const group = dependencyGroup(snapshot.packages, candidate);
   const lossy = group
     .filter((member) => mayMoveOnSuspicion(member, group))
-    .flatMap((member) => lossyNetsOf(picture, member, node).filter(({ isLossy }) => isLossy));
-  if (lossy.length === 0 || !canMoveAutomatically(inputs) || groupHasManualStartPackage(picture, orders, candidate))
+    .flatMap((member) => lossyNetsOf(snapshot, member, node).filter(({ isLossy }) => isLossy));
+  if (lossy.length === 0 || !canMoveAutomatically(inputs) || groupHasManualStartPackage(snapshot, orders, candidate))
     return null;
   const cleaner = allowed.filter(
     (other) =>
       lossy.every((net) => net.cleaner.includes(other)) &&
-      whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, other, false) === null,
+      whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, other, false) === null,
   );
-  const { node: to } = chooseBestNode(picture, orders, placements, candidate, cleaner);
+  const { node: to } = chooseBestNode(snapshot, orders, placements, candidate, cleaner);
   const why = [`${node} loses frames on network ${lossy[0]!.net}, and ${to} does not`];
   return to === null ? null : { to: 'node', node: to, cause: 'lossy-link', why };
 }

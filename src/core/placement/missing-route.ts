@@ -14,13 +14,13 @@ const RESTORE_WAIT_MS: Ms = 5000;
 
 /** Returns null unless the package, or one that depends on it, is cut off on `node` and another node is better off. */
 export function moveIfRouteIsMissing(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate, allowed } = inputs;
-  if (picture.nodes[node]?.missingRoutes === undefined || candidate.dependsOn.length > 0) return null;
-  const group = dependencyGroup(picture.packages, candidate).filter(
-    (member) => member === candidate || shouldRunAutomatically(picture, orders, member),
+  const { snapshot, orders, placements, candidate, allowed } = inputs;
+  if (snapshot.nodes[node]?.missingRoutes === undefined || candidate.dependsOn.length > 0) return null;
+  const group = dependencyGroup(snapshot.packages, candidate).filter(
+    (member) => member === candidate || shouldRunAutomatically(snapshot, orders, member),
   );
   const missingOn = (other: string): NamedMissingRoute[] =>
-    group.flatMap((member) => missingRoutesOf(picture, member, other));
+    group.flatMap((member) => missingRoutesOf(snapshot, member, other));
   const missing = missingOn(node);
   const lost = missing.find(({ isCutOff }) => isCutOff);
   if (lost === undefined) return null;
@@ -29,9 +29,9 @@ export function moveIfRouteIsMissing(inputs: PackagePlacementInputs, node: strin
   const better = allowed.filter(
     (other) =>
       missingOn(other).every((route) => route.family !== lost.family && isAlsoMissingHere(route)) &&
-      whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, other, false) === null,
+      whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, other, false) === null,
   );
-  if (better.length === 0 || !picture.lasts(`no-route ${candidate.name}@${node}`, RESTORE_WAIT_MS)) return null;
+  if (better.length === 0 || !snapshot.lasts(`no-route ${candidate.name}@${node}`, RESTORE_WAIT_MS)) return null;
   const why = [describeMissingRoute(lost, node)];
   const verdict = decidePackageMoveOffNode({ ...inputs, allowed: better }, node, 'net-down', why);
   return verdict.to === 'node' && verdict.node !== node ? verdict : null;

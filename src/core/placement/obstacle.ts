@@ -21,7 +21,7 @@ export function withObstacles(cluster: Cluster, snapshot: ClusterSnapshot, statu
     Number(isStopped === true || (!enabled && state === 'halted'));
   const found = new Map<string, PackageObstacle>();
   let examined = 0;
-  for (const status of statuses.filter(isInTrouble).sort((a, b) => isIdle(a) - isIdle(b))) {
+  for (const status of statuses.filter(isImpaired).sort((a, b) => isIdle(a) - isIdle(b))) {
     if (examined >= PACKAGES_EXAMINED_MAX) break;
     const pkg = findPackage(snapshot, status.name)!;
     const packages = packagesThatMatter(snapshot, pkg);
@@ -36,7 +36,7 @@ export function withObstacles(cluster: Cluster, snapshot: ClusterSnapshot, statu
 
 const isFault = ({ isPreference }: { isPreference?: true }): boolean => !isPreference;
 
-function isInTrouble(status: PackageStatus): boolean {
+function isImpaired(status: PackageStatus): boolean {
   const { state, node, netsDown, checks, priorities, reachability } = status;
   if (state !== 'running' || node === null || netsDown !== undefined) return true;
   if (reachability?.state === 'unreachable' || reachability?.state === 'partial') return true;

@@ -171,7 +171,7 @@ function evaluate(context: PlacementStageContext, timers: ConditionDurationTrack
   // No package can start while the cluster state belongs to another configuration file, so reset the timers that would
   // report a start as overdue.
   if (document?.digest !== context.env.cluster.digest) return void (state.since = {});
-  const snapshot = coordinated?.picture ?? buildClusterSnapshot(context, document, timers);
+  const snapshot = coordinated?.snapshot ?? buildClusterSnapshot(context, document, timers);
   trackPackageChanges(context, snapshot);
   repeatOrEndMoveWarnings(context, snapshot);
   // Every node counts down the locks, for its status output and in case it becomes coordinator.

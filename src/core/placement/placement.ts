@@ -78,7 +78,7 @@ export function decidePlacements(
   const yields = group.requiredEvictions(snapshot, orders);
   for (const candidate of group.inDependencyOrder(snapshot.packages)) {
     const { name } = candidate;
-    const verdict = decideForPackage({ picture: snapshot, orders, placements, candidate, yields }, verdicts);
+    const verdict = decideForPackage({ snapshot, orders, placements, candidate, yields }, verdicts);
     verdicts[name] = verdict;
     const next = held?.has(name) ? null : nextPlacement(snapshot, placements, candidate, verdict);
     if (next !== null) change[name] = next;
@@ -112,7 +112,7 @@ function decideForPackage(
   input: Omit<PackagePlacementInputs, 'allowed'>,
   verdicts: Record<string, PlacementVerdict>,
 ): PlacementVerdict {
-  const { picture, orders, placements, candidate } = input;
+  const { snapshot, orders, placements, candidate } = input;
   const { name } = candidate;
   if (isPlacementFrozen(orders)) return { to: 'as-is', cause: 'kept', why: ['the cluster is in maintenance mode'] };
   if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: ['an operator stopped the cluster'] };
@@ -120,21 +120,21 @@ function decideForPackage(
     return { to: 'rest', cause: 'package-halted', why: ['an operator stopped the package'] };
   const key = `package ${name}` as const;
   if (orders.locks?.[key]?.isDown) return { to: 'rest', cause: 'locked', why: [describeLock(orders, key)!] };
-  const unclean = describeIncompletePackageStop(picture, name);
+  const unclean = describeIncompletePackageStop(snapshot, name);
   if (unclean !== null) return { to: 'rest', cause: 'unclean', why: [unclean] };
-  if (mustDisableFailedPackage(picture, name))
-    return { to: 'rest', cause: 'program-failed', why: [disabledPackageText(picture, name)] };
-  const bound = boundTo(picture, placements, verdicts, candidate);
+  if (mustDisableFailedPackage(snapshot, name))
+    return { to: 'rest', cause: 'program-failed', why: [disabledPackageText(snapshot, name)] };
+  const bound = boundTo(snapshot, placements, verdicts, candidate);
   if (bound !== null && bound.node === null) return { to: 'rest', cause: 'depends-on', why: [bound.why] };
   const allowed = bound === null ? candidate.nodes : candidate.nodes.filter((node) => node === bound.node);
   const inputs: PackagePlacementInputs = { ...input, allowed };
-  const requestedNode = picture.memory.requestedNodes[name];
+  const requestedNode = snapshot.memory.requestedNodes[name];
   if (requestedNode !== undefined && allowed.includes(requestedNode)) {
     const isThere =
       placements[name]?.node === requestedNode &&
       !isNodeOutOfService(orders, requestedNode) &&
-      whyPackageWillNotRun(picture, name, requestedNode) === null;
-    const view = snapshotForRequestedMove(picture, name);
+      whyPackageWillNotRun(snapshot, name, requestedNode) === null;
+    const view = snapshotForRequestedMove(snapshot, name);
     if (isThere || whyPackageCannotRunOnNode(view, orders, placements, candidate, requestedNode, true) === null)
       return { to: 'node', node: requestedNode, cause: 'operator', why: ['an operator requested this node'] };
   }
@@ -170,20 +170,20 @@ function boundTo(
 }
 
 function decideUnplaced(inputs: PackagePlacementInputs): PlacementVerdict {
-  const { picture, orders, placements, candidate, allowed } = inputs;
+  const { snapshot, orders, placements, candidate, allowed } = inputs;
   if (!isPackageEnabled(inputs)) return { to: 'as-is', cause: 'disabled', why: ['the package is disabled'] };
   const nodes = canMoveAutomatically(inputs) ? allowed : allowed.filter((node) => node === candidate.nodes[0]);
-  const { node, why } = chooseAnyUsableNode(picture, orders, placements, candidate, nodes);
+  const { node, why } = chooseAnyUsableNode(snapshot, orders, placements, candidate, nodes);
   if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : [whyNowhere(inputs)] };
   // At power-up the nodes appear one after another, so wait briefly for a more preferred node.
   const { nodePriorities, checks = [] } = candidate;
-  const isChecking = (it: string): boolean => awaitsRequiredCheck(picture, candidate, it);
+  const isChecking = (it: string): boolean => awaitsRequiredCheck(snapshot, candidate, it);
   const better = nodePriorities
-    ? nodes.filter((it) => mayTurnOutBetter(picture, candidate, it, node))
-    : nodes.slice(0, nodes.indexOf(node)).filter((it) => isUnknown(picture, candidate, it) || isChecking(it));
+    ? nodes.filter((it) => mayTurnOutBetter(snapshot, candidate, it, node))
+    : nodes.slice(0, nodes.indexOf(node)).filter((it) => isUnknown(snapshot, candidate, it) || isChecking(it));
   const firstResultsMs =
     nodePriorities || better.some(isChecking) ? Math.max(0, ...checks.map(({ timeoutMs }) => timeoutMs)) : 0;
-  if (better.length > 0 && !picture.lasts(`unknown ${candidate.name}`, 2 * picture.nodeTimeoutMs + firstResultsMs))
+  if (better.length > 0 && !snapshot.lasts(`unknown ${candidate.name}`, 2 * snapshot.nodeTimeoutMs + firstResultsMs))
     return {
       to: 'as-is',
       cause: 'never-placed',
@@ -219,9 +219,9 @@ function mayTurnOutBetter(snapshot: ClusterSnapshot, candidate: Package, node: s
 }
 
 function decidePlaced(inputs: PackagePlacementInputs, node: string): PlacementVerdict {
-  const { picture, orders, placements, candidate, allowed } = inputs;
+  const { snapshot, orders, placements, candidate, allowed } = inputs;
   const { name } = candidate;
-  const owner = picture.nodes[node];
+  const owner = snapshot.nodes[node];
   const stay: PlacementVerdict = {
     to: 'node',
     node,
@@ -243,32 +243,32 @@ function decidePlaced(inputs: PackagePlacementInputs, node: string): PlacementVe
   if (owner.leaving) return leaveOrStop(inputs, node, 'node-leaving', [`batond on ${node} is stopping`]);
   if (owner.health === 'left')
     return decidePackageMoveOffNode(inputs, node, 'node-left', [nodeHealthText(node, 'left')]);
-  if (owner.health === 'lost' || mayFailOverEarly(picture, node))
+  if (owner.health === 'lost' || mayFailOverEarly(snapshot, node))
     return decidePackageMoveOffNode(inputs, node, 'node-lost', [nodeHealthText(node, 'lost')]);
   if (owner.health === 'unheard')
     return decidePackageMoveOffNode(inputs, node, 'node-lost', [nodeHealthText(node, 'unheard')]);
-  const unable = whyNodeIsUnavailable(picture, node);
+  const unable = whyNodeIsUnavailable(snapshot, node);
   if (unable !== null) return leaveOrStop(inputs, node, owner.stores ? 'no-answer' : 'cannot-store', [unable]);
-  const unprepared = unpreparedText(picture, name, node);
+  const unprepared = unpreparedText(snapshot, name, node);
   if (unprepared !== null) return decidePackageMoveOffNode(inputs, node, 'no-answer', [unprepared]);
-  if (failureInCurrentPlacement(picture, name) === 'here')
+  if (failureInCurrentPlacement(snapshot, name) === 'here')
     return decidePackageMoveOffNode(inputs, node, 'program-failed', [bannedNodeText(name, node)]);
-  if (!isPackageEnabled(inputs) && isDisabledByFailure(picture, name))
-    return { to: 'rest', cause: 'disabled', why: [disabledPackageText(picture, name)] };
+  if (!isPackageEnabled(inputs) && isDisabledByFailure(snapshot, name))
+    return { to: 'rest', cause: 'disabled', why: [disabledPackageText(snapshot, name)] };
   // A node starts a package only once it passes the required checks, so a package that waits for them has not failed to start.
-  const unmet = unmetRequiredCheck(picture, candidate, node);
-  if (unmet !== null && (placements[name]!.state === 'halt' || didNotStart(picture, name, node)))
+  const unmet = unmetRequiredCheck(snapshot, candidate, node);
+  if (unmet !== null && (placements[name]!.state === 'halt' || didNotStart(snapshot, name, node)))
     return leaveFailing(inputs, node, unmet);
-  if (didNotStart(picture, name, node))
+  if (didNotStart(snapshot, name, node))
     return decidePackageMoveOffNode(inputs, node, 'not-started', [`the package did not start on ${node}`]);
-  const down = packageNetsDownOrUnknown(picture, candidate, node, false);
+  const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
   if (down.length > 0) {
-    if (!picture.lasts(`net-down ${name}@${node}`, picture.netDownMs)) return stay;
+    if (!snapshot.lasts(`net-down ${name}@${node}`, snapshot.netDownMs)) return stay;
     return leaveOrStop(inputs, node, 'net-down', [`network ${down.join(', ')} is down on ${node}`]);
   }
   const locked = placements[name]!.state === 'run' ? applicableLock(inputs, node) : null;
   if (locked !== null) return { ...stay, cause: 'locked', why: [locked] };
-  const failing = describeCheckFailure(picture, candidate, node);
+  const failing = describeCheckFailure(snapshot, candidate, node);
   if (failing !== null) return leaveFailing(inputs, node, failing);
   const together =
     moveIfDependentLacksNetwork(inputs, node) ??
@@ -283,8 +283,8 @@ function decidePlaced(inputs: PackagePlacementInputs, node: string): PlacementVe
   const closed = describeLock(orders, `node ${node}`);
   if (closed !== null) return decidePackageMoveOffNode(inputs, node, 'locked', [closed]);
   const taken =
-    conflictWithOtherPackages(picture, placements, candidate, node) ??
-    whyStorageBlocksPackageStart(picture, candidate, node);
+    conflictWithOtherPackages(snapshot, placements, candidate, node) ??
+    whyStorageBlocksPackageStart(snapshot, candidate, node);
   if (taken !== null) return decidePackageMoveOffNode(inputs, node, 'gives-way', [taken]);
   return moveIfBlockingOtherPackage(inputs, node) ?? moveToPreferredNode(inputs, node, stay);
 }
@@ -299,12 +299,12 @@ function leaveOrStop(
   cause: PlacementVerdictCause,
   why: string[],
 ): PlacementVerdict {
-  const { picture, candidate } = inputs;
+  const { snapshot, candidate } = inputs;
   const verdict = decidePackageMoveOffNode(inputs, node, cause, why);
   const stays = verdict.to === 'as-is' || (verdict.to === 'node' && verdict.node === node);
-  if (!stays || describeCheckFailure(picture, candidate, node) === null || applicableLock(inputs, node) !== null)
+  if (!stays || describeCheckFailure(snapshot, candidate, node) === null || applicableLock(inputs, node) !== null)
     return verdict;
-  const unmet = unmetRequiredCheck(picture, candidate, node);
+  const unmet = unmetRequiredCheck(snapshot, candidate, node);
   return unmet === null ? verdict : leaveFailing(inputs, node, unmet);
 }
 
@@ -312,10 +312,10 @@ function leaveOrStop(
  * Describes the lock on the package, on a package that would have to move with it, or on its node. Returns null if
  * there is none.
  */
-function applicableLock({ picture, orders, candidate }: PackagePlacementInputs, node: string): string | null {
+function applicableLock({ snapshot, orders, candidate }: PackagePlacementInputs, node: string): string | null {
   if (orders.locks === undefined) return null;
   const ofGroup = group
-    .dependencyGroup(picture.packages, candidate)
+    .dependencyGroup(snapshot.packages, candidate)
     .flatMap(({ name }) => describeLock(orders, `package ${name}`) ?? []);
   return ofGroup[0] ?? describeLock(orders, `node ${node}`);
 }
@@ -355,10 +355,10 @@ function unpreparedText(snapshot: ClusterSnapshot, name: string, node: string): 
  * their checks.
  */
 function leaveFailing(inputs: PackagePlacementInputs, node: string, failing: string): PlacementVerdict {
-  const { picture, candidate } = inputs;
+  const { snapshot, candidate } = inputs;
   const verdict = decidePackageMoveOffNode(inputs, node, 'check-failed', [failing]);
   const patienceMs = Math.max(...candidate.checks!.map(({ everyMs, timeoutMs }) => everyMs + timeoutMs));
-  const isAlarming = picture.lasts(`check-failed ${candidate.name}@${node}`, patienceMs + picture.netDownMs);
+  const isAlarming = snapshot.lasts(`check-failed ${candidate.name}@${node}`, patienceMs + snapshot.netDownMs);
   if (verdict.alarm !== 'check-failed-nowhere-to-go' || isAlarming) return verdict;
   delete verdict.alarm;
   return verdict;
@@ -369,11 +369,11 @@ function leaveFailing(inputs: PackagePlacementInputs, node: string, failing: str
  * cluster-wide problem neither begins nor ends on all nodes at the same moment.
  */
 function leaveUnstableLease(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, candidate, allowed } = inputs;
+  const { snapshot, candidate, allowed } = inputs;
   const isBetter = (other: string): boolean =>
-    picture.nodes[other]?.health === 'alive' && picture.nodes[other].keepsLease;
-  if (picture.nodes[node]!.keepsLease || !allowed.some(isBetter)) return null;
-  if (!picture.lasts(`loses-lease ${candidate.name}@${node}`, picture.netDownMs)) return null;
+    snapshot.nodes[other]?.health === 'alive' && snapshot.nodes[other].keepsLease;
+  if (snapshot.nodes[node]!.keepsLease || !allowed.some(isBetter)) return null;
+  if (!snapshot.lasts(`loses-lease ${candidate.name}@${node}`, snapshot.netDownMs)) return null;
   const verdict = decidePackageMoveOffNode(inputs, node, 'loses-lease', [`${node} keeps losing its lease`]);
   return verdict.alarm !== undefined || (verdict.to === 'node' && verdict.node !== node) ? verdict : null;
 }
@@ -396,10 +396,10 @@ function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boo
     const isAwaited = source?.health === 'alive' && source.jobs[name]?.state === 'running';
     if (!isAwaited || snapshot.nodes[node]?.jobs[name]?.state !== 'starting') return false;
   }
-  const giver = snapshot.sourceNodes[name];
+  const sourceNode = snapshot.sourceNodes[name];
   // The start is not overdue if the package's old node cannot store the move. The package then waits for that node's
   // lease to end (rule C6b), which takes long after a restart with a grace period.
-  if (giver && snapshot.nodes[giver]?.stores === false) return false;
+  if (sourceNode && snapshot.nodes[sourceNode]?.stores === false) return false;
   // Allow more time while a program is starting or stopping, because it has its own timeout.
   if (snapshot.nodes[node]?.jobs[name]?.isBusy) {
     const candidate = findPackage(snapshot, name)!;

@@ -8,7 +8,7 @@ import { decidePackageMoveOffNode } from './leaving.js';
 import type { ClusterSnapshot } from './state.js';
 import type { PackagePlacementInputs, PlacementVerdict } from './verdict.js';
 
-/** The time that the repeated announcements get to cure a failure. */
+/** The time that the repeated announcements get to end a failure. */
 const ANNOUNCEMENT_WAIT_MS: Ms = 2000;
 /** The time that routers get to converge, where a route or a provider leads clients to the package. */
 const CONVERGENCE_WAIT_MS: Ms = 8000;
@@ -70,28 +70,28 @@ export function mayMoveOnSuspicion({ reachability }: Package, group: readonly Pa
 
 /** Returns null unless the package, or one that depends on it, is unreachable on `node` and should move now. */
 export function moveIfUnreachable(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, placements, candidate } = inputs;
+  const { snapshot, placements, candidate } = inputs;
   if (candidate.dependsOn.length > 0) return null;
-  const group = dependencyGroup(picture.packages, candidate);
+  const group = dependencyGroup(snapshot.packages, candidate);
   // The probes end when the package stops, so a move that has begun continues for its recorded reason.
   if (placements[candidate.name]?.state === 'halt') {
-    const reasons = placementReasons(picture.document, candidate.name);
+    const reasons = placementReasons(snapshot.document, candidate.name);
     if (reasons[0]?.cause === 'moved-back') return moveBack(inputs, reasons.at(-1)?.from, reasons[0].text);
     if (reasons[0]?.cause === 'probe-failed') return failOver(inputs, node, reasons[0].text);
   }
   for (const member of group) {
-    const failed = failedPlannedMove(picture, member);
+    const failed = failedPlannedMove(snapshot, member);
     const back = failed && moveBack(inputs, failed.from, failed.why);
     if (back?.to === 'node' && back.node !== node) return back;
-    const why = lastingFailure(picture, member, node);
+    const why = lastingFailure(snapshot, member, node);
     if (why !== null && mayMoveOnSuspicion(member, group)) return failOver(inputs, node, why);
   }
   return null;
 }
 
 function moveBack(inputs: PackagePlacementInputs, to: string | undefined, why: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate } = inputs;
-  if (to === undefined || whyPackageCannotRunOnNode(picture, orders, placements, candidate, to, true) !== null)
+  const { snapshot, orders, placements, candidate } = inputs;
+  if (to === undefined || whyPackageCannotRunOnNode(snapshot, orders, placements, candidate, to, true) !== null)
     return null;
   return { to: 'node', node: to, cause: 'moved-back', why: [why] };
 }
@@ -99,7 +99,7 @@ function moveBack(inputs: PackagePlacementInputs, to: string | undefined, why: s
 function failOver(inputs: PackagePlacementInputs, node: string, why: string): PlacementVerdict | null {
   const verdict = decidePackageMoveOffNode(inputs, node, 'probe-failed', [why]);
   if (verdict.to !== 'node' || verdict.node === node) return null;
-  const { picture, orders, placements, candidate } = inputs;
-  const blocker = whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, verdict.node, true);
+  const { snapshot, orders, placements, candidate } = inputs;
+  const blocker = whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, verdict.node, true);
   return blocker === null ? verdict : null;
 }

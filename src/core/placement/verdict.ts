@@ -74,7 +74,7 @@ export function isOperatorCause(cause: PlacementVerdictCause): boolean {
 }
 
 export interface PackagePlacementInputs {
-  picture: ClusterSnapshot;
+  snapshot: ClusterSnapshot;
   orders: OperatorOverrides;
   placements: Placements;
   candidate: Package;

@@ -22,22 +22,22 @@ const JOIN_DEPENDENTS_TIMEOUTS = 5;
  * to a node on which all can run.
  */
 export function moveIfDependentLacksNetwork(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate } = inputs;
+  const { snapshot, orders, placements, candidate } = inputs;
   const cut = group
-    .dependencyGroup(picture.packages, candidate)
+    .dependencyGroup(snapshot.packages, candidate)
     .filter(
       (it) =>
-        group.shouldRunAutomatically(picture, orders, it) &&
-        packageNetsDownOrUnknown(picture, it, node, false).length > 0,
+        group.shouldRunAutomatically(snapshot, orders, it) &&
+        packageNetsDownOrUnknown(snapshot, it, node, false).length > 0,
     );
   if (cut.length === 0 || candidate.dependsOn.length > 0 || !canMoveAutomatically(inputs)) return null;
-  if (group.groupHasManualStartPackage(picture, orders, candidate)) return null;
-  if (!picture.lasts(`net-down around ${candidate.name}@${node}`, picture.netDownMs)) return null;
+  if (group.groupHasManualStartPackage(snapshot, orders, candidate)) return null;
+  if (!snapshot.lasts(`net-down around ${candidate.name}@${node}`, snapshot.netDownMs)) return null;
   const to = candidate.nodes.find(
     (other) =>
       other !== node &&
-      cut.every((it) => hasStableNets(picture, it, other)) &&
-      group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, other) === null,
+      cut.every((it) => hasStableNets(snapshot, it, other)) &&
+      group.whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, other) === null,
   );
   const names = cut.map(({ name }) => name).join(', ');
   const why = [`a package that depends on it (${names}) has no working network on ${node}`];
@@ -46,25 +46,25 @@ export function moveIfDependentLacksNetwork(inputs: PackagePlacementInputs, node
 
 /** Moves or stops a healthy package because its placement keeps another package down. */
 export function moveIfBlockingOtherPackage(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { picture, orders, placements, candidate, yields } = inputs;
+  const { snapshot, orders, placements, candidate, yields } = inputs;
   const { name } = candidate;
   if (!canMoveAutomatically(inputs)) return null;
   const yielding = yields[name];
   if (yielding?.from === node) {
-    if (!picture.lasts(`in the way of ${yielding.for}`, MAKE_ROOM_TIMEOUTS * picture.nodeTimeoutMs)) return null;
+    if (!snapshot.lasts(`in the way of ${yielding.for}`, MAKE_ROOM_TIMEOUTS * snapshot.nodeTimeoutMs)) return null;
     const why = [`${yielding.for} needs to run on ${node}, and the two packages cannot run there together`];
     if (yielding.to === null) return { to: 'rest', cause: 'gives-way', why };
-    if (group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, yielding.to) !== null) return null;
+    if (group.whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, yielding.to) !== null) return null;
     return moveUnlessDelayed(inputs, yielding.to, 'gives-way', why);
   }
-  const members = group.dependencyGroup(picture.packages, candidate).map((member) => member.name);
+  const members = group.dependencyGroup(snapshot.packages, candidate).map((member) => member.name);
   const isHelped = Object.values(yields).some((other) => members.includes(other.for));
   if (isHelped || orders.packages[name]?.at === node) return null;
-  const to = group.nodeForWholeGroup(picture, orders, placements, candidate);
+  const to = group.nodeForWholeGroup(snapshot, orders, placements, candidate);
   // Only a running package waits before it moves. One that was stopped for another package's sake moves at once, so
   // that it does not start here briefly first.
   const isRunning = placements[name]!.state === 'run';
-  if (to === null || (isRunning && !picture.lasts(`apart ${name}`, JOIN_DEPENDENTS_TIMEOUTS * picture.nodeTimeoutMs)))
+  if (to === null || (isRunning && !snapshot.lasts(`apart ${name}`, JOIN_DEPENDENTS_TIMEOUTS * snapshot.nodeTimeoutMs)))
     return null;
   return moveUnlessDelayed(inputs, to, 'rallies', [
     `the packages that depend on it can run on ${to}, but not on ${node}`,

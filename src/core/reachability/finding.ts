@@ -6,7 +6,7 @@ import type { Probe, ProbedPackage } from './plan.js';
 import { resultOnNode } from './reports.js';
 import type { ActivePlacement, ProbeOutcome, ReachabilityContext } from './state.js';
 
-/** A failure stands for this long while the package runs nowhere, which covers the move that should cure it. */
+/** A failure stands for this long while the package runs nowhere, which covers the move that should end it. */
 const FAILURE_KEPT_MS: Ms = 10_000;
 /** After a move, the former node needs up to this long to release the addresses and become an observer. */
 const OBSERVER_WAIT_MS: Ms = 2000;

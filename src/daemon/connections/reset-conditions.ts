@@ -62,7 +62,7 @@ export function mustDestroySockets(state: NodeState, self: string, name: string)
 }
 
 /**
- * How far a takeover has come. Each phase tickles the connections anew, and only `complete` reports them.
+ * How far a takeover has come. Each phase tickles the connections again, and only `complete` reports them.
  *
  *   relayed       The old node still serves its connections, but clients on this node can no longer reach it.
  *   unconfirmed   A provider has yet to confirm an address, so the clients' answers may not arrive.

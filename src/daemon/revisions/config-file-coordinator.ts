@@ -52,7 +52,7 @@ export interface ConfigFileCoordinatorOptions {
   /** Restarts the daemon. */
   restart: () => void;
   /** Receives a write error, or null once everything has been written again. */
-  trouble: (error: Error | null) => void;
+  onError: (error: Error | null) => void;
   /** Receives a description of the files that other users can change, or null if there are none. */
   unsafeFiles: (text: string | null) => void;
   /** Receives the reason why the file on disk was not used at startup, or null once it matches again. */
@@ -329,7 +329,7 @@ export class ConfigFileCoordinator {
       () => null,
       (failure: Error) => failure,
     );
-    this.#options.trouble(error);
+    this.#options.onError(error);
     return error;
   }
 

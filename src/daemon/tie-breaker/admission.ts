@@ -29,7 +29,7 @@ export class Admission<Connection> {
   readonly #entries = new Map<Connection, Entry>();
   /** The addresses from which authentic requests have come, with the most recent last. */
   readonly #known = new Set<string>();
-  /** Known addresses have a budget of their own, which strangers cannot use up. */
+  /** Known addresses have a budget of their own, which unknown ones cannot use up. */
   readonly #budgets = { known: { bytes: BUDGET_BYTES, at: 0 }, other: { bytes: BUDGET_BYTES, at: 0 } };
 
   get connections(): Connection[] {
@@ -77,7 +77,7 @@ export class Admission<Connection> {
     if (this.#known.size > KNOWN_ADDRESSES_MAX) this.#known.delete(this.#known.values().next().value!);
   }
 
-  /** Strangers go first, then unauthenticated connections, and among equals the oldest of the address that has most. */
+  /** Unknown addresses go first, then unauthenticated connections, and among equals the oldest of the address that has most. */
   #leastValuable(): Connection {
     const counts = new Map<string, number>();
     for (const { address } of this.#entries.values()) counts.set(address, (counts.get(address) ?? 0) + 1);

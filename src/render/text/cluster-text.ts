@@ -76,8 +76,8 @@ function stateVersionText({ committed, version, voters }: MembershipStatus): str
 function arbiterState(arbiter: NonNullable<MembershipStatus['arbiter']>, paint: Colorizer): string {
   const ago = arbiter.agoMs === null ? '' : ` (last answer ${formatTimeSpan(arbiter.agoMs)} ago)`;
   const name = { baton: 'arbiter (tie-breaker)', etcd: 'arbiter', disk: 'disk arbiter' }[arbiter.kind];
-  const trouble = arbiter.trouble === undefined ? '' : `: ${arbiter.trouble}`;
-  return arbiter.reachable ? `${name} reachable${ago}` : paint.bad(`${name} unreachable${ago}${trouble}`);
+  const error = arbiter.trouble === undefined ? '' : `: ${arbiter.trouble}`;
+  return arbiter.reachable ? `${name} reachable${ago}` : paint.bad(`${name} unreachable${ago}${error}`);
 }
 
 /** Returns the state of the arbiter and its alarms, for `why`. */

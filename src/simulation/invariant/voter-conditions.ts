@@ -97,7 +97,7 @@ export class VoterConditions {
       condition.isDown = isDown;
       if (!isDown) condition.upAt = now;
       if (isDeaf) condition.deafUntil = until;
-      // The wait for a daemon's first start is no trouble, because the cluster cannot form without it.
+      // The wait for a daemon's first start is no fault, because the cluster cannot form without it.
       if (condition.upAt === -Infinity || (!isDown && !isDeaf && !effects.includes('silent'))) continue;
       if (now > condition.troubledUntil) condition.troubledFrom = now;
       condition.troubledUntil = until;

@@ -106,7 +106,7 @@ export function auditTopologyDiagramMarks({
   for (const [key, ms] of downtimes)
     if (ms > 0 && !marks.has(key))
       marks.set(key, {
-        state: 'mended',
+        state: 'repaired',
         badges: [formatDurationLabel(ms)],
         text: `a failure causes ${formatDurationLabel(ms)} of downtime`,
       });

@@ -105,10 +105,10 @@ function createFaultPeriod(number: number | null, what: string, from: Ms): Fault
 /** The mark of a part on the topology diagram. */
 export interface DiagramElementMark {
   /**
-   * `broken` means still failed at the end, `mended` repaired, `single` a single point of failure, and `noted` only
+   * `broken` means still failed at the end, `repaired` working again, `single` a single point of failure, and `noted` only
    * mentioned.
    */
-  state: 'broken' | 'mended' | 'single' | 'noted';
+  state: 'broken' | 'repaired' | 'single' | 'noted';
   /** The short labels on the diagram, such as the numbers of steps or table rows. */
   badges: string[];
   /** The full text for the tooltip. */
@@ -122,7 +122,7 @@ export function buildFaultMarks(all: readonly FaultPeriod[]): Map<string, Diagra
     for (const part of diagramElementsAffectedBy(fault)) {
       const key = diagramElementKey(part);
       const before = marks.get(key);
-      const state = to === Infinity || before?.state === 'broken' ? 'broken' : 'mended';
+      const state = to === Infinity || before?.state === 'broken' ? 'broken' : 'repaired';
       const badges = [...(before?.badges ?? []), badge];
       const description = `${number === null ? '' : `${number}: `}${what}${to === Infinity ? ', until the end' : ''}`;
       marks.set(key, { state, badges, text: before ? `${before.text}; ${description}` : description });

@@ -156,12 +156,12 @@ function marksOf(
     const part: TopologyDiagramElement = { kind: 'nic', node, nic };
     if (to.startsWith('down')) note(part, 'broken', at, `${to} from ${formatScenarioTime(at)}`);
     else if (marks.get(diagramElementKey(part))?.state === 'broken')
-      note(part, 'mended', at, `${to} at ${formatScenarioTime(at)}`);
+      note(part, 'repaired', at, `${to} at ${formatScenarioTime(at)}`);
   }
   // Skip absences at the very beginning, because a node that starts later than the first one has not failed.
   for (const { node, fromMs, toMs } of away.filter((absence) => absence.fromMs > 0)) {
     const text = `nothing recorded from ${formatScenarioTime(fromMs)} to ${formatScenarioTime(toMs)}`;
-    note({ kind: 'node', name: node }, toMs === endMs ? 'broken' : 'mended', fromMs, text);
+    note({ kind: 'node', name: node }, toMs === endMs ? 'broken' : 'repaired', fromMs, text);
   }
   return marks;
 }

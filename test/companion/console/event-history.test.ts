@@ -95,9 +95,9 @@ describe('a series of faults observed from gamma', () => {
   });
 
   test('the health banner for a fault that clients do not notice says which node serves them and what to do', () => {
-    const { summary, troubles } = computeHealthBanner(snapshots[2]!);
+    const { summary, problems } = computeHealthBanner(snapshots[2]!);
     expect(summary).toMatch(/^Clients are not affected\. web \(10\.77\.0\.100\) is being served by beta\.$/);
-    expect(troubles.filter(({ alarm }) => alarm?.code === 'node-lost')).toMatchObject([
+    expect(problems.filter(({ alarm }) => alarm?.code === 'node-lost')).toMatchObject([
       {
         severity: 'warning',
         text: expect.stringContaining('alpha') as string,

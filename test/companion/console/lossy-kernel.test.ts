@@ -60,7 +60,7 @@ describe.skipIf(lacks !== null)(`a lossy link in the kernel lab (${lacks ?? 'roo
     await lab.injectFault(parseFault('loss 10% alpha.eth0 out'));
     await waitForText(page, '.culprit', /alpha\/eth0 loses [\d.]+% of the frames that it sends/);
     await waitForText(page, '.wide .nic', /interface eth1 on alpha.*● active/s);
-    await page.locator('.wide .cable.mended').waitFor({ state: 'attached' });
+    await page.locator('.wide .cable.repaired').waitFor({ state: 'attached' });
 
     const { code, stdout } = await lab.runCommand('gamma', ['links', '--matrix']);
     expect(stdout).toMatch(/alpha\/eth0 loses [\d.]+% of the frames that it sends \(switch sw-a, port p1\)/);

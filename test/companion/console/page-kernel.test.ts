@@ -98,7 +98,7 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
       expect(page.url()).not.toContain('#');
     }
     await waitForText(ann, '#packages [data-key=web]', /httpd running.*alpha.*beta.*gamma/s);
-    expect(await bob.locator('.deed:visible').count()).toBe(0);
+    expect(await bob.locator('.admin-action:visible').count()).toBe(0);
     await ann.fill('#name', 'Ann');
     await ann.locator('#name').blur();
     // Wait so that the timeline in the screenshots is filled.

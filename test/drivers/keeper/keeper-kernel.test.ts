@@ -27,7 +27,7 @@ function connect(): void {
     asUnit: false,
     take: (input) => inputs.push(input),
     said: (_, line) => said.push(line),
-    trouble: () => {},
+    onError: () => {},
   });
   keeper.open();
 }

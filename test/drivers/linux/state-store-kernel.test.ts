@@ -87,7 +87,7 @@ describe('the durable state record', () => {
     expect(readDurableState(folder)).toMatchObject({
       durable: null,
       damaged: true,
-      trouble: expect.stringContaining('EISDIR') as string,
+      damage: expect.stringContaining('EISDIR') as string,
     });
   });
 

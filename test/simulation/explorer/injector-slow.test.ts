@@ -75,7 +75,7 @@ test('a simulated operator confirms that a powered-off node is fenced if no fenc
   const lab = new SimulatorLab({ seed: 1 });
   await lab.build(drawn.scenario);
   const striker = new FaultInjector(lab, drawn, new NodePlaceholderAssignment(lab, drawn));
-  lab.network.fences.get('pdu')!.trouble = { how: 'hang' };
+  lab.network.fences.get('pdu')!.fault = { how: 'hang' };
   for (const name of drawn.nodes) await lab.startDaemon(name);
   await lab.runUntil(8000);
   const address = drawn.addresses[0]!;

@@ -53,7 +53,7 @@ describe('the report of a scenario run', () => {
   });
 
   it('the HTML report distinguishes components that are still broken from repaired ones', () => {
-    expect(page).toMatch(/class="cable mended"/);
+    expect(page).toMatch(/class="cable repaired"/);
     expect(page).toMatch(/class="node broken node0"/);
   });
 
@@ -171,9 +171,9 @@ describe('an audit', () => {
     const marks = [...auditTopologyDiagramMarks(audit)].map(([key, { state, badges }]) => [key, state, ...badges]);
     expect(marks).toEqual([
       ['switch left', 'single', '1'],
-      ['nic alpha.eth0', 'mended', '233 ms'],
-      ['node alpha', 'mended', '960 ms'],
-      ['trunk left-right', 'mended', '12.0 ms'],
+      ['nic alpha.eth0', 'repaired', '233 ms'],
+      ['node alpha', 'repaired', '960 ms'],
+      ['trunk left-right', 'repaired', '12.0 ms'],
     ]);
   });
 

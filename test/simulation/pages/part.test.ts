@@ -56,7 +56,7 @@ describe('marks', () => {
         ],
       ),
     );
-    expect(marks.get('cable alpha.eth0')).toMatchObject({ state: 'mended', badges: ['1'] });
+    expect(marks.get('cable alpha.eth0')).toMatchObject({ state: 'repaired', badges: ['1'] });
     expect(marks.get('node beta')).toMatchObject({ state: 'broken', badges: ['3'] });
   });
 
@@ -72,12 +72,12 @@ describe('marks', () => {
 
   it('a fault that ends by itself is marked repaired at the end', () => {
     expect(buildFaultMarks(buildFaultPeriods([], [act(1, 'fault', 'restart alpha')])).get('node alpha')?.state).toBe(
-      'mended',
+      'repaired',
     );
     expect(
       buildFaultMarks(buildFaultPeriods([], [act(1, 'fault', 'flap alpha.eth0 50ms 50ms 3')])).get('cable alpha.eth0')
         ?.state,
-    ).toBe('mended');
+    ).toBe('repaired');
   });
 
   it('a fault that is active before the run starts is marked "from the start"', () => {

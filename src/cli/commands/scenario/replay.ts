@@ -73,8 +73,8 @@ export default class ScenarioReplay extends BatonCommand {
     }
     for (const line of replayVerdictText(report, paint, flags.explain)) this.log(line);
     if (flags.html !== undefined) {
-      const { renderReplayReport: pictureOfReplay } = await import('../../../simulation/pages/replay-page.js');
-      this.log(`HTML report: ${await writeHtmlPage(pictureOfReplay(report), flags.html, 'replay.html')}`);
+      const { renderReplayReport: diagramOfReplay } = await import('../../../simulation/pages/replay-page.js');
+      this.log(`HTML report: ${await writeHtmlPage(diagramOfReplay(report), flags.html, 'replay.html')}`);
     }
     if (report.violation !== undefined || report.recordings.some(({ differs }) => differs !== undefined))
       process.exitCode = EXIT.refused;

@@ -8,7 +8,7 @@ import { postJson, requestErrorText, ServerError } from './api.js';
 
 const TYPING_DELAY_MS = 300;
 
-const dialog = elementById<HTMLDialogElement>('deed');
+const dialog = elementById<HTMLDialogElement>('action-dialog');
 const confirmButton = elementById<HTMLButtonElement>('confirm');
 const FIELDS = ['by', 'to', 'reason', 'lasts'] as const;
 
@@ -19,9 +19,9 @@ let requestCounter = 0;
 let typing: number | undefined;
 
 export function openActionDialog(button: HTMLElement): void {
-  const { deed, name = '', choices = '' } = button.dataset;
-  subject = { kind: deed as AdminActionRequest['kind'], name };
-  elementById('deed-head').textContent = confirmButton.textContent = button.ariaLabel ?? '';
+  const { action, name = '', choices = '' } = button.dataset;
+  subject = { kind: action as AdminActionRequest['kind'], name };
+  elementById('action-head').textContent = confirmButton.textContent = button.ariaLabel ?? '';
   const options = choices.split(' ').flatMap((choice) => (choice === '' ? [] : new Option(choice)));
   elementById('to').replaceChildren(new Option('Let baton choose', ''), ...options);
   const isLock = subject.kind.endsWith('-lock');
@@ -49,9 +49,9 @@ function scheduleDryRun(ms: number): void {
   if (inputById('by').value.trim() === '')
     return show('Dry run', 'Enter your name first. The event log records who made each change.', 'quiet');
   show('Dry run', 'Checking …', 'quiet');
-  const deed = { ...subject, ...Object.fromEntries(FIELDS.map((id) => [id, inputById(id).value])) };
+  const request = { ...subject, ...Object.fromEntries(FIELDS.map((id) => [id, inputById(id).value])) };
   const run = async (): Promise<void> => {
-    const outcome = await postJson<ActionResult>('dry-run', deed).catch((error: unknown): ActionResult => ({
+    const outcome = await postJson<ActionResult>('dry-run', request).catch((error: unknown): ActionResult => ({
       ok: false,
       text: requestErrorText(error),
     }));
@@ -85,8 +85,8 @@ async function confirm(): Promise<void> {
 
 /** Attaches the dialog's event listeners. `onName` is called when the user enters a name in the dialog. */
 export function initActionDialog(onName: (name: string) => void): void {
-  elementById('deed-form').addEventListener('input', () => scheduleDryRun(TYPING_DELAY_MS));
-  elementById('deed-form').addEventListener('submit', (event) => event.preventDefault());
+  elementById('action-form').addEventListener('input', () => scheduleDryRun(TYPING_DELAY_MS));
+  elementById('action-form').addEventListener('submit', (event) => event.preventDefault());
   elementById('by').addEventListener('change', () => onName(inputById('by').value));
   elementById('cancel').addEventListener('click', () => dialog.close());
   confirmButton.addEventListener('click', () => void confirm());

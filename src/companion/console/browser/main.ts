@@ -70,8 +70,8 @@ const KEYS: Readonly<Record<string, () => void>> = {
 document.addEventListener('click', ({ target }) => {
   const button = (target as Element).closest('button');
   if (button === null) return;
-  const { deed, event, faults, path } = button.dataset;
-  if (deed !== undefined) openActionDialog(button);
+  const { action, event, faults, path } = button.dataset;
+  if (action !== undefined) openActionDialog(button);
   else if (event !== undefined) void showQueryResult('Event details', 'Loading …', 'cause', { id: Number(event) });
   else if (faults !== undefined) whatIf(faults);
   else if (path !== undefined) showPathChart(path);

@@ -12,20 +12,20 @@ import { timeOfDay, statusIcon, renderBackquotesAsCode } from './widgets.js';
 export interface HealthBanner extends DisplayState {
   /** Full sentences that say what clients experience now. */
   summary: string;
-  troubles: Problem[];
+  problems: Problem[];
 }
 
 export function computeHealthBanner(
   snapshot: ConsoleSnapshot,
   services: readonly ServiceState[] = consoleServiceStates(snapshot),
 ): HealthBanner {
-  const troubles = consoleProblems(snapshot);
-  const [first] = troubles;
+  const problems = consoleProblems(snapshot);
+  const [first] = problems;
   if (first === undefined) return healthyBanner(snapshot, services);
   const isServed = services.length > 0 && services.every(({ state }) => state === 'up' || state === 'stopped');
   const isHarmless = isServed && first.severity === 'warning' && first.packages === undefined;
   const summary = `${isHarmless ? 'Clients are not affected. ' : ''}${first.effect || servicesSummary(services)}`;
-  return { tone: colorForSeverity(first.severity), text: first.title, summary, troubles };
+  return { tone: colorForSeverity(first.severity), text: first.title, summary, problems };
 }
 
 function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceState[]): HealthBanner {
@@ -35,22 +35,20 @@ function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceStat
     .filter((it) => isNodeOnline(status, it) && !statusReportedBy(snapshot, it));
   if (awaited.length > 0) {
     const summary = `Waiting for details from ${awaited.join(', ')}.`;
-    return { tone: 'quiet', text: 'Contacting the other nodes', summary, troubles: [] };
+    return { tone: 'quiet', text: 'Contacting the other nodes', summary, problems: [] };
   }
   const stopped = [...services.filter(({ state }) => state === 'stopped').map(({ name }) => name), ...status.halted];
   const summary =
     stopped.length === 0
       ? 'Everything is up, and there are no alarms or locks.'
       : `There are no alarms or locks. Stopped by an operator: ${stopped.join(', ')}.`;
-  return { tone: 'good', text: 'Healthy', summary, troubles: [] };
+  return { tone: 'good', text: 'Healthy', summary, problems: [] };
 }
 
-export function healthBannerView({ tone, text, summary, troubles }: HealthBanner): Markup {
-  const [first, ...others] = troubles.map((one) => problemItem(one, summary));
-  const problems = first
-    ? markup`<div class="problems"><ul>${first}</ul>${foldedList('other problem', others)}</div>`
-    : null;
-  return markup`<div class="banner ${tone}">${statusIcon(tone)}<div><h2>${text}</h2>${summary === '' ? null : markup`<p>${summary}</p>`}</div>${problems}</div>`;
+export function healthBannerView({ tone, text, summary, problems }: HealthBanner): Markup {
+  const [first, ...others] = problems.map((one) => problemItem(one, summary));
+  const list = first ? markup`<div class="list"><ul>${first}</ul>${foldedList('other problem', others)}</div>` : null;
+  return markup`<div class="banner ${tone}">${statusIcon(tone)}<div><h2>${text}</h2>${summary === '' ? null : markup`<p>${summary}</p>`}</div>${list}</div>`;
 }
 
 function foldedList(noun: string, items: Markup[]): Markup | null {

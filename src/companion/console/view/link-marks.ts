@@ -29,9 +29,9 @@ export function linkMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): P
     .flatMap((nic) => markCables(nic, { state: 'noted', badges: [], text: 'carries the traffic' }));
   const lossy = snapshot.matrices.flatMap(({ quality, links = {} }) =>
     (quality?.faults ?? []).flatMap((fault): PartMark[] => {
-      // The diagram draws the state `mended` in amber.
+      // The diagram draws the state `repaired` in amber.
       const mark: DiagramElementMark = {
-        state: 'mended',
+        state: 'repaired',
         badges: [formatLoss(fault.lossRatio)],
         text: faultSentence(fault, links),
       };

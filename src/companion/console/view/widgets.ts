@@ -62,7 +62,7 @@ export function actionButton(
   title: string,
   choices: string[] = [],
 ): Markup {
-  return markup`<button type="button" class="deed" data-deed="${kind}" data-name="${name}" data-choices="${choices.join(' ')}" aria-label="${title}">${label}</button>`;
+  return markup`<button type="button" class="admin-action" data-action="${kind}" data-name="${name}" data-choices="${choices.join(' ')}" aria-label="${title}">${label}</button>`;
 }
 
 export function lockButton(what: 'package' | 'node' | 'link', name: string, isLocked: boolean): Markup {

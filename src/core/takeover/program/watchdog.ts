@@ -35,14 +35,14 @@ export function disarmWatchdogOnExit({ env, state, servingPermission, out }: Tak
     out.push({ kind: 'disarm-watchdog' });
 }
 
-export function handleWatchdogStatus(context: TakeoverContext, trouble: string | null): void {
-  context.state.watchdog.isArmed = trouble === null;
-  if (trouble === null) clearTakeoverAlarm(context, 'watchdog');
+export function handleWatchdogStatus(context: TakeoverContext, error: string | null): void {
+  context.state.watchdog.isArmed = error === null;
+  if (error === null) clearTakeoverAlarm(context, 'watchdog');
   else
     raiseTakeoverAlarm(
       context,
       'watchdog',
       'watchdog',
-      `the watchdog is not available, so packages with "onLeaseLoss: reboot" cannot start on this node: ${trouble}`,
+      `the watchdog is not available, so packages with "onLeaseLoss: reboot" cannot start on this node: ${error}`,
     );
 }

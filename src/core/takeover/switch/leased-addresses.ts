@@ -22,7 +22,7 @@ export function addressesOfNet({ env }: TakeoverContext, own: NodeNet): Address[
   return primaryAndStandbyNics(own).flatMap((nic) => env.host[nic]?.addresses ?? []);
 }
 
-/** Returns whether baton added the address for good, because the host lacked it. */
+/** Returns whether baton added the address permanently, because the host lacked it. */
 export function isSupplied({ protocol, validS }: Address): boolean {
   return protocol === BATON_ADDRESS_PROTOCOL && validS === undefined;
 }
