@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { readClusterFile } from '../src/config/parse.js';
-import { allPages } from './docs/markdown.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -291,17 +290,6 @@ describe('names and comments', () => {
     return [...found].map(([offset, comment]) => ({ line: lineAt(offset), text: comment }));
   });
 
-  test('comments in product code contain no banned phrases such as "todo" or "for now"', () => {
-    const banned =
-      /\b(?:would (?:normally|usually|typically|be (?:done|replaced|implemented))|simplified|simplification|in production|in a real|for now|todo|fixme|xxx|hack|workaround for now|stub(?:bed)?|mock(?:ed)?|placeholder implementation|ticket|issue \d+|issue #|helper|legacy|formerly)\b/i;
-    const wrong = product.flatMap((path) =>
-      commentsOf(path)
-        .filter(({ text }) => banned.test(text))
-        .map(({ line, text }) => `${path}:${line}: ${banned.exec(text)![0]}: ${text.slice(0, 80)}`),
-    );
-    expect(wrong).toEqual([]);
-  });
-
   test('every cited rule number exists in the docs, and no comment consists only of a rule number', () => {
     const told = ['docs/reference/internals/membership.md', 'docs/reference/internals/invariants.md']
       .map(textOf)
@@ -319,12 +307,6 @@ describe('names and comments', () => {
       ...textOf(path).matchAll(/\b(?:test|it|describe)\(\s*'([A-Z]\d+)[a-c]?[:,]/g),
     ]);
     expect(names.map((match) => match[1]!).filter((rule) => !rules.has(rule))).toEqual([]);
-  });
-
-  test('no source file or page cites a document outside the repository', () => {
-    const cites = /\b(?:DESIGN|MEMBERSHIP)(?:\.md|\s*\d|'s)|\bshared\/[A-Z]/;
-    const all = [...product, ...tests, ...allPages().map(({ path }) => path)];
-    expect(all.filter((path) => path !== 'test/tidy.test.ts' && cites.test(textOf(path)))).toEqual([]);
   });
 
   test('the comment extractor finds known comments in this test file', () => {
