@@ -86,8 +86,18 @@ export class SimulatedKeeper {
   /** Starts a program as a socket unit or an administrator would. Returns the function that ends it. */
   startStray(owner: string, { id, name, kind, timeoutMs }: PackageProgram): HealFault {
     const stray: ProgramRun = {
-      ...{ id: `stray-${id}`, package: owner, program: id, name, kind, timeoutMs, rank: -1, does: 'start' },
-      ...{ isCleanUp: false, isBegun: true, outcome: null, isGone: false },
+      id: `stray-${id}`,
+      package: owner,
+      program: id,
+      name,
+      kind,
+      timeoutMs,
+      rank: -1,
+      does: 'start',
+      isCleanUp: false,
+      isBegun: true,
+      outcome: null,
+      isGone: false,
     };
     const isStarted = [...this.#alive, ...this.runs].some((run) => run.does === 'start' && keyOf(run) === keyOf(stray));
     if (!isStarted) {

@@ -305,7 +305,10 @@ class Daemon {
     const unwritten =
       'batond cannot write the active configuration to its file (fix the cause, then run: baton apply --reload)';
     return new ConfigFileCoordinator({
-      ...{ config, runDir, stateDir, ready },
+      config,
+      runDir,
+      stateDir,
+      ready,
       keys: () => this.#keys,
       take: (input) => this.#engine.send({ ask: 'file', input }),
       follow: ({ cluster }) => {

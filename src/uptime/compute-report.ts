@@ -127,7 +127,10 @@ function packageReport(
   return {
     name,
     uptime: servedMs + outMs === 0 ? null : servedMs / (servedMs + outMs),
-    ...{ servedMs, outMs, haltedMs: total('halted'), unknownMs: total('unknown') },
+    servedMs,
+    outMs,
+    haltedMs: total('halted'),
+    unknownMs: total('unknown'),
     outages: all.flatMap((interval): Outage[] => {
       if (interval.kind !== 'out' || (lengthOf(interval) === 0 && !isWithin(interval.from, period))) return [];
       const seen = interval.sources.map(outageOf);

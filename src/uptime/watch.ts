@@ -386,7 +386,12 @@ export class PackageAvailabilityLogger {
   ): void {
     const agoMs = Math.round((this.#now - since) * 1000) / 1000;
     this.#pendingEntries.push({
-      ...{ at: this.#now, event: 'service', package: track.pkg.name, from: track.phase, to, cause },
+      at: this.#now,
+      event: 'service',
+      package: track.pkg.name,
+      from: track.phase,
+      to,
+      cause,
       ...(to === 'served' && { peer: track.server!.node }),
       evidence: { ...evidence, ...(agoMs > 0 && { agoMs }) },
     });

@@ -25,12 +25,26 @@ test.each([
 });
 
 const switched: SwitchFigures = {
-  ...{ failure: 'carrier loss', cards: 'plain', timing: 'default', runs: 3, tcpAlive: 3, failures: [] },
-  ...{ outagesMs: [10, 30, 20], minimalMs: [12, 9], backMs: [5, 5], budgetMs: 20 },
+  failure: 'carrier loss',
+  cards: 'plain',
+  timing: 'default',
+  runs: 3,
+  tcpAlive: 3,
+  failures: [],
+  outagesMs: [10, 30, 20],
+  minimalMs: [12, 9],
+  backMs: [5, 5],
+  budgetMs: 20,
 };
 const idle: IdleFigures = {
-  ...{ nics: 4, nodes: 3, timing: 'default', cpuPercent: 1.2, cpuBudgetPercent: 1.5 },
-  ...{ rssMb: 100, rssBudgetMb: 110, overS: 20 },
+  nics: 4,
+  nodes: 3,
+  timing: 'default',
+  cpuPercent: 1.2,
+  cpuBudgetPercent: 1.5,
+  rssMb: 100,
+  rssBudgetMb: 110,
+  overS: 20,
 };
 const reportOf = (change: Partial<SwitchFigures>, idleChange: Partial<IdleFigures> = {}): LocalSwitchFigures => ({
   switches: [{ ...switched, ...change }],

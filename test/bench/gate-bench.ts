@@ -154,8 +154,13 @@ function figuresOf(what: string, addresses: number, written: GateWriteSample[]):
   const took = written.map(({ tookMs }) => tookMs).sort((a, b) => a - b);
   const at = (share: number): number => took[Math.min(took.length - 1, Math.floor(share * took.length))]!;
   return {
-    ...{ what, addresses, writes: written.length, late: written.filter(({ ok }) => !ok).length },
-    ...{ medianMs: at(0.5), p99Ms: at(0.99), maxMs: at(1) },
+    what,
+    addresses,
+    writes: written.length,
+    late: written.filter(({ ok }) => !ok).length,
+    medianMs: at(0.5),
+    p99Ms: at(0.99),
+    maxMs: at(1),
   };
 }
 

@@ -91,7 +91,12 @@ async function untilQuiet(lab: NamespacesLab): Promise<void> {
 export async function measureIdle(bench: IdleCase, say: (line: string) => void): Promise<IdleFigures> {
   const { nics, nicsPerNet, nodes, timing, cpuBudgetPercent, rssBudgetMb } = bench;
   const figures: IdleFigures = {
-    ...{ nics, nodes, timing, cpuPercent: NaN, rssMb: NaN, overS: OVER_S },
+    nics,
+    nodes,
+    timing,
+    cpuPercent: NaN,
+    rssMb: NaN,
+    overS: OVER_S,
     ...(cpuBudgetPercent === undefined ? {} : { cpuBudgetPercent }),
     ...(rssBudgetMb === undefined ? {} : { rssBudgetMb }),
   };

@@ -51,8 +51,12 @@ async function takeoverFixture(part: Exclude<Part, 'local-switch'>, variant: Var
     untilWell: () => takeover.waitUntilAddressesStable(contender.lab, addresses),
     async run(look) {
       const figures = {
-        ...{ blow: part, detectionMs: timing!.nodeTimeoutMs },
-        ...{ outagesMs: [], shortestMs: [], spreadMs: [], twoHoldersMs: [] },
+        blow: part,
+        detectionMs: timing!.nodeTimeoutMs,
+        outagesMs: [],
+        shortestMs: [],
+        spreadMs: [],
+        twoHoldersMs: [],
       };
       await takeover.runFailoverOnce(contender, figures, addresses, look);
       return figures.outagesMs[0];

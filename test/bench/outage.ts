@@ -182,7 +182,15 @@ export async function measureSwitch(
 ): Promise<SwitchFigures> {
   const { failure, cards, timing, budgetMs } = bench;
   const figures: SwitchFigures = {
-    ...{ failure, cards, timing, outagesMs: [], minimalMs: [], backMs: [], tcpAlive: 0, runs: 0, failures: [] },
+    failure,
+    cards,
+    timing,
+    outagesMs: [],
+    minimalMs: [],
+    backMs: [],
+    tcpAlive: 0,
+    runs: 0,
+    failures: [],
     ...(budgetMs === undefined ? {} : { budgetMs }),
   };
   const labs: NamespacesLab[] = [];

@@ -92,8 +92,11 @@ const loadBefore = loadavg()[0]!;
 try {
   const { figures, text, missed } = await bench.run(words, (line) => console.error(line));
   const machine = {
-    ...{ kernel: release(), node: process.version, cores: availableParallelism() },
-    ...{ loadBefore, loadAfter: loadavg()[0]! },
+    kernel: release(),
+    node: process.version,
+    cores: availableParallelism(),
+    loadBefore,
+    loadAfter: loadavg()[0]!,
   };
   if (process.argv.includes('--json')) console.log(JSON.stringify({ machine, ...figures, missed }, null, 2));
   else {

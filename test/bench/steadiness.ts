@@ -68,8 +68,15 @@ export async function measureFalseFailovers(
   say: (line: string) => void,
 ): Promise<FalseFailoverFigures> {
   const figures: FalseFailoverFigures = {
-    ...{ program, timing: timing.name, idleS, stressS },
-    ...{ idleMoves: NaN, stressMoves: NaN, cpuPercent: NaN, rssMb: NaN, twoHoldersMs: NaN },
+    program,
+    timing: timing.name,
+    idleS,
+    stressS,
+    idleMoves: NaN,
+    stressMoves: NaN,
+    cpuPercent: NaN,
+    rssMb: NaN,
+    twoHoldersMs: NaN,
   };
   const contender = await startBenchCluster(program, timing, floatingAddresses(1));
   try {

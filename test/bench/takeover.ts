@@ -348,8 +348,17 @@ export async function measureTakeovers(
   const count = addresses.length;
   const detectionMs = program === 'baton' ? timing.nodeTimeoutMs : masterDownMs(timing.keepalivedS);
   const all = triggers.map((trigger): TakeoverFigures => ({
-    ...{ blow: trigger, program, timing: timing.name, detectionMs, addresses: count },
-    ...{ outagesMs: [], shortestMs: [], spreadMs: [], twoHoldersMs: [], runs: 0, failures: [] },
+    blow: trigger,
+    program,
+    timing: timing.name,
+    detectionMs,
+    addresses: count,
+    outagesMs: [],
+    shortestMs: [],
+    spreadMs: [],
+    twoHoldersMs: [],
+    runs: 0,
+    failures: [],
   }));
   const contender = await startBenchCluster(program, timing, addresses, setup);
   try {

@@ -11,13 +11,24 @@ import type { MembershipStatus, NodeStatus, PackageStatus } from '../../src/core
 import { emptyNodeStatus } from './bare-status.js';
 
 const web: PackageStatus = {
-  ...{ name: 'web', since: 12_000, node: 'alpha', epoch: '1.2', enabled: true, locked: false },
+  name: 'web',
+  since: 12_000,
+  node: 'alpha',
+  epoch: '1.2',
+  enabled: true,
+  locked: false,
   state: 'running',
   addresses: ['10.77.0.100'],
   ready: { ok: false, why: ['the cluster would have no quorum without alpha'] },
 };
 const membership: MembershipStatus = {
-  ...{ coordinator: 'alpha', term: 1, quorum: true, version: '1.2', committed: '1.2', hasVote: true, leaseLeftMs: 900 },
+  coordinator: 'alpha',
+  term: 1,
+  quorum: true,
+  version: '1.2',
+  committed: '1.2',
+  hasVote: true,
+  leaseLeftMs: 900,
   role: 'coordinator',
   voters: ['alpha', 'beta', '@arbiter'],
   fences: [],

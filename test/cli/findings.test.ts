@@ -9,7 +9,12 @@ import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/core/statu
 import { emptyNodeStatus } from './bare-status.js';
 
 const web: PackageStatus = {
-  ...{ name: 'web', since: 0, node: 'beta', epoch: '1.2', enabled: true, locked: false },
+  name: 'web',
+  since: 0,
+  node: 'beta',
+  epoch: '1.2',
+  enabled: true,
+  locked: false,
   state: 'running',
   addresses: ['10.77.0.100'],
 };

@@ -255,7 +255,12 @@ test('the status counts alarms, NICs that are not up and addresses on a standby 
 test('a package without a standby node that is ready to take over is shown as a degradation in the status', () => {
   const alone = structuredClone(daemon);
   const web: PackageStatus = {
-    ...{ name: 'web', since: 0, node: 'alpha', epoch: '1.2', enabled: true, locked: false },
+    name: 'web',
+    since: 0,
+    node: 'alpha',
+    epoch: '1.2',
+    enabled: true,
+    locked: false,
     state: 'running',
     addresses: ['10.77.0.100'],
   };

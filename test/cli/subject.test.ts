@@ -5,7 +5,11 @@ import type { JournalLine } from '../../src/client/document.js';
 import { emptyNodeStatus } from './bare-status.js';
 
 const line = (more: Partial<JournalLine>): JournalLine => ({
-  ...{ time: '2026-01-01T00:00:00.000Z', node: 'alpha', at: 0, event: 'placed', cause: 'node-lost' },
+  time: '2026-01-01T00:00:00.000Z',
+  node: 'alpha',
+  at: 0,
+  event: 'placed',
+  cause: 'node-lost',
   ...more,
 });
 

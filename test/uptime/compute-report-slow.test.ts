@@ -19,7 +19,12 @@ const stamp = (at: number, wall = at) => ({ at, node: 'alpha', time: new Date(T 
 const started = (at: number, wall = at): JournalLine => ({ ...stamp(at, wall), event: 'node-started', cause: '' });
 const alive = (at: number, wall = at): UptimeLogEntry => ({ ...stamp(at, wall), event: 'alive' });
 const service = (at: number, to: string, cause: string, more: object = {}): JournalLine => ({
-  ...{ ...stamp(at), event: 'service', package: 'web', to, cause, evidence: {} },
+  ...stamp(at),
+  event: 'service',
+  package: 'web',
+  to,
+  cause,
+  evidence: {},
   ...more,
 });
 const served = (at: number, peer: string, cause: string, more: object = {}) =>

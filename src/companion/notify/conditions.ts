@@ -121,7 +121,8 @@ export function downNicConditions(status: NodeStatus, services: ServiceState[]):
       const isOutage = isActive && services.length === 0 && networksDown(status).length > 0;
       return {
         ...condition,
-        ...{ key: `nic ${name}`, since },
+        key: `nic ${name}`,
+        since,
         text: `${condition.text}. It is the ${role} interface for network ${net}${standby}`,
         ...(isOutage && { severity: 'critical' as const }),
       };
@@ -140,7 +141,10 @@ export function downNicCondition(
     ? `If that was not intended, run \`ip link set ${nic} up\` on ${node}.`
     : `Check the cable and the switch port of ${nic}.`;
   return {
-    ...{ key: `nic ${nic} on ${node}`, isShared: false, since: status.now, node },
+    key: `nic ${nic} on ${node}`,
+    isShared: false,
+    since: status.now,
+    node,
     event: 'nic-down',
     severity: severityForPackages(services.filter((one) => one.node === node && one.cause === 'network')),
     text: `Interface ${nic} on ${node} is ${nicStateClause(state)}`,
@@ -159,7 +163,11 @@ export function failedCheckConditions(status: NodeStatus, services: ServiceState
     if (check === undefined) return [];
     const isOutage = pkg.node === node && services[i]!.cause === 'check' && !isAboutToBeOutranked(pkg);
     return {
-      ...{ key: `check ${name}`, isShared: false, since: status.now, node, package: name },
+      key: `check ${name}`,
+      isShared: false,
+      since: status.now,
+      node,
+      package: name,
       event: 'check-failed',
       severity: severityForPackages(isOutage ? [services[i]!] : []),
       text: `The health check of ${name} (${check}) is failing on ${node}`,

@@ -41,7 +41,11 @@ export function outageCondition({ packages, now }: NodeStatus, service: ServiceS
   const isShared = pkg.state !== 'running' || (cause !== 'program' && cause !== 'address' && cause !== 'route');
   const isStarting = cause === 'changing' || (cause === 'program' && !isShared);
   return {
-    ...{ key: `package-down ${name}`, event: 'package-down', severity: 'critical', isShared, since: now },
+    key: `package-down ${name}`,
+    event: 'package-down',
+    severity: 'critical',
+    isShared,
+    since: now,
     ...(node !== null && { node }),
     package: name,
     text: serviceSentence(service),
@@ -75,7 +79,12 @@ export function lastNodeOutage(
   const lost = serviceStates(status).filter(({ state }) => state !== 'stopped' && state !== 'unknown');
   if (lost.length === 0) return null;
   const condition: FaultCondition = {
-    ...{ key: LAST_NODE_KEY, event: 'package-down', severity: 'critical', isShared: false, since: at, node },
+    key: LAST_NODE_KEY,
+    event: 'package-down',
+    severity: 'critical',
+    isShared: false,
+    since: at,
+    node,
     ...(lost.length === 1 && { package: lost[0]!.name }),
     text: `batond is stopping on ${node}, and no other node can take over`,
     impact: servicesSummary(lost.map((it) => ({ ...it, state: 'down', reason: 'the last node is stopping' }))),

@@ -102,8 +102,12 @@ export function detectFailovers({ packages }: NodeStatus, placements: LastKnownP
     if (reason?.from === undefined || moveKindOf(reason.cause) !== 'failure') return [];
     return [
       {
-        ...{ key: `failover ${name}`, event: 'package-failed-over', severity: 'warning', isShared: true },
-        ...{ node: reason.from, package: name },
+        key: `failover ${name}`,
+        event: 'package-failed-over',
+        severity: 'warning',
+        isShared: true,
+        node: reason.from,
+        package: name,
         text: `${name} failed over from ${reason.from} to ${node}`,
         action: `To see the reason for the failover, run \`baton why ${name}\`.`,
       },
@@ -136,8 +140,12 @@ function peerNics(status: NodeStatus, services: ServiceState[]): Problem[] {
 function bans({ packages }: NodeStatus): Problem[] {
   return packages.flatMap(({ name, barred = [] }) =>
     barred.map((node) => ({
-      ...{ key: `ban ${name} on ${node}`, event: 'program-failed', severity: 'warning', isShared: true },
-      ...{ node, package: name },
+      key: `ban ${name} on ${node}`,
+      event: 'program-failed',
+      severity: 'warning',
+      isShared: true,
+      node,
+      package: name,
       text: `A program of ${name} failed on ${node}, so ${name} is banned from that node`,
       past: `${name} was banned from ${node}`,
       action: `Run \`baton why ${name}\` on ${node} to see the program's error. After you fix it, run \`baton package reset-failed ${name}\`.`,

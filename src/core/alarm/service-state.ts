@@ -219,7 +219,11 @@ function assessRunningPackage(status: NodeStatus, pkg: PackageStatus, alarm: Ala
   const hasAddresses = pkg.addresses.length > 0;
   const isGateBlocked = hasAddresses && status.gate === 'closed' && hasNodeAlarm(status, 'gate-refused');
   const fault = findServiceFault({
-    ...{ node, netsDown, checks, priorities, reachability },
+    node,
+    netsDown,
+    checks,
+    priorities,
+    reachability,
     provider: pkg.provider?.state,
     hasAlarm: (what) => alarm(what) !== undefined,
     local: isHere ? { isGateBlocked, cannotAnswer: hasAddresses && alarm('unsuitable') !== undefined, programs } : null,

@@ -156,9 +156,19 @@ function replace(state: HealthState, node: string, session: PeerSession, by: str
 export function newSession(): PeerSession {
   const from = { beat: 0, frame: 0 };
   return {
-    ...{ accepted: '', acceptedFrom: from, heard: 0, wordAt: NEVER },
-    ...{ claimed: '', claimedFrom: from, claimedHeard: 0, livesBeside: false },
-    ...{ retired: [], copy: null, mark: 0, markedAt: NEVER, settled: 0 },
+    accepted: '',
+    acceptedFrom: from,
+    heard: 0,
+    wordAt: NEVER,
+    claimed: '',
+    claimedFrom: from,
+    claimedHeard: 0,
+    livesBeside: false,
+    retired: [],
+    copy: null,
+    mark: 0,
+    markedAt: NEVER,
+    settled: 0,
   };
 }
 

@@ -27,7 +27,10 @@ export function buildRunDirectoryRecord({ env, state, now }: RecordContext): Run
     const waiting = unfinished === null ? null : { from: active, to: unfinished, cause: 'unfinished' };
     const plan = change ? { from: change.from, to: change.to, cause: change.cause } : waiting;
     nets[net] = {
-      ...{ carrier: active, portfolio, plan, manual },
+      carrier: active,
+      portfolio,
+      plan,
+      manual,
       ...(Object.values(residents).some((keys) => keys.length > 0) && { residents }),
       ...(Object.keys(macs).length > 0 && { macs: { ...macs } }),
       ...(refusedRoutes.length > 0 && { refusedRoutes }),
@@ -40,7 +43,11 @@ export function buildRunDirectoryRecord({ env, state, now }: RecordContext): Run
   const floating = buildSavedFloatingAddresses(env, state.former);
   const suppliedAddresses = listSuppliedAddresses(env.self, state);
   const record: SavedNicFailoverState = {
-    ...{ version: 1, cluster: env.cluster.name, node: env.self.name, nets, locks },
+    version: 1,
+    cluster: env.cluster.name,
+    node: env.self.name,
+    nets,
+    locks,
     ...(floating.addresses.length > 0 && { floating }),
     ...(suppliedAddresses.length > 0 && { suppliedAddresses }),
     ...(state.linksUp && { linksUp: { ...state.linksUp } }),

@@ -158,7 +158,15 @@ function readBody(reader: FieldReader, end: number): LinkProbe | null {
   const [series, small, large, mtu] = [reader.number(6), reader.number(4), reader.number(4), reader.number(2)];
   const flags = reader.number(1);
   const probe: LinkProbe = {
-    ...{ node, nic, toNic, incarnation, toIncarnation, series, small, large, mtu },
+    node,
+    nic,
+    toNic,
+    incarnation,
+    toIncarnation,
+    series,
+    small,
+    large,
+    mtu,
     isLarge: (flags & 1) !== 0,
     isUnsteady: (flags & 2) !== 0,
     asks: RATES[(flags >> 2) & 3] ?? 'idle',

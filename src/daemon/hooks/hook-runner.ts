@@ -115,7 +115,11 @@ export class HookRunner {
     const { package: name, state, cause, priority } = transition;
     const log = (result: 'done' | 'failed', evidence: object): void =>
       this.#log({
-        ...{ event: 'hook', package: name, ...(previous && { from: previous }), to: state, cause: result },
+        event: 'hook',
+        package: name,
+        ...(previous && { from: previous }),
+        to: state,
+        cause: result,
         evidence: { program: hook.command[0], reason: cause, ...evidence },
       });
     const environment = {

@@ -69,12 +69,18 @@ async function tryMacChange({ nic, mac, admin }: HostNic, ip: IpCommandRunner): 
 function toFinding(nic: string, net: string, kernelError: string): MacChangeSupportFinding {
   if (/not permitted|permission/i.test(kernelError))
     return {
-      ...{ nic, net, what: 'mac-untried', severity: 'warning' },
+      nic,
+      net,
+      what: 'mac-untried',
+      severity: 'warning',
       text: `baton could not test whether ${nic} can change its MAC address, which network ${net} requires: ${kernelError}`,
       fix: 'run the command as root',
     };
   return {
-    ...{ nic, net, what: 'mac-fixed', severity: 'error' },
+    nic,
+    net,
+    what: 'mac-fixed',
+    severity: 'error',
     text: `network ${net} has the setting mac: follow, but ${nic} cannot change its MAC address: ${kernelError}`,
     fix: `remove mac: follow from network ${net}, or use another interface`,
   };

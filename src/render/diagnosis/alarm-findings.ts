@@ -21,7 +21,10 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
       const key = isShared ? `${code} ${subject}` : `${status.node} ${problem}`;
       if (found.has(key)) continue;
       found.set(key, {
-        ...{ severity, effect, action, text: problem },
+        severity,
+        effect,
+        action,
+        text: problem,
         title: code === 'node-lost' ? `Node ${subject} is offline` : title,
         alarm: { code, ageMs: status.now - since, ...(!isShared && { node: status.node }) },
         topic: code === 'node-lost' ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`,

@@ -106,7 +106,8 @@ function explainLostQuorum(context: PackageContext): PackageCause {
     return { why, covers, fix: { command: 'systemctl start batond', node: names[0]! }, action };
   }
   return {
-    ...{ why, covers },
+    why,
+    covers,
     fix: { command: 'baton cluster run --force', node: self, condition: poweredOffCondition(names) },
     action: `Otherwise, check the power, the network and batond on ${names.join(' and ')}${isArbiterLost ? ', and the arbiter' : ''}. \`baton doctor\` helps to find the cause.`,
   };

@@ -57,7 +57,9 @@ export const QUALITY_CASES: Readonly<Record<string, QualityCase>> = {
   'trio-5': lossyPrimary('5% of sent frames, three nodes, no standby', TRIO, 5, 'out', 30),
   large: lossyPrimary('20% of large frames, with a standby', STANDBY, 20, 'large', 30),
   trunk: {
-    ...{ ...STANDBY, primaries: 'right', standbys: 'left' },
+    ...STANDBY,
+    primaries: 'right',
+    standbys: 'left',
     title: '20% on the trunk between the primaries and the client',
     traffic: 'out',
     inject: (site) => site.inject('loss 20% left-right'),

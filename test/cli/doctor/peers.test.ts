@@ -62,16 +62,34 @@ function findings({
     peers: [{ node: 'beta', health, since: 0 }],
     nics: [
       {
-        ...{ name: 'eth0', net: 'public', role: 'primary', health: 'up', since: 0, carrying: [], poller: true },
-        ...{ rxPackets: 1, txPackets: 1, hears: frames ? { 'beta/eth0': 20 } : {}, heardBy: {}, targets: {} },
+        name: 'eth0',
+        net: 'public',
+        role: 'primary',
+        health: 'up',
+        since: 0,
+        carrying: [],
+        poller: true,
+        rxPackets: 1,
+        txPackets: 1,
+        hears: frames ? { 'beta/eth0': 20 } : {},
+        heardBy: {},
+        targets: {},
       },
     ],
   };
   const evidence: HostFacts = {
     ...healthyEvidence,
-    ...{ cluster, self: cluster.nodes[0]!, processes, signs },
+    cluster,
+    self: cluster.nodes[0]!,
+    processes,
+    signs,
     daemon: {
-      ...{ version: '0.1.0', pid: 1, uptimeMs: 1, lateness: { p99Ms: 1, maxMs: 1 }, shadow: false, inputs: 1 },
+      version: '0.1.0',
+      pid: 1,
+      uptimeMs: 1,
+      lateness: { p99Ms: 1, maxMs: 1 },
+      shadow: false,
+      inputs: 1,
       status,
     },
   };

@@ -62,8 +62,16 @@ describe('the probe plan of baton test', () => {
 
 test('a path that passes only small packets is marked in the table and explained below it', () => {
   const tried = (more: Partial<PingTestResult>): PingTestResult => ({
-    ...{ net: 'public', nic: 'eth0', to: '10.77.0.2', kind: 'node', count: 3, largeBytes: 1500 },
-    ...{ answers: true, largeAnswers: true, received: 3, meanMs: 0.25 },
+    net: 'public',
+    nic: 'eth0',
+    to: '10.77.0.2',
+    kind: 'node',
+    count: 3,
+    largeBytes: 1500,
+    answers: true,
+    largeAnswers: true,
+    received: 3,
+    meanMs: 0.25,
     ...more,
   });
   const silent = { answers: false, largeAnswers: false, received: 0, meanMs: null };

@@ -11,7 +11,14 @@ const address = (text: string, more = {}): HostAddress => {
   return { family: ip.includes(':') ? 6 : 4, address: ip, prefixLength: Number(length), linkLocal: false, ...more };
 };
 const nic = (name: string, addresses: HostAddress[] = [], more = {}): HostNic => ({
-  ...{ nic: name, ifindex: 1, mac: '', mtu: 1500, linkType: 'ether', admin: true, carrier: true, addresses },
+  nic: name,
+  ifindex: 1,
+  mac: '',
+  mtu: 1500,
+  linkType: 'ether',
+  admin: true,
+  carrier: true,
+  addresses,
   ...more,
 });
 const OWN = address('10.77.0.1/24');

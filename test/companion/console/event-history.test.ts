@@ -144,7 +144,11 @@ describe('a series of faults observed from gamma', () => {
 
 describe('the event history', () => {
   const line = (at: number, second: number, more: Partial<JournalLine> = {}): JournalLine => ({
-    ...{ at, node: 'alpha', event: 'output', cause: 'start', time: new Date(second * 1000).toISOString() },
+    at,
+    node: 'alpha',
+    event: 'output',
+    cause: 'start',
+    time: new Date(second * 1000).toISOString(),
     ...more,
   });
 

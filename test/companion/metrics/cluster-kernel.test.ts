@@ -27,7 +27,9 @@ const PLANTED = 'planted';
 const SCRIPT = 'echo "logs in with $1 and $2"; exec sleep 600';
 
 const scenario = scenarioSchema.parse({
-  ...{ title: 'metrics', steps: [], until: '1s' },
+  title: 'metrics',
+  steps: [],
+  until: '1s',
   topology: {
     switches: ['left'],
     nodes: each(() => ({ eth0: 'left', eth1: 'left' })),

@@ -12,8 +12,14 @@ import { DASHBOARD_QUERIES, ALERT_RULES } from './samples.js';
 
 const { cluster } = readClusterFile('src/config/reference.yaml');
 const web: PackageStatus = {
-  ...{ name: 'web', state: 'running', since: 0, node: 'alpha', epoch: '1.1' },
-  ...{ enabled: true, locked: false, addresses: [] },
+  name: 'web',
+  state: 'running',
+  since: 0,
+  node: 'alpha',
+  epoch: '1.1',
+  enabled: true,
+  locked: false,
+  addresses: [],
 };
 
 function daemonWith(more: Partial<NodeStatus>): DaemonStatus {

@@ -7,7 +7,12 @@ import type { NodeStatus } from '../../../src/core/status.js';
 
 const statusWith = (quorum: boolean): NodeStatus =>
   ({
-    ...{ node: 'alpha', nics: [], nets: [], halted: [], packages: [], alarms: [] },
+    node: 'alpha',
+    nics: [],
+    nets: [],
+    halted: [],
+    packages: [],
+    alarms: [],
     peers: [{ node: 'beta', health: quorum ? 'alive' : 'lost' }],
     membership: { coordinator: quorum ? 'alpha' : null, quorum },
   }) as unknown as NodeStatus;

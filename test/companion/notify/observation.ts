@@ -15,7 +15,12 @@ export function statusOf(node: string, now: number, since: number, sight: Observ
   const others = ['alpha', 'beta', 'gamma'].filter((it) => it !== node);
   const packages = ['web', 'db'].map((name) => ({ name, state: 'running', node: 'beta', addresses: [] }));
   return {
-    ...{ node, now, nics: [], nets: [], halted: [], packages },
+    node,
+    now,
+    nics: [],
+    nets: [],
+    halted: [],
+    packages,
     peers: others.map((peer) => ({ node: peer, health: healthOf(peer), since })),
     alarms: alarms.map(([what, text]) => ({ what, text, since })),
     membership: coordinator === undefined ? null : { coordinator, quorum: coordinator !== null },

@@ -49,7 +49,10 @@ export async function deliveriesInScenario(
     outboxes: { person: emptyOutbox() },
   });
   const nodes = Object.keys(scenario.topology.nodes).map((node) => ({
-    ...{ node, read: 0, boots: 0, offlineAt: -Infinity },
+    node,
+    read: 0,
+    boots: 0,
+    offlineAt: -Infinity,
     state: emptyState(),
     notifier: null as Notifier | null,
     status: null as NodeStatus | null,

@@ -44,7 +44,10 @@ describe.skipIf(reason)(`notification receivers that use TLS ${reason}`, () => {
       response.end();
     }).listen(0, '127.0.0.1');
     smtp = new SMTPServer({
-      ...{ secure: true, key, cert, disableReverseLookup: true },
+      secure: true,
+      key,
+      cert,
+      disableReverseLookup: true,
       onAuth({ username, password }, _session, done) {
         got.push(`login ${username}`);
         done(password === 'right' ? null : new Error('wrong password'), { user: username });

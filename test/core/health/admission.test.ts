@@ -230,16 +230,14 @@ describe('invalid input has no effect (S5)', () => {
     const polled = (sequence: number, heard = alpha.state.nics['eth0']!.sequence): string[] => {
       const bytes = encodePoll(
         {
-          ...{
-            kind: 'poll',
-            asks: false,
-            poller: true,
-            node: 'beta',
-            nic: 'eth0',
-            net: 'hb0',
-            sequence,
-            round: sequence,
-          },
+          kind: 'poll',
+          asks: false,
+          poller: true,
+          node: 'beta',
+          nic: 'eth0',
+          net: 'hb0',
+          sequence,
+          round: sequence,
           incarnation: 'eeeeeeeeeeeeeeee',
           keys: { sealedWith: KEY_ID, known: [KEY_ID], settled: true },
           sessions: [{ node: 'alpha', incarnation: alpha.incarnation, heard }],

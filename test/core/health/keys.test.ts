@@ -179,7 +179,11 @@ describe('retiring the old key', () => {
     wire.run(5000);
     expect(keyEvents('alpha')).toEqual(['key-file']);
     expect(keysStatus(alpha.state)).toMatchObject({
-      ...{ file: [A, B], taken: [A, B], speaks: A, lacking: ['gamma'], unheard: [] },
+      file: [A, B],
+      taken: [A, B],
+      speaks: A,
+      lacking: ['gamma'],
+      unheard: [],
       peers: [
         { node: 'beta', takes: [A, B], sends: B, spokenTo: B },
         { node: 'gamma', takes: [A], sends: A, spokenTo: A },

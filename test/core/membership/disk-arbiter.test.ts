@@ -236,7 +236,12 @@ describe('A7: a shared disk gives at most one vote per term', () => {
 
 describe('A7: evaluating the blocks read from the disk', () => {
   const block = (part: Partial<ArbiterDiskBlock> = {}): ArbiterDiskBlock => ({
-    ...{ term: 3, role: 'candidate', beat: 0, run: RUN, writes: 7, version: { term: 2, revision: 4 } },
+    term: 3,
+    role: 'candidate',
+    beat: 0,
+    run: RUN,
+    writes: 7,
+    version: { term: 2, revision: 4 },
     ...part,
   });
   const document = { version: { term: 2, revision: 4 } } as ClusterState;

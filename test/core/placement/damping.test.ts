@@ -17,8 +17,15 @@ import {
 
 const NOW = 1_000_000;
 const PROGRAM: PackageProgram = {
-  ...{ kind: 'service', id: '1', name: 'app', commands: { start: ['/bin/app'] }, deferred: false },
-  ...{ everyMs: 1000, timeoutMs: 1000, restarts: 0, restartWindowMs: 1000 },
+  kind: 'service',
+  id: '1',
+  name: 'app',
+  commands: { start: ['/bin/app'] },
+  deferred: false,
+  everyMs: 1000,
+  timeoutMs: 1000,
+  restarts: 0,
+  restartWindowMs: 1000,
 };
 const withProgram = (more: Partial<Package> = {}): Package[] => [
   makePackage('web', { resources: [...makePackage('web').resources, PROGRAM], exclusive: false, ...more }),

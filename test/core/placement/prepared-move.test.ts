@@ -18,7 +18,9 @@ describe('C7: a prepared move needs only one change of the cluster state', () =>
     },
     {
       what: 'a package that was stopped in the middle of a move waits for its source node',
-      ...{ placements: ['web@beta halt from alpha'], requestedNodes, prepares },
+      placements: ['web@beta halt from alpha'],
+      requestedNodes,
+      prepares,
       change: [],
     },
     { what: 'nothing changes while the package is on its way to the target', prepares, ...moving, change: [] },

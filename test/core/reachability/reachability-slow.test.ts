@@ -34,7 +34,12 @@ async function start(scenario: Scenario, faultAtStart?: string) {
   await wait(10);
   const web = async (node = 'alpha') => (await lab.status(node))!.packages[0]!;
   return {
-    ...{ lab, probes, wait, inject, heal, web },
+    lab,
+    probes,
+    wait,
+    inject,
+    heal,
+    web,
     state: async (node?: string) => (await web(node)).reachability?.state,
     run: (command: string) => lab.runCommand('beta', command.split(' ')),
     moves: () =>

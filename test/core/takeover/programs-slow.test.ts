@@ -102,9 +102,15 @@ test('scripts receive the node, the reason, the previous node and the last failu
     BATON_LAST_FAILURE: 'the monitor command of a exited with code 1',
   });
   expect(start).toEqual({
-    ...{ BATON_PACKAGE: 'web', BATON_PROGRAM: 'a', BATON_ACTION: 'start', BATON_NODE: 'beta' },
-    ...{ BATON_EPOCH: (await it.web()).epoch, BATON_ADDRESSES: '10.77.0.100' },
-    ...{ BATON_REASON: 'program-failed', BATON_PREVIOUS_NODE: 'alpha', BATON_LAST_FAILURE: '' },
+    BATON_PACKAGE: 'web',
+    BATON_PROGRAM: 'a',
+    BATON_ACTION: 'start',
+    BATON_NODE: 'beta',
+    BATON_EPOCH: (await it.web()).epoch,
+    BATON_ADDRESSES: '10.77.0.100',
+    BATON_REASON: 'program-failed',
+    BATON_PREVIOUS_NODE: 'alpha',
+    BATON_LAST_FAILURE: '',
   });
 });
 

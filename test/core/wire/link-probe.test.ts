@@ -20,20 +20,29 @@ import { fakeAuthTag } from '../health/fabric.js';
 const tally = { sent: 300, lost: 15 };
 const measured = { state: 'lossy', ...tally, large: tally, total: tally, lossRatio: 0.05 } as const;
 const PROBE: LinkProbe = {
-  ...{ node: 'alpha', nic: 'eth0', toNic: 'eth1', incarnation: '0123456789abcdef', toIncarnation: 'fedcba9876543210' },
-  ...{
-    series: 1e9,
-    small: 7,
-    large: 8,
-    mtu: 9000,
-    isLarge: true,
-    asks: 'test',
-    load: { rx: 'busy', tx: 'full' },
-    isUnsteady: false,
-  },
-  ...{ time: 1234.567, echo: 89.5, heldMs: 19.25 },
+  node: 'alpha',
+  nic: 'eth0',
+  toNic: 'eth1',
+  incarnation: '0123456789abcdef',
+  toIncarnation: 'fedcba9876543210',
+
+  series: 1e9,
+  small: 7,
+  large: 8,
+  mtu: 9000,
+  isLarge: true,
+  asks: 'test',
+  load: { rx: 'busy', tx: 'full' },
+  isUnsteady: false,
+  time: 1234.567,
+  echo: 89.5,
+  heldMs: 19.25,
   report: {
-    ...{ digest: 0xfeedbeef, sends: true, receives: false, isAvoided: true, witness: { echo: tally, probe: tally } },
+    digest: 0xfeedbeef,
+    sends: true,
+    receives: false,
+    isAvoided: true,
+    witness: { echo: tally, probe: tally },
     entries: Array.from({ length: REPORT_ENTRIES_MAX }, (_, member) => ({
       member,
       measured: { ...measured, roundTripMs: 0.25, jitterMs: null },

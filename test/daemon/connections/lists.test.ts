@@ -26,7 +26,11 @@ const stored = (lists: ReceivedLists): string[] =>
     .sort();
 
 const pageOf = (keys: string[], more: Partial<ListPage> = {}): ListPage => ({
-  ...{ package: 'web', isFinal: false, index: 0, count: 1, entries: encodeEntries(keys) },
+  package: 'web',
+  isFinal: false,
+  index: 0,
+  count: 1,
+  entries: encodeEntries(keys),
   ...more,
 });
 

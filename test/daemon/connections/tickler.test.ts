@@ -7,8 +7,12 @@ import { Tickler } from '../../../src/daemon/connections/tickler.js';
 import { manyKeys } from './keys.js';
 
 const WEB: ResetPackage = {
-  ...{ name: 'web', nodes: [], burstKeys: [], hasProvider: false },
-  ...{ addresses: ['10.77.0.100'], addressKeys: new Set([addressKeyOf('10.77.0.100')]) },
+  name: 'web',
+  nodes: [],
+  burstKeys: [],
+  hasProvider: false,
+  addresses: ['10.77.0.100'],
+  addressKeys: new Set([addressKeyOf('10.77.0.100')]),
 };
 
 function setUp(keys: string[], phase: TicklePhase = 'complete', pkg = WEB) {

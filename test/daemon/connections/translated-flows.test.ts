@@ -10,10 +10,15 @@ function entry(addresses: string): TrackedFlow {
   const [source, destination, replySource, replyDestination] = addresses.split(' ');
   const isInbound = destination === 'vip';
   return {
-    ...{ key: 'key', isInbound, remoteAddress: isInbound ? source : replySource },
-    ...{ original: { source, destination }, reply: { source: replySource, destination: replyDestination } },
-    ...{ isSourceNat: source !== replyDestination, isDestinationNat: destination !== replySource },
-    ...{ tcpState: 'established', isReplied: true },
+    key: 'key',
+    isInbound,
+    remoteAddress: isInbound ? source : replySource,
+    original: { source, destination },
+    reply: { source: replySource, destination: replyDestination },
+    isSourceNat: source !== replyDestination,
+    isDestinationNat: destination !== replySource,
+    tcpState: 'established',
+    isReplied: true,
   } as TrackedFlow;
 }
 

@@ -5,7 +5,11 @@ import { logEvent, openLog } from '../../../src/daemon/logging/log.js';
 
 const TIME = '2030-01-01T00:00:00.000Z';
 const line = (event: JournalLine['event'], cause: string, more: Partial<JournalLine> = {}): JournalLine => ({
-  ...{ time: TIME, at: 1, node: 'alpha', event, cause },
+  time: TIME,
+  at: 1,
+  node: 'alpha',
+  event,
+  cause,
   ...more,
 });
 const NIC_DOWN = line('nic-health', 'carrier', { nic: 'eth1', net: 'public', from: 'up', to: 'down carrier' });

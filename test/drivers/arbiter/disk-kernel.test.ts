@@ -92,7 +92,12 @@ describe('the layout of an arbiter disk', () => {
 
   it("a node's disk record has its fields at the documented offsets, all within the first 512 bytes", () => {
     const block: ArbiterDiskBlock = {
-      ...{ term: 3, role: 'coordinator', beat: 5, run: RUN, writes: 9, version: { term: 2, revision: 7 } },
+      term: 3,
+      role: 'coordinator',
+      beat: 5,
+      run: RUN,
+      writes: 9,
+      version: { term: 2, revision: 7 },
     };
     const record = { node: 'beta', block, place: 1, length: 77, digest: sha256Digest(Buffer.from('document')) };
     const bytes = encodeRecord(ID, record, KEY);
@@ -233,7 +238,8 @@ describe.skipIf(!supportsDirectIo)(
       const { storageId: id } = initializeArbiterDisks(paths.slice(0, 1), { ...WANTED, cluster: 'bank' })[0]!;
       const before = readFileSync(paths[0]!);
       expect(reach('alpha').ask(put(id, 1))).toMatchObject({
-        ...{ outcome: 'unknown', why: 'foreign' },
+        outcome: 'unknown',
+        why: 'foreign',
         text: expect.stringContaining(
           `${paths[0]}: the disk is the arbiter of a different cluster, "bank"; `,
         ) as string,

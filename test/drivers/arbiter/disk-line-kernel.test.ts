@@ -34,7 +34,9 @@ describe.skipIf(!supportsDirectIo)("the disk arbiter's I/O process", { timeout: 
   it('the disk I/O process responds by the deadline while the disk hangs, and accepts every key used since startup, even after a restart', () => {
     keyFile(hex('01'));
     initializeArbiterDisks([join(folder, 'disk')], {
-      ...{ cluster: 'shop', nodes: ['alpha'], documentBytes: 65536 },
+      cluster: 'shop',
+      nodes: ['alpha'],
+      documentBytes: 65536,
       keys: [deriveDiskKey(Buffer.from(hex('01'), 'hex'))],
     });
     const [first, rotated, hanging, waiting, after, anew] = call('story');

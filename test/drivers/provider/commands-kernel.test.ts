@@ -44,8 +44,11 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
     (provider: string, address: string, file: string, more = {}) =>
     async (does: ProviderCommand, id: string): Promise<ProviderAnswer> => {
       const { code, stdout, stderr } = await inside(resolveShippedCommand([provider]), {
-        ...{ BATON_ACTION: does, BATON_ADDRESS: address, BATON_PROVIDER_ID: id },
-        ...{ BATON_ENVIRONMENT_FILE: `${folder}/${file}`, ...more },
+        BATON_ACTION: does,
+        BATON_ADDRESS: address,
+        BATON_PROVIDER_ID: id,
+        BATON_ENVIRONMENT_FILE: `${folder}/${file}`,
+        ...more,
       });
       return parseProviderAnswer(does, { how: 'exited', code }, stdout + stderr);
     };
@@ -53,8 +56,11 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
   /** Returns the problems that the action `check` prints. */
   const problemsOf = async (provider: string, address: string, file: string, ids: string, more = {}) => {
     const { stdout, stderr } = await inside(resolveShippedCommand([provider]), {
-      ...{ BATON_ACTION: 'check', BATON_ADDRESS: address, BATON_PROVIDER_IDS: ids },
-      ...{ BATON_ENVIRONMENT_FILE: `${folder}/${file}`, ...more },
+      BATON_ACTION: 'check',
+      BATON_ADDRESS: address,
+      BATON_PROVIDER_IDS: ids,
+      BATON_ENVIRONMENT_FILE: `${folder}/${file}`,
+      ...more,
     });
     return (stdout + stderr).split('\n').filter((line) => !['', 'holder='].includes(line));
   };
@@ -165,7 +171,9 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       const withHosts = ['sh', '-c', `mount -n --bind ${folder}/hosts /etc/hosts && exec timeout 30 "$@"`, 'sh'];
       writeFileSync(`${folder}/zones.env`, `${AWS_SETTINGS}AWS_ENDPOINT_URL=http://ec2.test:8993`, { mode: 0o600 });
       const { stdout } = await inside([...withHosts, ...resolveShippedCommand(['aws-private-ip'])], {
-        ...{ BATON_ACTION: 'holder', BATON_ADDRESS: '10.0.1.100', BATON_ENVIRONMENT_FILE: `${folder}/zones.env` },
+        BATON_ACTION: 'holder',
+        BATON_ADDRESS: '10.0.1.100',
+        BATON_ENVIRONMENT_FILE: `${folder}/zones.env`,
       });
       expect(stdout).toMatch(/^holder=eni-/);
       expect((await inside(['nft', 'list', 'table', 'ip', 'silent'], {})).stdout).toMatch(/packets [1-9]/);

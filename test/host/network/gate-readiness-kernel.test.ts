@@ -22,7 +22,10 @@ describe.skipIf(!asRoot)("the trial of the gate's rules (needs root)", () => {
     const [file, key] = [join(folder, 'cluster.yaml'), join(folder, 'key')];
     const node = (n: number): object => ({ public: { primary: 'eth0', address: `10.77.0.${n}/24` } });
     const cluster = {
-      ...{ cluster: 'shop', key, quorum: 'none', nets: { public: { heartbeat: 'public', targets: ['10.77.0.254'] } } },
+      cluster: 'shop',
+      key,
+      quorum: 'none',
+      nets: { public: { heartbeat: 'public', targets: ['10.77.0.254'] } },
       nodes: { alpha: node(1), beta: node(2) },
       packages: { web: { nodes: ['alpha', 'beta'], resources: [{ address: '10.77.0.100', net: 'public' }] } },
     };

@@ -12,7 +12,13 @@ nodes: { alpha: { public: { primary: eth0 } } }
 packages: { web: { nodes: [alpha], resources: [{ address: '${address}', net: public }] } }
 `);
   const eth0: HostNic = {
-    ...{ nic: 'eth0', ifindex: 2, mac: '02:00:00:00:00:01', mtu: 1500, linkType: 'ether', admin: true, carrier: true },
+    nic: 'eth0',
+    ifindex: 2,
+    mac: '02:00:00:00:00:01',
+    mtu: 1500,
+    linkType: 'ether',
+    admin: true,
+    carrier: true,
     addresses: [{ family: 4, address: '10.77.0.1', prefixLength: 24, linkLocal: false }],
     ...change,
   };

@@ -134,8 +134,12 @@ test('loss is rounded, but never to zero', () => {
 
 test('the history lists the worst path first, with a mark for each hour', () => {
   const hour = (ago: number, loss: number) => ({
-    ...{ at: -ago * HOUR_MS, spanMs: HOUR_MS, lossRatio: loss / 10, peakLossRatio: loss },
-    ...{ roundTripMs: 0.2, jitterMs: 0.01 },
+    at: -ago * HOUR_MS,
+    spanMs: HOUR_MS,
+    lossRatio: loss / 10,
+    peakLossRatio: loss,
+    roundTripMs: 0.2,
+    jitterMs: 0.01,
   });
   const paths = [
     { from: 'alpha/eth0', to: 'beta/eth0', points: [hour(0, 0)] },

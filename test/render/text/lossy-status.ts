@@ -26,14 +26,30 @@ export function pluggedInto(name: string, port: string): LinkDetails {
 export function daemonWithQuality(quality: LinkQualityStatus): DaemonStatus {
   const errors = { rx: 1200, tx: 0, rxCrc: 1200, rxDropped: 0, txDropped: 0 };
   const nic = (name: string, role: NicStatus['role'], link: LinkDetails): NicStatus => ({
-    ...{ name, net: 'public', role, health: 'up', since: 0, carrying: [], poller: false, link },
-    ...{ rxPackets: 0, txPackets: 0, hears: {}, heardBy: {}, targets: {} },
+    name,
+    net: 'public',
+    role,
+    health: 'up',
+    since: 0,
+    carrying: [],
+    poller: false,
+    link,
+    rxPackets: 0,
+    txPackets: 0,
+    hears: {},
+    heardBy: {},
+    targets: {},
   });
   const slow = { ...pluggedInto('sw-b', 'Gi1/0/7'), speedMbps: 100, duplex: 'half', errors } as const;
   const hearing = quality.paths.map(({ from, to }) => ({ from, to, agoMs: 777 }));
   const links = { eth0: pluggedInto('sw-a', 'Gi1/0/8'), eth1: pluggedInto('sw-b', 'Gi1/0/8') };
   return {
-    ...{ version: '1.2.3', pid: 1, uptimeMs: 0, lateness: { p99Ms: 0, maxMs: 0 }, shadow: false, inputs: 0 },
+    version: '1.2.3',
+    pid: 1,
+    uptimeMs: 0,
+    lateness: { p99Ms: 0, maxMs: 0 },
+    shadow: false,
+    inputs: 0,
     status: {
       ...emptyNodeStatus,
       nics: [

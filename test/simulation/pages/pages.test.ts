@@ -157,14 +157,28 @@ describe('an audit', () => {
     trial([{ kind: 'arbiter', name: 'etcd' }], 'arbiter-off', 0, false),
   ];
   const audit: AuditResult = {
-    ...{ cluster: HOSTILE_HTML, from: 'file', node: null, assumed: ['one switch'], cautions: ['plans form a circle'] },
+    cluster: HOSTILE_HTML,
+    from: 'file',
+    node: null,
+    assumed: ['one switch'],
+    cautions: ['plans form a circle'],
     findings: [
       {
-        ...{ kind: 'switch', name: 'left', text: 'switch left: web stays out', faults: ['switch-off left'] },
-        ...{ subjects: ['web'], cure: 'a standby on another switch' },
+        kind: 'switch',
+        name: 'left',
+        text: 'switch left: web stays out',
+        faults: ['switch-off left'],
+        subjects: ['web'],
+        cure: 'a standby on another switch',
       },
     ],
-    ...{ singles, doubles: null, tried: singles.length, trouble: [], setting, unjudged: [], down: [] },
+    singles,
+    doubles: null,
+    tried: singles.length,
+    trouble: [],
+    setting,
+    unjudged: [],
+    down: [],
   };
 
   it('the audit report numbers single points of failure and labels other faults with their outage', () => {

@@ -5,8 +5,14 @@ import type { Input, NicObservation } from '../../../src/core/input.js';
 const seen = (carrier: boolean): Input => {
   const none = { addresses: [], routes: [], neighbours: [], groups: [], settings: {}, children: [] };
   const nic: NicObservation = {
-    ...{ nic: 'eth0', ifindex: 2, mac: '02:00:00:00:00:01', mtu: 1500, linkType: 1 },
-    ...{ admin: true, carrier, ...none },
+    nic: 'eth0',
+    ifindex: 2,
+    mac: '02:00:00:00:00:01',
+    mtu: 1500,
+    linkType: 1,
+    admin: true,
+    carrier,
+    ...none,
   };
   return { kind: 'host-observed', nics: [nic], missing: [] };
 };

@@ -33,8 +33,11 @@ export async function submitMail(
   const socket = await openSocket(options.host, options.port, connectMs, signal);
   const session = new SMTPConnection({
     ...options,
-    ...{ connection: socket, name: ehloName(hostname(), socket.localAddress!) },
-    ...{ connectionTimeout: replyMs, greetingTimeout: replyMs, socketTimeout: replyMs },
+    connection: socket,
+    name: ehloName(hostname(), socket.localAddress!),
+    connectionTimeout: replyMs,
+    greetingTimeout: replyMs,
+    socketTimeout: replyMs,
   });
   const ended = new Promise<Error>((resolve) => {
     // The end is reported one turn later, so that the reply that caused it takes precedence.
@@ -98,7 +101,10 @@ function smtpOptions(mail: MailDestination) {
   const { user = unescape(url.username), password: pass = unescape(url.password) } = mail;
   const requireTLS = user !== '' && !LOOPBACK.test(host);
   return {
-    ...{ host, secure, requireTLS, opportunisticTLS: user === '' },
+    host,
+    secure,
+    requireTLS,
+    opportunisticTLS: user === '',
     port: Number(url.port || (secure ? 465 : 25)),
     tls: secure || requireTLS ? { rejectUnauthorized: true, ca: trustedAuthorities() } : { rejectUnauthorized: false },
     login: { user, pass },

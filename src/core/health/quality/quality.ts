@@ -119,7 +119,11 @@ export function retainConfiguredQuality(context: HealthContextWithoutActions): v
 export function linkQualityStatus(context: HealthContextWithoutActions, net: NetState): LinkQualityStatus {
   const { state } = context;
   const paths = buildLossMatrix(context, net).paths.map(({ from, to, total, roundTripMs, jitterMs, ...measured }) => ({
-    ...{ from, to, state: measured.state, ...total, lossRatio: measured.lossRatio },
+    from,
+    to,
+    state: measured.state,
+    ...total,
+    lossRatio: measured.lossRatio,
     ...(roundTripMs !== null && jitterMs !== null && { roundTripMs, jitterMs }),
   }));
   return { isTesting: isUnderTest(state, net.name), paths, faults: state.quality?.nets[net.name]?.faults ?? [] };

@@ -44,9 +44,22 @@ export interface PathLimits {
 
 export function newReception({ incarnation, series, small, large, mtu, time }: LinkProbe, now: Ms): Reception {
   return {
-    ...{ incarnation, series, seen: emptyReplayWindow(), small, large, mtu, time, at: now },
-    ...{ total: { sent: 0, lost: 0 }, open: null, samples: [], congestedAt: NEVER },
-    ...{ score: 0, bursts: [], lossy: null, latency: null },
+    incarnation,
+    series,
+    seen: emptyReplayWindow(),
+    small,
+    large,
+    mtu,
+    time,
+    at: now,
+    total: { sent: 0, lost: 0 },
+    open: null,
+    samples: [],
+    congestedAt: NEVER,
+    score: 0,
+    bursts: [],
+    lossy: null,
+    latency: null,
   };
 }
 
@@ -107,7 +120,11 @@ export function recordRoundTrip(
   limits: PathLimits,
 ): void {
   const latency = (path.latency ??= {
-    ...{ meanMs: roundTripMs, jitterMs: 0, lastMs: roundTripMs, leastMs: roundTripMs, slowSince: null },
+    meanMs: roundTripMs,
+    jitterMs: 0,
+    lastMs: roundTripMs,
+    leastMs: roundTripMs,
+    slowSince: null,
   });
   // Idle probes are rare, so each of them needs more weight.
   const gain = now - path.at > limits.pace.sampleMs ? 4 * GAIN : GAIN;

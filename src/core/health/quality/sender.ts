@@ -96,8 +96,15 @@ function nextProbe(
   const heard = pair.reception?.incarnation === toIncarnation ? pair.reception : null;
   pair[isLarge ? 'large' : 'small']++;
   return {
-    ...{ node: env.self.name, nic: nic.nic, toNic: partner.nic, incarnation: env.incarnation, toIncarnation },
-    ...{ series: pair.series, small: pair.small, large: pair.large, isLarge },
+    node: env.self.name,
+    nic: nic.nic,
+    toNic: partner.nic,
+    incarnation: env.incarnation,
+    toIncarnation,
+    series: pair.series,
+    small: pair.small,
+    large: pair.large,
+    isLarge,
     mtu: env.host[nic.nic]?.mtu ?? 0,
     asks: rateUntil(quality.wanted, now),
     load: loadLevels(context, nic.nic),

@@ -43,8 +43,18 @@ export function checkDeviceIsFree(
   const { package: owner, program, name, kind, rank } = start;
   const run: ProgramRun = {
     id: `${env.incarnation}-${state.nextId++}`,
-    ...{ package: owner, program, name, kind, rank, timeoutMs: WITHIN_MS, isCleanUp: false },
-    ...{ does: 'look', device: start.device!, isBegun: false, outcome: null, isGone: false },
+    package: owner,
+    program,
+    name,
+    kind,
+    rank,
+    timeoutMs: WITHIN_MS,
+    isCleanUp: false,
+    does: 'look',
+    device: start.device!,
+    isBegun: false,
+    outcome: null,
+    isGone: false,
   };
   programState.runs.push({ ...run });
   // Rule X6: never kill the processes that use the device if the package has already moved to another node (`isStale`).

@@ -40,8 +40,17 @@ export function beginClaim(context: ProviderContext, target: ProviderTarget): Cl
   const isKnown = isConfirmed(context, target);
   if (!isKnown) logProviderEvent(context, target, 'claiming');
   return {
-    ...{ package: target.package, since: now, command: isKnown ? 'holder' : 'claim', dueAt: now, run: null },
-    ...{ accepted: null, failures: 0, error: null, losses: 0, watchUntil: now + WATCH_MS, seen: null },
+    package: target.package,
+    since: now,
+    command: isKnown ? 'holder' : 'claim',
+    dueAt: now,
+    run: null,
+    accepted: null,
+    failures: 0,
+    error: null,
+    losses: 0,
+    watchUntil: now + WATCH_MS,
+    seen: null,
   };
 }
 

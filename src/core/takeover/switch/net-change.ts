@@ -150,7 +150,15 @@ export function beginNetChange(
     if (step.do === 'delete-address' && netsOfNic(context.env.self, step.nic).length > 1)
       enablePromoteSecondaries(context, step.nic, step.address);
   net.change = {
-    ...{ kind, from, to, cause, at: now, steps, residents, operator, late: false },
+    kind,
+    from,
+    to,
+    cause,
+    at: now,
+    steps,
+    residents,
+    operator,
+    late: false,
     addresses: [...new Set(addresses)],
   };
   net.missingSince = {};

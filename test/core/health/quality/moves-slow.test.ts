@@ -53,7 +53,10 @@ async function start(story: Scenario) {
       return event === 'placed' && from && to !== 'halt' ? `${cause} ${to}` : [];
     });
   return {
-    ...{ lab, wait, status, moves },
+    lab,
+    wait,
+    status,
+    moves,
     inject: (fault: string) => lab.injectFault(parseFault(fault)),
     heal: (fault: string) => lab.clearFault(parseFault(fault)),
     alarm: async (node?: string) => (await status(node)).alarms.find(({ what }) => what.endsWith('-degraded'))?.text,

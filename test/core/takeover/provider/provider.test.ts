@@ -27,7 +27,11 @@ function activeNode(count = 1, confirmed: Record<string, string> = {}, keys?: st
   const provider = initialProviderState(confirmed);
   const beta = { health: 'alive' };
   const node = {
-    ...{ job, env, beta, now: 0, hasLease: true },
+    job,
+    env,
+    beta,
+    now: 0,
+    hasLease: true,
     running: [] as Run[],
     /** Each started command, as in `claim@0`. */
     started: [] as string[],

@@ -3,8 +3,18 @@ import type { Route } from '../../../../src/core/input.js';
 import { makeTypicalKernel, TakeoverBench } from '../bench.js';
 
 const LEARNT: Route = {
-  ...{ family: 6, destination: '::/0', gateway: 'fe80::fe', metric: 1024, table: 254, protocol: 9, scope: 0, type: 1 },
-  ...{ tos: 0, nic: 'eth0', flags: 0, expiresS: 1800 },
+  family: 6,
+  destination: '::/0',
+  gateway: 'fe80::fe',
+  metric: 1024,
+  table: 254,
+  protocol: 9,
+  scope: 0,
+  type: 1,
+  tos: 0,
+  nic: 'eth0',
+  flags: 0,
+  expiresS: 1800,
 };
 
 /** Returns a bench whose kernel has learned its IPv6 default route from a router advertisement. */

@@ -5,8 +5,16 @@ import { SETTINGS_AT_BOOT, TakeoverBench } from '../bench.js';
 
 const OWN: Address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0, label: 'eth0' };
 const DEFAULT_ROUTE: Route = {
-  ...{ family: 4, destination: '0.0.0.0/0', gateway: '10.77.0.254', nic: 'eth0' },
-  ...{ table: 254, protocol: 4, scope: 0, type: 1, tos: 0, flags: 0 },
+  family: 4,
+  destination: '0.0.0.0/0',
+  gateway: '10.77.0.254',
+  nic: 'eth0',
+  table: 254,
+  protocol: 4,
+  scope: 0,
+  type: 1,
+  tos: 0,
+  flags: 0,
 };
 
 /** Simulates a boot in which eth0 has no cable at first and the host has not configured any address. */

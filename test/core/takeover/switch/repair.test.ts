@@ -258,8 +258,15 @@ describe('learning the interface configuration', () => {
       bench.kernel.apply({
         do: 'append-route',
         route: {
-          ...{ family: 4, table: 254, scope: 253, type: 1, tos: 0, nic: 'eth0', flags: 0 },
-          ...{ destination: `10.20.${i}.0/24`, protocol: 12 },
+          family: 4,
+          table: 254,
+          scope: 253,
+          type: 1,
+          tos: 0,
+          nic: 'eth0',
+          flags: 0,
+          destination: `10.20.${i}.0/24`,
+          protocol: 12,
         },
       });
     for (let i = 0; i < 100; i++) learn(i);
