@@ -40,6 +40,7 @@ import type { Errno } from './routes.js';
 import type { SerialWire } from './serial-wire.js';
 import type { SimulatedKeys } from './key-file.js';
 import type { SharedDisk } from './shared-disk.js';
+import { ENGLISH } from '../../src/render/wording/english.js';
 
 /** The time from exec to the first input, during which Node.js starts and the configuration file is read. */
 const START_MS: Ms = 300;
@@ -221,7 +222,7 @@ export class Daemon {
     keys.reloadKeys();
     const seed = random.integer();
     const begun = { cluster, file, node: host.name, incarnation, keys: keys.ids, seed };
-    const node = new Node({ ...begun, seal, cipher, version: VERSION }, driver.now());
+    const node = new Node({ ...begun, seal, cipher, wording: ENGLISH, version: VERSION }, driver.now());
     this.#options.record?.({
       recording: RECORDING_FORMAT,
       version: packageVersion(),

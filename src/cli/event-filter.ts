@@ -1,5 +1,5 @@
 /** The filters of `baton events`. */
-import { packageNamedInAlarm } from '../core/alarm/subject.js';
+import { packageNamedInAlarm } from '../render/alarm/subject.js';
 import type { JournalLine } from '../client/document.js';
 import { parseDuration } from '../config/values/duration.js';
 import type { NodeStatus } from '../core/status.js';

@@ -2,7 +2,7 @@
  * Computes what applying a configuration file would do. `baton plan` shows the result, and so does `baton apply` before
  * it starts.
  */
-import { alarmSubject } from '../core/alarm/subject.js';
+import { alarmSubject } from '../render/alarm/subject.js';
 import type { Control } from '../client/control.js';
 import { computeConfigChange, haveProgramsChanged } from '../config/change.js';
 import type { Cluster } from '../config/cluster.js';

@@ -8,6 +8,7 @@ import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
 import type { Ms, NicObservation } from './input.js';
 import type { StateVersion } from './membership/cluster-state.js';
 import type { RunningConfig } from './revision.js';
+import type { Wording } from './wording.js';
 
 /**
  * A peer's heartbeat that passed all checks: it is authentic, belongs to the current session, matches this
@@ -98,6 +99,7 @@ export interface NodeEnvironment {
   readonly keys: readonly KeyId[];
   readonly seal: HmacFunction;
   readonly cipher: Cipher;
+  readonly wording: Wording;
   /** Returns a uniform random number in [0, 1), from a seeded generator whose state is part of the node's state. */
   readonly random: () => number;
   /**

@@ -14,7 +14,7 @@
  * missed an event (after a restart or a snapshot) still makes the same decision. The state is plain data.
  */
 import type { Action } from './action.js';
-import type { ServiceFacts } from './alarm/service-fault.js';
+import type { ServiceFacts } from './service-fault.js';
 import * as change from './reconfig/change.js';
 import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
 import * as health from './health/monitor.js';
@@ -34,6 +34,7 @@ import * as takeover from './takeover/takeover.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
 import type { LocalPackageState, NodeEnvironment } from './environment.js';
 import { PART_KIND } from './wire/part.js';
+import type { Wording } from './wording.js';
 
 export interface NodeOptions {
   cluster: Cluster;
@@ -41,6 +42,7 @@ export interface NodeOptions {
   node: string;
   seal: HmacFunction;
   cipher: Cipher;
+  wording: Wording;
   /** The IDs of the cluster keys at startup. See `NodeEnvironment.keys`. */
   keys: readonly KeyId[];
   /** The ID of this daemon run: 16 hex digits, chosen at random on each start. */
@@ -93,6 +95,7 @@ export class Node {
       incarnation: options.incarnation,
       seal: options.seal,
       cipher: options.cipher,
+      wording: options.wording,
       keys: options.keys,
       random: () => nextRandom(random),
       host,

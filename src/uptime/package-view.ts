@@ -8,7 +8,7 @@ import { compareVersions, type Placement, type StateVersion } from '../core/memb
 import type { Node } from '../core/node.js';
 import type { Alarm } from '../core/status.js';
 import type { LocalPackageState } from '../core/environment.js';
-import type { ServiceFault } from '../core/alarm/service-fault.js';
+import type { ServiceFault } from '../core/service-fault.js';
 import { isLeftToOtherSoftware } from '../core/placement/other-software.js';
 import type { PackageAvailabilityPhase } from './service.js';
 

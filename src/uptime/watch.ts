@@ -4,7 +4,7 @@
  * module therefore observes the state machine after each step, without influencing it.
  */
 import type { Action } from '../core/action.js';
-import { findServiceFault, type ServiceFacts, type ServiceFault } from '../core/alarm/service-fault.js';
+import { findServiceFault, type ServiceFacts, type ServiceFault } from '../core/service-fault.js';
 import type { Package } from '../config/cluster.js';
 import { nodeOfMac } from '../core/health/monitor.js';
 import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';

@@ -1,6 +1,6 @@
 /** What an operator reads when a pair of nodes with an arbiter is broken in common ways. */
 import { expect, test } from 'vitest';
-import { describeAlarms } from '../../src/core/alarm/describe.js';
+import { describeAlarms } from '../../src/render/alarm/describe.js';
 import { arbiterText, packageDetailText } from '../../src/render/text/cluster-text.js';
 import { decisionText } from '../../src/render/text/events-text.js';
 import { noColors } from '../../src/render/text/colors.js';

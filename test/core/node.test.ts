@@ -13,6 +13,7 @@ import {
 } from '../../src/core/wire/heartbeat.js';
 import type { Input, NicObservation } from '../../src/core/input.js';
 import { Node } from '../../src/core/node.js';
+import { ENGLISH } from '../../src/render/wording/english.js';
 
 const text = `
 cluster: shop
@@ -45,6 +46,7 @@ function start(): Node {
       node: 'alpha',
       seal: createFrameHmac(new Uint8Array(32)),
       cipher: throwingCipher,
+      wording: ENGLISH,
       keys: [KEY_ID],
       incarnation: '0011223344556677',
       seed: 1,
@@ -62,7 +64,16 @@ describe('node', () => {
     expect(
       () =>
         new Node(
-          { cluster, node: 'gamma', seal, cipher: throwingCipher, keys: [KEY_ID], incarnation: '00', seed: 1 },
+          {
+            cluster,
+            node: 'gamma',
+            seal,
+            cipher: throwingCipher,
+            wording: ENGLISH,
+            keys: [KEY_ID],
+            incarnation: '00',
+            seed: 1,
+          },
           0,
         ),
     ).toThrow(/gamma is not in the configuration file/);
@@ -109,6 +120,7 @@ describe('node', () => {
         node: 'alpha',
         seal: createFrameHmac(new Uint8Array(32)),
         cipher: throwingCipher,
+        wording: ENGLISH,
         keys: [KEY_ID],
         incarnation: '0011223344556677',
         seed: 1,
@@ -140,6 +152,7 @@ describe('purity', () => {
       const secrets = {
         seal: createFrameHmac(new Uint8Array(32)),
         cipher: createCipher(new Uint8Array(32)),
+        wording: ENGLISH,
         keys: [KEY_ID],
       };
       const node = new Node({ cluster, node: 'alpha', ...secrets, incarnation: '0011223344556677', seed: 1 }, 0);

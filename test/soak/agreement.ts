@@ -1,6 +1,6 @@
 /** Compares what baton said during a soak run with what the client experienced. */
 import type { NotificationMessage } from '../../src/companion/notify/message.js';
-import type { Availability } from '../../src/core/alarm/service-state.js';
+import type { Availability } from '../../src/render/alarm/service-state.js';
 import { PROBE_EVERY_MS, seconds, SERVICES, type Outage, type Service } from './judge.js';
 
 export const SERVICE_PACKAGES: Record<Service, string> = { haproxy: 'web', redis: 'cache', postgresql: 'db' };

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { StatusDocument } from '../../src/cli/output/status-document.js';
 import { Control } from '../../src/client/control.js';
-import { serviceStates } from '../../src/core/alarm/service-state.js';
+import { serviceStates } from '../../src/render/alarm/service-state.js';
 import type { AvailabilityReport } from '../../src/uptime/report.js';
 import type { DebianMachine } from '../deb/machine.js';
 import { DebianTestSite } from '../deb/site.js';

@@ -1,7 +1,7 @@
 /** The verdict and the report of a node that sees only a part of what happens. */
 import { expect, test } from 'vitest';
 import { scenarioSchema, type Fault } from '../../drivers/scenario/scenario.js';
-import { serviceStates } from '../../src/core/alarm/service-state.js';
+import { serviceStates } from '../../src/render/alarm/service-state.js';
 import { collectPackageHistories, packageAvailabilityIntervals } from '../../src/uptime/intervals.js';
 import { NODES, WEB_ADDRESS } from '../companion/drill/network.js';
 import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';

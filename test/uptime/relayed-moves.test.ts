@@ -1,7 +1,7 @@
 /** Checks that the uptime report, drills and the status count no outage for a relayed move, unless the relay fails. */
 import { expect, test } from 'vitest';
 import { LiveFailoverDrill } from '../../src/companion/drill/drill.js';
-import { serviceStates } from '../../src/core/alarm/service-state.js';
+import { serviceStates } from '../../src/render/alarm/service-state.js';
 import { makeDrillScenario, NODES, PACKAGE_WITH_PROGRAM, WEB_ADDRESS } from '../companion/drill/network.js';
 import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
 

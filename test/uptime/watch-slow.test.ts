@@ -1,7 +1,7 @@
 /** Compares what each node reports about a simulated fault with what the client measured. */
 import { expect, test } from 'vitest';
 import type { Fault } from '../../drivers/scenario/scenario.js';
-import { isOutageOver, serviceStates } from '../../src/core/alarm/service-state.js';
+import { isOutageOver, serviceStates } from '../../src/render/alarm/service-state.js';
 import { packageWithProgram, makeDrillScenario, NODES } from '../companion/drill/network.js';
 import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
 

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { Control, isOnlyTieBreaker, NoDaemon, Unresponsive } from '../../client/control.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
-import { serviceStates, servicesSummary } from '../../core/alarm/service-state.js';
+import { serviceStates, servicesSummary } from '../../render/alarm/service-state.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
 import { BatonCommand, EXIT } from '../command.js';

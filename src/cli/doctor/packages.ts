@@ -1,5 +1,5 @@
 /** Reports the verdict on each package for `baton doctor`, in the same words as `baton status`. */
-import { serviceStates } from '../../core/alarm/service-state.js';
+import { serviceStates } from '../../render/alarm/service-state.js';
 import { adviceLines, diagnose } from '../../render/diagnosis/diagnose.js';
 import { unverifiedNotes } from '../../render/diagnosis/package-findings.js';
 import type { Diagnosis } from './diagnosis.js';

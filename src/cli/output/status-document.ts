@@ -1,6 +1,11 @@
 /** Builds the stable JSON output of `baton status --json`. Fields may be added, but never renamed or removed. */
-import { describeAlarm, type AlarmDescription } from '../../core/alarm/describe.js';
-import { serviceStates, type Availability, type ServiceState, type Severity } from '../../core/alarm/service-state.js';
+import { describeAlarm, type AlarmDescription } from '../../render/alarm/describe.js';
+import {
+  serviceStates,
+  type Availability,
+  type ServiceState,
+  type Severity,
+} from '../../render/alarm/service-state.js';
 import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../../client/document.js';
 import { keyRotationPhase, type KeyRotationPhase } from './keys-text.js';
 import type {

@@ -2,7 +2,7 @@
  * Polls the other nodes for the data that only they have: their alarms, programs, lease, gate (the nftables rules that
  * block virtual IPs without a lease), the addresses on their NICs, and their own events.
  */
-import { isNodeOnline } from '../../core/alarm/heard.js';
+import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { CompanionContext } from '../service.js';
 import type { NodeStatus } from '../../core/status.js';
 import { requestFromPeer, PeerRequestError, type PeerRoute } from './peer-rpc.js';

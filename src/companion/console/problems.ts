@@ -1,10 +1,10 @@
 /** Lists the problems that `baton status` shows, for all nodes, and adds what only the console observes. */
-import type { ServiceState } from '../../core/alarm/service-state.js';
+import type { ServiceState } from '../../render/alarm/service-state.js';
 import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
 import { knownNics } from '../../render/diagnosis/interface-findings.js';
 import { bestKnownServiceStates } from '../../render/diagnosis/package-findings.js';
 import { nicStateClause } from '../../render/events/states.js';
-import { isNodeOnline } from '../../core/alarm/heard.js';
+import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { NodeStatus } from '../../core/status.js';
 import { statusReportedBy, whyPeerStatusIsMissing, type ConsoleSnapshot } from './snapshot.js';
 

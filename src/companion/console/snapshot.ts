@@ -4,8 +4,8 @@
  */
 import type { NetworkConnectivity } from '../../render/text/connectivity.js';
 import type { DaemonStatus } from '../../client/document.js';
-import { isNodeOnline } from '../../core/alarm/heard.js';
-import type { Severity } from '../../core/alarm/service-state.js';
+import { isNodeOnline } from '../../render/alarm/heard.js';
+import type { Severity } from '../../render/alarm/service-state.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { InferredWiring } from '../../simulation/what-if/wiring.js';
 import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';

@@ -8,7 +8,7 @@ import { nicsBySwitch, nicsByNetwork, fullPollWindowMs } from '../../render/text
 import { locateFaults, type SuspectedFault } from '../../render/text/fault-location.js';
 import { connectivityByNetwork, type NetworkConnectivity } from '../../render/text/connectivity.js';
 import type { DaemonStatus, JournalLine } from '../../client/document.js';
-import { isNodeOnline } from '../../core/alarm/heard.js';
+import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { CompanionContext } from '../service.js';
 import { inferWiring, type ConnectivityEntry } from '../../simulation/what-if/wiring.js';
 import { nicStateClause } from '../../render/events/states.js';

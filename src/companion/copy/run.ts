@@ -3,7 +3,7 @@
  * the commands use it.
  */
 import type { Control } from '../../client/control.js';
-import { isNodeOnline } from '../../core/alarm/heard.js';
+import { isNodeOnline } from '../../render/alarm/heard.js';
 import { isPathWithin } from '../../config/rules/copy-rules.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import { checkCopyPreconditions } from '../../host/programs/copy-programs.js';

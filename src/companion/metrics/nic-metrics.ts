@@ -1,5 +1,5 @@
 /** The metrics of this node's NICs, their ping targets and its networks. */
-import { networksDown } from '../../core/alarm/service-state.js';
+import { networksDown } from '../../render/alarm/service-state.js';
 import type { NicStatus } from '../../core/status.js';
 import {
   stateSetSamples,

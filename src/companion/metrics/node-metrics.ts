@@ -1,5 +1,5 @@
 /** The metrics of the daemon itself, its peers and its role in the cluster. */
-import { describeAlarms } from '../../core/alarm/describe.js';
+import { describeAlarms } from '../../render/alarm/describe.js';
 import { problemTexts } from '../../render/diagnosis/diagnose.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { stateSetSamples, msToSeconds, type StatusMetric, type MetricSample } from './status-metric.js';

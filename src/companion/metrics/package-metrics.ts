@@ -3,7 +3,7 @@
  * programs.
  */
 import type { Cluster } from '../../config/cluster.js';
-import { failingWeightedCheck, serviceStates } from '../../core/alarm/service-state.js';
+import { failingWeightedCheck, serviceStates } from '../../render/alarm/service-state.js';
 import type { PlacementCause } from '../../core/cause.js';
 import { needsManualFencing } from '../../core/membership/exclusive.js';
 import type { PackageStatus, ProgramStatus } from '../../core/status.js';

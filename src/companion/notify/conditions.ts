@@ -2,14 +2,14 @@
  * Derives the current fault conditions as one node sees them. They come from the status rather than the event log,
  * because the status is complete after a restart, whereas an alarm that ends with its daemon leaves no entry.
  */
-import { describeAlarm } from '../../core/alarm/describe.js';
+import { describeAlarm } from '../../render/alarm/describe.js';
 import {
   failingWeightedCheck,
   hasNodeAlarm,
   networksDown,
   serviceStates,
   type ServiceState,
-} from '../../core/alarm/service-state.js';
+} from '../../render/alarm/service-state.js';
 import type { AlarmName } from '../../core/cause.js';
 import { nicStateClause } from '../../render/events/states.js';
 import type { Alarm, NodeStatus } from '../../core/status.js';

@@ -2,8 +2,8 @@
  * Selects the events that deserve a notification. Each of them is either logged on only one node, or names the node
  * that must send the notification.
  */
-import { serviceStates } from '../../core/alarm/service-state.js';
-import { packageNamedInAlarm } from '../../core/alarm/subject.js';
+import { serviceStates } from '../../render/alarm/service-state.js';
+import { packageNamedInAlarm } from '../../render/alarm/subject.js';
 import { moveKindOf } from '../../core/cause.js';
 import type { JournalLine } from '../../client/document.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';

@@ -4,10 +4,10 @@
  * node (normally the coordinator), and the others track it in case that node dies. This file has no clock and does no
  * I/O.
  */
-import { hasNodeAlarm, serviceStates } from '../../core/alarm/service-state.js';
+import { hasNodeAlarm, serviceStates } from '../../render/alarm/service-state.js';
 import { formatTimeSpan } from '../../render/text/words.js';
 import type { JournalLine } from '../../client/document.js';
-import { onlineNodeNames } from '../../core/alarm/heard.js';
+import { onlineNodeNames } from '../../render/alarm/heard.js';
 import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';

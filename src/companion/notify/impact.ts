@@ -1,5 +1,5 @@
-/** The part of a notification that says whether clients are affected. src/core/alarm decides that; this file only selects from it. */
-import { networksDown, servicesSummary, type ServiceState, type Severity } from '../../core/alarm/service-state.js';
+/** The part of a notification that says whether clients are affected. src/render/alarm decides that; this file only selects from it. */
+import { networksDown, servicesSummary, type ServiceState, type Severity } from '../../render/alarm/service-state.js';
 import type { NodeStatus } from '../../core/status.js';
 
 /** Returns full sentences about the package `name`, or about all packages if it is not given. */

@@ -1,5 +1,5 @@
 /** Builds the text of an incident's messages. */
-import { serviceStates } from '../../core/alarm/service-state.js';
+import { serviceStates } from '../../render/alarm/service-state.js';
 import { pluralize, formatTimeSpan } from '../../render/text/words.js';
 import type { Severity } from '../../config/model/notify-events.js';
 import type { NodeStatus } from '../../core/status.js';

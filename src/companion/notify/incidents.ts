@@ -4,9 +4,9 @@
  * their messages: first the reporting node (normally the coordinator), and after that the node that sent the first
  * message. This file has no clock and does no I/O.
  */
-import { catalogEntry } from '../../core/alarm/catalog.js';
-import { networksDown } from '../../core/alarm/service-state.js';
-import { onlineNodeNames, isNodeOnline } from '../../core/alarm/heard.js';
+import { catalogEntry } from '../../render/alarm/catalog.js';
+import { networksDown } from '../../render/alarm/service-state.js';
+import { onlineNodeNames, isNodeOnline } from '../../render/alarm/heard.js';
 import type { NotifyEvent, Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';

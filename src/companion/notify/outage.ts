@@ -1,5 +1,5 @@
-/** Turns the verdict on a package (src/core/alarm) into an outage to report, and decides when to report it. */
-import { catalogEntry } from '../../core/alarm/catalog.js';
+/** Turns the verdict on a package (src/render/alarm) into an outage to report, and decides when to report it. */
+import { catalogEntry } from '../../render/alarm/catalog.js';
 import {
   isOutageOver,
   serviceLabel,
@@ -7,7 +7,7 @@ import {
   serviceStates,
   servicesSummary,
   type ServiceState,
-} from '../../core/alarm/service-state.js';
+} from '../../render/alarm/service-state.js';
 import type { JournalLine } from '../../client/document.js';
 import { moveKindOf } from '../../core/cause.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';

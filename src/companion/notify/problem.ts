@@ -2,9 +2,9 @@
  * Derives the problems that make up incidents. Unlike the conditions in `conditions.ts`, they include other nodes'
  * interfaces and health checks, so that a single node can report a whole incident.
  */
-import { hasNodeAlarm, isOutageOver, serviceStates, type ServiceState } from '../../core/alarm/service-state.js';
+import { hasNodeAlarm, isOutageOver, serviceStates, type ServiceState } from '../../render/alarm/service-state.js';
 import { moveKindOf } from '../../core/cause.js';
-import { onlineNodeNames } from '../../core/alarm/heard.js';
+import { onlineNodeNames } from '../../render/alarm/heard.js';
 import { NOTIFY_EVENTS, type NotifyEvent, type Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';

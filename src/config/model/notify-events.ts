@@ -1,6 +1,6 @@
 /**
  * Lists all events that a `notify` receiver can get, by topic and with their severities. Most are named after alarms. A
- * message about a fault takes its severity from the effect on clients (src/core/alarm), and the severity listed here is
+ * message about a fault takes its severity from the effect on clients (src/render/alarm), and the severity listed here is
  * then used only for `events` filters.
  */
 

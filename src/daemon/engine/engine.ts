@@ -34,6 +34,7 @@ import { hasDatagramFormat } from '../connections/peer-datagram.js';
 import { UPTIME_DATAGRAM, UptimeSharing } from '../logging/uptime-sharing.js';
 import { HookObserver } from '../hooks/hook-observer.js';
 import { ProbePorts } from '../probe/probe-ports.js';
+import { ENGLISH } from '../../render/wording/english.js';
 
 class Engine {
   readonly #settings: EngineSettings;
@@ -95,7 +96,10 @@ class Engine {
     this.#startedAt = this.#driver.now();
     const keys = this.#addKeys(settings.keys);
     const { seal, cipher } = this.#calls.whileRecording(this.#keyring, () => this.#recording);
-    this.#node = new Node({ cluster, file, version, node, incarnation, seed, seal, cipher, keys }, this.#startedAt);
+    this.#node = new Node(
+      { cluster, file, version, node, incarnation, seed, seal, cipher, keys, wording: ENGLISH },
+      this.#startedAt,
+    );
     this.#watch = settings.shadow ? null : new PackageAvailabilityLogger(this.#node);
     this.#sharing = new UptimeSharing(this.#node, {
       cipher: this.#keyring.cipher,

@@ -1,6 +1,6 @@
 /** Decides the syslog priority of an event, so that `journalctl -p warning` shows faults and `-p err` shows outages. */
 import { hasTrait } from '../../core/event-catalog.js';
-import { catalogEntry } from '../../core/alarm/catalog.js';
+import { catalogEntry } from '../../render/alarm/catalog.js';
 import { IN_PLACE_REPAIR_CAUSES, type AlarmName } from '../../core/cause.js';
 import type { JournalEntry } from '../../core/status.js';
 

@@ -1,8 +1,8 @@
 /** Turns alarms into findings, and knows which faults raise which other alarms. */
-import { catalogEntry } from '../../core/alarm/catalog.js';
-import { describeAlarms, type AlarmDescription } from '../../core/alarm/describe.js';
-import { networksDown } from '../../core/alarm/service-state.js';
-import { splitWords } from '../../core/alarm/subject.js';
+import { catalogEntry } from '../alarm/catalog.js';
+import { describeAlarms, type AlarmDescription } from '../alarm/describe.js';
+import { networksDown } from '../alarm/service-state.js';
+import { splitWords } from '../alarm/subject.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
 import type { NodeStatus } from '../../core/status.js';
 import type { Finding, Topic } from './finding.js';

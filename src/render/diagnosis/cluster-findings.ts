@@ -1,6 +1,6 @@
 /** Finds the problems of nodes, heartbeat paths and quorum that have no alarm, and the restrictions that operators have set. */
-import { startDaemonFix } from '../../core/alarm/fix.js';
-import { alarmSubject } from '../../core/alarm/subject.js';
+import { startDaemonFix } from '../alarm/fix.js';
+import { alarmSubject } from '../alarm/subject.js';
 import type { NodeStatus } from '../../core/status.js';
 import { nodeStateLabel } from '../events/states.js';
 import { formatTimeSpan } from '../text/words.js';

@@ -2,9 +2,9 @@
  * Reduces a status to its independent problems, each with its cause, its effect on clients and its fix. `baton status`,
  * `baton doctor` and the web console all show this list.
  */
-import { effectWithoutPackages } from '../../core/alarm/describe.js';
-import { fixSentence } from '../../core/alarm/fix.js';
-import { servicesSummary } from '../../core/alarm/service-state.js';
+import { effectWithoutPackages } from '../alarm/describe.js';
+import { fixSentence } from '../alarm/fix.js';
+import { servicesSummary } from '../alarm/service-state.js';
 import type { NodeStatus } from '../../core/status.js';
 import { alarmFindings } from './alarm-findings.js';
 import { clusterFindings } from './cluster-findings.js';

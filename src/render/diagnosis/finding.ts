@@ -1,6 +1,6 @@
 /** Defines a single problem of the cluster, before it is connected to its causes and consequences. */
-import type { Fix } from '../../core/alarm/fix.js';
-import type { Severity } from '../../core/alarm/service-state.js';
+import type { Fix } from '../alarm/fix.js';
+import type { Severity } from '../alarm/service-state.js';
 import type { Ms } from '../../core/input.js';
 
 /** At least one of the two is present. */

@@ -1,7 +1,7 @@
 /** Finds the interfaces that are down or that have less redundancy than configured. */
-import type { Fix } from '../../core/alarm/fix.js';
-import { onlineNodeNames } from '../../core/alarm/heard.js';
-import { networksDown } from '../../core/alarm/service-state.js';
+import type { Fix } from '../alarm/fix.js';
+import { onlineNodeNames } from '../alarm/heard.js';
+import { networksDown } from '../alarm/service-state.js';
 import type { NicStatus, NodeStatus } from '../../core/status.js';
 import { nicStateLabel } from '../events/states.js';
 import { joinWithAnd } from '../text/words.js';

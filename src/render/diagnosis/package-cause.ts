@@ -1,10 +1,10 @@
 /** Explains the verdict on a package that is not fully served: what the cause is, and what ends it. */
-import { catalogEntry } from '../../core/alarm/catalog.js';
-import { describeAlarm } from '../../core/alarm/describe.js';
-import { hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../../core/alarm/fix.js';
-import { isNodeOnline } from '../../core/alarm/heard.js';
-import type { PackageNotUpReason, ServiceState } from '../../core/alarm/service-state.js';
-import { splitWords } from '../../core/alarm/subject.js';
+import { catalogEntry } from '../alarm/catalog.js';
+import { describeAlarm } from '../alarm/describe.js';
+import { hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../alarm/fix.js';
+import { isNodeOnline } from '../alarm/heard.js';
+import type { PackageNotUpReason, ServiceState } from '../alarm/service-state.js';
+import { splitWords } from '../alarm/subject.js';
 import type { AlarmName } from '../../core/cause.js';
 import { nodeHealthText } from '../../core/placement/wording.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';

@@ -1,13 +1,13 @@
 /** Reports the verdict on each package that is not fully served. Packages with the same cause and fix share one finding. */
-import { catalogEntry } from '../../core/alarm/catalog.js';
+import { catalogEntry } from '../alarm/catalog.js';
 import {
   serviceLabel,
   serviceSentence,
   serviceStates,
   type Availability,
   type ServiceState,
-} from '../../core/alarm/service-state.js';
-import { packageNamedInAlarm, splitWords } from '../../core/alarm/subject.js';
+} from '../alarm/service-state.js';
+import { packageNamedInAlarm, splitWords } from '../alarm/subject.js';
 import type { NodeStatus } from '../../core/status.js';
 import { abbreviateList } from '../text/words.js';
 import type { Finding, Topic } from './finding.js';

@@ -1,8 +1,8 @@
 /** Finds the packages that would not survive the failure of one more node. */
-import { withReplicaCondition } from '../../core/alarm/fix.js';
-import { isNodeOnline } from '../../core/alarm/heard.js';
-import { isPackagePossiblyDown, type ServiceState } from '../../core/alarm/service-state.js';
-import { splitWords } from '../../core/alarm/subject.js';
+import { withReplicaCondition } from '../alarm/fix.js';
+import { isNodeOnline } from '../alarm/heard.js';
+import { isPackagePossiblyDown, type ServiceState } from '../alarm/service-state.js';
+import { splitWords } from '../alarm/subject.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import type { Advice, Finding, Topic } from './finding.js';
 

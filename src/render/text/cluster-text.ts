@@ -1,6 +1,6 @@
 /** Formats the nodes, heartbeat paths and packages for `baton status`, `baton links` and `baton why`. */
-import { describeAlarms } from '../../core/alarm/describe.js';
-import { serviceSentence, serviceStates, type ServiceState } from '../../core/alarm/service-state.js';
+import { describeAlarms } from '../alarm/describe.js';
+import { serviceSentence, serviceStates, type ServiceState } from '../alarm/service-state.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { explainCause } from '../events/causes.js';
 import { nodeStateLabel } from '../events/states.js';

@@ -1,7 +1,7 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
-import { serviceStates } from '../../core/alarm/service-state.js';
+import { serviceStates } from '../../render/alarm/service-state.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { collectPackageHistories, packageAvailabilityIntervals } from '../../uptime/intervals.js';

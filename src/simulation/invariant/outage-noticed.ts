@@ -1,7 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
-import { serviceStates } from '../../core/alarm/service-state.js';
+import { serviceStates } from '../../render/alarm/service-state.js';
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { pingTargetsOf } from '../../core/routed.js';

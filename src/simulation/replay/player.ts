@@ -14,6 +14,7 @@ import { hexAt, numberAt } from '../../core/wire/octet.js';
 import { readClaimedSenderNic } from '../../core/wire/poll.js';
 import { migrateRecordedState } from './earlier-state.js';
 import { RecordingError, type RecordingFile } from './recording-file.js';
+import { ENGLISH } from '../../render/wording/english.js';
 
 /** The number of bytes by which an encrypted message exceeds its plaintext. */
 const SEAL_BYTES = 16;
@@ -76,7 +77,7 @@ export class RecordingPlayer {
       },
     };
     try {
-      const options = { ...start, seal, cipher };
+      const options = { ...start, seal, cipher, wording: ENGLISH };
       this.machine = new Node(options, start.at, start.state ? migrateRecordedState(start.state, options) : undefined);
     } catch (error) {
       throw new RecordingError(`${tape.path}: ${error instanceof Error ? error.message : String(error)}`);

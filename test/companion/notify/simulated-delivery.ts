@@ -1,6 +1,6 @@
 /** Runs a scenario on the simulator with a notifier on each node, which gets the same input as in the companion process. */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { networksDown } from '../../../src/core/alarm/service-state.js';
+import { networksDown } from '../../../src/render/alarm/service-state.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { openScenarioBackend } from '../../../src/simulation/labs.js';

@@ -18,6 +18,7 @@ import type { JournalEntry } from '../../../src/core/status.js';
 import type { Fault } from './faults.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
 import type { NodeEnvironment } from '../../../src/core/environment.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 export const TRANSIT_MS = 0.2;
 
@@ -117,6 +118,7 @@ export class FabricHost {
       moving: {},
       cipher: throwingCipher,
       heard: [],
+      wording: ENGLISH,
       mail: [],
       file: INITIAL_RUNNING_CONFIG,
       version: '0.2.0',

@@ -16,6 +16,7 @@ import { CLUSTER_DEFAULTS, NET_DEFAULTS } from '../../bare-cluster.js';
 import { createCipher } from '../../../drivers/cipher.js';
 import { DEFAULT_TIMING, seededRandom, fakeAuthTag } from './fabric.js';
 import { KEY_ID } from '../../no-cipher.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 export const TEST_CLUSTER_KEY = new Uint8Array(32).fill(7);
 
@@ -102,6 +103,7 @@ export class HeartbeatNode {
       host: this.host,
       moving: {},
       heard: [],
+      wording: ENGLISH,
       mail: [],
       file: INITIAL_RUNNING_CONFIG,
       version: '0.2.0',

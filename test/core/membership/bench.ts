@@ -23,6 +23,7 @@ import type { LocalPackageState, NodeEnvironment } from '../../../src/core/envir
 import type { FakeHealth } from './fake-health.js';
 import { makeArenaCluster, type ClusterMode } from './arena.js';
 import { KEY_ID } from '../../no-cipher.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 export const STORAGE_IDS: Record<string, string> = {
   alpha: 'a'.repeat(32),
@@ -113,6 +114,7 @@ export class MembershipBench {
       host: {},
       moving: {},
       heard: [],
+      wording: ENGLISH,
       mail: [],
       file: INITIAL_RUNNING_CONFIG,
       version: '0.2.0',

@@ -17,6 +17,7 @@ import type { Arena } from './arena.js';
 import { plantedBugs } from './planted-bugs.js';
 import type { FakeHealth } from './fake-health.js';
 import { KEY_ID } from '../../no-cipher.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 type Task = () => void;
 
@@ -113,6 +114,7 @@ export class SimNode {
       host: {},
       moving: {},
       heard: [],
+      wording: ENGLISH,
       mail: [],
       file: INITIAL_RUNNING_CONFIG,
       version: '0.2.0',

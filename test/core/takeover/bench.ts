@@ -17,6 +17,7 @@ import { nextTakeoverStepAt, runTakeoverStep } from '../../../src/core/takeover/
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
 import type { NodeEnvironment } from '../../../src/core/environment.js';
 import { KernelError, ModelKernel } from './model-kernel.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 export const SETTINGS_AT_BOOT: Record<string, string> = {
   'ipv4/conf/{nic}/arp_ignore': '0',
@@ -88,6 +89,7 @@ export function makeBenchWorld(file: Cluster): NodeEnvironment {
     moving: {},
     cipher: throwingCipher,
     heard: [],
+    wording: ENGLISH,
     mail: [],
     file: INITIAL_RUNNING_CONFIG,
     version: '0.2.0',

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { problemsText } from '../../../src/cli/output/problem-text.js';
-import { describeAlarms } from '../../../src/core/alarm/describe.js';
+import { describeAlarms } from '../../../src/render/alarm/describe.js';
 import { diagnose, type Problem } from '../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { numberedPackageConfig } from '../../companion/console/network.js';

@@ -13,6 +13,7 @@ import type { Address, Input, Ms, Route } from '../../../src/core/input.js';
 import { Node } from '../../../src/core/node.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { KEY_ID, throwingCipher } from '../../no-cipher.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 const FILE = `
 cluster: shop
@@ -126,7 +127,10 @@ export function fakeAddress(local: string, protocol?: number): Address {
 
 export function createStateMachine(facts: FakeFacts, node = 'alpha', digest = facts.cluster.digest): Node {
   const options = { node, seal: () => new Uint8Array(16), cipher: throwingCipher, keys: [KEY_ID], seed: 1 };
-  return new Node({ ...options, cluster: { ...facts.cluster, digest }, incarnation: '0011223344556677' }, 0);
+  return new Node(
+    { ...options, wording: ENGLISH, cluster: { ...facts.cluster, digest }, incarnation: '0011223344556677' },
+    0,
+  );
 }
 
 export function eventFrom(

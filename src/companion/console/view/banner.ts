@@ -1,8 +1,8 @@
 /** The banner at the top of the page: one cause, its effect on clients and its fix. Everything else is folded. */
-import { fixSentence } from '../../../core/alarm/fix.js';
-import { servicesSummary, type ServiceState } from '../../../core/alarm/service-state.js';
+import { fixSentence } from '../../../render/alarm/fix.js';
+import { servicesSummary, type ServiceState } from '../../../render/alarm/service-state.js';
 import { pluralize } from '../../../render/text/words.js';
-import { isNodeOnline } from '../../../core/alarm/heard.js';
+import { isNodeOnline } from '../../../render/alarm/heard.js';
 import type { Problem } from '../../../render/diagnosis/diagnose.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { consoleProblems, consoleServiceStates } from '../problems.js';

@@ -1,6 +1,6 @@
 /** Turns an event into a sentence and a color for the web console. */
 import { hasTrait, isEventUsedFor } from '../../../core/event-catalog.js';
-import { catalogEntry } from '../../../core/alarm/catalog.js';
+import { catalogEntry } from '../../../render/alarm/catalog.js';
 import type { NodeLogEntry } from '../../../simulation/pages/absence.js';
 import { eventSentence } from '../../../render/events/sentence.js';
 import { nicStateLabel } from '../../../render/events/states.js';

@@ -1,6 +1,6 @@
 /** Finds the NICs that carry the traffic, and the marks for them and for lossy links in the topology diagram. */
 import type { ScenarioLayout } from '../../../../drivers/scenario/scenario-layout.js';
-import { isNodeOnline } from '../../../core/alarm/heard.js';
+import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { formatLoss } from '../../../render/text/link-words.js';
 import { faultSentence } from '../../../render/text/loss-findings.js';
 import type { DiagramElementMark, TopologyDiagramElement } from '../../../simulation/pages/part.js';

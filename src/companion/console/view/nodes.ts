@@ -2,7 +2,7 @@
  * Renders a card for each node, with its alarms, the health of its NICs, its lease, its gate (the nftables rules that
  * block virtual IPs without a lease), and the heartbeat paths to it.
  */
-import { describeAlarms } from '../../../core/alarm/describe.js';
+import { describeAlarms } from '../../../render/alarm/describe.js';
 import { formatSpeed, switchPortsOf } from '../../../render/text/link-words.js';
 import { pluralize } from '../../../render/text/words.js';
 import type { ClusterNode } from '../../../config/cluster.js';

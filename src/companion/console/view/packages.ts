@@ -2,11 +2,11 @@
  * Renders a card for each package: where it runs and why, its programs and health checks, and whether another node
  * could take over.
  */
-import { serviceSentence, type ServiceState } from '../../../core/alarm/service-state.js';
+import { serviceSentence, type ServiceState } from '../../../render/alarm/service-state.js';
 import { providerAddressText } from '../../../render/text/provider-text.js';
 import { drainText, moveFallbackText } from '../../../render/text/relay-text.js';
 import { pluralize } from '../../../render/text/words.js';
-import { isNodeOnline } from '../../../core/alarm/heard.js';
+import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { explainCause } from '../../../render/events/causes.js';
 import type { PackageStatus, ProgramStatus } from '../../../core/status.js';

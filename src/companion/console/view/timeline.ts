@@ -1,5 +1,5 @@
 /** Renders the same timeline lanes as the HTML reports, for a time range within the last hour. */
-import { catalogEntry } from '../../../core/alarm/catalog.js';
+import { catalogEntry } from '../../../render/alarm/catalog.js';
 import { pluralize } from '../../../render/text/words.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from '../../../simulation/pages/absence.js';
 import { renderChart } from '../../../simulation/pages/chart.js';

@@ -1,6 +1,6 @@
 /** Renders the same topology diagram as the HTML reports, with marks on the parts that are currently broken. */
 import { pluralize } from '../../../render/text/words.js';
-import { isNodeOnline } from '../../../core/alarm/heard.js';
+import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import {
   diagramElementKey,

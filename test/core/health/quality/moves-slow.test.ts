@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
 import { addAddress } from '../../../../drivers/simulator/addresses.js';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
-import { serviceStates } from '../../../../src/core/alarm/service-state.js';
+import { serviceStates } from '../../../../src/render/alarm/service-state.js';
 import { interfaceFindings } from '../../../../src/render/diagnosis/interface-findings.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
 import { scenario, takeoverNetwork } from '../../../bench/network.js';

@@ -1,5 +1,5 @@
 /** Words the command that ends a problem, together with the condition under which it may be run. */
-import type { NodeStatus, PackageStatus } from '../status.js';
+import type { NodeStatus, PackageStatus } from '../../core/status.js';
 
 export interface Fix {
   /** A shell command line without placeholders. */

@@ -1,5 +1,5 @@
 /** Defines the structure of an entry in the alarm catalog. */
-import type { AlarmName } from '../cause.js';
+import type { AlarmName } from '../../core/cause.js';
 import type { PackageNotUpReason } from './service-state.js';
 
 /**

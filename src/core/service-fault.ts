@@ -2,8 +2,8 @@
  * Decides whether clients are cut off from a package that is running. `serviceStates` applies this rule to a status,
  * which may come from another version of batond, and the uptime log applies it after each step of the state machine.
  */
-import type { AlarmName } from '../cause.js';
-import type { PackageStatus, ProgramStatus, ProviderStatus, ReachabilityStatus } from '../status.js';
+import type { AlarmName } from './cause.js';
+import type { PackageStatus, ProgramStatus, ProviderStatus, ReachabilityStatus } from './status.js';
 
 /** What a node knows about a running package. Every field is required, so that no caller can forget a new one. */
 export interface ServiceFacts {

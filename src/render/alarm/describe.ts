@@ -1,6 +1,6 @@
 /** Decides how severe an alarm is and what it means for clients at this moment. Status, console, metrics and notifications all use it. */
-import { findPeerKeyOrConfigMismatchAlarm } from '../health/foreign-heartbeats.js';
-import type { Alarm, NodeStatus } from '../status.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
+import type { Alarm, NodeStatus } from '../../core/status.js';
 import { catalogEntry } from './catalog.js';
 import type { AlarmEntry } from './entry.js';
 import { fixSentence, placementFix } from './fix.js';

@@ -1,10 +1,10 @@
 /** Decides the state of each package as its clients see it, from the status of one node. */
-import type { AlarmName } from '../cause.js';
+import type { AlarmName } from '../../core/cause.js';
 import { isNodeOnline } from './heard.js';
-import type { Alarm, NodeStatus, PackageStatus } from '../status.js';
-import { findServiceFault } from './service-fault.js';
+import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
+import { findServiceFault } from '../../core/service-fault.js';
 import { packageNamedInAlarm } from './subject.js';
-import { formatPackageLabel } from '../placement/wording.js';
+import { formatPackageLabel } from '../../core/placement/wording.js';
 
 /**
  * `critical` means that clients are affected or that split brain is possible. `warning` means a fault that does not

@@ -1,5 +1,5 @@
 /** Finds out what an alarm is about. The status carries only an alarm's code and text, so the subject is read from the text. */
-import type { Alarm, NodeStatus } from '../status.js';
+import type { Alarm, NodeStatus } from '../../core/status.js';
 
 const ADDRESS = /^(?:\d+(?:\.\d+){3}|[\da-f]*:[\da-f:]+)(?:\/\d+)?$/;
 

@@ -1,5 +1,5 @@
 /** The catalog of alarms: what each code means, how it affects clients, and what to do. docs/reference/alarms.md is generated from it. */
-import type { AlarmName } from '../cause.js';
+import type { AlarmName } from '../../core/cause.js';
 import { CONFIGURATION_ALARMS } from './catalog/configuration-alarms.js';
 import { DAEMON_ALARMS } from './catalog/daemon-alarms.js';
 import { NETWORK_ALARMS } from './catalog/network-alarms.js';

@@ -2,14 +2,14 @@
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
-import { ALARM_GROUPS, CATALOG } from '../../../src/core/alarm/catalog.js';
-import type { AlarmEntry } from '../../../src/core/alarm/entry.js';
+import { ALARM_GROUPS, CATALOG } from '../../../src/render/alarm/catalog.js';
+import type { AlarmEntry } from '../../../src/render/alarm/entry.js';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
 const INTRODUCTION = `# Alarms
 
-<!-- Generated from src/core/alarm/catalog/. To update this page, run: npx vitest run test/core/alarm/reference --update -->
+<!-- Generated from src/render/alarm/catalog/. To update this page, run: npx vitest run test/render/alarm/reference --update -->
 
 This page lists every alarm that baton can raise, with its meaning, its effect on clients and what to do. Look up an alarm by the code
 that \`baton status\` shows in brackets after it. Some warnings, such as a failed interface whose standby has taken over, are not alarms and

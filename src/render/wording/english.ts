@@ -1,0 +1,7 @@
+/** Collects the sentences that the state machine puts into its status, its event log and its answers. */
+import { describeAgentOutcome } from '../../core/journal.js';
+import type { Wording } from '../../core/wording.js';
+
+export const ENGLISH: Wording = {
+  agentOutcome: describeAgentOutcome,
+};
