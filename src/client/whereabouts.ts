@@ -2,7 +2,7 @@
  * Describes a package that is leaving its node. This file turns batond's warnings and status snapshots into matching
  * pairs of departure and arrival events, without doing any I/O.
  */
-import { moveKindOf, type PlacementCause } from '../core/cause.js';
+import { causesWhere, causeTraits } from '../core/placement-causes.js';
 import type { MoveOrder } from '../core/request.js';
 import type { NodeStatus, PackageStatus } from '../core/status.js';
 import type { MoveNotification } from './protocol.js';
@@ -52,13 +52,6 @@ interface MoveCallbacks {
  */
 const LAG_MAX_MS = 2000;
 
-/** Maps kinds of planned move to their causes in the event log. All other kinds have the cause `operator`. */
-const CAUSES: Partial<Record<MoveOrder, PlacementCause>> = {
-  'node-halt': 'node-halted',
-  failback: 'failback',
-  stop: 'node-leaving',
-};
-
 export class MoveTracker {
   readonly #package: string;
   readonly #callbacks: MoveCallbacks;
@@ -85,7 +78,8 @@ export class MoveTracker {
       this.#orders.set(notice.warning, notice.order);
       this.#leave(notice.from, notice.to, notice.order);
     } else if (notice.is === 'over') {
-      const cause = CAUSES[this.#orders.get(notice.warning) ?? 'package-move'] ?? 'operator';
+      const order = this.#orders.get(notice.warning) ?? 'package-move';
+      const [cause = 'operator'] = causesWhere((traits) => traits.order === order);
       this.#orders.delete(notice.warning);
       if (notice.done) this.#lagsUntil = now + LAG_MAX_MS;
       if (notice.to !== null && this.#orders.size === 0) this.#arrive(notice.to, cause);
@@ -129,7 +123,7 @@ export class MoveTracker {
     const cause = to === from ? null : arrivalCause;
     // A package that moves only to follow another package has no cause of its own, so its move counts as planned if it
     // was announced in advance.
-    const planned = cause === null || cause === 'follows' ? warned : moveKindOf(cause) === 'planned';
+    const planned = cause === null || cause === 'follows' ? warned : causeTraits(cause).kind === 'planned';
     this.#callbacks.after({ package: this.#package, from, to, cause, planned, warned });
   }
 }

@@ -3,6 +3,7 @@
  * them, so a misspelled code does not compile. A recording or cluster state written by another version of baton may
  * contain codes that are not listed here.
  */
+import type { PlacementCause } from './placement-causes.js';
 import type { OperatorRequest } from './request.js';
 
 /** The reasons why a NIC is down. `NicUpCaveat` lists the caveats for a NIC that is up. */
@@ -15,102 +16,6 @@ export type NicUpCaveat = 'split' | 'one-way' | 'isolated' | 'unproven' | 'small
  */
 export type SuspectReason = 'missed' | 'waiting';
 export type HealthReason = DownReason | NicUpCaveat | SuspectReason;
-
-/** The reasons why the coordinator places a package on a node, or leaves it where it is. */
-export type PlacementCause =
-  | 'first-placement'
-  | 'node-lost'
-  | 'node-left'
-  | 'node-leaving'
-  | 'node-halted'
-  | 'node-removed'
-  | 'net-down'
-  /** One of the package's health checks fails on its node and passes on another. */
-  | 'check-failed'
-  /** One of the package's programs failed to start, stop or keep running on its node. */
-  | 'program-failed'
-  /** Some resource of the package is not confirmed to be stopped on its node. */
-  | 'unclean'
-  /** An operator has locked the package or its node. */
-  | 'locked'
-  /**
-   * The cluster was stopped with `baton cluster halt --keep-packages`, so it is in maintenance and the package is left
-   * where it is.
-   */
-  | 'kept'
-  | 'not-started'
-  /**
-   * The package's node sends heartbeats but cannot write to its disk (`cannot-store`), or no longer answers the
-   * coordinator (`no-answer`). Either condition ends its lease.
-   */
-  | 'cannot-store'
-  | 'no-answer'
-  /** The package's node keeps losing its lease, while other nodes keep theirs. */
-  | 'loses-lease'
-  /** A reachability probe fails: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
-  | 'probe-failed'
-  | 'moved-back'
-  /** The package's node loses frames on a client network, and another node does not. */
-  | 'lossy-link'
-  | 'failback'
-  | 'operator'
-  | 'follows'
-  /** The package moves away so that another package, which is down, can run on its node. */
-  | 'gives-way'
-  /** The package moves so that the packages that depend on it can run too. */
-  | 'rallies'
-  | 'resumed'
-  | 'cluster-halted'
-  | 'package-halted'
-  | 'disabled'
-  | 'depends-on'
-  | 'never-placed'
-  | 'settled';
-
-/**
- * Classifies a move. A `planned` move results from an operator command, an orderly stop or the configuration file. A
- * `for-another` move is made for the benefit of another package.
- */
-export type MoveKind = 'planned' | 'for-another' | 'failure';
-
-const MOVE_KINDS: Readonly<Record<PlacementCause, MoveKind>> = {
-  'first-placement': 'planned',
-  'node-left': 'planned',
-  'node-leaving': 'planned',
-  'node-halted': 'planned',
-  'node-removed': 'planned',
-  locked: 'planned',
-  kept: 'planned',
-  failback: 'planned',
-  'lossy-link': 'planned',
-  operator: 'planned',
-  resumed: 'planned',
-  'cluster-halted': 'planned',
-  'package-halted': 'planned',
-  disabled: 'planned',
-  'never-placed': 'planned',
-  settled: 'planned',
-  follows: 'for-another',
-  'gives-way': 'for-another',
-  rallies: 'for-another',
-  'depends-on': 'for-another',
-  'node-lost': 'failure',
-  'net-down': 'failure',
-  'check-failed': 'failure',
-  'program-failed': 'failure',
-  unclean: 'failure',
-  'not-started': 'failure',
-  'cannot-store': 'failure',
-  'no-answer': 'failure',
-  'loses-lease': 'failure',
-  'probe-failed': 'failure',
-  'moved-back': 'failure',
-};
-
-/** Classifies a move by its cause. An unknown cause, from another version of baton, counts as a failure. */
-export function moveKindOf(cause: string): MoveKind {
-  return Object.hasOwn(MOVE_KINDS, cause) ? MOVE_KINDS[cause as PlacementCause] : 'failure';
-}
 
 export type PlacementAlarm = 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves';
 

@@ -2,7 +2,7 @@
  * The catalog of events. An event code exists only by having an entry here, so an unclassified event does not compile.
  * docs/reference/events.md gives the meaning and the fields of each code, in the same order.
  */
-import { moveKindOf } from './cause.js';
+import { causeTraits } from './placement-causes.js';
 import type { EventCondition, EventTraits, EventUse } from './event-traits.js';
 
 function causeIs(...causes: string[]): EventCondition {
@@ -23,7 +23,7 @@ export const EVENT_CATALOG = {
   },
   placed: {
     scope: 'cluster',
-    fault: ({ cause }) => moveKindOf(cause) === 'failure',
+    fault: ({ cause }) => causeTraits(cause).kind === 'failure',
     uses: ['progress', 'move-watch', 'zoom'],
     severe: false,
   },

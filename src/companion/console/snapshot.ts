@@ -10,7 +10,7 @@ import type { Cluster } from '../../config/cluster.js';
 import type { InferredWiring } from '../../simulation/what-if/wiring.js';
 import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
-import { moveKindOf } from '../../core/cause.js';
+import { causeTraits } from '../../core/placement-causes.js';
 import type { NodeLogEntry } from '../../simulation/pages/absence.js';
 import type { Ms } from '../../core/input.js';
 import type { KnownCable } from './switch-map.js';
@@ -170,7 +170,7 @@ export function lastFailover(events: readonly NodeLogEntry[]): Failover | null {
     activeNodes.set(name, peer);
     // Skip a package whose previous state was unknown, because it may have moved at any time while this node was not
     // watching.
-    if (before !== peer && from !== 'unknown' && cause !== 'placed' && moveKindOf(cause) === 'failure')
+    if (before !== peer && from !== 'unknown' && cause !== 'placed' && causeTraits(cause).kind === 'failure')
       last = { at, text: `${name}: ${before} → ${peer}` };
   }
   return last;

@@ -4,7 +4,7 @@
  * disabled with exit code 1. Because the drill caused that, it starts the package on a node where it has just run
  * successfully.
  */
-import type { PlacementCause } from '../../core/cause.js';
+import { causeTraits } from '../../core/placement-causes.js';
 import type { Ms } from '../../core/input.js';
 import type { PackageStatus } from '../../core/status.js';
 import { findPackageStatus } from './blockers.js';
@@ -15,11 +15,10 @@ const RECOVERY_MS: Ms = 10_000;
 const POLL_INTERVAL_MS: Ms = 100;
 /** A second start attempt is allowed, because the first may come while the cluster is still electing a coordinator. */
 const STARTS_MAX = 2;
-const ON_PURPOSE: readonly string[] = ['package-halted', 'cluster-halted', 'locked', 'kept'] satisfies PlacementCause[];
 
 /** Returns whether the package is running, or is stopped because an operator wants that. */
 const isSettled = (pkg: PackageStatus): boolean =>
-  pkg.state === 'running' || (pkg.reasons ?? []).some(({ cause }) => ON_PURPOSE.includes(cause));
+  pkg.state === 'running' || (pkg.reasons ?? []).some(({ cause }) => causeTraits(cause).isHeld);
 
 const hasDisabledItself = ({ state, enabled }: PackageStatus): boolean => state === 'failed' && !enabled;
 

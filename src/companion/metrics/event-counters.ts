@@ -6,16 +6,11 @@
  * used is initialized to 0.
  */
 import { Counter, Histogram, Registry } from 'prom-client';
-import type { PlacementCause } from '../../core/cause.js';
+import { causesWhere } from '../../core/placement-causes.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { JournalEntry, PackageStatus } from '../../core/status.js';
 
-const MOVE_CAUSES: readonly PlacementCause[] = [
-  ...(['operator', 'failback', 'follows', 'gives-way', 'rallies'] as const),
-  ...(['node-lost', 'node-left', 'node-leaving', 'node-halted', 'node-removed', 'net-down'] as const),
-  ...(['check-failed', 'program-failed', 'not-started', 'cannot-store', 'no-answer', 'loses-lease'] as const),
-  ...(['probe-failed', 'moved-back'] as const),
-];
+const MOVE_CAUSES = causesWhere(({ isMove }) => isMove);
 
 /**
  * The histogram buckets in seconds. They range from the millisecond of a healthy network to an announcement that had to

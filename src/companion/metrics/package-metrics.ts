@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '../../config/cluster.js';
 import { failingWeightedCheck, serviceStates } from '../../render/alarm/service-state.js';
-import type { PlacementCause } from '../../core/cause.js';
+import { causeTraits } from '../../core/placement-causes.js';
 import { needsManualFencing } from '../../core/membership/exclusive.js';
 import type { PackageStatus, ProgramStatus } from '../../core/status.js';
 import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSample } from './status-metric.js';
@@ -14,11 +14,6 @@ const PROGRAM_STATES = [...PACKAGE_STATES, 'degraded'] as const;
 const PROVIDER_STATES = ['confirmed', 'waiting', 'unverified', 'inactive'] as const;
 const VERDICTS = ['up', 'degraded', 'down', 'stopped', 'unknown'] as const;
 const REACHABILITY_STATES = ['reachable', 'unverified', 'doubtful', 'partial', 'unreachable'] as const;
-const DELIBERATE_STOP_CAUSES: readonly string[] = [
-  'package-halted',
-  'cluster-halted',
-  'locked',
-] satisfies PlacementCause[];
 
 function samplesPerPackage(
   getSamples: (pkg: PackageStatus, labels: MetricLabels) => MetricSample[],
@@ -40,7 +35,7 @@ function samplesPerProgram(
  */
 function isWanted({ state, enabled, reasons }: PackageStatus): boolean {
   if (state === 'failed' || state === 'running') return true;
-  return enabled && !DELIBERATE_STOP_CAUSES.includes(reasons?.[0]?.cause ?? '');
+  return enabled && !causeTraits(reasons?.[0]?.cause ?? '').isHeld;
 }
 
 /** The status makes no prediction for an exclusive package that fails over only after an operator has confirmed the failure. */

@@ -4,7 +4,7 @@
  */
 import { serviceStates } from '../../render/alarm/service-state.js';
 import { packageNamedInAlarm } from '../../render/alarm/subject.js';
-import { moveKindOf } from '../../core/cause.js';
+import { causeTraits } from '../../core/placement-causes.js';
 import type { JournalLine } from '../../client/document.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import { nicStateLabel } from '../../render/events/states.js';
@@ -128,7 +128,7 @@ function describePackageStart(
   const { from = node } = reason;
   const why = reason.text === '' ? '' : ` (reason: ${reason.text})`;
   if (from === node) return { event: 'package-started', text: `${name} started on ${node}${why}` };
-  return moveKindOf(reason.cause) !== 'failure'
+  return causeTraits(reason.cause).kind !== 'failure'
     ? { event: 'package-moved', text: `${name} moved from ${from} to ${node}${why}` }
     : {
         event: 'package-failed-over',

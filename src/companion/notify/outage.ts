@@ -9,7 +9,7 @@ import {
   type ServiceState,
 } from '../../render/alarm/service-state.js';
 import type { JournalLine } from '../../client/document.js';
-import { moveKindOf } from '../../core/cause.js';
+import { causeTraits } from '../../core/placement-causes.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import type { FaultCondition } from './fault-condition.js';
 import type { NotificationContent } from './message.js';
@@ -36,7 +36,7 @@ export function isAboutToBeOutranked({ node, priorities = {} }: PackageStatus): 
 export function outageCondition({ packages, now }: NodeStatus, service: ServiceState): FaultCondition {
   const { name, cause, node } = service;
   const pkg = packages.find((it) => it.name === name)!;
-  const isPlanned = moveKindOf(pkg.reasons?.[0]?.cause ?? 'operator') === 'planned';
+  const isPlanned = causeTraits(pkg.reasons?.[0]?.cause ?? 'operator').kind === 'planned';
   // Only the active node knows the state of the programs, addresses and routes of a running package.
   const isShared = pkg.state !== 'running' || (cause !== 'program' && cause !== 'address' && cause !== 'route');
   const isStarting = cause === 'changing' || (cause === 'program' && !isShared);

@@ -3,7 +3,7 @@
  * interfaces and health checks, so that a single node can report a whole incident.
  */
 import { hasNodeAlarm, isOutageOver, serviceStates, type ServiceState } from '../../render/alarm/service-state.js';
-import { moveKindOf } from '../../core/cause.js';
+import { causeTraits } from '../../core/placement-causes.js';
 import { onlineNodeNames } from '../../render/alarm/heard.js';
 import { NOTIFY_EVENTS, type NotifyEvent, type Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
@@ -99,7 +99,7 @@ export function detectFailovers({ packages }: NodeStatus, placements: LastKnownP
     const [before, reason] = [placements[name], reasons?.at(-1)];
     placements[name] = { node, epoch };
     if (before === undefined || before.epoch === epoch) return [];
-    if (reason?.from === undefined || moveKindOf(reason.cause) !== 'failure') return [];
+    if (reason?.from === undefined || causeTraits(reason.cause).kind !== 'failure') return [];
     return [
       {
         key: `failover ${name}`,

@@ -5,7 +5,7 @@
  * The count and the back-off are part of the cluster state, so they survive a change of coordinator. Clocks are not
  * shared, so each node measures the back-off from the moment at which it first saw the current count.
  */
-import { moveKindOf } from '../cause.js';
+import { causeTraits, type PlacementCause } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import { findPackage } from '../lookup.js';
 import { retainEntries } from '../removed-names.js';
@@ -15,12 +15,7 @@ import { withPackageOverride, type Placements } from './eligibility.js';
 import { hasLeaderCheck } from './check-results.js';
 import { programsInStartOrder } from './programs.js';
 import type { PlacementStageContext, ClusterSnapshot } from './state.js';
-import {
-  countsTowardPackageMoveLimit,
-  type PackagePlacementInputs,
-  type PlacementVerdictCause,
-  type PlacementVerdict,
-} from './verdict.js';
+import type { PackagePlacementInputs, PlacementVerdict } from './verdict.js';
 
 const BACK_OFF_FIRST_MS: Ms = 1000;
 export const FAILOVER_BACKOFF_MAX_MS: Ms = 60_000;
@@ -32,15 +27,14 @@ const STABLE_MS: Ms = 60_000;
  */
 const ALARM_AFTER_MS: Ms = 1000;
 
-const NODE_FAILURES: readonly PlacementVerdictCause[] = ['node-lost', 'no-answer', 'cannot-store', 'net-down'];
-
 /**
  * Returns whether a move for this cause counts as a failover. A package whose health check tests for the service's
  * leader follows that leader without any limit.
  */
-function isFailover(candidate: Package, cause: PlacementVerdictCause): boolean {
-  if (hasLeaderCheck(candidate) && (cause === 'check-failed' || NODE_FAILURES.includes(cause))) return false;
-  return countsTowardPackageMoveLimit(cause) && cause !== 'failback';
+function isFailover(candidate: Package, cause: PlacementCause): boolean {
+  const { damping } = causeTraits(cause);
+  if (hasLeaderCheck(candidate) && (cause === 'check-failed' || damping === 'node')) return false;
+  return damping !== undefined && damping !== 'count';
 }
 
 /**
@@ -48,9 +42,10 @@ function isFailover(candidate: Package, cause: PlacementVerdictCause): boolean {
  * never delayed. The two back-offs are independent, so a package whose program crashed a few times still leaves a dead
  * node at once.
  */
-function dampedKind(candidate: Package, cause: PlacementVerdictCause): RecentFailoverSeries['kind'] | null {
-  if (!isFailover(candidate, cause) || moveKindOf(cause) === 'planned') return null;
-  if (!NODE_FAILURES.includes(cause)) return 'service';
+function dampedKind(candidate: Package, cause: PlacementCause): RecentFailoverSeries['kind'] | null {
+  const { damping } = causeTraits(cause);
+  if (!isFailover(candidate, cause) || damping === 'limit') return null;
+  if (damping === 'service') return 'service';
   // Delay failovers after repeated node failures only for a package with programs, because a program may be what
   // crashes the nodes, and an address cannot.
   return programsInStartOrder(candidate).length > 0 ? 'node' : null;
@@ -76,7 +71,7 @@ export function whyMoveLimitForbidsFailover(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
   candidate: Package,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
 ): string | null {
   const { stopAfterMoves = Infinity } = candidate;
   const count = recentFailovers(snapshot, orders, candidate)?.count ?? 0;
@@ -87,7 +82,7 @@ export function whyMoveLimitForbidsFailover(
 /** Returns the fields of a verdict that explain why the failover has to wait, or null if it may happen now. */
 export function explainFailoverDelay(
   inputs: Omit<PackagePlacementInputs, 'allowed'>,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
   to: string,
 ): Pick<PlacementVerdict, 'alarm' | 'delay'> | null {
   const { snapshot, orders, candidate } = inputs;
@@ -133,7 +128,7 @@ export function withUpdatedFailoverCounts(
 /** Returns the package's failover record after a move for this cause, or null if the move is not counted. */
 function nextFailovers(
   candidate: Package,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
   recent: ReturnType<typeof recentFailovers>,
 ): RecentFailoverSeries | null {
   const kind = dampedKind(candidate, cause);
@@ -170,7 +165,7 @@ export function trackFailoverCounts(
  */
 export function countMove({ env, state, now }: PlacementStageContext, name: string, cause: string): void {
   if (cause === 'operator') delete state.moves[name];
-  if (!countsTowardPackageMoveLimit(cause)) return;
+  if (causeTraits(cause).damping === undefined) return;
   const { movesWindowMs } = findPackage(env.cluster, name)!;
   state.moves[name] = [...(state.moves[name] ?? []).filter((at) => now - at < movesWindowMs), now];
 }

@@ -14,19 +14,10 @@ import {
   isPackageEnabled,
   hasStableNets,
   type PackagePlacementInputs,
-  type PlacementVerdictCause,
   type PlacementVerdict,
 } from './verdict.js';
+import { causeTraits, type PlacementCause } from '../placement-causes.js';
 import { nodeHealthText } from './wording.js';
-
-const CANNOT_STAY: readonly PlacementVerdictCause[] = [
-  'node-halted',
-  'node-removed',
-  'follows',
-  'gives-way',
-  'program-failed',
-  'locked',
-];
 
 /**
  * Returns the verdict for a package that should leave `node`. It stays or is stopped if it cannot or may not go
@@ -35,7 +26,7 @@ const CANNOT_STAY: readonly PlacementVerdictCause[] = [
 export function decidePackageMoveOffNode(
   inputs: PackagePlacementInputs,
   node: string,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
   why: string[],
 ): PlacementVerdict {
   const { snapshot, candidate, allowed } = inputs;
@@ -43,7 +34,7 @@ export function decidePackageMoveOffNode(
   // Rule X3: an exclusive package must stop on a node that is leaving, so that the node can still report that the
   // storage is released.
   const must =
-    CANNOT_STAY.includes(cause) || failsRequired || (cause === 'node-leaving' && candidate.exclusive === true);
+    causeTraits(cause).mustLeave || failsRequired || (cause === 'node-leaving' && candidate.exclusive === true);
   const stayOr = (more: string[], alarm?: PlacementAlarm): PlacementVerdict => ({
     ...(must ? { to: 'rest' } : stayOnNode(inputs, node, cause)),
     cause,
@@ -76,7 +67,7 @@ export function decidePackageMoveOffNode(
 function destination(
   inputs: PackagePlacementInputs,
   node: string,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
   nodes: readonly string[],
   failsRequired: boolean,
 ): ReturnType<typeof chooseBestNode> {
@@ -117,7 +108,7 @@ function hasHalted({ snapshot, placements, candidate: { name } }: PackagePlaceme
  */
 function isSteadyFor(
   { snapshot, candidate }: PackagePlacementInputs,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
   from: string,
   to: string,
 ): boolean {
@@ -125,11 +116,7 @@ function isSteadyFor(
   return cause !== 'check-failed' || passedChecksSinceFailure(snapshot, candidate, to, from);
 }
 
-function unsteadyText(
-  { snapshot, candidate }: PackagePlacementInputs,
-  cause: PlacementVerdictCause,
-  node: string,
-): string {
+function unsteadyText({ snapshot, candidate }: PackagePlacementInputs, cause: PlacementCause, node: string): string {
   const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
   const health = snapshot.nodes[node]?.health ?? 'unheard';
   if (health !== 'alive') return nodeHealthText(node, health);
@@ -145,7 +132,7 @@ function unsteadyText(
 function stayOnNode(
   { snapshot }: PackagePlacementInputs,
   node: string,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
 ): { to: 'node'; node: string } | { to: 'as-is' } {
   const isThere = snapshot.nodes[node]?.health === 'alive' && cause !== 'node-leaving';
   return isThere ? { to: 'node', node } : { to: 'as-is' };

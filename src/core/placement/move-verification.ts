@@ -1,6 +1,6 @@
 /** Holds the answer to an operator's move until clients are served on the new node, or the package has moved back. */
 import type { Package } from '../../config/cluster.js';
-import { moveKindOf } from '../cause.js';
+import { causeTraits } from '../placement-causes.js';
 import type { Ms } from '../input.js';
 import { findPackage } from '../lookup.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
@@ -72,7 +72,7 @@ export function verifyMoves(snapshot: ClusterSnapshot, task: OperatorRequestTask
       );
       found.isComplete &&= isBack || (task.request.ask === 'node-halt' && !undoesHalt(task));
     } else if (arrival?.from !== undefined && arrival.from === task.targets[name]?.to) {
-      if (moveKindOf(arrival.cause) === 'failure')
+      if (causeTraits(arrival.cause).kind === 'failure')
         found.failures.push(`${name} has left ${arrival.from} again: ${arrival.text}`);
     } else if (known !== undefined && isRunningOnNode(snapshot, name, node)) {
       const { facts, finding, active } = known;

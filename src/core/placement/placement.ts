@@ -45,12 +45,11 @@ import { mayRelay, nextPlacementDuringRelay } from './relayed-move.js';
 import type { ClusterSnapshot } from './state.js';
 import {
   canMoveAutomatically,
-  isOperatorCause,
   isPackageEnabled,
   type PackagePlacementInputs,
-  type PlacementVerdictCause,
   type PlacementVerdict,
 } from './verdict.js';
+import { causeTraits, type PlacementCause } from '../placement-causes.js';
 import { moveIfUnreachable } from './unreachable.js';
 import { nodeHealthText } from './wording.js';
 import { findPackage } from '../lookup.js';
@@ -296,7 +295,7 @@ function decidePlaced(inputs: PackagePlacementInputs, node: string): PlacementVe
 function leaveOrStop(
   inputs: PackagePlacementInputs,
   node: string,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
   why: string[],
 ): PlacementVerdict {
   const { snapshot, candidate } = inputs;
@@ -451,7 +450,7 @@ function nextPlacement(
   if (goes !== null && snapshot.released[name] === true) return waits ? null : { node: goes, state: 'run' };
   if (goes !== null && state === 'run' && giver === undefined && mayFailOverEarly(snapshot, node))
     return isFreeOfOppositeMoves(placements, node, goes) ? { node: goes, state: 'run', giver: { node } } : null;
-  if (state !== 'run' || (isSuspect(snapshot, node) && !isOperatorCause(verdict.cause))) return null;
+  if (state !== 'run' || (isSuspect(snapshot, node) && !causeTraits(verdict.cause).isCommand)) return null;
   const isRelayed = goes !== null && mayRelay(snapshot, candidate, goes, verdict.cause);
   if (isRelayed !== false) {
     const { drainMs } = candidate;

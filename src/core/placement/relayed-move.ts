@@ -7,16 +7,8 @@ import { compareVersions } from '../membership/cluster-state.js';
 import { describeCheckFailure } from './check-results.js';
 import { canFollowOrders, packageNetsDownOrUnknown, type Placements } from './eligibility.js';
 import type { ClusterSnapshot } from './state.js';
-import { isOperatorCause, type PlacementVerdict, type PlacementVerdictCause } from './verdict.js';
-
-/** The causes of moves that leave a working node, and that can therefore take their time. */
-const RELAYED_CAUSES: readonly PlacementVerdictCause[] = [
-  'operator',
-  'failback',
-  'node-halted',
-  'node-leaving',
-  'lossy-link',
-];
+import type { PlacementVerdict } from './verdict.js';
+import { causeTraits, type PlacementCause } from '../placement-causes.js';
 
 /**
  * Returns the longest time that drains can add to a move of these packages. A move first waits for a drain that is in
@@ -38,14 +30,14 @@ export function mayRelay(
   snapshot: ClusterSnapshot,
   candidate: Package,
   to: string,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
 ): boolean | 'soon' {
   const { name } = candidate;
   const { node: from, epoch } = snapshot.document.placements[name]!;
   if (from === null || !isUsableSource(snapshot, candidate, from)) return false;
   const isHealthy = cause !== 'check-failed' && describeCheckFailure(snapshot, candidate, from) === null;
   if (!isHealthy && !mayDrainDespiteCheck(snapshot, candidate, from)) return false;
-  if (cause !== 'check-failed' && !RELAYED_CAUSES.includes(cause)) return false;
+  if (cause !== 'check-failed' && !causeTraits(cause).isRelayed) return false;
   if (!snapshot.canRelay(candidate, [from, to])) return false;
   const job = snapshot.nodes[from]!.jobs[name];
   if (job?.state === 'running' && (job.epoch === null || compareVersions(job.epoch, epoch) === 0)) return true;
@@ -60,7 +52,7 @@ function mayDrainDespiteCheck(snapshot: ClusterSnapshot, candidate: Package, nod
 }
 
 /** Rule M8: returns whether the package can move back to the node that is draining it, without waiting for the drain. */
-function mayMoveBack(snapshot: ClusterSnapshot, candidate: Package, to: string, cause: PlacementVerdictCause): boolean {
+function mayMoveBack(snapshot: ClusterSnapshot, candidate: Package, to: string, cause: PlacementCause): boolean {
   const { node, state, giver } = snapshot.document.placements[candidate.name]!;
   if (state !== 'run' || giver?.node !== to || giver.drainMs === undefined) return false;
   return [node!, to].every(snapshot.knowsDrainControl) && mayRelay(snapshot, candidate, to, cause) === true;
@@ -99,7 +91,7 @@ export function nextPlacementDuringRelay(
       : { node, state: 'halt' };
   if (mayMoveBack(snapshot, candidate, verdict.node, verdict.cause))
     return { node: giver.node, state: 'run', giver: { node, relay: 'run', drainMs: giver.drainMs! } };
-  if (state !== 'run' || RELAYED_CAUSES.includes(verdict.cause) || !canFollowOrders(snapshot, node)) return null;
-  if (snapshot.nodes[node]!.health === 'suspect' && !isOperatorCause(verdict.cause)) return null;
+  if (state !== 'run' || causeTraits(verdict.cause).isRelayed || !canFollowOrders(snapshot, node)) return null;
+  if (snapshot.nodes[node]!.health === 'suspect' && !causeTraits(verdict.cause).isCommand) return null;
   return { node, state: 'halt', giver: { node: giver.node, relay: 'run' } };
 }

@@ -1,4 +1,5 @@
 /** Decides when a package moves because clients cannot reach it: back after a planned move, or on to a ready node. */
+import { causeTraits } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { placementReasons } from '../membership/member.js';
@@ -17,15 +18,12 @@ const LOAD_BALANCER_WAIT_MS: Ms = 40_000;
 const BACK_OFF_FIRST_MS: Ms = 300_000;
 const BACK_OFF_MAX_MS: Ms = 3_600_000;
 
-/** The causes of moves that can be undone. A node that shuts down does not get its packages back. */
-const REVERSIBLE_CAUSES: readonly string[] = ['operator', 'failback', 'node-halted', 'lossy-link'];
-
 /** Returns the node that served the package before a planned move, until clients are known to be served after it. */
 export function sourceOfUnverifiedMove({ reachability, document }: ClusterSnapshot, name: string): string | null {
   const servedOn = reachability?.[name]?.facts.servedOn ?? null;
   if (servedOn === null || servedOn === document.placements[name]?.node) return null;
   const arrival = placementReasons(document, name).at(-1);
-  return arrival?.from === servedOn && REVERSIBLE_CAUSES.includes(arrival.cause) ? servedOn : null;
+  return arrival?.from === servedOn && causeTraits(arrival.cause).isReversible ? servedOn : null;
 }
 
 /** Returns the time within which the package's providers should have directed its addresses to a new node. */

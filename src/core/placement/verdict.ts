@@ -1,5 +1,6 @@
 /** Defines the placement verdict for one package, and the inputs from which it is decided. */
-import type { PlacementAlarm, PlacementCause } from '../cause.js';
+import type { PlacementAlarm } from '../cause.js';
+import type { PlacementCause } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
@@ -7,14 +8,12 @@ import { packageNets, type Placements } from './eligibility.js';
 import * as group from './group.js';
 import type { ClusterSnapshot } from './state.js';
 
-export type PlacementVerdictCause = PlacementCause;
-
 /**
  * Where a package should be: on a node, stopped (`rest`), or unchanged. `why` holds explanations for operators, and
  * `delay` explains why flap damping holds the failover back and until when.
  */
 export type PlacementVerdict = {
-  cause: PlacementVerdictCause;
+  cause: PlacementCause;
   why: string[];
   alarm?: PlacementAlarm;
   delay?: string;
@@ -36,41 +35,6 @@ export interface PendingFailback {
   isDue: boolean;
   /** The reason why the failback does not happen although it is due. */
   suspended?: string;
-}
-
-/** The causes of automatic moves, which count toward `movesMax`. */
-const AUTOMATIC_MOVE_CAUSES: readonly PlacementVerdictCause[] = [
-  'node-lost',
-  'node-left',
-  'net-down',
-  'check-failed',
-  'program-failed',
-  'not-started',
-  'cannot-store',
-  'no-answer',
-  'loses-lease',
-  'probe-failed',
-  'failback',
-  'gives-way',
-  'rallies',
-];
-
-export function countsTowardPackageMoveLimit(cause: string): boolean {
-  return AUTOMATIC_MOVE_CAUSES.some((it) => it === cause);
-}
-
-/** The causes that come from an operator's command rather than from a node's observed state. */
-const OPERATOR_CAUSES: readonly PlacementVerdictCause[] = [
-  'operator',
-  'node-halted',
-  'node-removed',
-  'cluster-halted',
-  'package-halted',
-  'disabled',
-];
-
-export function isOperatorCause(cause: PlacementVerdictCause): boolean {
-  return OPERATOR_CAUSES.includes(cause);
 }
 
 export interface PackagePlacementInputs {

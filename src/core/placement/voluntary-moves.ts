@@ -2,13 +2,8 @@
 import { packageNetsDownOrUnknown } from './eligibility.js';
 import { explainFailoverDelay } from './damping.js';
 import * as group from './group.js';
-import {
-  canMoveAutomatically,
-  hasStableNets,
-  type PackagePlacementInputs,
-  type PlacementVerdictCause,
-  type PlacementVerdict,
-} from './verdict.js';
+import { canMoveAutomatically, hasStableNets, type PackagePlacementInputs, type PlacementVerdict } from './verdict.js';
+import type { PlacementCause } from '../placement-causes.js';
 
 /**
  * How long, in multiples of `nodeTimeout`, a package must be down before another package is moved to let it run. That
@@ -78,7 +73,7 @@ export function moveIfBlockingOtherPackage(inputs: PackagePlacementInputs, node:
 function moveUnlessDelayed(
   inputs: PackagePlacementInputs,
   to: string,
-  cause: PlacementVerdictCause,
+  cause: PlacementCause,
   why: string[],
 ): PlacementVerdict | null {
   return explainFailoverDelay(inputs, cause, to) === null ? { to: 'node', node: to, cause, why } : null;

@@ -20,7 +20,8 @@ import type { ConditionDurationTracker } from './snapshot.js';
 import type { PlacementDecision } from './placement.js';
 import type { PlacementStageContext, ClusterSnapshot, OperatorRequestTask, IssuedMoveWarning } from './state.js';
 import { taskTimeoutMs } from './task.js';
-import type { PlacementVerdictCause, PlacementVerdict } from './verdict.js';
+import type { PlacementVerdict } from './verdict.js';
+import { causeTraits, type PlacementCause } from '../placement-causes.js';
 
 /**
  * The longest wait for warned programs to get ready for a move, if the daemon on the package's node is stopping. That
@@ -150,11 +151,8 @@ function isInService(snapshot: ClusterSnapshot, pkg: Package, node: string): boo
  * Returns the kind of planned move for that cause, or null if such a move does not wait for subscribed programs to get
  * ready.
  */
-function plannedMoveKind(context: PlacementStageContext, name: string, cause: PlacementVerdictCause): MoveOrder | null {
-  if (cause === 'failback') return 'failback';
-  if (cause === 'node-halted') return 'node-halt';
-  if (cause === 'node-leaving') return 'stop';
-  if (cause !== 'operator') return null;
+function plannedMoveKind(context: PlacementStageContext, name: string, cause: PlacementCause): MoveOrder | null {
+  if (cause !== 'operator') return causeTraits(cause).order ?? null;
   const asks = tasksOf(context, name).map(({ request }): string => request.ask);
   return PLANNED_MOVE_KINDS.find((order) => asks.includes(order)) ?? 'package-move';
 }

@@ -2,7 +2,7 @@
  * Follows planned moves during the probation period. A package does not run for a moment while it moves, which says nothing about the
  * new configuration. Such a move therefore pauses the package's probation instead of restarting it.
  */
-import { moveKindOf } from '../cause.js';
+import { causeTraits } from '../placement-causes.js';
 import type { Ms } from '../input.js';
 import { compareVersions, type ClusterState } from '../membership/cluster-state.js';
 import { placementReasons } from '../membership/reasons.js';
@@ -42,7 +42,7 @@ function isPlannedMove(document: ClusterState, name: string, { epoch }: PackageP
   if (placement === undefined || (placement.state === 'run' && compareVersions(placement.epoch, epoch) === 0))
     return false;
   const [reason] = placementReasons(document, name);
-  return reason !== undefined && moveKindOf(reason.cause) !== 'failure';
+  return reason !== undefined && causeTraits(reason.cause).kind !== 'failure';
 }
 
 /** Returns whether the package is in a planned move that began less than `withinMs` ago. */

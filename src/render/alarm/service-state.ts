@@ -1,4 +1,5 @@
 /** Decides the state of each package as its clients see it, from the status of one node. */
+import { causeTraits } from '../../core/placement-causes.js';
 import type { AlarmName } from '../../core/cause.js';
 import { isNodeOnline } from './heard.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
@@ -70,9 +71,6 @@ const outsideCluster = (reason: string): Finding => ({
   cause: 'quorum',
   reason,
 });
-
-/** The causes that mean that an operator deliberately took the package out of service. */
-const STOP_CAUSES: readonly string[] = ['package-halted', 'cluster-halted', 'disabled'];
 
 /** Above this number, a sentence counts packages instead of naming each one. */
 const NAMED_MAX = 3;
@@ -175,7 +173,8 @@ function isStoppedByOperator(status: NodeStatus, pkg: PackageStatus, alarm: Alar
   const isClusterStopped = [status.node, ...status.peers.map((peer) => peer.node)].every((name) =>
     status.halted.includes(name),
   );
-  if (isClusterStopped || STOP_CAUSES.includes(reasons?.[0]?.cause ?? '')) return true;
+  const { isCommand, isMove } = causeTraits(reasons?.[0]?.cause ?? '');
+  if (isClusterStopped || (isCommand && !isMove)) return true;
   if (reasons?.[0]?.cause === 'check-failed') return false;
   return !enabled && state === 'halted' && isNodeOnline(status, node!) && status.membership?.quorum !== false;
 }

@@ -1,5 +1,5 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { moveKindOf } from '../../core/cause.js';
+import { causeTraits } from '../../core/placement-causes.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 /**
@@ -17,7 +17,7 @@ export class ProviderMovesNothingInvariant implements Invariant {
   }
 
   journalled({ event, node, package: name, from, to, cause }: NodeEvent): void {
-    if (event !== 'placed' || from === undefined || from === to || moveKindOf(cause) !== 'failure') return;
+    if (event !== 'placed' || from === undefined || from === to || causeTraits(cause).kind !== 'failure') return;
     // A planned move that the provider does not carry out is undone on purpose.
     if (cause === 'moved-back') return;
     if (this.#lab.faultFreeSince() === -Infinity)

@@ -160,6 +160,14 @@ test.each<[string, Partial<JournalEntry>, NonNullable<PackageStatus['reasons']>,
   expect(moves).toContain('{package="web",cause="check-failed"} 0');
 });
 
+test.each(['lossy-link', 'locked'])(
+  'the series for moves with the cause %s exists before the first one',
+  async (cause) => {
+    const metrics = metricsOf(() => Promise.resolve(daemonWith({ packages: [web] })));
+    expect(seriesOf(await metrics.text())).toContain(`baton_package_moves_total{package="web",cause="${cause}"} 0`);
+  },
+);
+
 test.each<[Partial<JournalEntry>, string]>([
   [{ event: 'nic-health', nic: 'eth0', from: 'up', to: 'down carrier' }, 'baton_nic_failures_total{nic="eth0"} 1'],
   [{ event: 'nic-health', nic: 'eth0', from: 'down deaf', to: 'down mute' }, 'baton_nic_failures_total{nic="eth0"} 0'],
