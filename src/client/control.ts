@@ -18,6 +18,7 @@ import {
   type ConfigFileCommand,
   type MoveNotification,
 } from './protocol.js';
+import { upgradeEvent, upgradeStatus } from './released-status.js';
 
 /** Thrown if no daemon answers on the control socket. The message names the socket path and suggests a fix. */
 export class NoDaemon extends Error {
@@ -101,7 +102,7 @@ export class Control {
   async status(): Promise<DaemonStatus> {
     const answer = await this.#singleRequest({ ask: 'status' });
     if (!('status' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
-    return this.#sanitize(answer.status);
+    return this.#sanitize({ ...answer.status, status: upgradeStatus(answer.status.status) });
   }
 
   async clusterFile(): Promise<ConfigFileText> {
@@ -155,7 +156,7 @@ export class Control {
    */
   async *events(options: EventsQuery): AsyncIterable<JournalLine> {
     for await (const answer of this.#streamRequest({ ask: 'events', ...options }))
-      if ('event' in answer) yield this.#sanitize(answer.event);
+      if ('event' in answer) yield this.#sanitize(upgradeEvent(answer.event));
   }
 
   /** Returns the `last` entries of the event log as an array, or all stored entries if `last` is absent. */

@@ -6,6 +6,9 @@ import type { AlarmName, Cause } from './cause.js';
 import type { Action } from './action.js';
 import type { AgentOutcome, Ms } from './input.js';
 import type { Alarm, DecisionExplanation, JournalEntry } from './status.js';
+import { buildAlarm, type AlarmFacts } from './alarm.js';
+import type { NodeEnvironment } from './environment.js';
+import type { JournalEvent } from './event-catalog.js';
 
 /** The number of recent decisions to keep, which is enough for `baton why`. */
 const DECISIONS_KEPT = 100;
@@ -17,8 +20,7 @@ interface Context {
   out: Action[];
 }
 
-/** The subject of an alarm, as written to the event log. The alarm's text is appended to `evidence`. */
-type AlarmSubject = Pick<JournalEntry, 'net' | 'nic' | 'peer' | 'package' | 'evidence'>;
+type WordedSubject = Pick<JournalEntry, 'net' | 'nic' | 'peer' | 'package' | 'address' | 'evidence'>;
 
 export function logEvent({ now, out }: Context, entry: Omit<JournalEntry, 'at' | 'cause'> & { cause: Cause }): void {
   out.push({ kind: 'journal', entry: { at: now, ...entry } });
@@ -65,35 +67,49 @@ export function recordDecision(
 }
 
 /** Raises the alarm with that key. If it is already raised, it is only updated and no event is logged. */
+export function raiseAlarm<Code extends keyof AlarmFacts>(
+  context: Context & { env: NodeEnvironment },
+  key: string,
+  what: Code,
+  facts: AlarmFacts[Code],
+  evidence?: object,
+): void;
+export function raiseAlarm(context: Context, key: string, what: AlarmName, text: string, about?: WordedSubject): void;
 export function raiseAlarm(
-  context: Context,
+  context: Context & { env?: NodeEnvironment },
   key: string,
   what: AlarmName,
-  text: string,
-  { evidence, ...about }: AlarmSubject = {},
+  facts: object | string,
+  evidence: object = {},
 ): void {
-  const { alarms } = context.state;
-  const known = alarms[key];
-  alarms[key] = { since: known?.since ?? context.now, what, text };
-  if (known !== undefined) return;
-  logEvent(context, { event: 'alarm-raised', ...about, cause: what, evidence: { ...evidence, text } });
+  const { env, state, now } = context;
+  const known = state.alarms[key];
+  const { peer, evidence: more, ...about } = evidence as WordedSubject;
+  const alarm =
+    typeof facts === 'string'
+      ? buildAlarm(what, known?.since ?? now, { ...about, node: peer }, { text: facts })
+      : buildAlarm(what, known?.since ?? now, facts, env!.wording.alarm(what as never, facts as never, env!));
+  state.alarms[key] = alarm;
+  if (known === undefined) logAlarm(context, 'alarm-raised', alarm, typeof facts === 'string' ? more : evidence);
 }
 
-export function clearAlarm(context: Context, key: string, about: AlarmSubject = {}): void {
-  const { alarms } = context.state;
+export function clearAlarm(context: Context, key: string, { evidence }: WordedSubject = {}): void {
+  const { state, now } = context;
   // Usually there are no alarms, and checking for that is cheaper than looking up a newly concatenated key.
-  if (!hasAlarms(context.state)) return;
-  const known = alarms[key];
+  const known = hasAlarms(state) ? state.alarms[key] : undefined;
   if (known === undefined) return;
-  delete alarms[key];
-  const { since, what, text } = known;
-  const forMs = context.now - since;
-  const { evidence, ...rest } = about;
+  delete state.alarms[key];
+  logAlarm(context, 'alarm-cleared', known, { ...evidence, forMs: now - known.since });
+}
+
+function logAlarm(context: Context, event: JournalEvent, { what, about, text }: Alarm, evidence?: object): void {
+  const { node: peer, program: _program, ...names } = about;
   logEvent(context, {
-    event: 'alarm-cleared',
-    ...rest,
+    event,
+    ...names,
+    ...(peer && { peer }),
     cause: what as AlarmName,
-    evidence: { ...evidence, text, forMs },
+    evidence: { ...evidence, text },
   });
 }
 

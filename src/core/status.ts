@@ -8,6 +8,7 @@ export type { DownReason, HealthReason, SuspectReason, NicUpCaveat } from './cau
 import type { LagPort, Ms, ProgramRun } from './input.js';
 import type { LinkDetails, LinkQualityStatus } from './link-status.js';
 import type { Revision, RevisionOrigin } from './revision.js';
+import type { Alarm } from './alarm.js';
 
 export type NicHealth = 'up' | 'suspect' | 'down';
 
@@ -34,15 +35,7 @@ export interface JournalEntry {
   evidence?: Record<string, unknown>;
 }
 
-export interface Alarm {
-  since: Ms;
-  /**
-   * The stable name of the alarm, such as `cabling`, `flapping`, `rival-manager`, `standby-unfit`, `clash` or
-   * `switch-failed`.
-   */
-  what: string;
-  text: string;
-}
+export type { Alarm };
 
 export interface NicStatus {
   name: string;

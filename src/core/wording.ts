@@ -3,8 +3,11 @@
  * released programs and peers read. `render/wording` fills them, and nothing in the core looks at the result.
  */
 import type { AgentOutcome } from './input.js';
+import type { AlarmFacts, AlarmWords } from './alarm.js';
+import type { NodeEnvironment } from './environment.js';
 
 export interface Wording {
+  alarm<Code extends keyof AlarmFacts>(what: Code, facts: AlarmFacts[Code], env: NodeEnvironment): AlarmWords;
   /** Describes how a command ended, as a phrase that follows the command's name. */
   agentOutcome(outcome: AgentOutcome): string;
 }

@@ -19,7 +19,7 @@ export class DaemonAlarms {
   raise(what: DaemonAlarm, text: string): void {
     const known = this.#raised.get(what);
     const now = monotonicMs();
-    this.#raised.set(what, { since: known?.since ?? now, what, text });
+    this.#raised.set(what, { since: known?.since ?? now, what, text, about: {} });
     if (known === undefined) this.#logEvent({ at: now, event: 'alarm-raised', cause: what, evidence: { text } });
   }
 

@@ -42,7 +42,7 @@ const withoutArbiter: NodeStatus = {
   packages: [web],
   roles: { alpha: 'primary', beta: 'idle' },
   peers: [{ node: 'beta', health: 'alive', since: 0 }],
-  alarms: [{ since: 40_000, what: 'arbiter-unreachable', text: 'the arbiter does not answer' }],
+  alarms: [{ since: 40_000, what: 'arbiter-unreachable', about: {}, text: 'the arbiter does not answer' }],
 };
 const withoutQuorum: NodeStatus = {
   ...withoutArbiter,
@@ -51,8 +51,8 @@ const withoutQuorum: NodeStatus = {
   packages: [{ ...web, state: 'halted', reasons: [{ cause: 'no-answer', text: 'beta does not answer' }] }],
   peers: [{ node: 'beta', health: 'lost', since: 92_000 }],
   alarms: [
-    { since: 92_000, what: 'node-lost', text: 'beta is offline' },
-    { since: 93_000, what: 'no-quorum', text: 'the cluster has no quorum' },
+    { since: 92_000, what: 'node-lost', about: { node: 'beta' }, text: 'beta is offline' },
+    { since: 93_000, what: 'no-quorum', about: {}, text: 'the cluster has no quorum' },
   ],
 };
 
@@ -114,7 +114,10 @@ test('the status says that a restarting node keeps its packages only if that nod
 test.each(['heartbeats-blocked', 'other-key'])(
   'the root-cause alarm %s is listed first, and the advice for the alarms that it causes refers to it',
   (what) => {
-    const alarms = [...withoutQuorum.alarms, { since: 95_000, what, text: 'heartbeats from beta are not accepted' }];
+    const alarms = [
+      ...withoutQuorum.alarms,
+      { since: 95_000, what, about: { node: 'beta' }, text: 'heartbeats from beta are not accepted' },
+    ];
     const [first, ...rest] = describeAlarms({ ...withoutQuorum, alarms });
     expect(first!.code).toBe(what);
     for (const { action } of rest) expect(action).toContain(`\`${what}\` first`);

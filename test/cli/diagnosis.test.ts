@@ -15,6 +15,7 @@ const withoutStandby = {
 const OTHER_KEY = {
   since: 0,
   what: 'other-key',
+  about: { node: 'beta' },
   text: 'heartbeats in the name of beta are sealed with another key; compare the key files',
 };
 
@@ -387,7 +388,7 @@ describe('voter findings', () => {
   ])(
     'without a quorum, baton doctor advises fixing the arbiter first only if that would restore the quorum (alarm %s, status "%s")',
     (what, waiting, isFirst) => {
-      const alarm: Alarm = { what, text: 'its words', since: 0 };
+      const alarm: Alarm = { what, about: {}, text: 'its words', since: 0 };
       const [found] = findings({ quorum: false, waiting }, [], [alarm]);
       expect(found?.endsWith('; Fix the arbiter first: its words')).toBe(isFirst);
     },

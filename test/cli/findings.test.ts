@@ -57,7 +57,9 @@ test('a running package that clients cannot reach is critical, even without an a
 });
 
 test('an alarm for a fault that clients do not notice is a warning that says which node serves them and what to do', () => {
-  const daemon = daemonWith({ alarms: [{ since: 0, what: 'node-lost', text: 'gamma is offline' }] });
+  const daemon = daemonWith({
+    alarms: [{ since: 0, what: 'node-lost', about: { node: 'gamma' }, text: 'gamma is offline' }],
+  });
   expect(statusText(daemon, noColors).join('\n')).toMatch(
     /^WARNING +gamma is offline\. \[node-lost.*\n +Effect: web .* served by beta\.\n +What to do: \S/m,
   );
@@ -88,7 +90,14 @@ test('status, --json and doctor report an unreachable package in the same words'
 test('a danger to the data is never folded under an outage that it does not explain', () => {
   const { status } = daemonWith({
     packages: [{ ...web, checks: { beta: { passes: false, fails: 'tcp 80' } } }],
-    alarms: [{ since: 0, what: 'stale-storage', text: 'web has moved to beta, but alpha may still have its storage' }],
+    alarms: [
+      {
+        since: 0,
+        what: 'stale-storage',
+        about: { package: 'web' },
+        text: 'web has moved to beta, but alpha may still have its storage',
+      },
+    ],
   });
   expect(diagnose(status).map(({ title }) => title)).toEqual([
     'Package web is down',

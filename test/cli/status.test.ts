@@ -24,7 +24,14 @@ const daemon: DaemonStatus = {
   status: {
     ...emptyNodeStatus,
     now: 100_000,
-    alarms: [{ since: 88_000, what: 'standby-unfit', text: 'standby interface eth1 has MTU 1400, eth0 has 1500' }],
+    alarms: [
+      {
+        since: 88_000,
+        what: 'standby-unfit',
+        about: { nic: 'eth1' },
+        text: 'standby interface eth1 has MTU 1400, eth0 has 1500',
+      },
+    ],
     nics: [
       {
         name: 'eth0',
@@ -171,7 +178,7 @@ test("if only a node's heartbeats are blocked, `baton links`, `baton test` and `
   const text = 'poll frames from beta arrive, but no heartbeats: a firewall blocks UDP port 7789';
   const blocked = structuredClone(daemon).status;
   blocked.peers = [{ node: 'beta', health: 'lost', since: 90_000 }];
-  blocked.alarms.push({ since: 0, what: 'heartbeats-blocked', text });
+  blocked.alarms.push({ since: 0, what: 'heartbeats-blocked', about: { node: 'beta' }, text });
   const [matrix] = connectivityByNetwork({ ...daemon, status: blocked });
   expect(matrix?.suspicions.map(({ what }) => what)).not.toContain('node');
   const path: HeartbeatPathStatus = { peer: 'beta', net: 'public', kind: 'public', state: 'down', rerouted: false };

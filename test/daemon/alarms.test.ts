@@ -7,8 +7,8 @@ it('daemon alarms are logged once when raised and cleared, and merge with state 
   const alarms = new DaemonAlarms((entry) => logged.push(entry));
   alarms.clear('log');
   for (const text of ['full', 'full, still']) alarms.raise('log', text);
-  const older = { since: 0, what: 'cabling', text: 'swapped' };
-  const newer = { since: Infinity, what: 'clash', text: 'twice' };
+  const older = { since: 0, what: 'cabling', about: {}, text: 'swapped' };
+  const newer = { since: Infinity, what: 'clash', about: {}, text: 'twice' };
   expect(alarms.mergedWith([newer, older]).map(({ text }) => text)).toEqual(['swapped', 'full, still', 'twice']);
   alarms.clear('log');
   expect(alarms.mergedWith([])).toEqual([]);

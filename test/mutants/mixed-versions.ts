@@ -43,7 +43,13 @@ export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
       {
         file: 'drivers/simulator/daemon.ts',
         find: nodeImport,
-        replace: `${nodeImport}\nimport { Node as ReleasedNode } from ${JSON.stringify(released)};`,
+        replace: `${nodeImport}\nimport { Node as ReleasedNode } from ${JSON.stringify(released)};
+import { upgradeStatus } from '../../src/client/released-status.js';`,
+      },
+      {
+        file: 'drivers/simulator/daemon.ts',
+        find: 'this.#run.node.status(this.#run.driver.now())',
+        replace: 'upgradeStatus(this.#run.node.status(this.#run.driver.now()))',
       },
       { file: 'drivers/simulator/daemon.ts', find: 'new Node(', replace: 'new (seed % 2 ? ReleasedNode : Node)(' },
       {

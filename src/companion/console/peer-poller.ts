@@ -15,6 +15,7 @@ import {
 } from './peer-protocol.js';
 import type { EventHistory } from './event-history.js';
 import type { PeerStatusOrError } from './snapshot.js';
+import { upgradeStatus, upgradeEvent } from '../../client/released-status.js';
 
 /**
  * The minimum interval between requests to one node. Requests are sent together with the local status polls, which are
@@ -89,10 +90,10 @@ export class PeerPoller {
     const { status, lines, cursor } = await this.#fetchUpdate(other);
     if (status.node !== name) throw new PeerRequestError('garbled');
     const shiftMs = performance.now() + aheadMs - status.now;
-    const shifted = lines.map((line) => ({ ...line, at: line.at + shiftMs }));
+    const shifted = lines.map((line) => ({ ...upgradeEvent(line), at: line.at + shiftMs }));
     this.#past.addPeerEvents(name, shifted, cursor.run !== other.cursor?.run);
     other.cursor = cursor;
-    return { status };
+    return { status: upgradeStatus(status) };
   }
 
   /**

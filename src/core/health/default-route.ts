@@ -78,6 +78,7 @@ function review(context: HealthContext, key: string, routes: readonly DefaultRou
     ? `${nameOf(key)}${via} has disappeared from all interfaces that baton manages. If you removed it on purpose, restart batond`
     : `the router of ${nameOf(key)}${via} does not answer`;
   raiseAlarm(context, about, 'no-way-out', `this node cannot reach other subnets: ${why}`);
+  state.alarms[about]!.details = { family: Number(key[0]) };
 }
 
 function nameOf(key: string): string {

@@ -133,9 +133,6 @@ function setPeerHealth(context: HealthContext, peer: PeerState, to: PeerHealth, 
   if (to === 'suspect') peer.dueAt = now;
   if (to === 'lost' || to === 'left') clearClockRateAlarm(context, peer);
   const key = `node-lost ${node}`;
-  if (to === 'lost')
-    raiseAlarm(context, key, 'node-lost', `${node} is offline: no heartbeats arrive from it on any network`, {
-      peer: node,
-    });
+  if (to === 'lost') raiseAlarm(context, key, 'node-lost', { node });
   else if (to !== 'suspect') clearAlarm(context, key, { peer: node });
 }

@@ -6,7 +6,9 @@ import { NETWORK_ALARMS } from './catalog/network-alarms.js';
 import { NODE_ALARMS } from './catalog/node-alarms.js';
 import { PACKAGE_ALARMS } from './catalog/package-alarms.js';
 import { QUORUM_ALARMS } from './catalog/quorum-alarms.js';
-import type { AlarmEntries, AlarmEntry } from './entry.js';
+import type { AlarmEntries, AlarmEntry, AlarmText } from './entry.js';
+import type { AlarmFacts, AlarmWords } from '../../core/alarm.js';
+import type { NodeEnvironment } from '../../core/environment.js';
 
 /** The alarms by topic, under the headings of the reference page. */
 export const ALARM_GROUPS: Readonly<Record<string, AlarmEntries>> = {
@@ -18,7 +20,7 @@ export const ALARM_GROUPS: Readonly<Record<string, AlarmEntries>> = {
   'The daemon and its auxiliary processes': DAEMON_ALARMS,
 };
 
-export const CATALOG: Readonly<Record<AlarmName, AlarmEntry>> = {
+export const CATALOG: { readonly [Code in AlarmName]: AlarmEntry & AlarmText<Code> } = {
   ...PACKAGE_ALARMS,
   ...NODE_ALARMS,
   ...QUORUM_ALARMS,
@@ -37,4 +39,13 @@ export function catalogEntry(code: string): AlarmEntry {
     action: 'Run `baton doctor` on the node that raised the alarm, and see the manual of the version that runs there.',
     page: 'docs/operating/troubleshooting.md',
   };
+}
+
+export function alarmWords<Code extends keyof AlarmFacts>(
+  what: Code,
+  facts: AlarmFacts[Code],
+  env: NodeEnvironment,
+): AlarmWords {
+  const words = (CATALOG[what] as Required<AlarmText<'node-lost'>>).text(facts as never, env);
+  return typeof words === 'string' ? { text: words } : words;
 }

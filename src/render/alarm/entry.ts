@@ -1,6 +1,8 @@
 /** Defines the structure of an entry in the alarm catalog. */
 import type { AlarmName } from '../../core/cause.js';
 import type { PackageNotUpReason } from './service-state.js';
+import type { AlarmFacts, AlarmWords } from '../../core/alarm.js';
+import type { NodeEnvironment } from '../../core/environment.js';
 
 /**
  * An entry in the alarm catalog. Its texts are full sentences. Commands are in backquotes, and may contain the
@@ -25,4 +27,15 @@ export interface AlarmEntry {
   withoutPackages?: string;
 }
 
-export type AlarmEntries = Readonly<Partial<Record<AlarmName, AlarmEntry>>>;
+export interface AlarmText<Code extends AlarmName> {
+  /** Words the facts of one raised alarm, without a final period. */
+  text?: (facts: Code extends keyof AlarmFacts ? AlarmFacts[Code] : never, env: NodeEnvironment) => string | AlarmWords;
+}
+
+export type AlarmEntries = { readonly [Code in AlarmName]?: AlarmEntry & AlarmText<Code> };
+
+/** Returns the words of an alarm that ends with advice. The advice introduces `command`, if there is one. */
+export function advised(statement: string, advice: string, command?: string): AlarmWords {
+  const text = `${statement}. ${advice}`;
+  return command === undefined ? { text, statement } : { text: `${text}: ${command}`, statement, command };
+}

@@ -7,7 +7,7 @@ import {
   type Availability,
   type ServiceState,
 } from '../alarm/service-state.js';
-import { packageNamedInAlarm, splitWords } from '../alarm/subject.js';
+import { splitWords } from '../alarm/subject.js';
 import type { NodeStatus } from '../../core/status.js';
 import { abbreviateList } from '../text/words.js';
 import type { Finding, Topic } from './finding.js';
@@ -36,8 +36,8 @@ export function packageFindings(
   const nics = knownNics(status, reports);
   const allAlarms = reports.flatMap((report) =>
     report.alarms.map((alarm) => {
-      const about = catalogEntry(alarm.what).isAboutPackage ? packageNamedInAlarm(alarm, report) : undefined;
-      return { ...alarm, report, about };
+      const name = catalogEntry(alarm.what).isAboutPackage ? alarm.about.package : undefined;
+      return { ...alarm, report, name };
     }),
   );
   const groups = new Map<string, { cause: PackageCause; members: ServiceState[]; dependsOn: string[] }>();
@@ -45,7 +45,7 @@ export function packageFindings(
   for (const [i, pkg] of status.packages.entries()) {
     const service = services[i]!;
     if (service.severity === null && (!pkg.enabled || pkg.state === 'running')) continue;
-    const alarms = allAlarms.filter(({ about }) => about === undefined || about === pkg.name);
+    const alarms = allAlarms.filter(({ name }) => name === undefined || name === pkg.name);
     const cause = findPackageCause({ status, pkg, service, nics, alarms });
     const dependsOn = pkg.obstacle?.dependsOn ?? [];
     const verdict = [service.state, service.severity, ...cause.why].join('; ');

@@ -7,6 +7,7 @@ import { initialMembershipPeer } from '../../core/membership/heartbeat-header.js
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
 import type { SysctlChange } from '../../core/takeover/settings.js';
 import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';
+import { upgradeAlarm } from '../../client/released-status.js';
 
 /** Migrates `state` in place and returns it. */
 export function migrateRecordedState(state: NodeState, options: NodeOptions): NodeState {
@@ -20,7 +21,28 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
   if (state.membership.election.role === 'coordinator')
     fillMissing(state.membership.election, { prepared: [], given: [], withheld: [] });
+  upgradeAlarms(state, options);
   return state;
+}
+
+function upgradeAlarms(state: NodeState, { cluster, node }: NodeOptions): void {
+  const names = {
+    packages: cluster.packages.map(({ name, resources }) => ({
+      name,
+      addresses: resources.flatMap((it) => (it.kind === 'address' ? it.address.address : [])),
+    })),
+    peers: cluster.nodes.flatMap(({ name }) => (name === node ? [] : { node: name })),
+    nics: Object.keys(state.health.nics).map((name) => ({ name })),
+  };
+  for (const { alarms } of [
+    state.health,
+    state.membership,
+    state.reachability,
+    state.packages,
+    state.takeover,
+    state.change,
+  ])
+    for (const key in alarms) alarms[key] = upgradeAlarm(alarms[key]!, names);
 }
 
 /**

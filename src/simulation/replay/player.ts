@@ -166,8 +166,10 @@ export function eventsAgree(recorded: readonly JournalEntry[], simulated: readon
     recorded.length === simulated.length &&
     recorded.every((entry, i) => {
       const other = simulated[i]!;
+      // Versions up to 0.4.0 named fewer subjects in the events of alarms.
+      const isAlarm = entry.event.startsWith('alarm-');
       return (
-        DECISION_FIELDS.every((field) => entry[field] === other[field]) &&
+        DECISION_FIELDS.every((field) => entry[field] === other[field] || (isAlarm && !(field in entry))) &&
         dataAgrees(entry.evidence ?? {}, other.evidence ?? {})
       );
     })

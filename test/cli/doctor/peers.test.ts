@@ -44,7 +44,7 @@ interface PeerEvidence {
   processes?: HostFacts['processes'];
 }
 
-const alarm = (what: string, text: string): Alarm => ({ since: 0, what, text });
+const alarm = (what: string, text: string): Alarm => ({ since: 0, what, about: { node: 'beta' }, text });
 
 function findings({
   health = 'lost',

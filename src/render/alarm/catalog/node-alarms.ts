@@ -12,6 +12,7 @@ export const NODE_ALARMS = {
       'Check the power and the network of NODE, and run `systemctl status batond` there. `baton doctor` on this node narrows down the cause.',
     page: 'docs/operating/troubleshooting.md',
     explains: ['node', 'quorum', 'changing'],
+    text: ({ node }) => `${node} is offline: no heartbeats arrive from it on any network`,
   },
   'node-slow': {
     title: 'Node keeps losing its lease',

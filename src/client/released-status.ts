@@ -1,0 +1,58 @@
+/**
+ * Derives the structured fields that versions up to 0.4.0 lack from the sentences that they send. This is the only code that may read
+ * baton's own sentences. Its results can be coarser than the real data.
+ */
+import type { Alarm, AlarmSubject } from '../core/alarm.js';
+import type { JournalEntry, NodeStatus } from '../core/status.js';
+
+const ADDRESS = /^(?:\d+(?:\.\d+){3}|[\da-f]*:[\da-f:]+)$/;
+const ADVICE = /\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Stop (?:it|what)|Check) .*$/s;
+const FINAL_COMMAND = /: ((?:baton|etcdctl|systemctl) [^:;]*)$/;
+
+/** Returns the status with the fields of this version. What a daemon has reported itself is kept. */
+export function upgradeStatus(status: NodeStatus): NodeStatus {
+  return { ...status, alarms: status.alarms.map((alarm) => upgradeAlarm(alarm, status)) };
+}
+
+/** The names that can occur in a sentence. */
+interface Names {
+  packages: readonly { name: string; addresses: readonly string[] }[];
+  peers: readonly { node: string }[];
+  nics: readonly { name: string }[];
+}
+
+export function upgradeAlarm(alarm: Omit<Alarm, 'about'> & Partial<Alarm>, { packages, peers, nics }: Names): Alarm {
+  if (alarm.about !== undefined) return alarm as Alarm;
+  const { text } = alarm;
+  const words = text.split(/[\s,;()/]+/).map((word) => word.replace(/(?<!:)[:.]$/, ''));
+  const packageOf = (word: string): string | undefined =>
+    packages.find(({ name, addresses }) => name === word || addresses.includes(word))?.name;
+  const first = words.find(packageOf);
+  const about: AlarmSubject = withoutUndefined({
+    package: first && packageOf(first),
+    address: first && ADDRESS.test(first) ? first : undefined,
+    node: words.find((word) => peers.some(({ node }) => node === word)),
+    net: /\bnet(?:work)? ([^\s,:)]+)/.exec(text)?.[1],
+    nic: words.find((word) => nics.some(({ name }) => name === word)),
+  });
+  const family = alarm.what === 'no-way-out' ? /the IPv([46]) default route/.exec(text)?.[1] : undefined;
+  const derived = withoutUndefined({
+    statement: ADVICE.test(text) ? text.replace(ADVICE, '') : undefined,
+    command: FINAL_COMMAND.exec(text)?.[1],
+    details: family && { family: Number(family) },
+  });
+  return { ...alarm, ...derived, about };
+}
+
+/** Returns the event with its subject, which the alarms of the takeover stage had only at the end of their key. */
+export function upgradeEvent<Entry extends JournalEntry>(entry: Entry): Entry {
+  const key = entry.event.startsWith('alarm-') ? entry.evidence?.['about'] : undefined;
+  if (typeof key !== 'string') return entry;
+  const name = key.slice(key.lastIndexOf(' ') + 1);
+  if (/^(?:program|halt|unclean|degraded|in use) /.test(key)) return { package: name, ...entry };
+  return ADDRESS.test(name) ? { address: name, ...entry } : entry;
+}
+
+function withoutUndefined(fields: object): object {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
