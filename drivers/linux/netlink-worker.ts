@@ -8,6 +8,7 @@
  */
 import { uptime } from 'node:os';
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
+import { nextBackOffMs } from '../../src/core/back-off.js';
 import type { KernelNetworkChange } from '../../src/core/action.js';
 import type { Ms, KernelStepFailure } from '../../src/core/input.js';
 import type {
@@ -288,7 +289,7 @@ export class NetlinkWorker {
       if (this.#retryMs === RETRY_MAX_MS)
         this.log(`cannot read the interfaces, addresses and routes from the kernel: ${toFailure(error).text}`);
       this.#scanAfter(this.#retryMs);
-      this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
+      this.#retryMs = nextBackOffMs(this.#retryMs, RETRY_MS, RETRY_MAX_MS);
     }
     this.#scanTookMs = monotonicMs() - begin;
   }

@@ -2,6 +2,7 @@
  * Simulates a client: a host with one NIC that pings, keeps TCP connections open, sends to a multicast group, and
  * records address announcements.
  */
+import { backOffDelayMs } from '../../src/core/back-off.js';
 import { decodeArp, isGratuitousArp } from '../../src/core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../../src/core/wire/ethernet.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
@@ -159,7 +160,7 @@ export class SimulatedTcpConnection {
       everyMs: LINE_EVERY_MS,
       ask: createEchoRequest(host, address),
       heard: (answered, from, count) => this.#recordOutcome(answered, from, count),
-      retry: (failures) => Math.min(RETRANSMIT_MAX_MS, RETRANSMIT_MS * 2 ** (failures - 1)),
+      retry: (failures) => backOffDelayMs(failures - 1, RETRANSMIT_MS, RETRANSMIT_MAX_MS),
     });
   }
 

@@ -3,6 +3,7 @@
  * that is safe.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { nextBackOffMs } from '../core/back-off.js';
 import type { MoveListener } from './move-watch.js';
 import type { Leaving, Moved } from './whereabouts.js';
 
@@ -88,7 +89,7 @@ export class MoveAwareCalls {
       deadline.abort(new CallTimedOut(`the call did not complete within ${withinMs} ms`, { cause }));
     const timer = setTimeout(giveUp, withinMs);
     try {
-      for (let pauseMs = RETRY_DELAY_MS; ; pauseMs = Math.min(2 * pauseMs, RETRY_DELAY_MAX_MS)) {
+      for (let pauseMs = RETRY_DELAY_MS; ; pauseMs = nextBackOffMs(pauseMs, RETRY_DELAY_MS, RETRY_DELAY_MAX_MS)) {
         while (this.#hold !== null) await unlessAborted(this.#hold.over, deadline.signal);
         const attempt = new AbortController();
         deadline.signal.addEventListener('abort', () => attempt.abort(), { signal: attempt.signal });

@@ -3,6 +3,7 @@
  * warnings of planned moves. Everything else is read from the status, because a move appears only in the event logs of
  * its source, its target and the coordinator.
  */
+import { backOffDelayMs } from '../core/back-off.js';
 import { isEventUsedFor } from '../core/event-catalog.js';
 import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.js';
 import { NoDaemon, Refused, type Control } from './control.js';
@@ -37,7 +38,7 @@ export class MoveWatch {
   readonly #ending = new AbortController();
   /** A promise that settles when the latest `before` callback has finished. */
   #prepared: Promise<void> = Promise.resolve();
-  #pauseMs = FIRST_POLL_MS;
+  #polls = 0;
   #wake = (): void => {};
 
   constructor(name: string, listener: MoveListener) {
@@ -138,8 +139,7 @@ export class MoveWatch {
 
   async #pollStatus(control: Control): Promise<never> {
     for (;;) {
-      const pauseMs = Math.min(this.#pauseMs, this.#listener.lookEveryMs ?? 250);
-      this.#pauseMs = 2 * pauseMs;
+      const pauseMs = backOffDelayMs(this.#polls++, FIRST_POLL_MS, this.#listener.lookEveryMs ?? 250);
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, pauseMs);
         this.#wake = () => {
@@ -152,7 +152,7 @@ export class MoveWatch {
   }
 
   #pollSoon(): void {
-    this.#pauseMs = FIRST_POLL_MS;
+    this.#polls = 0;
     this.#wake();
   }
 

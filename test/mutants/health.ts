@@ -45,9 +45,8 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/health/poller.ts',
-        find: '    net.holdMs = close ? Math.min(2 * net.holdMs, 50 * pollMs) : 2 * pollMs;\n  }\n  enterFullPolling(context, net, net.holdMs, cause, evidence);',
-        replace:
-          '    net.holdMs = close ? Math.min(2 * net.holdMs, 50 * pollMs) : 2 * pollMs;\n  }\n  void [cause, evidence];',
+        find: '  }\n  enterFullPolling(context, net, net.holdMs, cause, evidence);',
+        replace: '  }\n  void [cause, evidence];',
       },
     ],
     caughtBy: ['L2', 'L3'],

@@ -171,7 +171,13 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'back-off-never-grows',
     plants: 'a package that keeps failing is retried every second',
-    edits: [{ file: 'src/core/placement/damping.ts', find: '2 * recent.backOffMs', replace: 'recent.backOffMs' }],
+    edits: [
+      {
+        file: 'src/core/placement/damping.ts',
+        find: 'isRepeated ? recent.backOffMs : 0',
+        replace: 'isRepeated ? recent.backOffMs / 2 : 0',
+      },
+    ],
     caughtBy: ['L6'],
     aim: 'crash-loop',
     seed: 1,

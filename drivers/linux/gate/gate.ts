@@ -7,6 +7,7 @@
  *          ◀──gate-written, gate-lost──  ◀──other programs' transactions──
  *   netlink worker ──real server addresses──▶
  */
+import { nextBackOffMs } from '../../../src/core/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { DrainAction } from '../../../src/core/relay.js';
 import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from '../gate-port.js';
@@ -204,7 +205,7 @@ export class Gate implements FirewallGateChannel {
     } catch (error) {
       this.#logErrorOnce(`cannot create the nftables rules that guard the virtual IPs (the gate): ${errorText(error)}`);
       this.#checkAfter(this.#retryMs);
-      this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
+      this.#retryMs = nextBackOffMs(this.#retryMs, RETRY_MS, RETRY_MAX_MS);
     }
   }
 

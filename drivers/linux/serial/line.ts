@@ -4,6 +4,7 @@
  *   opening ──open──▶ up ──EIO, ENXIO, hangup──▶ opening, retried with exponential backoff
  */
 import { closeSync, readSync, writeSync } from 'node:fs';
+import { nextBackOffMs } from '../../../src/core/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { SerialLineConfig, SerialThreadEvent } from '../serial-port.js';
 import { discardSerialOutput, unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../line.js';
@@ -65,7 +66,7 @@ export class SerialLine {
       if (!(error instanceof SerialDeviceError)) throw error;
       this.#reportState('down', error.message);
       this.#timer = setTimeout(() => this.#tryOpen(), this.#retryMs);
-      this.#retryMs = Math.min(RETRY_MAX_MS, 2 * this.#retryMs);
+      this.#retryMs = nextBackOffMs(this.#retryMs, RETRY_MS, RETRY_MAX_MS);
       return;
     }
     this.#retryMs = RETRY_MS;

@@ -3,6 +3,7 @@
  * doubles that time. The first hold lasts at least until `flapWindow` has passed since the NIC's second failure, so
  * that no window contains more than `flapMax` failbacks.
  */
+import { nextBackOffMs } from '../back-off.js';
 import type { Net } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
@@ -20,10 +21,11 @@ export function recordNicFailure(context: HealthContext, net: Net, nic: NicState
   if (nic.downs.length === 0) nic.flapHoldMs = 0;
   nic.downs.push(now);
   if (nic.downs.length <= net.flapMax) return;
-  nic.flapHoldMs =
-    nic.flapHoldMs === 0
-      ? net.flapWindowMs * FIRST_HOLD_FRACTION
-      : Math.min(2 * nic.flapHoldMs, net.flapWindowMs * LONGEST_WINDOWS);
+  nic.flapHoldMs = nextBackOffMs(
+    nic.flapHoldMs,
+    net.flapWindowMs * FIRST_HOLD_FRACTION,
+    net.flapWindowMs * LONGEST_WINDOWS,
+  );
   const second = nic.downs[Math.max(0, nic.downs.length - net.flapMax)] ?? now;
   nic.verdict.holdUntil = Math.max(now + nic.flapHoldMs, second + net.flapWindowMs);
   const seconds = Math.round((nic.verdict.holdUntil - now) / 1000);

@@ -11,6 +11,7 @@
  * A NIC that does not receive the local poller cannot answer it, so it sends its own polls instead. This keeps both
  * sides of a cut trunk monitored and lets a repaired NIC be noticed.
  */
+import { nextBackOffMs } from '../back-off.js';
 import type { Cause } from '../cause.js';
 import { encodePoll, POLL_MULTICAST_MAC } from '../wire/poll.js';
 import type { PollFrame, PollKind } from '../wire/poll-content.js';
@@ -152,7 +153,7 @@ export function startFullPollingOnSuspicion(
   const { pollMs } = env.cluster.timing;
   if (net.polling === 'light') {
     const close = now - net.leftFullAt < 50 * pollMs;
-    net.holdMs = close ? Math.min(2 * net.holdMs, 50 * pollMs) : 2 * pollMs;
+    net.holdMs = nextBackOffMs(close ? net.holdMs : 0, 2 * pollMs, 50 * pollMs);
   }
   enterFullPolling(context, net, net.holdMs, cause, evidence);
 }

@@ -2,6 +2,7 @@
  * Runs one operation that fences or unfences a node. The node's agents run one at a time, in configuration order (rule
  * C6c).
  */
+import { backOffDelayMs } from '../back-off.js';
 import type { Action } from '../action.js';
 import type { FenceAgent } from '../../config/cluster.js';
 import { logEvent, lastOutputLineAsErrorSuffix, describeAgentOutcome, recordDecision } from '../journal.js';
@@ -205,7 +206,7 @@ function scheduleRetry(fence: FenceOperation, now: Ms): void {
   fence.failures++;
   fence.at = 0;
   fence.phase = 'failed';
-  fence.dueAt = now + Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** (fence.failures - 1));
+  fence.dueAt = now + backOffDelayMs(fence.failures - 1, RETRY_MS, RETRY_MAX_MS);
 }
 
 /** Logs a fencing event, and records it for `baton why` under the node and each package that is placed on it. */

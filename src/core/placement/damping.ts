@@ -5,6 +5,7 @@
  * The count and the back-off are part of the cluster state, so they survive a change of coordinator. Clocks are not
  * shared, so each node measures the back-off from the moment at which it first saw the current count.
  */
+import { nextBackOffMs } from '../back-off.js';
 import { causeTraits, type PlacementCause } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import { findPackage } from '../lookup.js';
@@ -136,8 +137,8 @@ function nextFailovers(
   if (kind === null)
     return candidate.stopAfterMoves && isFailover(candidate, cause) ? { count, kind: 'node', backOffMs: 0 } : null;
   const isRepeated = recent?.kind === kind && recent.agoMs < recent.backOffMs + STABLE_MS;
-  const doubledMs = Math.min(isRepeated ? 2 * recent.backOffMs : 0, FAILOVER_BACKOFF_MAX_MS);
-  return { count, kind, backOffMs: Math.max(BACK_OFF_FIRST_MS, doubledMs) };
+  const backOffMs = nextBackOffMs(isRepeated ? recent.backOffMs : 0, BACK_OFF_FIRST_MS, FAILOVER_BACKOFF_MAX_MS);
+  return { count, kind, backOffMs };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Decides when a package moves because clients cannot reach it: back after a planned move, or on to a ready node. */
+import { backOffDelayMs } from '../back-off.js';
 import { causeTraits } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
@@ -43,7 +44,7 @@ function lastingFailure(snapshot: ClusterSnapshot, pkg: Package, node: string): 
   if (known?.facts.failingOn !== node) return null;
   const uselessMoves = known.facts.failedOn.length - 1;
   const firstWaitMs = firstFailureWaitMs(pkg, snapshot.isRouted?.(pkg) === true);
-  const backOffMs = Math.min(BACK_OFF_FIRST_MS * 2 ** (uselessMoves - 1), BACK_OFF_MAX_MS);
+  const backOffMs = backOffDelayMs(uselessMoves - 1, BACK_OFF_FIRST_MS, BACK_OFF_MAX_MS);
   const isDue = snapshot.lasts(`unreachable ${pkg.name}@${node}`, uselessMoves > 0 ? backOffMs : firstWaitMs);
   return isDue ? `clients cannot reach ${pkg.name} on ${node}: ${known.finding.text}` : null;
 }

@@ -1,4 +1,5 @@
 /** Follows a package's reachability across its moves, for the placement stage. */
+import { backOffDelayMs } from '../back-off.js';
 import type { Ms } from '../input.js';
 import { clusterState, placementReasons, type MembershipState } from '../membership/member.js';
 import { isUndecided, type JudgedProbe } from './finding.js';
@@ -7,8 +8,8 @@ import type { ReachabilityContext, ReachabilityFacts } from './state.js';
 
 /** A command does not wait longer than this for a first attempt, which the rate limits delay in a large cluster. */
 const FIRST_ATTEMPT_WAIT_MS: Ms = 2000;
-/** The avoidance of a node doubles up to this many times, because each failback to it interrupts the service. */
-const DOUBLINGS_MAX = 7;
+/** The avoidance of a node doubles up to this many `movesWindow`s, because each failback to it interrupts the service. */
+const LONGEST_WINDOWS = 128;
 /** The back-off has reached its limit after this many moves. */
 const FAILED_NODES_KEPT = 8;
 
@@ -50,8 +51,9 @@ export function nextFacts(
     if (known.finding.state === 'reachable') {
       // A fault that followed the package to this node says nothing against the other nodes.
       for (const node of failedOn.includes(servedOn) ? [] : new Set(failedOn)) {
-        const count = Math.min(known.avoidance[node]?.count ?? 0, DOUBLINGS_MAX);
-        known.avoidance[node] = { count: count + 1, until: now + pkg.movesWindowMs * 2 ** count };
+        const count = known.avoidance[node]?.count ?? 0;
+        const forMs = backOffDelayMs(count, pkg.movesWindowMs, LONGEST_WINDOWS * pkg.movesWindowMs);
+        known.avoidance[node] = { count: count + 1, until: now + forMs };
       }
       delete known.avoidance[servedOn];
       failedOn = [];

@@ -2,6 +2,7 @@
  * Turns the loss matrix into findings about the local NICs: which are blamed, which should give up their traffic and
  * to whom, and until when traffic must not return. Each node judges only its own NICs.
  */
+import { nextBackOffMs } from '../../back-off.js';
 import type { Ms } from '../../input.js';
 import { bridgedNetConfig } from '../bridged.js';
 import type { NetState, NicState } from '../nic-state.js';
@@ -131,7 +132,7 @@ function updateAvoidance(context: HealthContextWithoutActions, nic: NicState, qu
     return;
   }
   const isRelapse = now < own.heldUntil + Math.max(RELAPSE_WITHIN_MS, own.holdMs);
-  own.holdMs = isRelapse ? Math.min(2 * own.holdMs, LONGEST_HOLD_MS) : FIRST_HOLD_MS;
+  own.holdMs = nextBackOffMs(isRelapse ? own.holdMs : 0, FIRST_HOLD_MS, LONGEST_HOLD_MS);
   own.avoided = { since: now, follows: findNicThatLossFollowed(context, nic, quality), cleaner: [] };
   if (hasAddresses(env, nic.nic)) quality.lastLeft = { nic: nic.key, at: now };
 }

@@ -4,6 +4,7 @@
  *   idle ──a lost frame──▶ test ──loss found──▶ watch ──every path is clean──▶ idle
  *     └──────a burst, which may come again──────▶
  */
+import { nextBackOffMs } from '../../back-off.js';
 import type { Ms } from '../../input.js';
 import { isRoutedNet } from '../../routed.js';
 import type { ProbeRate } from '../../wire/link-probe.js';
@@ -57,7 +58,8 @@ export function startTest(context: HealthContextWithoutActions, net: string, end
   const idleForMs = now - quality.wanted.test;
   if (idleForMs < 0 || (idleForMs < quality.pauseMs && !endsPause)) return;
   const longestMs = PAUSE_SAMPLES.max * sampleMs;
-  quality.pauseMs = idleForMs > 2 * longestMs ? PAUSE_SAMPLES.min * sampleMs : Math.min(2 * quality.pauseMs, longestMs);
+  const previousMs = idleForMs > 2 * longestMs ? 0 : quality.pauseMs;
+  quality.pauseMs = nextBackOffMs(previousMs, PAUSE_SAMPLES.min * sampleMs, longestMs);
   quality.testSince = now;
   quality.wanted.test = now + TEST_SAMPLES.min * sampleMs;
   updateProbeRate(context, net);

@@ -14,7 +14,7 @@ import { encodeProbeRequest, PROBE_ADDRESSES_MAX, type AddressProbeResult } from
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { backOffDelayMs } from '../back-off.js';
+import { backOffDelayMs } from '../../back-off.js';
 import { isOtherOwnMac, isOwnMac, ownMacs } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, floatingNets, findFloatingAddress } from '../floating-address.js';

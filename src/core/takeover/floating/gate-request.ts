@@ -10,7 +10,7 @@ import type { Cluster } from '../../../config/cluster.js';
 import { isDeepEqual } from '../../equality.js';
 import type { GateOutcome, Ms } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { backOffDelayMs } from '../back-off.js';
+import { backOffDelayMs } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { ungatedAddresses } from './first-claim.js';
 import type { GateState, DesiredGateState } from './state.js';

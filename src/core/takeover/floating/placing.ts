@@ -18,7 +18,7 @@ import { isRoutedNet } from '../../routed.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { backOffDelayMs } from '../back-off.js';
+import { backOffDelayMs } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import {
   type FloatingAddress,

@@ -5,7 +5,7 @@
 import type { Cause } from '../../cause.js';
 import type { Ms, NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
+import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating-address.js';
 

@@ -6,7 +6,7 @@ import type { Ms } from '../../input.js';
 import { compareVersions, formatStateVersion } from '../../membership/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
-import { backOffDelayMs } from '../back-off.js';
+import { backOffDelayMs } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { packageEpochIfAllowedToServe, isMonitoringSuspended } from '../serving-permission.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';

@@ -12,7 +12,7 @@ import { clearAlarm, logEvent, raiseAlarm } from '../../journal.js';
 import { formatStateVersion } from '../../membership/cluster-state.js';
 import type { ProviderAnswer } from '../../provider-command.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../back-off.js';
+import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../back-off.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
 import { apiPacing, type ProviderContext } from './context.js';
 import type { ClaimState, ProviderTarget } from './state.js';

@@ -18,7 +18,7 @@ import type { Input, Ms } from '../../input.js';
 import { isLinkProbeFrame } from '../../wire/link-probe.js';
 import { isRoutedNet } from '../../routed.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
-import { REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { addressKey } from '../identity.js';
 import { describePortMembership, primaryAndStandbyNics } from '../own-nets.js';

@@ -12,7 +12,7 @@ import type { Ms, NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { isFromRouterAdvertisement, isCopiedRaRoute } from '../advertised-routes.js';
 import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
-import { backOffDelayMs } from '../back-off.js';
+import { backOffDelayMs } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { enablePromoteSecondaries } from '../dependent-addresses.js';
 import { floatingAddresses } from '../floating-address.js';

@@ -9,7 +9,7 @@ import type { NodeNet } from '../../../config/cluster.js';
 import { PACKAGE_ROUTE_PROTOCOL, type NicObservation, type Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { routeForNic } from '../advertised-routes.js';
-import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
+import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { isFormerFloatingAddress } from '../former-address.js';
 import {

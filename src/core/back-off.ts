@@ -1,5 +1,5 @@
-/** Computes the exponential back-off before retrying something that failed or that another program has undone. */
-import type { Ms } from '../input.js';
+/** Computes every delay that doubles: before a retry, before a repair, and before a node or an interface is used again. */
+import type { Ms } from './input.js';
 
 const TIMES_UNTIL_ALARM = 3;
 const HOLD_FIRST: Ms = 1000;
@@ -13,6 +13,11 @@ export const REPAIR_BACK_OFF_RESET_MS: Ms = 60_000;
 /** Returns the delay before the next attempt. `failures` is the number of failures before the current one. */
 export function backOffDelayMs(failures: number, first: Ms, longest: Ms): Ms {
   return Math.min(first * 2 ** failures, longest);
+}
+
+/** Returns the delay that follows `previous`, for callers that store the delay instead of a count. 0 starts over. */
+export function nextBackOffMs(previous: Ms, first: Ms, longest: Ms): Ms {
+  return previous === 0 ? first : backOffDelayMs(1, previous, longest);
 }
 
 /**
