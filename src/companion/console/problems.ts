@@ -1,6 +1,7 @@
 /** Lists the problems that `baton status` shows, for all nodes, and adds what only the console observes. */
 import type { ServiceState } from '../../render/alarm/service-state.js';
 import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
+import { createFact } from '../../render/diagnosis/fact.js';
 import { knownNics } from '../../render/diagnosis/interface-findings.js';
 import { bestKnownServiceStates } from '../../render/diagnosis/package-findings.js';
 import { nicStateClause } from '../../render/events/states.js';
@@ -21,7 +22,7 @@ export function consoleServiceStates(snapshot: ConsoleSnapshot): ServiceState[] 
 }
 
 function warning(title: string, text: string, action: string): Problem {
-  return { severity: 'warning', title, text, action, effect: '', related: [] };
+  return { ...createFact('', 'console', {}, text), title, action, effect: '', related: [] };
 }
 
 export function consoleProblems(snapshot: ConsoleSnapshot): Problem[] {

@@ -34,6 +34,7 @@ export function catalogEntry(code: string): AlarmEntry {
   if (Object.hasOwn(CATALOG, code)) return CATALOG[code as AlarmName];
   return {
     title: `Alarm ${code}`,
+    news: [`{node} has the alarm ${code}`, `The alarm ${code} on {node} has ended`],
     meaning: 'This alarm was raised by a different version of baton.',
     effect: 'This version of baton does not know how the alarm affects clients.',
     action: 'Run `baton doctor` on the node that raised the alarm, and see the manual of the version that runs there.',

@@ -4,11 +4,31 @@ import type { PackageNotUpReason } from './service-state.js';
 import type { AlarmFacts, AlarmWords } from '../../core/alarm.js';
 import type { NodeEnvironment } from '../../core/environment.js';
 
+/** The names of what a problem is about. `node` is the node that has the fault, or that raised the alarm. */
+export type About = Partial<Record<'package' | 'node' | 'peer' | 'nic' | 'net' | 'address', string | undefined>>;
+
+/** Who sees a problem: every node that can talk to the others, several but possibly not all of them, or only one. */
+export type Scope = 'cluster' | 'several' | 'node';
+
+/** What the list of problems needs to know about a kind of problem, whether or not it is an alarm. */
+export interface ProblemTraits {
+  /** A short statement that the problem exists, and one that it has ended. `{nic}` stands for `about.nic`, and so on. */
+  news: readonly [subject: string, recovery: string];
+  /** The default is `node`. */
+  scope?: Scope;
+  /** The names that tell two problems of this kind apart. By default, that is the most specific name. */
+  per?: readonly (keyof About)[];
+  /** The kinds of one family are states of the same thing, and share its key. */
+  family?: 'package' | 'node' | 'nic';
+  /** The state always follows from an operator's order. */
+  isOrdered?: true;
+}
+
 /**
  * An entry in the alarm catalog. Its texts are full sentences. Commands are in backquotes, and may contain the
  * placeholders PACKAGE, NODE and NIC.
  */
-export interface AlarmEntry {
+export interface AlarmEntry extends ProblemTraits {
   /** A short title for the alarm, without a final period. */
   title: string;
   meaning: string;

@@ -1,15 +1,17 @@
 /** Turns alarms into findings, and knows which faults raise which other alarms. */
 import { catalogEntry } from '../alarm/catalog.js';
 import { describeAlarms, type AlarmDescription } from '../alarm/describe.js';
+import type { About } from '../alarm/entry.js';
 import { networksDown } from '../alarm/service-state.js';
 import { splitWords } from '../alarm/subject.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
 import type { NodeStatus } from '../../core/status.js';
+import { createFact, type ProblemKind } from './fact.js';
 import type { Finding, Topic } from './finding.js';
 
 /** Returns whether every node raises this alarm in the same way, so that it is shown once and without a node name. */
 export function isClusterWideAlarm(alarm: string): boolean {
-  return /^(?:node-lost|package-down|too-many-moves|adoptive-not-ready|unreachable|.*-nowhere-to-go)$/.test(alarm);
+  return catalogEntry(alarm).scope === 'cluster';
 }
 
 export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
@@ -20,11 +22,17 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
       const isShared = isClusterWideAlarm(code);
       const key = isShared ? `${code} ${subject}` : `${status.node} ${problem}`;
       if (found.has(key)) continue;
+      const isLost = code === 'node-lost';
+      const about = isLost
+        ? { node: subject }
+        : { ...(!isShared && { node: status.node }), ...namesOf(status, subject) };
       found.set(key, {
+        ...createFact(status.node, code as ProblemKind, about, problem),
+        since,
+        isOrdered: isLost && status.halted.includes(subject),
         severity,
         effect,
         action,
-        text: problem,
         title: code === 'node-lost' ? `Node ${subject} is offline` : title,
         alarm: { code, ageMs: status.now - since, ...(!isShared && { node: status.node }) },
         topic: code === 'node-lost' ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`,
@@ -32,6 +40,14 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
       });
     }
   return [...found.values()];
+}
+
+function namesOf({ packages, nics, nets, peers }: NodeStatus, subject: string): About {
+  if (packages.some(({ name }) => name === subject)) return { package: subject };
+  if (nics.some(({ name }) => name === subject)) return { nic: subject };
+  if (nets.some(({ name }) => name === subject)) return { net: subject };
+  if (peers.some(({ node }) => node === subject)) return { peer: subject };
+  return subject === '' ? {} : { address: subject };
 }
 
 /** Returns whether all networks of the node are down, in which case the silence of other nodes says nothing about them. */

@@ -5,6 +5,7 @@ import type { NodeStatus } from '../../core/status.js';
 import { nodeStateLabel } from '../events/states.js';
 import { formatTimeSpan } from '../text/words.js';
 import { causesOfPathFailure, causesOfSilence } from './alarm-findings.js';
+import { createFact } from './fact.js';
 import type { Finding } from './finding.js';
 
 function hasAlarm(status: NodeStatus, code: string, subject?: string): boolean {
@@ -23,25 +24,32 @@ function quorumFindings(status: NodeStatus): Finding[] {
   const title = `Node ${node} has no quorum`;
   const text = `${title}${membership.waiting === undefined ? '' : ` (${membership.waiting})`}.`;
   const action = 'Check that the other nodes are running and can be reached.';
-  return [{ severity: 'warning', title, text, action, topic: 'quorum' }];
+  return [{ ...createFact(node, 'no-quorum', { node }, text), title, action, topic: 'quorum' }];
 }
+
+const NODE_KINDS = {
+  alive: 'node-suspect',
+  suspect: 'node-suspect',
+  lost: 'node-lost',
+  left: 'node-stopped',
+  unheard: 'node-unheard',
+} as const;
 
 function nodeFindings(status: NodeStatus): Finding[] {
   return status.peers
     .filter(
       ({ node, health }) => health !== 'alive' && !status.halted.includes(node) && !hasAlarm(status, 'node-lost', node),
     )
-    .map(({ node, health, isRestarting }): Finding => {
+    .map(({ node, health, since, isRestarting }): Finding => {
       const title = `Node ${node} is ${isRestarting ? 'restarting' : nodeStateLabel(health)}`;
       const fix = startDaemonFix(status, [node]);
       const check = `Check that ${node} is up, and run \`systemctl status batond\` there.`;
+      const text =
+        health === 'unheard' ? `No heartbeat has arrived from ${node} since batond started on this node.` : `${title}.`;
       return {
-        severity: 'warning',
+        ...createFact(status.node, isRestarting ? 'node-restarting' : NODE_KINDS[health], { node }, text),
+        since,
         title,
-        text:
-          health === 'unheard'
-            ? `No heartbeat has arrived from ${node} since batond started on this node.`
-            : `${title}.`,
         ...(fix ? { fix } : { action: isRestarting ? 'Wait for the restart to finish.' : check }),
         topic: `node ${node}`,
         causedBy: health === 'left' ? [] : causesOfSilence(status, node),
@@ -55,31 +63,35 @@ function pathFindings(status: NodeStatus): Finding[] {
   return status.paths
     .filter(({ peer, net, state }) => state === 'down' && isAlive(peer) && !hasAlarm(status, 'path-down', net))
     .map(({ peer, net }) => ({
-      severity: 'warning',
+      ...createFact(
+        status.node,
+        'path-down',
+        { node: status.node, peer, net },
+        `The heartbeat path to ${peer} over network ${net} is down.`,
+      ),
       title: 'Heartbeat path down',
-      text: `The heartbeat path to ${peer} over network ${net} is down.`,
       action: 'Check the cables and the firewalls on that network.',
       causedBy: causesOfPathFailure(status, peer, net),
     }));
 }
 
 /** Describes maintenance mode if it is on, and the locks on packages and nodes. */
-function restrictionFindings({ now, locks = [], maintenance }: NodeStatus): Finding[] {
+function restrictionFindings({ node, now, locks = [], maintenance }: NodeStatus): Finding[] {
   const condition = 'When the work is done';
   const found = locks.map(({ what, name, owner, reason, until }): Finding => {
     const left = until === undefined ? '' : `, ${formatTimeSpan(Math.max(0, until - now))} left`;
+    const text = `${what} ${name} is locked by ${owner} (${reason}${left})`;
     return {
-      severity: 'warning',
+      ...createFact(node, `${what}-locked`, { [what]: name }, text),
       title: `${what === 'node' ? 'Node' : 'Package'} ${name} is locked`,
-      text: `${what} ${name} is locked by ${owner} (${reason}${left})`,
       fix: { command: `baton ${what} unlock ${name}`, condition },
       topic: `lock ${what} ${name}`,
     };
   });
+  const text = 'The cluster is in maintenance mode, so packages are not monitored and do not fail over.';
   const paused: Finding = {
-    severity: 'warning',
+    ...createFact(node, 'maintenance', {}, text),
     title: 'Maintenance mode',
-    text: 'The cluster is in maintenance mode, so packages are not monitored and do not fail over.',
     fix: { command: 'baton cluster run', condition },
     topic: 'maintenance',
   };

@@ -8,15 +8,16 @@ import { servicesSummary } from '../alarm/service-state.js';
 import type { NodeStatus } from '../../core/status.js';
 import { alarmFindings } from './alarm-findings.js';
 import { clusterFindings } from './cluster-findings.js';
+import { traitsOf, type Fact } from './fact.js';
 import { withoutAdvice, type Advice, type Finding, type Topic } from './finding.js';
 import { interfaceFindings } from './interface-findings.js';
 import { bestKnownServiceStates, packageFindings } from './package-findings.js';
 import { standbyFindings } from './standby-findings.js';
 
-export interface Problem extends Omit<Finding, 'topic' | 'causedBy' | 'covers'> {
+export interface Problem extends Finding {
   effect: string;
   /** The findings that belong to the same cause. They have no advice of their own, which could contradict the fix. */
-  related: Pick<Finding, 'text' | 'alarm'>[];
+  related: Finding[];
 }
 
 /**
@@ -39,15 +40,23 @@ export function diagnose(status: NodeStatus, peerReports: readonly NodeStatus[] 
     ...cause,
     severity: related.some(({ severity }) => severity === 'critical') ? 'critical' : cause.severity,
     effect: cause.effect ?? summary,
-    related: related.map(({ text, alarm }) => ({ text: `${withoutAdvice(text)}.`, ...(alarm && { alarm }) })),
+    related: related.map((it) => ({ ...it, text: `${withoutAdvice(it.text)}.`, fix: undefined, action: undefined })),
   }));
   return problems.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
 }
 
+/** Returns every fact that the problem stands for, each key once. A fact keeps its key when it moves to another problem. */
+export function factsOf(problem: Problem): Fact[] {
+  const facts = new Map<string, Fact>();
+  for (const fact of [problem, ...problem.related].flatMap((it) => it.alike ?? it))
+    if (!facts.has(fact.key) || fact.service) facts.set(fact.key, fact);
+  return [...facts.values()];
+}
+
 /** Within one severity, packages come first, then failed nodes and interfaces, and then everything else. */
-function rank({ packages, topic }: Finding): number {
-  if (packages !== undefined) return 0;
-  return topic?.startsWith('node ') ? 1 : topic?.startsWith('nics ') ? 2 : 3;
+function rank({ service, kind }: Finding): number {
+  if (service !== undefined) return 0;
+  return traitsOf(kind).family === 'node' ? 1 : kind === 'nic-down' ? 2 : 3;
 }
 
 /** Maps each finding that has no known cause to the findings that follow from it, directly or indirectly. */
@@ -64,7 +73,11 @@ function groupByCause(findings: readonly Finding[]): Map<Finding, Finding[]> {
   for (const finding of findings) {
     const candidates = [...(finding.causedBy ?? []).map((topic) => about.get(topic)), covering.get(finding.topic)];
     const cause = candidates.find((it) => it !== undefined && rootOf(it) !== finding);
-    if (cause !== undefined) causes.set(finding, cause);
+    if (cause === undefined) continue;
+    causes.set(finding, cause);
+    // A warning that follows from an order is no fault, unlike a cause that an ordered state merely mentions.
+    if (cause.isOrdered && finding.severity === 'warning' && cause !== covering.get(finding.topic))
+      finding.isOrdered = true;
   }
   const groups = new Map(findings.filter((it) => !causes.has(it)).map((it): [Finding, Finding[]] => [it, []]));
   for (const finding of causes.keys()) groups.get(rootOf(finding))!.push(finding);

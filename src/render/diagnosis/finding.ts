@@ -1,7 +1,7 @@
 /** Defines a single problem of the cluster, before it is connected to its causes and consequences. */
 import type { Fix } from '../alarm/fix.js';
-import type { Severity } from '../alarm/service-state.js';
 import type { Ms } from '../../core/input.js';
+import type { Fact } from './fact.js';
 
 /** At least one of the two is present. */
 export interface Advice {
@@ -14,11 +14,11 @@ export interface Advice {
 export type Topic =
   `${'alarm' | 'node' | 'nics' | 'nic-lock' | 'lock' | 'package'} ${string}` | 'quorum' | 'maintenance';
 
-export interface Finding extends Advice {
-  severity: Severity;
+export interface Finding extends Fact, Advice {
   /** A few words for a heading. */
   title: string;
-  text: string;
+  /** If `title` and `text` speak for several packages or interfaces, the fact of each, beginning with the finding's own. */
+  alike?: Fact[];
   /** The effect on clients. If it is absent, the summary of all packages applies. */
   effect?: string;
   /** The packages whose verdict this finding reports. */

@@ -1,10 +1,12 @@
 /** Finds the interfaces that are down or that have less redundancy than configured. */
 import type { Fix } from '../alarm/fix.js';
+import type { About } from '../alarm/entry.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { networksDown } from '../alarm/service-state.js';
 import type { NicStatus, NodeStatus } from '../../core/status.js';
 import { nicStateLabel } from '../events/states.js';
 import { joinWithAnd } from '../text/words.js';
+import { createFact, type Fact, type ProblemKind } from './fact.js';
 import type { Advice, Finding } from './finding.js';
 
 export interface KnownNic {
@@ -73,29 +75,30 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
   const nics = knownNics(status, reports);
   const failures = onlineNodeNames(status).flatMap((node) => {
     const own = nics.filter((it) => it.node === node);
-    return own.some(isDown)
-      ? failureFinding(
-          node,
-          own,
-          reports.find((it) => it.node === node),
-        )
-      : [];
+    const report = reports.find((it) => it.node === node);
+    return own.some(isDown) ? failureFinding(status.node, own, report) : [];
   });
   // A node whose own status is known raises an alarm that says more.
   const lossy = nics.filter(
     ({ node, state }) => /lossy|small-frames/.test(state) && !reports.some((it) => it.node === node),
   );
-  return [...failures, ...lossy.map(lossFinding), ...reports.flatMap(redundancyFindings)];
+  return [...failures, ...lossy.map((it) => lossFinding(status.node, it)), ...reports.flatMap(redundancyFindings)];
 }
 
-function lossFinding({ node, nic }: KnownNic): Finding {
+function lossFinding(seenBy: string, { node, nic }: KnownNic): Finding {
   const title = `Interface ${nic} on ${node} loses frames`;
   const action = `For the amount, the direction and the switch port, run \`baton links\` on ${node}.`;
-  return { severity: 'warning', title, text: `${title}.`, action, topic: 'alarm link-degraded' };
+  return {
+    ...createFact(seenBy, 'link-degraded', { node, nic }, `${title}.`),
+    title,
+    action,
+    topic: 'alarm link-degraded',
+  };
 }
 
-function failureFinding(node: string, nics: readonly KnownNic[], report: NodeStatus | undefined): Finding {
+function failureFinding(self: string, nics: readonly KnownNic[], report: NodeStatus | undefined): Finding {
   const down = nics.filter(isDown);
+  const { node } = down[0]!;
   const lost = report === undefined ? [] : networksDown(report);
   const netOf = ({ nic }: KnownNic): string => report?.nics.find(({ name }) => name === nic)?.net ?? '';
   const absorbed = (report?.nets ?? [])
@@ -103,13 +106,24 @@ function failureFinding(node: string, nics: readonly KnownNic[], report: NodeSta
     .map(({ name, carrier }) => ` Network ${name} is using ${carrier}.`);
   // In a cluster without packages, clients use the node's own addresses.
   const isOutage = report?.packages.length === 0 && lost.length > 0;
+  const sentence = (some: KnownNic[]): string => `${describeDownNics(some).join('; ').replace(/^i/, 'I')}.`;
+  const alike = down.map((it): Fact => {
+    const own = report?.nics.find(({ name }) => name === it.nic);
+    return {
+      ...createFact(report?.node ?? self, 'nic-down', { node, nic: it.nic, net: own?.net }, sentence([it])),
+      since: own?.since,
+      severity: isOutage && lost.includes(netOf(it)) ? 'critical' : 'warning',
+    };
+  });
   return {
+    ...alike[0]!,
+    alike,
     severity: isOutage ? 'critical' : 'warning',
     title:
       down.length === 1
         ? `Interface ${down[0]!.nic} on ${node} is down`
         : `${down.length} interfaces on ${node} are down`,
-    text: `${describeDownNics(down).join('; ').replace(/^i/, 'I')}.${absorbed.join('')}`,
+    text: `${sentence(down)}${absorbed.join('')}`,
     ...(isOutage && { effect: `Clients cannot reach ${node} on network ${lost.join(', ')}.` }),
     ...adviseOnNics(lost.length > 0 ? nics.filter((it) => lost.includes(netOf(it))) : down),
     topic: `nics ${node}`,
@@ -118,23 +132,33 @@ function failureFinding(node: string, nics: readonly KnownNic[], report: NodeSta
 
 function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Finding[] {
   const found: Finding[] = [];
-  const warn = (title: string, detail: string, more: Partial<Finding>): void =>
-    void found.push({ severity: 'warning', title, text: `${title}${detail}.`, ...more });
+  const warn = (kind: ProblemKind, about: About, title: string, detail: string, more: Partial<Finding>): void =>
+    void found.push({ ...createFact(node, kind, { node, ...about }, `${title}${detail}.`), title, ...more });
   for (const nic of nics) {
     const { name, net, health, ready, ports = [], locked } = nic;
     if (health === 'suspect')
-      warn(`Interface ${name} on ${node} is ${nicStateLabel(stateOf(nic))}`, '', {
+      warn('nic-suspect', { nic: name, net }, `Interface ${name} on ${node} is ${nicStateLabel(stateOf(nic))}`, '', {
         action: 'baton is testing the interface. No action is needed yet.',
       });
     const hasAlarm = alarms.some(({ what, text }) => what === 'standby-unfit' && text.includes(`interface ${name} `));
     if (health === 'up' && ready?.ok === false && !hasAlarm)
-      warn(`Standby interface ${name} on ${node} is not ready`, `: ${ready.why.join(', ')}`, {
-        action: `For details, run \`baton why ${name}\` on ${node}.`,
-      });
+      warn(
+        'standby-unfit',
+        { nic: name, net },
+        `Standby interface ${name} on ${node} is not ready`,
+        `: ${ready.why.join(', ')}`,
+        {
+          action: `For details, run \`baton why ${name}\` on ${node}.`,
+        },
+      );
     for (const port of health === 'up' ? ports.filter(({ state }) => state === 'down') : [])
-      warn(`Port ${port.nic} of ${name} on ${node} is down`, '', { action: 'Check its cable and its switch port.' });
+      warn('port-down', { nic: port.nic, net }, `Port ${port.nic} of ${name} on ${node} is down`, '', {
+        action: 'Check its cable and its switch port.',
+      });
     if (locked !== undefined)
       warn(
+        'nic-locked',
+        { nic: name, net },
         `Interface ${name} on ${node} is locked`,
         ` by ${locked.owner} (${locked.reason}), so network ${net} does not fail over to or from it`,
         {
@@ -157,12 +181,18 @@ function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Find
     const locks = [primary.name, carrier].map((nic) => `nic-lock ${node} ${nic}` as const);
     const isLossy = primary.reason === 'lossy' || primary.reason === 'small-frames';
     const isHeld = (primary.heldUntil ?? now) > now || alarms.some(({ what }) => what === 'path-degraded');
-    warn(`Network ${name} on ${node} is using its standby interface`, ` ${carrier} instead of ${primary.name}`, {
-      ...(isLossy || isHeld
-        ? { action: `baton avoids ${primary.name} until it has worked without a fault for a while.` }
-        : { fix }),
-      causedBy: [...locks, isLossy ? 'alarm link-degraded' : 'alarm path-degraded'],
-    });
+    warn(
+      'on-standby-nic',
+      { net: name },
+      `Network ${name} on ${node} is using its standby interface`,
+      ` ${carrier} instead of ${primary.name}`,
+      {
+        ...(isLossy || isHeld
+          ? { action: `baton avoids ${primary.name} until it has worked without a fault for a while.` }
+          : { fix }),
+        causedBy: [...locks, isLossy ? 'alarm link-degraded' : 'alarm path-degraded'],
+      },
+    );
   }
   return found;
 }

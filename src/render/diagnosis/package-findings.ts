@@ -10,6 +10,7 @@ import {
 import { splitWords } from '../alarm/subject.js';
 import type { NodeStatus } from '../../core/status.js';
 import { abbreviateList } from '../text/words.js';
+import { createFact, type Fact } from './fact.js';
 import type { Finding, Topic } from './finding.js';
 import { knownNics } from './interface-findings.js';
 import { findPackageCause, type PackageCause } from './package-cause.js';
@@ -75,17 +76,27 @@ const EFFECTS: Readonly<Record<Availability, (labels: string) => string>> = {
   unknown: (labels) => `This node cannot tell whether clients can reach ${labels}.`,
 };
 
+function packageFact(status: NodeStatus, service: ServiceState): Fact {
+  const { name, state, severity } = service;
+  const kind = `package-${state === 'up' ? 'unknown' : state}` as const;
+  return {
+    ...createFact(status.node, kind, { package: name, node: service.node ?? undefined }, serviceSentence(service)),
+    severity: severity ?? 'warning',
+    isOrdered: severity === null,
+    service,
+  };
+}
+
 function describeGroup(status: NodeStatus, members: readonly ServiceState[], reason: string): Finding {
   const first = members[0]!;
   const subject = members.length === 1 ? `Package ${first.name} is` : `${members.length} packages are`;
   const state = first.state === 'unknown' ? 'in an unknown state' : first.state;
+  const alike = members.map((member) => packageFact(status, { ...member, reason }));
   return {
-    severity: first.severity ?? 'warning',
+    ...alike[0]!,
+    alike,
     title: first.cause === 'quorum' ? `Node ${status.node} has no quorum` : `${subject} ${state}`,
-    text:
-      members.length === 1
-        ? serviceSentence({ ...first, reason })
-        : `${subject} ${state.replace('down', 'DOWN')}: ${reason}.`,
+    text: members.length === 1 ? alike[0]!.text : `${subject} ${state === 'down' ? 'DOWN' : state}: ${reason}.`,
     effect: EFFECTS[first.state === 'degraded' && first.severity === 'warning' ? 'up' : first.state](
       abbreviateList(members.map(serviceLabel)),
     ),

@@ -4,6 +4,7 @@ import { isNodeOnline } from '../alarm/heard.js';
 import { isPackagePossiblyDown, type ServiceState } from '../alarm/service-state.js';
 import { splitWords } from '../alarm/subject.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
+import { createFact } from './fact.js';
 import type { Advice, Finding, Topic } from './finding.js';
 
 /** Returns what the failure of one more node would do to each package, except to those that are down already. */
@@ -19,9 +20,9 @@ export function standbyFindings(status: NodeStatus, services: readonly ServiceSt
     const also = pkg.ready?.ok === false ? 'also ' : '';
     const stop = `${pkg.name} would ${also}stop if ${others.join(' or ')} failed now, because the cluster would lose its quorum`;
     return [...noHealthyStandbyWarnings(pkg), ...(others.length > 0 ? [stop] : [])].map((text): Finding => ({
-      severity: 'warning',
+      ...createFact(status.node, text === stop ? 'no-spare-vote' : 'no-standby', { package: pkg.name }, text),
+      isOrdered: !pkg.enabled || status.halted.length > 0,
       title: `Package ${pkg.name} has no healthy standby`,
-      text,
       ...advise(status, pkg),
       causedBy: (text === stop ? [stop] : (pkg.ready?.why ?? [])).flatMap((why) => causesOf(status, why)),
     }));

@@ -4,6 +4,8 @@ import type { AlarmEntries } from '../entry.js';
 export const CONFIGURATION_ALARMS = {
   'other-file': {
     title: 'Configuration mismatch',
+    news: ['{node} and {peer} have different configurations', 'The configuration mismatch with {peer} has ended'],
+    scope: 'several',
     meaning:
       'Another node runs with a different configuration, usually because its file was edited by hand. The two nodes ignore each other.',
     effect: 'The other node counts as offline. Packages are down if that leaves the cluster without a quorum.',
@@ -14,6 +16,7 @@ export const CONFIGURATION_ALARMS = {
   },
   'file-not-taken': {
     title: 'Configuration not loaded',
+    news: ['{node} cannot load the configuration', '{node} has loaded the configuration'],
     meaning: 'This node cannot load the revision of the configuration that is active in the cluster.',
     effect: 'This node serves no packages until it has loaded the revision. Other nodes take them over if they can.',
     action:
@@ -23,6 +26,7 @@ export const CONFIGURATION_ALARMS = {
   },
   'file-outdated': {
     title: 'Outdated configuration in use',
+    news: ['{node} runs an outdated configuration', '{node} runs the current configuration'],
     meaning:
       'This node serves with an older file, because it missed a configuration change and cannot load the newest revision. Usually, the nodes that have the revision are offline.',
     effect:
@@ -33,6 +37,7 @@ export const CONFIGURATION_ALARMS = {
   },
   'file-rejected': {
     title: 'Edited configuration file rejected',
+    news: ['{node} rejected its edited configuration file', '{node} no longer has a rejected configuration file'],
     meaning:
       'When batond started, it found an edited file that fails the checks of hosts and arbiter that `baton apply` makes. The active configuration stays.',
     effect: 'Clients are not affected. The settings in the file are not in force.',
@@ -42,6 +47,7 @@ export const CONFIGURATION_ALARMS = {
   },
   'file-stays': {
     title: 'Configuration not rolled back',
+    news: ['A failed configuration was not rolled back', 'The failed rollback is resolved'],
     meaning: 'A new revision failed its probation period, but baton could not restore the previous configuration.',
     effect: 'The problem that the new configuration caused may still affect clients.',
     action:
@@ -51,6 +57,7 @@ export const CONFIGURATION_ALARMS = {
   },
   'file-not-written': {
     title: 'Configuration file not written',
+    news: ['{node} cannot write its configuration file', '{node} has written its configuration file'],
     meaning:
       'A new revision is active, but batond could not write it to the configuration file on this node. batond still uses the revision after a restart.',
     effect: 'Clients are not affected. The file on this node is out of date, so applying it would undo the change.',
@@ -60,6 +67,7 @@ export const CONFIGURATION_ALARMS = {
   },
   'file-unsafe': {
     title: 'Unsafe file permissions',
+    news: ['A file on {node} has unsafe permissions', 'The file permissions on {node} are safe again'],
     meaning: 'A user other than root can change the configuration file, or a script that is named in it.',
     effect: 'Clients are not affected. The commands that are already active keep running, but new ones are refused.',
     action:
@@ -68,6 +76,7 @@ export const CONFIGURATION_ALARMS = {
   },
   'file-not-applied': {
     title: 'Configuration file not in use',
+    news: ['The configuration file of {node} is not in use', 'The configuration file of {node} is in use again'],
     meaning:
       'When batond started, its configuration file was missing, was invalid, or had edits that were never applied. The node runs the active configuration from its state directory instead.',
     effect: 'Clients are not affected. The settings in the file are not in force.',
@@ -77,6 +86,7 @@ export const CONFIGURATION_ALARMS = {
   },
   'node-removed': {
     title: 'Node removed from the cluster',
+    news: ['{node} was removed from the cluster', '{node} is a member of the cluster again'],
     meaning: 'The active revision of the configuration no longer contains this node.',
     effect: 'This node serves no packages. The remaining nodes are not affected.',
     action: 'Stop and disable batond on this node with `systemctl disable --now batond`.',

@@ -4,6 +4,7 @@ import type { AlarmEntries } from '../entry.js';
 export const DAEMON_ALARMS = {
   'port-taken': {
     title: 'Heartbeat port in use',
+    news: ['The heartbeat port of {node} is in use', 'The heartbeat port of {node} is available again'],
     meaning: 'Another program uses the UDP port that batond needs for heartbeats.',
     effect:
       'This node cannot exchange heartbeats on the affected addresses. Packages are down if that leaves the cluster without a quorum.',
@@ -13,6 +14,7 @@ export const DAEMON_ALARMS = {
   },
   'probe-port': {
     title: 'Probe port unavailable',
+    news: ['{node} cannot open a probe port', 'The probe port on {node} no longer fails'],
     meaning: 'batond cannot open the `probePort` of a package that runs on this node. It retries once a second.',
     effect: 'The load balancer may regard this node as unhealthy, and then sends it no clients.',
     action: 'Find the program with `ss -tapn` and stop it, or set a different `probePort`.',
@@ -20,6 +22,7 @@ export const DAEMON_ALARMS = {
   },
   keeper: {
     title: 'Keeper process unavailable',
+    news: ['The keeper on {node} is unavailable', 'The keeper on {node} is available again'],
     meaning: 'batond cannot start or reach the keeper, which is the process that supervises the programs of packages.',
     effect: 'Packages with programs cannot start on this node, so they start on another node if there is one.',
     action:
@@ -29,6 +32,7 @@ export const DAEMON_ALARMS = {
   },
   'state-directory': {
     title: 'Event log not writable',
+    news: ['{node} cannot write its event log', '{node} can write its event log again'],
     meaning: 'batond cannot write the event log to its state directory, and keeps new events in memory.',
     effect: 'Clients are not affected, but those events are lost if batond restarts.',
     action: 'Free some space in the state directory (by default `/var/lib/baton`), or repair its file system.',
@@ -36,6 +40,7 @@ export const DAEMON_ALARMS = {
   },
   log: {
     title: 'Log file not writable',
+    news: ['{node} cannot write its log file', '{node} can write its log file again'],
     meaning: 'batond cannot write the log file that `log.file` names.',
     effect: 'Clients are not affected.',
     action: 'Check that the directory exists, is writable by batond and has free space.',
@@ -43,6 +48,7 @@ export const DAEMON_ALARMS = {
   },
   recording: {
     title: 'Recording not writable',
+    news: ['{node} cannot write its recording', '{node} can write its recording again'],
     meaning:
       'batond cannot write its diagnostic recording, which `baton support` collects and `baton scenario replay` reads.',
     effect: 'Clients are not affected.',
@@ -51,6 +57,7 @@ export const DAEMON_ALARMS = {
   },
   group: {
     title: 'Control socket group not set',
+    news: ['A control socket group is not set on {node}', 'The control socket groups are set on {node}'],
     meaning:
       'batond cannot give the group that is named by `group`, `readGroup` or `agentGroup` access to its control socket, so its members cannot run baton commands.',
     effect: 'Clients are not affected, unless a program needs the socket to send its reports.',
@@ -59,6 +66,7 @@ export const DAEMON_ALARMS = {
   },
   companion: {
     title: 'Companion process failed',
+    news: ['The companion process on {node} failed', 'The companion process on {node} is running again'],
     meaning:
       'The companion process has exited. It runs the web console, metrics, notifications, scheduled drills and file replication. batond restarts it after 2 s, and the alarm ends when it has run for 10 s.',
     effect: 'Clients and failover are not affected, but notifications from this node may be delayed.',
@@ -67,6 +75,7 @@ export const DAEMON_ALARMS = {
   },
   console: {
     title: 'Web console unavailable',
+    news: ['The console or metrics on {node} cannot run', 'The console and metrics on {node} no longer fail'],
     meaning:
       'The web console or the metrics endpoint cannot run, usually because its port is in use or its TLS certificate is unusable.',
     effect: 'Clients and failover are not affected.',
@@ -75,6 +84,8 @@ export const DAEMON_ALARMS = {
   },
   notify: {
     title: 'Notifications not delivered',
+    news: ['{node} cannot deliver notifications', '{node} can deliver notifications again'],
+    per: [],
     meaning: 'A receiver of notifications has failed three times in a row, or has rejected a message.',
     effect: 'Clients are not affected, but you may not be notified of other problems.',
     action: 'Check the receiver and its settings, then run `baton notify test`.',
@@ -82,6 +93,7 @@ export const DAEMON_ALARMS = {
   },
   drill: {
     title: 'Scheduled drills not running',
+    news: ['Scheduled drills on {node} are not running', 'Scheduled drills on {node} are running again'],
     meaning: 'The scheduler of failover drills has run into an error.',
     effect: 'Clients are not affected, but failover is not being tested.',
     action: 'Fix the cause that the alarm names. `baton events` shows the results of earlier drills.',
@@ -89,6 +101,7 @@ export const DAEMON_ALARMS = {
   },
   copy: {
     title: 'File replication failed',
+    news: ['File replication failed on {node}', 'File replication on {node} no longer fails'],
     meaning: 'A replication job failed, was refused, or found that the files differ between nodes.',
     effect: 'Clients are not affected now, but a standby node may serve outdated files after a failover.',
     action: 'Run `baton copy status` for details. When you have fixed the cause, repeat the job with `baton copy run`.',

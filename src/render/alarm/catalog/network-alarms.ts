@@ -4,6 +4,7 @@ import type { AlarmEntries } from '../entry.js';
 export const NETWORK_ALARMS = {
   'standby-unfit': {
     title: 'Standby interface not ready',
+    news: ['A standby interface of {node} is not ready', 'A standby interface of {node} is ready again'],
     meaning:
       'A standby interface is down or is set up differently from the primary, or the active interface has failed and no standby can replace it.',
     effect:
@@ -15,6 +16,7 @@ export const NETWORK_ALARMS = {
   },
   locked: {
     title: 'Interface failover blocked by a lock',
+    news: ['A lock blocks an interface failover on {node}', 'No lock blocks an interface failover on {node}'],
     meaning:
       'The addresses of a network should move to another interface, but an operator has locked one of the interfaces.',
     effect: 'If the active interface is down, clients cannot reach this node on that network.',
@@ -24,6 +26,7 @@ export const NETWORK_ALARMS = {
   },
   flapping: {
     title: 'Interface flapping',
+    news: ['{nic} on {node} is flapping', '{nic} on {node} has stopped flapping'],
     meaning:
       'An interface went down several times in a short period. baton does not move addresses back to it until it has been stable for a while.',
     effect: 'Clients are not affected while another interface carries the addresses.',
@@ -32,6 +35,9 @@ export const NETWORK_ALARMS = {
   },
   'link-degraded': {
     title: 'Interface loses frames',
+    news: ['{nic} on {node} loses frames', '{nic} on {node} has stopped losing frames'],
+    scope: 'several',
+    per: ['node', 'nic'],
     meaning:
       'An interface loses frames that the other interfaces do not. The alarm names the direction, the switch port if LLDP gives it, and where the traffic is now.',
     effect: 'Clients are not affected once the traffic has moved. Until then, their transfers are slow.',
@@ -42,6 +48,9 @@ export const NETWORK_ALARMS = {
   },
   'path-degraded': {
     title: 'Network path loses frames',
+    news: ['A path on {net} loses frames', 'No path on {net} loses frames'],
+    scope: 'several',
+    per: ['net'],
     meaning:
       'Frames are lost between interfaces, but no single interface is to blame. The alarm names the link between two switches if the evidence points to it, and otherwise the worst path.',
     effect: 'Clients whose traffic takes that path have slow transfers.',
@@ -50,6 +59,9 @@ export const NETWORK_ALARMS = {
   },
   'path-slow': {
     title: 'Network path is slow',
+    news: ['A path on {net} is slow', 'No path on {net} is slow'],
+    scope: 'several',
+    per: ['net'],
     meaning: 'Every round trip between two interfaces has been too long for 10 s. baton moves nothing for this reason.',
     effect: 'Clients whose traffic takes that path see the same delay.',
     action:
@@ -58,6 +70,9 @@ export const NETWORK_ALARMS = {
   },
   cabling: {
     title: 'Cabling error',
+    news: ['Networks are miscabled', 'The cabling error has ended'],
+    scope: 'several',
+    per: [],
     meaning:
       'Poll frames from one network arrive on an interface of another network. Cables are swapped, a port is in the wrong VLAN, or two networks are connected.',
     effect:
@@ -68,6 +83,7 @@ export const NETWORK_ALARMS = {
   },
   'link-slow': {
     title: 'Reduced link speed',
+    news: ['{nic} on {node} runs at reduced speed', '{nic} on {node} no longer runs at reduced speed'],
     meaning:
       'A physical interface runs at half duplex, or is slower than it has been since batond started. This does not cause a failover.',
     effect: 'Clients can still connect, but traffic through this interface has less bandwidth.',
@@ -77,6 +93,7 @@ export const NETWORK_ALARMS = {
   },
   'no-way-out': {
     title: 'Default route lost',
+    news: ['{node} has lost a default route', 'The default route of {node} works again'],
     meaning:
       'A default route that this node had has disappeared, or its router does not answer. A missing route causes a failover only on a routed network, and a silent router never does by itself.',
     effect:
@@ -89,6 +106,7 @@ export const NETWORK_ALARMS = {
   },
   'switch-failed': {
     title: 'Network change failed',
+    news: ['A network change failed on {node}', 'Network changes succeed on {node} again'],
     meaning:
       "The kernel refused to add or remove an address, a route or a macvlan interface, or has not answered. The alarm text includes the kernel's error.",
     effect:
@@ -100,6 +118,7 @@ export const NETWORK_ALARMS = {
   },
   unsuitable: {
     title: 'Interface or address cannot be used',
+    news: ['{node} cannot use an interface or address', '{node} can use the interface or address again'],
     meaning:
       'baton cannot manage a network, for example because its address comes from DHCP or its interface is a port of a bond or bridge. The alarm is also raised if a virtual IP could not answer clients from this node.',
     effect:
@@ -111,6 +130,7 @@ export const NETWORK_ALARMS = {
   },
   'address-conflict': {
     title: 'Address conflict',
+    news: ['Another host uses an address of {node}', 'The address conflict on {node} has ended'],
     meaning: "A host outside the cluster uses one of this node's addresses or one of its virtual IPs.",
     effect: 'Some clients reach the other host instead of this node.',
     action:
@@ -121,6 +141,7 @@ export const NETWORK_ALARMS = {
   },
   'address-missing': {
     title: 'Address of this node missing',
+    news: ['{node} lacks one of its addresses', '{node} has its address again'],
     meaning:
       'The host does not provide an address that the configuration file lists for this node. baton does not add it, because it came from a lease, another host uses it, or this node only monitors its links.',
     effect: 'Without the address, this node exchanges no heartbeats on that network.',
@@ -130,6 +151,7 @@ export const NETWORK_ALARMS = {
   },
   'address-in-use': {
     title: 'Virtual IP served by other software',
+    news: ['Other software serves the address of {package}', 'Other software has released the address of {package}'],
     meaning:
       'baton has not started a package, because other software, such as keepalived, is serving one of its virtual IPs on this host or on another. The other host can also be a node that was the only voter, and whose batond hangs or has died.',
     effect:
@@ -141,6 +163,7 @@ export const NETWORK_ALARMS = {
   },
   'announce-unconfirmed': {
     title: 'Virtual IP not confirmed by other nodes',
+    news: ['A virtual IP on {node} is not confirmed', 'A virtual IP on {node} is no longer unconfirmed'],
     meaning:
       'This node announced a virtual IP, but the other nodes could not confirm by ARP or neighbor discovery that the address now leads here. baton keeps announcing it.',
     effect: 'Clients may be unable to reach the virtual IP, or may still be sending to the previous node.',
@@ -151,6 +174,7 @@ export const NETWORK_ALARMS = {
   },
   'mac-refused': {
     title: 'MAC address refused',
+    news: ['A MAC address of {node} is refused', 'The MAC address of {node} is no longer refused'],
     meaning:
       "The network or the interface does not accept a virtual or moved MAC address, so baton uses the interface's own MAC address.",
     effect:
@@ -161,6 +185,7 @@ export const NETWORK_ALARMS = {
   },
   'rival-manager': {
     title: 'Another program changes the addresses',
+    news: ['Another program changes addresses on {node}', 'No other program changes addresses on {node}'],
     meaning:
       'Another program repeatedly removes or adds addresses or routes that baton manages, and baton keeps correcting them.',
     effect: 'Clients may see a short interruption each time.',
@@ -170,6 +195,7 @@ export const NETWORK_ALARMS = {
   },
   'gate-flushed': {
     title: 'Gate rules removed',
+    news: ['Another program removed the gate on {node}', 'The gate on {node} has stayed in place'],
     meaning:
       'Another program removed the gate, which is the set of nftables rules that blocks a virtual IP on a node without a lease. baton has restored the rules. The alarm ends after one minute.',
     effect:
@@ -180,6 +206,7 @@ export const NETWORK_ALARMS = {
   },
   'gate-refused': {
     title: 'Gate cannot be updated',
+    news: ['{node} cannot update its gate', '{node} can update its gate again'],
     meaning:
       'baton repeatedly failed to update the gate, which is the set of nftables rules that blocks a virtual IP on a node without a lease.',
     effect:

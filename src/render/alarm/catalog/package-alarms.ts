@@ -4,6 +4,9 @@ import type { AlarmEntries } from '../entry.js';
 export const PACKAGE_ALARMS = {
   'package-down': {
     title: 'Package down',
+    news: ['{package} is down', '{package} is up again'],
+    scope: 'cluster',
+    family: 'package',
     meaning:
       'A package that should be running has not run on any node for more than twice `nodeTimeout`. The alarm text says why it cannot start.',
     effect: 'Clients cannot reach the package.',
@@ -14,6 +17,8 @@ export const PACKAGE_ALARMS = {
   },
   'check-failed-nowhere-to-go': {
     title: 'Health check fails, and failover is not possible',
+    news: ['{package} fails its check and cannot fail over', '{package} is no longer stuck with a failing check'],
+    scope: 'cluster',
     meaning:
       'A health check of the package fails on the active node, and no other node can take over. Usually the check fails on the other nodes too.',
     effect:
@@ -25,6 +30,8 @@ export const PACKAGE_ALARMS = {
   },
   'net-down-nowhere-to-go': {
     title: 'Network down, and failover is not possible',
+    news: ['{package} lost a network and cannot fail over', '{package} is no longer stuck without a network'],
+    scope: 'cluster',
     meaning:
       'The active node has no working interface on a network that the package needs, and no other node can take over.',
     effect: 'Clients on that network cannot reach the package.',
@@ -35,6 +42,8 @@ export const PACKAGE_ALARMS = {
   },
   unreachable: {
     title: 'Package unreachable',
+    news: ['{package} fails a reachability probe', '{package} has stopped failing its probes'],
+    scope: 'cluster',
     meaning:
       'The package is running, but a reachability probe that used to succeed fails. If the alarm says that the package may be unreachable, only one node has seen the failure, and the fault may be on that node.',
     effect: 'Clients that take the same path as the probe cannot reach the package.',
@@ -45,6 +54,8 @@ export const PACKAGE_ALARMS = {
   },
   'too-many-moves': {
     title: 'Failover delayed',
+    news: ['The failover of {package} is held back', '{package} can fail over again'],
+    scope: 'cluster',
     meaning:
       'The package has failed again soon after a failover, so baton waits before the next attempt. The delay doubles each time, up to 60 s. The alarm is also raised when the package has reached its `stopAfterMoves` limit.',
     effect: 'The package is usually down until the next attempt.',
@@ -55,6 +66,7 @@ export const PACKAGE_ALARMS = {
   },
   'program-failed': {
     title: 'Program failed',
+    news: ['A program of {package} failed on {node}', '{package} may run on {node} again'],
     meaning:
       'A program of the package did not start, or kept failing, on this node, so the package is banned from the node for a while. The alarm is also raised if a stop command could not be run at all.',
     effect:
@@ -66,6 +78,7 @@ export const PACKAGE_ALARMS = {
   },
   'program-degraded': {
     title: 'Program degraded',
+    news: ['A program of {package} is degraded on {node}', 'No program of {package} is degraded on {node}'],
     meaning:
       'A program is running, but its OCF monitor or its own report says that it is degraded. baton does not restart or move it.',
     effect: 'The package is still served, possibly more slowly or with less redundancy.',
@@ -75,6 +88,7 @@ export const PACKAGE_ALARMS = {
   },
   'provider-unconfirmed': {
     title: 'Waiting for the provider',
+    news: ['{package} is waiting for the provider', '{package} is no longer waiting for the provider'],
     meaning:
       'The package runs on this node, but after 10 s the provider has not confirmed that it directs the address here. baton keeps trying, and does not move the package, because the other nodes use the same API.',
     effect: 'Clients cannot reach the package at that address.',
@@ -85,6 +99,7 @@ export const PACKAGE_ALARMS = {
   },
   'provider-failing': {
     title: 'Provider API fails',
+    news: ["The provider's API fails on {node}", "The provider's API no longer fails on {node}"],
     meaning:
       'The commands that claim and verify a provider address have failed twice in a row, or the provider has limited the request rate. baton retries with a growing delay, and does not move the package.',
     effect:
@@ -96,6 +111,7 @@ export const PACKAGE_ALARMS = {
   },
   unclean: {
     title: 'Package not stopped completely',
+    news: ['{package} has not stopped completely on {node}', 'The unclean stop of {package} on {node} is cleared'],
     meaning:
       'baton cannot confirm that a program or the storage of an exclusive package has stopped on this node, or has found an instance that it did not start.',
     effect:
@@ -108,6 +124,7 @@ export const PACKAGE_ALARMS = {
   },
   'stale-storage': {
     title: 'Storage in use on the wrong node',
+    news: ['{node} still has the storage of {package}', '{node} has no stale storage of {package}'],
     meaning:
       'This node still has storage of a package that belongs to another node, for example because it was declared powered off and then resumed.',
     effect: 'The package may still be served by the other node, but its data is at risk.',
@@ -119,6 +136,8 @@ export const PACKAGE_ALARMS = {
   },
   'adoptive-not-ready': {
     title: 'Node not ready to run a package',
+    news: ['A node is not ready to run {package}', 'No node lacks anything that {package} needs'],
+    scope: 'cluster',
     meaning:
       'A script, systemd unit, OCF agent, user or mount point that the package needs is missing on one of its nodes, or differs between nodes. Each node checks this every 30 s.',
     effect: 'Clients are not affected now, but a failover to that node may fail.',
@@ -128,6 +147,7 @@ export const PACKAGE_ALARMS = {
   },
   watchdog: {
     title: 'Watchdog unavailable',
+    news: ['The watchdog of {node} is unavailable', 'The watchdog of {node} is available again'],
     meaning:
       'The watchdog device cannot be used on this node, so packages with `onLeaseLoss: reboot` cannot start here.',
     effect: 'Clients are affected only if no other node can run those packages.',

@@ -4,6 +4,8 @@ import type { AlarmEntries } from '../entry.js';
 export const QUORUM_ALARMS = {
   'no-quorum': {
     title: 'No quorum',
+    news: ['{node} has no quorum', '{node} has a quorum again'],
+    scope: 'several',
     meaning:
       'This node is not in contact with a coordinator, the node that a majority of the cluster elects to assign packages. The alarm text says what the node is waiting for.',
     effect:
@@ -15,6 +17,7 @@ export const QUORUM_ALARMS = {
   },
   dual: {
     title: 'Split brain',
+    news: ['Split brain: both nodes were coordinator', 'The split brain has ended'],
     meaning:
       'In a cluster with `quorum: none`, both nodes acted as coordinator while they could not reach each other. One of them steps down when they are in contact again.',
     effect: 'Clients may have reached different nodes, and data that was written during that time may have diverged.',
@@ -24,6 +27,8 @@ export const QUORUM_ALARMS = {
   },
   'ran-twice': {
     title: 'An exclusive package may have run twice',
+    news: ['{package} may have run on two nodes at once', 'The alarm that {package} ran twice is cleared'],
+    scope: 'several',
     meaning:
       'A node that was declared powered off, with `baton cluster run --force` or `baton node fenced`, ran the package while another node had it too. The alarm stays until an operator clears it.',
     effect: 'Only one node runs the package now, but its data may be damaged or may have diverged.',
@@ -33,6 +38,8 @@ export const QUORUM_ALARMS = {
   },
   'arbiter-unreachable': {
     title: 'Arbiter unreachable',
+    news: ['{node} cannot reach the arbiter', '{node} can reach the arbiter again'],
+    scope: 'several',
     meaning:
       'The tie-breaker, etcd server or shared disk that acts as the arbiter does not answer, or cannot be written.',
     effect:
@@ -44,6 +51,8 @@ export const QUORUM_ALARMS = {
   },
   'arbiter-foreign': {
     title: 'Arbiter belongs to another cluster',
+    news: ['The arbiter is not set up for this cluster', 'The arbiter is set up for this cluster'],
+    scope: 'several',
     meaning:
       'The arbiter holds the data of another cluster or of an earlier cluster with the same name, was set up with another cluster key, or is a disk that is not initialized. baton does not write to it.',
     effect: "A new cluster cannot form. A running cluster continues without the arbiter's vote.",
@@ -54,6 +63,8 @@ export const QUORUM_ALARMS = {
   },
   'arbiter-lost': {
     title: 'Arbiter lost its data',
+    news: ['The arbiter has lost its data', 'The arbiter has its data again'],
+    scope: 'several',
     meaning:
       "The arbiter answers, but no longer has this cluster's data. It cannot vote until the coordinator has added it again.",
     effect: 'Clients are not affected while the nodes have a quorum without the arbiter.',
@@ -64,6 +75,8 @@ export const QUORUM_ALARMS = {
   },
   'arbiter-restored': {
     title: 'Arbiter restored from a backup',
+    news: ['The arbiter returns outdated data', 'The arbiter no longer returns outdated data'],
+    scope: 'several',
     meaning:
       'The tie-breaker or etcd arbiter returns older data than it did before. It could vote twice in the same election, so baton does not count its vote.',
     effect: 'Clients are not affected while the nodes have a quorum without the arbiter.',
@@ -74,6 +87,7 @@ export const QUORUM_ALARMS = {
   },
   'state-lost': {
     title: 'Node lost its saved state',
+    news: ['{node} has lost its saved state', '{node} has a saved state again'],
     meaning:
       'This node has lost the contents of its state directory, for example after a reinstallation. It can run packages, but cannot vote until the coordinator has added it again.',
     effect: 'Clients are not affected while the other voters have a quorum.',
@@ -84,6 +98,7 @@ export const QUORUM_ALARMS = {
   },
   'state-not-stored': {
     title: 'Cluster state cannot be saved',
+    news: ['{node} cannot save the cluster state', '{node} can save the cluster state again'],
     meaning:
       'batond cannot write the cluster state to its state directory, so this node cannot vote or accept packages.',
     effect:
@@ -95,6 +110,7 @@ export const QUORUM_ALARMS = {
   },
   'disk-test-failed': {
     title: 'State directory fails its test',
+    news: ['The state directory of {node} fails its test', 'The state directory of {node} passes its test'],
     meaning: 'batond tests its state directory with a write every 10 s. The last write failed, or took more than 5 s.',
     effect:
       'The packages of this node keep running until the cluster state next changes. The node could not vote or take over a package.',
@@ -104,6 +120,8 @@ export const QUORUM_ALARMS = {
   },
   'fencing-failed': {
     title: 'Fencing failed',
+    news: ['{peer} could not be fenced', 'Fencing of {peer} no longer fails'],
+    scope: 'several',
     meaning:
       'No fence agent succeeded in fencing an offline node. baton keeps retrying, at intervals that grow to one minute.',
     effect: "Packages that require fencing stay down. Other packages fail over when the node's lease expires.",
@@ -114,6 +132,8 @@ export const QUORUM_ALARMS = {
   },
   'unfencing-failed': {
     title: 'Unfencing failed',
+    news: ['{peer} could not be unfenced', 'Unfencing of {peer} no longer fails'],
+    scope: 'several',
     meaning: 'A fence agent failed to restore the network or storage access of a node that was fenced.',
     effect: 'Clients are not affected, but the node may be unable to run packages.',
     action: 'Check the fence device, then run `baton node unfence NODE`.',
