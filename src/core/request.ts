@@ -129,3 +129,10 @@ export type PlannedMoveNotice =
 
 /** The owner of the node locks that `baton cutover` sets. */
 export const CUTOVER_LOCK_OWNER = 'baton cutover';
+
+/** Returns the command that makes a request which has no option other than `--to`. */
+export function commandLine(request: ClusterRequest): string {
+  const subject = 'package' in request ? [request.package] : 'node' in request ? [request.node] : [];
+  const to = 'to' in request ? ['--to', request.to] : [];
+  return ['baton', request.ask.replace('-', ' '), ...subject, ...to].join(' ');
+}

@@ -6,6 +6,8 @@ import type { JournalEvent } from './event-catalog.js';
 
 export type { DownReason, HealthReason, SuspectReason, NicUpCaveat } from './cause.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
+import type { Reason } from './reason.js';
+import type { ClusterRequest } from './request.js';
 import type { LinkDetails, LinkQualityStatus } from './link-status.js';
 import type { Revision, RevisionOrigin } from './revision.js';
 import type { Alarm } from './alarm.js';
@@ -205,8 +207,11 @@ export interface ReachabilityStatus {
 export interface PackageObstacle {
   /** The cause code and the reasons of the placement decision that would be made now. */
   cause: string;
+  blockers: Reason[];
+  /** The requests that restore the package, in order. It is empty if none is needed, and null if none helps. */
+  requests: ClusterRequest[] | null;
+  /** `blockers` as text, and `requests` as command lines. */
   why: string[];
-  /** The commands that restore the package, in order. It is empty if none is needed, and null if none helps. */
   commands: string[] | null;
   /** The offline nodes that an operator must first confirm to be powered off. */
   unconfirmed: string[];
@@ -242,11 +247,11 @@ export interface PackageStatus {
   /** The package's networks on which its node loses frames. Absent if there are none. */
   netsLossy?: string[];
   /**
-   * `ok` says whether the package would run elsewhere if its node died now. `why` gives the reasons why it would not
-   * or, if `ok` is true, why the node that would take it is not healthy. The field is absent if the package does not
-   * run, has no other node, or would move to wherever its service elects a new leader.
+   * `ok` says whether the package would run elsewhere if its node died now. `blockers` are the reasons why it would not
+   * or, if `ok` is true, why the node that would take it is not healthy. `why` has them as text. The field is absent if
+   * the package does not run, has no other node, or would move to wherever its service elects a new leader.
    */
-  ready?: { ok: boolean; why: string[] };
+  ready?: { ok: boolean; blockers: Reason[]; why: string[] };
   /**
    * The health check result on each node. `passes` is null while unknown, and `fails` names the first failing check,
    * such as `tcp 80`. `isRequired` means that the failing check is required. `isReplica` means that it is a leader

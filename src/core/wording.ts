@@ -5,9 +5,12 @@
 import type { AgentOutcome } from './input.js';
 import type { AlarmFacts, AlarmWords } from './alarm.js';
 import type { NodeEnvironment } from './environment.js';
+import type { Reason } from './reason.js';
 
 export interface Wording {
   alarm<Code extends keyof AlarmFacts>(what: Code, facts: AlarmFacts[Code], env: NodeEnvironment): AlarmWords;
   /** Describes how a command ended, as a phrase that follows the command's name. */
   agentOutcome(outcome: AgentOutcome): string;
+  /** States a reason as a clause, followed by its advice if it has any. */
+  reason: (reason: Reason) => string;
 }

@@ -19,7 +19,11 @@ const web: PackageStatus = {
   locked: false,
   state: 'running',
   addresses: ['10.77.0.100'],
-  ready: { ok: false, why: ['the cluster would have no quorum without alpha'] },
+  ready: {
+    ok: false,
+    blockers: [{ code: 'needed-for-quorum', node: 'alpha' }],
+    why: ['the cluster would have no quorum without alpha'],
+  },
 };
 const membership: MembershipStatus = {
   coordinator: 'alpha',
@@ -83,7 +87,7 @@ test('the advice for an unreachable tie-breaker names no other kind of arbiter',
 });
 
 test('after a forced quorum, status says that the package depends on a standby that is the only voter', () => {
-  const packages = [{ ...web, ready: { ok: true, why: [] } }];
+  const packages = [{ ...web, ready: { ok: true, blockers: [], why: [] } }];
   const status = { ...withoutArbiter, packages, membership: { ...membership, voters: ['beta'] } };
   expect(shown(status)).toContain('web would stop if beta failed now');
 });

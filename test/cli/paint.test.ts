@@ -5,9 +5,10 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { escapeControlCharacters } from '../../src/config/reading/characters.js';
 import type { OperatorOverrides } from '../../src/core/membership/cluster-state.js';
-import { describeLock, withLock } from '../../src/core/placement/locks.js';
+import { findLock, withLock } from '../../src/core/placement/locks.js';
 import { lockedByText } from '../../src/core/takeover/switch/nic-selection.js';
 import { ansiColors, sanitizeForTerminal } from '../../src/render/text/colors.js';
+import { describeReason } from '../../src/render/wording/reasons.js';
 
 const baton = fileURLToPath(new URL('../../bin/baton.js', import.meta.url));
 
@@ -26,7 +27,7 @@ test("terminal output keeps baton's own colors, and escapes other colors, contro
 
 test('the owner and reason of a lock do not add lines to an answer', () => {
   const orders = withLock({} as OperatorOverrides, 'package web', { owner: 'a\nb', reason: 'c\nd' });
-  expect(describeLock(orders, 'package web')).toBe('web is locked by a\\nb (c\\nd)');
+  expect(describeReason(findLock(orders, 'package web')!)).toBe('web is locked by a\\nb (c\\nd)');
   expect(lockedByText('a\nb', 'c\nd')).toBe('is locked by a\\nb (c\\nd)');
 });
 

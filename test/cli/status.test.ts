@@ -241,7 +241,7 @@ test('the JSON status document keeps every released field', () => {
             health: 'up',
             reason: null,
             carrying: ['10.77.0.1/24', 'fd77::1/64'],
-            ready: { ok: true, why: [] },
+            ready: { ok: true, blockers: [], why: [] },
             locked: { owner: 'ann', reason: 'cable work', until: '2026-01-01T00:02:40.000Z' },
           },
         ],
@@ -271,11 +271,23 @@ test('a package without a standby node that is ready to take over is shown as a 
     state: 'running',
     addresses: ['10.77.0.100'],
   };
-  alone.status = { ...emptyNodeStatus, packages: [{ ...web, ready: { ok: false, why: ['beta is out of service'] } }] };
+  alone.status = {
+    ...emptyNodeStatus,
+    packages: [
+      {
+        ...web,
+        ready: {
+          ok: false,
+          blockers: [{ code: 'quoted', text: 'beta is out of service' }],
+          why: ['beta is out of service'],
+        },
+      },
+    ],
+  };
   const text = 'web would stay down if alpha failed now: beta is out of service';
   expect(problemTexts(alone.status)).toEqual([text]);
   expect(statusText(alone, noColors)).toContain(`WARNING   ${text}`);
-  alone.status.packages[0]!.ready = { ok: true, why: [] };
+  alone.status.packages[0]!.ready = { ok: true, blockers: [], why: [] };
   expect(problemTexts(alone.status)).toEqual([]);
 });
 

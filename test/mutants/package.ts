@@ -85,7 +85,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
       {
         file: 'src/core/placement/task.ts',
         find: '      if (failed !== null) return `',
-        replace: "      if (failed === '') return `",
+        replace: "      if (failed !== null && name === '') return `",
       },
     ],
     caughtBy: ['L1'],

@@ -75,15 +75,19 @@ test('what-if starts from a broken disk, and a repaired disk makes the node read
   const cluster = await start();
   const heal = await cluster.suffer('disk-read-only beta', 11_000);
   const simulated = await start(whatIfInputFromStatus(ROUTED, 'cluster.yaml', await cluster.status()));
-  expect((await simulated.web()).ready).toEqual({ ok: false, why: (await cluster.web()).ready!.why });
+  expect((await simulated.web()).ready).toEqual({ ...(await cluster.web()).ready, ok: false });
   await heal();
-  expect((await cluster.web()).ready).toEqual({ ok: true, why: [] });
+  expect((await cluster.web()).ready).toEqual({ ok: true, blockers: [], why: [] });
 });
 
 test('an arbiter that cannot be written counts as no vote', async () => {
   const cluster = await start(sampleSituation(ROUTED.replace(/etcd: \{.*?\}/, 'disk: /dev/sdb')));
   await cluster.suffer('arbiter-read-only', 15_000);
-  expect((await cluster.web()).ready).toEqual({ ok: false, why: ['the cluster would have no quorum without alpha'] });
+  expect((await cluster.web()).ready).toEqual({
+    ok: false,
+    blockers: [{ code: 'needed-for-quorum', node: 'alpha' }],
+    why: ['the cluster would have no quorum without alpha'],
+  });
 });
 
 test.each(['alpha', 'beta'])(
@@ -105,7 +109,10 @@ test("a standby tests the provider's API", async () => {
     ready: { why: ["requests to the provider's API fail on beta"] },
   });
   await heal();
-  expect([(await cluster.web()).ready, (await cluster.status('beta')).alarms]).toEqual([{ ok: true, why: [] }, []]);
+  expect([(await cluster.web()).ready, (await cluster.status('beta')).alarms]).toEqual([
+    { ok: true, blockers: [], why: [] },
+    [],
+  ]);
 });
 
 test.each([

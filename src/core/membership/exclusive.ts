@@ -6,6 +6,7 @@ import { memoizeByObject } from '../computed-once.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
+import type { FenceWait } from '../reason.js';
 import type { Placement } from './cluster-state.js';
 import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
 import { safeWaitForLeaseExpiryMs } from './lease-duration.js';
@@ -73,14 +74,10 @@ export function watchdogResetAt({ cluster }: NodeEnvironment, { watchdogMs }: Pl
 }
 
 /**
- * Rule X2: describes a node that may still have the package although it is not placed there. Returns null if there is
+ * Rule X2: finds a node that may still have the package although it is not placed there. Returns null if there is
  * none.
  */
-export function describeNodeStillUsingStorage(
-  env: NodeEnvironment,
-  state: MembershipState,
-  name: string,
-): string | null {
+export function findStorageUser(env: NodeEnvironment, state: MembershipState, name: string): FenceWait | null {
   const { document } = state.record;
   if (document === null || !exclusivePackages(env.cluster).has(name)) return null;
   const { node: holder = null, isLetGo } = document.placements[name] ?? {};
@@ -91,35 +88,24 @@ export function describeNodeStillUsingStorage(
     const cut = document.fences?.[node]?.cut;
     // A node that sends heartbeats has power, even if it was recorded as powered off.
     if (job?.held === false || cut === 'storage' || (cut === 'power' && !isHeard)) continue;
-    if (isHeard && job?.isUnclean) return incompletePackageStopText(name, node);
+    if (isHeard && job?.isUnclean) return { code: 'unclean', node, package: name };
     if (node === holder && !isLetGo) continue;
-    if (isHeard) return `${node} has not yet confirmed that ${name} is stopped there`;
+    if (isHeard) return { code: 'stop-unconfirmed', node, package: name };
     // A package that the cluster state has never placed may still be running on this peer, under another name or from a
     // cluster state that was lost.
     if (job?.isUnclean || (holder === null && !document.orders.removedNodes.includes(node)))
-      return `${node} is offline and may still be running ${name}. ${manualFenceHint(node)}`;
+      return { code: 'may-still-run', node, package: name, needsConfirmation: true };
   }
   return null;
-}
-
-export function incompletePackageStopText(name: string, node: string): string {
-  return `${name} did not stop completely on ${node}. Stop what baton status lists there, or reboot ${node}. If nothing is left, run on ${node}: baton package clear ${name}`;
 }
 
 export function manualFenceHint(node: string): string {
   return `If you are certain that ${node} is powered off, run: baton node fenced ${node}`;
 }
 
-/** Describes what an exclusive package is waiting for while its owner is unreachable. */
-export function describeWaitForStorageRelease(env: NodeEnvironment, placement: Placement, node: string): string {
-  const conditions = storageFenceAgentNames(env.cluster, node).map((agent) => `is fenced by ${agent}`);
-  if (placement.watchdogMs !== undefined)
-    conditions.push(
-      `is reset by its watchdog, ${Math.ceil(watchdogResetAt(env, placement, 0) / 1000)} s after its lease expires`,
-    );
-  const waits =
-    conditions.length > 0
-      ? `so failover waits until ${node} ${conditions.join(' or ')}`
-      : `and no fence agent can cut its power or its storage access`;
-  return `${node} may still be using the shared storage, ${waits}. ${manualFenceHint(node)}`;
+/** Returns what an exclusive package is waiting for while its owner is unreachable. */
+export function waitForStorageRelease(env: NodeEnvironment, placement: Placement, node: string): FenceWait {
+  const agents = storageFenceAgentNames(env.cluster, node);
+  const watchdog = placement.watchdogMs !== undefined && { watchdogMs: watchdogResetAt(env, placement, 0) };
+  return { code: 'storage-in-use', node, agents, ...watchdog, needsConfirmation: true };
 }

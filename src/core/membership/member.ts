@@ -106,7 +106,7 @@ export { maxLeaseExpiryMs } from './lease-config.js';
 export { recordInnerStateChunk } from './follower.js';
 export { applyConfig } from './apply-config.js';
 export {
-  describeFenceWait,
+  findFenceWait,
   mayBeServedElsewhere,
   mayHaveSplitBrain,
   nodesWithoutLockSupport,

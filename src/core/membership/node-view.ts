@@ -6,8 +6,9 @@ import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth, PeerStatus } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
+import type { FenceWait } from '../reason.js';
 import { BLANK_VERSION, isAfterForce } from './cluster-state.js';
-import { describeWaitForStorageRelease, exclusivePackages, manualFenceHint } from './exclusive.js';
+import { exclusivePackages, waitForStorageRelease } from './exclusive.js';
 import { isFenced, fencingAllowsLeaseGrant, waitsForFence } from './fence.js';
 import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
 import { localHealthFlags } from './node-fitness.js';
@@ -143,21 +144,19 @@ export function nodesWithoutLockSupport(env: NodeEnvironment, { peers }: Members
   return otherNodeNames(env).filter((node) => peers[node]?.standing && !peers[node].abilities.obeysLocks);
 }
 
-/** Describes the fencing that the package's failover is waiting for. Returns null if it is not waiting for any. */
-export function describeFenceWait(env: NodeEnvironment, state: MembershipState, now: Ms, name: string): string | null {
+/** Returns the fencing that the package's failover is waiting for, or null if it is not waiting for any. */
+export function findFenceWait(env: NodeEnvironment, state: MembershipState, now: Ms, name: string): FenceWait | null {
   const placement = state.record.document?.placements[name];
   const node = placement?.node ?? null;
   const context = { env, state, now };
   if (node === null || node === env.self.name || isPackageFreeToMove(context, name)) return null;
   const health = state.peers[node]?.health;
   if (health === 'alive' || placement!.isLetGo) return null;
-  if (mayServeAfterLeaseExpires(state, node))
-    return `${node} may still be serving the package, because maintenance mode lets it serve without a lease. ${manualFenceHint(node)}`;
-  if (exclusivePackages(env.cluster).has(name)) return describeWaitForStorageRelease(env, placement!, node);
+  if (mayServeAfterLeaseExpires(state, node)) return { code: 'served-without-lease', node, needsConfirmation: true };
+  if (exclusivePackages(env.cluster).has(name)) return waitForStorageRelease(env, placement!, node);
   if (!waitsForFence(env, state, name, node)) return null;
-  if (health === 'unheard' && state.kind === 'solo')
-    return `${node} has not been seen since this node started. ${manualFenceHint(node)}`;
-  return `failover waits until ${node} is fenced by ${fenceAgentsForNode(env.cluster, node).map(fenceAgentName).join(' or ')}`;
+  if (health === 'unheard' && state.kind === 'solo') return { code: 'never-seen', node, needsConfirmation: true };
+  return { code: 'awaits-fence', node, agents: fenceAgentsForNode(env.cluster, node).map(fenceAgentName) };
 }
 
 /** Returns whether `mayBeServedElsewhere` can be true for any package, so that the peers' reports have to be followed. */

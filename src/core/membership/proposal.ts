@@ -18,7 +18,7 @@ import { isRecordOnDisk } from './durable.js';
 import {
   exclusivePackages,
   isCutOffFromStorage,
-  describeNodeStillUsingStorage,
+  findStorageUser,
   watchdogResetAt,
   watchdogTimeoutForPlacement,
 } from './exclusive.js';
@@ -75,7 +75,7 @@ export function isPackageFreeToMove(context: MembershipContextWithoutActions, na
   const { election, record } = context.state;
   if (election.role !== 'coordinator' || record.document === null) return false;
   const placement = record.document.placements[name];
-  if (describeNodeStillUsingStorage(context.env, context.state, name) !== null) return false;
+  if (findStorageUser(context.env, context.state, name) !== null) return false;
   if (!placement || placement.node === null || placement.isLetGo) return true;
   const { node, state: ordered, giver } = placement;
   if (giver !== undefined && !isPackageReleasedByNode(context, election, name, giver.node, 'halt')) return false;

@@ -2,6 +2,7 @@
 import type { Package } from '../../config/cluster.js';
 import { describeCheck, passesRequiredChecks, type PackageCheckResult } from '../health/monitor.js';
 import type { PackageStatus } from '../status.js';
+import type { Reason } from '../reason.js';
 import type { NodeSnapshot } from './state.js';
 
 type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>> };
@@ -9,19 +10,21 @@ type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>> };
 const verdictOf = ({ nodes }: Nodes, { name }: Package, node: string): PackageCheckResult | undefined =>
   nodes[node]?.checks[name];
 
-/** Describes the health check that fails on the node. Returns null if none is known to fail. */
-export function describeCheckFailure(snapshot: Nodes, candidate: Package, node: string): string | null {
+/** Returns the health check that fails on the node. Returns null if none is known to fail. */
+export function findCheckFailure(snapshot: Nodes, candidate: Package, node: string): Reason | null {
   const failing = verdictOf(snapshot, candidate, node)?.failing ?? null;
   if (failing === null) return null;
   const { target, required, leader } = candidate.checks![failing]!;
-  if (leader) return `${node} is not the leader according to the health check ${describeCheck(target)}`;
-  return `the ${required ? 'required ' : ''}health check ${describeCheck(target)} fails on ${node}`;
+  const check = describeCheck(target);
+  return leader
+    ? { code: 'not-leader', node, check }
+    : { code: 'check-failed', node, check, isRequired: required === true };
 }
 
 /** Returns why the required checks keep the package off that node, or null if they all pass there. */
-export function unmetRequiredCheck(snapshot: Nodes, candidate: Package, node: string): string | null {
+export function unmetRequiredCheck(snapshot: Nodes, candidate: Package, node: string): Reason | null {
   if (passesRequiredChecks(candidate, verdictOf(snapshot, candidate, node))) return null;
-  return describeCheckFailure(snapshot, candidate, node) ?? `${node} has not passed its required health checks yet`;
+  return findCheckFailure(snapshot, candidate, node) ?? { code: 'required-checks-pending', node };
 }
 
 /** Returns whether the node is online, but has no result of a required check yet. */
@@ -40,15 +43,6 @@ export function failsOnlyOptionalChecks(snapshot: Nodes, candidate: Package, nod
 
 export function hasLeaderCheck({ checks }: Package): boolean {
   return checks?.some(({ leader }) => leader) ?? false;
-}
-
-/**
- * Returns whether the node fails a leader check, a health check that passes only where the service is the leader.
- * Failing it is normal for a standby.
- */
-export function failsLeaderCheck(snapshot: Nodes, candidate: Package, node: string): boolean {
-  const failing = verdictOf(snapshot, candidate, node)?.failing ?? null;
-  return failing !== null && candidate.checks![failing]!.leader === true;
 }
 
 /**

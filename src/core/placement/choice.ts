@@ -1,10 +1,11 @@
 /** Chooses the best node for a package, according to its dependencies, node priorities and failover policy. */
 import type { Package } from '../../config/cluster.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
-import { whyPackageCannotRunOnNode, lossyNetsOf, packageNamesPlacedOn, type Placements } from './eligibility.js';
+import type { Reason } from '../reason.js';
+import { findBlocker, lossyNetsOf, packageNamesPlacedOn, type Placements } from './eligibility.js';
 import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
 import { assumedPriority } from './priorities.js';
-import { describeFailedTest } from './readiness-tests.js';
+import { findFailedTest } from './readiness-tests.js';
 import type { NodeSnapshot, ClusterSnapshot } from './state.js';
 
 /** Returns the best of these nodes, and the reasons why the ineligible ones were rejected. */
@@ -15,16 +16,16 @@ export function chooseBestNode(
   candidate: Package,
   nodes: readonly string[],
   byOperator = false,
-): { node: string | null; why: string[] } {
-  const why: string[] = [];
+): { node: string | null; why: Reason[] } {
+  const why: Reason[] = [];
   const eligible: string[] = [];
   for (const node of nodes) {
-    const blocker = whyPackageCannotRunOnNode(snapshot, orders, placements, candidate, node, byOperator);
+    const blocker = findBlocker({ snapshot, orders, placements, candidate }, node, { byOperator });
     if (blocker === null) eligible.push(node);
     else why.push(blocker);
   }
   const orderings: ((node: string) => number)[] = [
-    (node) => (describeFailedTest(snapshot, candidate, node) === null ? 0 : 1),
+    (node) => (findFailedTest(snapshot, candidate, node) === null ? 0 : 1),
     (node) => lossyNetsOf(snapshot, candidate, node).filter(({ isLossy }) => isLossy).length,
   ];
   // Prefer a node on which the packages that depend on this one can run too. This applies only to a package without

@@ -20,6 +20,7 @@ import type { PlacementVerdict } from './verdict.js';
 import { holdMovesForListeners } from './warning.js';
 import { explainPlacementCause } from './wording.js';
 import { findPackage } from '../lookup.js';
+import { describeReasons } from '../reason.js';
 
 /** Runs the coordinator's placement step. Returns null if the cluster state cannot be changed now. */
 export function coordinatePlacements(
@@ -53,7 +54,7 @@ export function coordinatePlacements(
   const reasons = Object.fromEntries(
     Object.keys(decided.change).map((name) => {
       const { cause: its, why } = decided.verdicts[name]!;
-      return [name, { cause: its, text: why.join('; ') }];
+      return [name, { cause: its, text: describeReasons(snapshot, why) }];
     }),
   );
   const change = { ...(orders === null ? {} : { orders }), placements, reasons };
@@ -110,7 +111,7 @@ function recordProposal(
     const before = snapshot.document.placements[name] ?? null;
     if (next.state === 'run') recordStart(context, name, before?.node ?? null, next, verdict, version);
     else {
-      const evidence = { version, why: verdict.why };
+      const evidence = { version, why: verdict.why.map(context.env.wording.reason) };
       logEvent(context, {
         event: 'placed',
         package: name,
@@ -119,7 +120,13 @@ function recordProposal(
         cause: verdict.cause,
         evidence,
       });
-      recordDecision(context, name, haltText(name, next.node, verdict), verdict.cause, evidence);
+      recordDecision(
+        context,
+        name,
+        `${haltText(name, next.node, verdict)}: ${evidence.why.join('; ')}`,
+        verdict.cause,
+        evidence,
+      );
     }
     if (verdict.cause === 'not-started' && before?.node != null) {
       const { movesWindowMs } = findPackage(snapshot, name)!;
@@ -130,7 +137,7 @@ function recordProposal(
 
 function haltText(name: string, node: string | null, verdict: PlacementVerdict): string {
   const next = verdict.to === 'node' ? ` in order to move to ${verdict.node}` : '';
-  return `${name} is being stopped${node === null ? '' : ` on ${node}`}${next}: ${verdict.why.join('; ')}`;
+  return `${name} is being stopped${node === null ? '' : ` on ${node}`}${next}`;
 }
 
 function recordStart(
@@ -142,14 +149,14 @@ function recordStart(
   version: string,
 ): void {
   const to = next.node!;
-  const evidence = { version, why: verdict.why, nodes: peerHealthByNode(context) };
+  const evidence = { version, why: verdict.why.map(context.env.wording.reason), nodes: peerHealthByNode(context) };
   const origin = from === null ? {} : { from };
   logEvent(context, { event: 'placed', package: name, ...origin, to, cause: verdict.cause, evidence });
   const description = from === null || from === to ? `is assigned to ${to}` : `moves from ${from} to ${to}`;
   recordDecision(
     context,
     name,
-    `${name} ${description}: ${verdict.why.join('; ') || explainPlacementCause(verdict.cause)}`,
+    `${name} ${description}: ${evidence.why.join('; ') || explainPlacementCause(verdict.cause)}`,
     verdict.cause,
     evidence,
   );

@@ -12,6 +12,7 @@ import { findPackage } from '../lookup.js';
 import { retainEntries } from '../removed-names.js';
 import type { Ms } from '../input.js';
 import type { RecentFailoverSeries, OperatorOverrides } from '../membership/cluster-state.js';
+import type { Reason } from '../reason.js';
 import { withPackageOverride, type Placements } from './eligibility.js';
 import { hasLeaderCheck } from './check-results.js';
 import { programsInStartOrder } from './programs.js';
@@ -65,19 +66,17 @@ function recentFailovers(
   return agoMs < movesWindowMs ? { ...failovers, agoMs } : null;
 }
 
-const retryAdvice = (name: string): string => `To retry now, run: baton package reset-failed ${name}`;
-
 /** Returns why `stopAfterMoves` forbids a failover for this cause, or null if it does not. */
 export function whyMoveLimitForbidsFailover(
   snapshot: ClusterSnapshot,
   orders: OperatorOverrides,
   candidate: Package,
   cause: PlacementCause,
-): string | null {
+): Reason | null {
   const { stopAfterMoves = Infinity } = candidate;
   const count = recentFailovers(snapshot, orders, candidate)?.count ?? 0;
   if (count < stopAfterMoves || !isFailover(candidate, cause)) return null;
-  return `automatic failover has stopped, because the package has reached its limit of failovers (stopAfterMoves: ${stopAfterMoves})`;
+  return { code: 'failover-limit', limit: stopAfterMoves };
 }
 
 /** Returns the fields of a verdict that explain why the failover has to wait, or null if it may happen now. */
@@ -94,11 +93,11 @@ export function explainFailoverDelay(
   const backOffMs = dampedKind(candidate, cause) === recent.kind ? recent.backOffMs : 0;
   const leftMs = (stopped === null ? Math.min(backOffMs, movesWindowMs) : movesWindowMs) - recent.agoMs;
   if (leftMs <= 0) return null;
-  const leftSeconds = Math.ceil(leftMs / 1000);
+  const seconds = Math.ceil(leftMs / 1000);
   // The alarm's text shows the seconds left until the failover, so evaluate the package again at each full second.
-  snapshot.wakeAt(snapshot.now + Math.max(1, leftMs - 1000 * (leftSeconds - 1)));
-  const reason = stopped ?? `failover is delayed after ${recent.count} ${recent.count === 1 ? 'attempt' : 'attempts'}`;
-  const delay = `${reason}. The next attempt, on ${to}, is in ${leftSeconds} s. ${retryAdvice(name)}`;
+  snapshot.wakeAt(snapshot.now + Math.max(1, leftMs - 1000 * (seconds - 1)));
+  const limit = stopped && { limit: candidate.stopAfterMoves! };
+  const delay: Reason = { code: 'failover-delayed', package: name, to, seconds, attempts: recent.count, ...limit };
   const isAlarming = stopped !== null || snapshot.lasts(`delayed ${name}`, ALARM_AFTER_MS);
   return { delay, ...(isAlarming && { alarm: 'too-many-moves' }) };
 }

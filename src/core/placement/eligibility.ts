@@ -1,14 +1,14 @@
-/** Determines which nodes can receive a package and, for the others, gives the reason that is shown to operators. */
+/** Determines which nodes can receive a package and, for the others, why not. */
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { LossyNet } from '../health/monitor.js';
 import type { MoveSource, OperatorOverrides, PackageOverride, Placement } from '../membership/cluster-state.js';
-import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
-import { bannedNodeText, isBannedOnNode } from './failed-programs.js';
-import { describeLock } from './locks.js';
-import { describeFailedTest, describeWeightedFault, failedTestText, missingRoutesOf } from './readiness-tests.js';
+import type { Reason } from '../reason.js';
+import { findCheckFailure, unmetRequiredCheck } from './check-results.js';
+import { isBannedOnNode } from './failed-programs.js';
+import { findLock } from './locks.js';
+import { findFailedTest, findWeightedFault, missingRoutesOf } from './readiness-tests.js';
 import type { ClusterSnapshot } from './state.js';
-import { nodeHealthText } from './wording.js';
 
 export type Placements = Record<string, Placed>;
 
@@ -66,33 +66,30 @@ export function lossyNetsOf(
   return packageNets(snapshot, candidate).flatMap((net) => (lossy[net] ? { ...lossy[net], net } : []));
 }
 
-/** Describes the loss that makes `node` a worse place than `from`. An operator need not wait for the end of a hold. */
-function describeLoss(
+/** Returns the loss that makes `node` a worse place than `from`. An operator need not wait for the end of a hold. */
+function findLoss(
   snapshot: ClusterSnapshot,
   candidate: Package,
   node: string,
   from: string,
   byOperator: boolean,
-): string | null {
+): Reason | null {
   const nets = lossyNetsOf(snapshot, candidate, node);
   if (nets.length === 0) return null;
   const isSourceLossy = lossyNetsOf(snapshot, candidate, from).some(({ isLossy }) => isLossy);
   const lossy = nets.find(({ isLossy }) => isLossy);
-  if (lossy) return byOperator && isSourceLossy ? null : `${node} loses frames on network ${lossy.net}`;
-  return byOperator || isSourceLossy ? null : `${node} has recently lost frames on network ${nets[0]!.net}`;
+  if (lossy) return byOperator && isSourceLossy ? null : { code: 'net-lossy', node, net: lossy.net };
+  return byOperator || isSourceLossy ? null : { code: 'net-recently-lossy', node, net: nets[0]!.net };
 }
 
 /** Returns why no package at all can run on that node. Returns null if one can, or if that is not known yet. */
-export function whyNodeIsUnavailable({ nodes }: ClusterSnapshot, node: string): string | null {
+export function whyNodeIsUnavailable({ nodes }: ClusterSnapshot, node: string): Reason | null {
   const { health, leaving, isBeingShut, stores, answers } = nodes[node]!;
-  if (health === 'left') return nodeHealthText(node, health);
-  if (health === 'unheard') return nodeHealthText(node, health);
-  if (health === 'lost') return nodeHealthText(node, health);
-  if (leaving) return `batond on ${node} is stopping`;
-  if (isBeingShut) return `${node} is being fenced`;
-  if (!stores) return `${node} cannot write to its state directory`;
-  // Say "online" only for a node that is alive, so that a node that has just died is not described that way.
-  if (!answers) return `${node} ${health === 'alive' ? 'is online, but ' : ''}does not answer the coordinator`;
+  if (health === 'left' || health === 'unheard' || health === 'lost') return { code: 'node-health', node, health };
+  if (leaving) return { code: 'node-stopping', node };
+  if (isBeingShut) return { code: 'being-fenced', node };
+  if (!stores) return { code: 'cannot-store', node };
+  if (!answers) return { code: 'no-answer', node, isOnline: health === 'alive' };
   return null;
 }
 
@@ -115,7 +112,7 @@ function isServedSteadily({ document, nodes }: ClusterSnapshot, { name }: Packag
 /** Returns whether one of the package's health checks fails on its current node. */
 function isFailing(snapshot: ClusterSnapshot, candidate: Package): boolean {
   const node = snapshot.document.placements[candidate.name]?.node ?? null;
-  return node !== null && describeCheckFailure(snapshot, candidate, node) !== null;
+  return node !== null && findCheckFailure(snapshot, candidate, node) !== null;
 }
 
 /** Returns the node on which the package runs without a known fault, or null if there is none. */
@@ -136,7 +133,7 @@ function whyTestsForbidMove(
   candidate: Package,
   node: string,
   byOperator: boolean,
-): string | null {
+): Reason | null {
   const from = snapshot.document.placements[candidate.name]?.node ?? null;
   if (from === null || from === node || snapshot.nodes[from]?.leaving) return null;
   // The active node may notice an outage of the provider's API long before the standby's next test. If it has lost
@@ -144,61 +141,63 @@ function whyTestsForbidMove(
   const isApiFailing =
     snapshot.nodes[from]?.jobs[candidate.name]?.provider === 'unverified' &&
     missingRoutesOf(snapshot, candidate, from).length <= missingRoutesOf(snapshot, candidate, node).length;
-  const why =
-    describeFailedTest(snapshot, candidate, node) ??
-    (isApiFailing ? failedTestText('provider', from) : null) ??
-    describeLoss(snapshot, candidate, node, from, byOperator) ??
+  const why: Reason | null =
+    findFailedTest(snapshot, candidate, node) ??
+    (isApiFailing ? { code: 'test-failed', node: from, test: 'provider' } : null) ??
+    findLoss(snapshot, candidate, node, from, byOperator) ??
     // For automatic moves, the configured weights decide.
-    (byOperator ? describeWeightedFault(snapshot, candidate, node, from) : null);
+    (byOperator ? findWeightedFault(snapshot, candidate, node, from) : null);
   if (why === null || servingNode(snapshot, candidate) === null) return null;
   if (byOperator && snapshot.reachability?.[candidate.name]?.facts.failingOn === from) return null;
-  return describeWeightedFault(snapshot, candidate, from, node) === null ? why : null;
+  return findWeightedFault(snapshot, candidate, from, node) === null ? why : null;
 }
 
-/**
- * Returns why the node could not take the package over now, or null if it could. Every move, command and prediction
- * asks this function. `placements` are the placements as they are about to be.
- */
-export function whyPackageCannotRunOnNode(
-  snapshot: ClusterSnapshot,
-  orders: OperatorOverrides,
-  placements: Placements,
-  candidate: Package,
+export interface PlacementContext {
+  snapshot: ClusterSnapshot;
+  orders: OperatorOverrides;
+  /** The placements as they are about to be. */
+  placements: Placements;
+  candidate: Package;
+}
+
+/** Returns why the node could not take the package over now, or null if it could. Every move, command and prediction asks this. */
+export function findBlocker(
+  { snapshot, orders, placements, candidate }: PlacementContext,
   node: string,
-  byOperator: boolean,
-): string | null {
+  options?: { byOperator: boolean },
+): Reason | null {
+  const byOperator = options?.byOperator ?? false;
   const there = snapshot.nodes[node];
   if (there === undefined || !candidate.nodes.includes(node))
-    return `${node} is not in the node list of ${candidate.name}`;
-  if (orders.removedNodes.includes(node)) return `${node} was removed from the cluster`;
-  if (orders.haltedNodes.includes(node)) return `an operator took ${node} out of service`;
+    return { code: 'not-listed', node, package: candidate.name };
+  if (orders.removedNodes.includes(node)) return { code: 'node-removed', node };
+  if (orders.haltedNodes.includes(node)) return { code: 'node-halted', node };
   const unable = whyNodeIsUnavailable(snapshot, node);
-  if (unable !== null && there.health === 'left' && there.isRestarting) return `batond on ${node} is restarting`;
+  if (unable !== null && there.health === 'left' && there.isRestarting) return { code: 'node-restarting', node };
   if (unable !== null) return unable;
-  if (there.health !== 'alive') return nodeHealthText(node, there.health);
-  const barrier = describeLock(orders, `node ${node}`) ?? whyStorageBlocksPackageStart(snapshot, candidate, node);
+  if (there.health !== 'alive') return { code: 'node-health', node, health: there.health };
+  const barrier = findLock(orders, `node ${node}`) ?? whyStorageBlocksPackageStart(snapshot, candidate, node);
   if (barrier !== null) return barrier;
-  if (there.isBehind) return `${node} has not saved the latest cluster state yet`;
+  if (there.isBehind) return { code: 'state-behind', node };
   // An operator may move the package to a node that keeps losing its lease, if its current node is no better.
-  if (!there.keepsLease && (!byOperator || isServedSteadily(snapshot, candidate)))
-    return `${node} keeps losing its lease`;
+  if (!there.keepsLease && (!byOperator || isServedSteadily(snapshot, candidate))) return { code: 'loses-lease', node };
   const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
-  if (down.length > 0) return `network ${down.join(', ')} is down on ${node}`;
+  if (down.length > 0) return { code: 'net-down', node, nets: down };
   const unknown = packageNetsDownOrUnknown(snapshot, candidate, node, null);
-  if (unknown.length > 0) return `${node} has not yet reported the state of network ${unknown.join(', ')}`;
+  if (unknown.length > 0) return { code: 'net-unknown', node, nets: unknown };
   const unmet = unmetRequiredCheck(snapshot, candidate, node);
   if (unmet !== null) return unmet;
-  const failing = there.isLastResort ? null : describeCheckFailure(snapshot, candidate, node);
+  const failing = there.isLastResort ? null : findCheckFailure(snapshot, candidate, node);
   // An operator may move the package to a node that fails a check, if its current node fails one too.
   if (failing !== null && !(byOperator && isFailing(snapshot, candidate))) return failing;
   const failedTest = there.isLastResort ? null : whyTestsForbidMove(snapshot, candidate, node, byOperator);
   if (failedTest !== null) return failedTest;
   if (!byOperator && !there.isPardoned && isBannedOnNode(snapshot, candidate.name, node))
-    return bannedNodeText(candidate.name, node);
+    return { code: 'program-failed', node, package: candidate.name };
   if (!byOperator && !there.isPardoned && snapshot.reachability?.[candidate.name]?.facts.avoided.includes(node))
-    return `clients could not reach ${candidate.name} on ${node}. Once that is fixed, run: baton package reset-failed ${candidate.name}`;
+    return { code: 'was-unreachable', node, package: candidate.name };
   if (!byOperator && (snapshot.memory.failed[`${candidate.name}@${node}`] ?? 0) > snapshot.now)
-    return `${candidate.name} did not start on ${node}`;
+    return { code: 'start-failed-before', node, package: candidate.name };
   return conflictWithOtherPackages(snapshot, placements, candidate, node);
 }
 
@@ -210,10 +209,10 @@ export function whyStorageBlocksPackageStart(
   { otherUsers, document }: ClusterSnapshot,
   pkg: Package,
   node: string,
-): string | null {
+): Reason | null {
   if (!pkg.exclusive) return null;
   const isCut = document.fences?.[node]?.cut === 'storage';
-  return otherUsers?.[pkg.name] ?? (isCut ? `${node} is fenced off from the shared storage` : null);
+  return otherUsers?.[pkg.name] ?? (isCut ? { code: 'storage-fenced', node } : null);
 }
 
 /** Returns whether the package is placed on the node, is still running or stopping there, or is moving there. */
@@ -243,7 +242,7 @@ export function conflictWithOtherPackages(
   placements: Placements,
   candidate: Package,
   node: string,
-): string | null {
+): Reason | null {
   return (
     exclusionBlocker(snapshot, placements, candidate, node) ??
     whyNodeLacksCapacity(snapshot, placements, candidate, node)
@@ -266,11 +265,11 @@ function exclusionBlocker(
   placements: Placements,
   candidate: Package,
   node: string,
-): string | null {
+): Reason | null {
   const excluded = exclusionMap(snapshot.packages)
     .get(candidate.name)
     ?.find(({ name }) => packageOccupiesNode(snapshot, placements, name, node));
-  return excluded === undefined ? null : `${node} runs ${excluded.name}, and the two packages exclude each other`;
+  return excluded === undefined ? null : { code: 'excluded', node, package: excluded.name };
 }
 
 /** Returns why the node lacks the capacity for the package beside its others, or null if there is room. */
@@ -279,7 +278,7 @@ export function whyNodeLacksCapacity(
   placements: Placements,
   candidate: Package,
   node: string,
-): string | null {
+): Reason | null {
   const capacity = snapshot.capacities[node];
   if (capacity === undefined) return null;
   const others = snapshot.packages.filter(
@@ -287,7 +286,7 @@ export function whyNodeLacksCapacity(
   );
   const taken = others.reduce((sum, { weight }) => sum + weight, 0);
   if (taken + candidate.weight <= capacity) return null;
-  return `${node} has a capacity of ${capacity}, of which ${taken} is in use (${candidate.name} needs ${candidate.weight})`;
+  return { code: 'no-capacity', node, package: candidate.name, capacity, used: taken, weight: candidate.weight };
 }
 
 /** Returns the packages that run on the node or are meant to. */

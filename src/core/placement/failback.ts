@@ -6,10 +6,11 @@ import type { Package } from '../../config/cluster.js';
 import { weightedChecks } from '../health/monitor.js';
 import type { Ms } from '../input.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
+import type { Reason } from '../reason.js';
 import { explainFailoverDelay, whyMoveLimitForbidsFailover } from './damping.js';
-import { whyPackageCannotRunOnNode } from './eligibility.js';
+import { findBlocker } from './eligibility.js';
 import * as group from './group.js';
-import { describePriorityLead, isMoreDegraded, outrankingNodes } from './priorities.js';
+import { priorityLead, isMoreDegraded, outrankingNodes } from './priorities.js';
 import type { ClusterSnapshot } from './state.js';
 import {
   canMoveAutomatically,
@@ -40,9 +41,9 @@ export function moveToPreferredNode(
   if (due === undefined) return pending[0] === undefined ? stay : { ...stay, failback: pending[0] };
   const suspended = whyFailbackIsSuspended(inputs);
   if (suspended !== null) return { ...stay, failback: { ...due, suspended } };
-  const why = candidate.nodePriorities
-    ? describePriorityLead(snapshot, candidate, due.node, node)
-    : `${due.node} is its preferred node and is healthy again`;
+  const why: Reason = candidate.nodePriorities
+    ? priorityLead(snapshot, candidate, due.node, node)
+    : { code: 'preferred-node-healthy', node: due.node };
   return { to: 'node', node: due.node, cause: 'failback', why: [why], failback: due };
 }
 
@@ -92,8 +93,8 @@ function pendingFailback({ snapshot, candidate }: PackagePlacementInputs, node: 
   return { node, condition, delayMs, isDue: snapshot.lasts(condition, delayMs) };
 }
 
-function whyFailbackIsSuspended({ snapshot, orders, candidate }: PackagePlacementInputs): string | null {
-  if (movedTooOften(snapshot, candidate)) return `the package has reached movesMax (${candidate.movesMax})`;
+function whyFailbackIsSuspended({ snapshot, orders, candidate }: PackagePlacementInputs): Reason | null {
+  if (movedTooOften(snapshot, candidate)) return { code: 'moves-max', limit: candidate.movesMax };
   // Do not fail back if a further failover would be refused, because the preferred node may fail again.
   return whyMoveLimitForbidsFailover(snapshot, orders, candidate, 'node-lost');
 }
@@ -106,7 +107,7 @@ function failOverByPriority(
   stay: PlacementVerdict,
 ): PlacementVerdict {
   const { snapshot, candidate } = inputs;
-  const why = [describePriorityLead(snapshot, candidate, to, node)];
+  const why = [priorityLead(snapshot, candidate, to, node)];
   if (!snapshot.lasts(`outranked ${candidate.name}@${node}`, confirmationMs(snapshot, candidate))) return stay;
   const delay = explainFailoverDelay(inputs, 'check-failed', to);
   return delay === null ? { to: 'node', node: to, cause: 'check-failed', why } : { ...stay, why, ...delay };
@@ -129,14 +130,14 @@ export function whyPrioritiesUndoMove(
   orders: OperatorOverrides,
   candidate: Package,
   to: string,
-): string | null {
+): Reason | null {
   const { name, failback, dependsOn } = candidate;
   if (failback !== 'automatic' || dependsOn.length > 0 || !group.mayMoveAutomatically(candidate, orders)) return null;
   const healthier = outrankingNodes(snapshot, candidate, to).find(
     (it) =>
       isMoreDegraded(snapshot, candidate, to, it) &&
-      whyPackageCannotRunOnNode(snapshot, orders, snapshot.document.placements, candidate, it, false) === null,
+      findBlocker({ snapshot, orders, placements: snapshot.document.placements, candidate }, it) === null,
   );
   if (healthier === undefined) return null;
-  return `${describePriorityLead(snapshot, candidate, healthier, to)}, so ${name} would leave ${to} again. To move it anyway, first turn off automatic moves with: baton package disable ${name}`;
+  return { code: 'would-move-back', package: name, lead: priorityLead(snapshot, candidate, healthier, to) };
 }

@@ -1,7 +1,7 @@
 /** Determines what the cluster does when a node reports that a package's programs have failed there (rule R6). */
 import { compareVersions, formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
-import { incompletePackageStopText } from '../membership/exclusive.js';
 import type { LocalPackageState } from '../environment.js';
+import type { Reason } from '../reason.js';
 import type { ClusterSnapshot } from './state.js';
 
 type Known = Pick<ClusterSnapshot, 'document' | 'nodes'>;
@@ -44,12 +44,8 @@ export function isBannedOnNode({ nodes }: Pick<ClusterSnapshot, 'nodes'>, name: 
   return nodes[node]?.jobs[name]?.failure === 'here';
 }
 
-export function bannedNodeText(name: string, node: string): string {
-  return `a program of ${name} has failed on ${node}`;
-}
-
-export function disabledPackageText({ document }: Known, name: string): string {
-  return `a program of ${name} exited with code 1 on ${document.placements[name]!.node!}, so baton disabled the package. Fix the program, then run: baton package enable ${name}`;
+export function whyDisabledByFailure({ document }: Known, name: string): Reason {
+  return { code: 'program-failed-everywhere', node: document.placements[name]!.node!, package: name };
 }
 
 /**
@@ -65,13 +61,13 @@ export function isDisabledByFailure(
 }
 
 /**
- * Describes a package that did not stop completely on its node. Returns null if that node is unreachable or reports no
+ * Finds a stop of the package that is incomplete on its node. Returns null if that node is unreachable or reports no
  * such problem.
  */
-export function describeIncompletePackageStop({ document, nodes }: Known, name: string): string | null {
+export function findIncompleteStop({ document, nodes }: Known, name: string): Reason | null {
   const node = document.placements[name]?.node ?? '';
   const { health, jobs } = nodes[node] ?? {};
   return (health === 'alive' || health === 'suspect') && jobs![name]?.isUnclean
-    ? incompletePackageStopText(name, node)
+    ? { code: 'unclean', node, package: name }
     : null;
 }

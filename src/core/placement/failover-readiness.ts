@@ -4,13 +4,13 @@
  * they must find room together.
  */
 import type { Package } from '../../config/cluster.js';
-import { whyPackageCannotRunOnNode, conflictWithOtherPackages, type Placements } from './eligibility.js';
-import { describeCheckFailure, failsLeaderCheck } from './check-results.js';
+import type { Reason } from '../reason.js';
+import { findBlocker, type Placements } from './eligibility.js';
 import { progressivelyRelaxedSnapshots } from './choice.js';
 import { whyMoveLimitForbidsFailover } from './damping.js';
 import * as group from './group.js';
 import { inPriorityOrder } from './priorities.js';
-import { describeFailedTest } from './readiness-tests.js';
+import { findFailedTest } from './readiness-tests.js';
 import type { ClusterSnapshot } from './state.js';
 
 export interface FailoverReadiness {
@@ -19,7 +19,7 @@ export interface FailoverReadiness {
    * The reasons why no node would take the package over or, if `ok` is true, why the node that would is not healthy.
    * The list is empty if a healthy node would take it.
    */
-  why: string[];
+  blockers: Reason[];
 }
 
 /**
@@ -49,8 +49,8 @@ export function predictFailoverReadiness(
     for (const pkg of packages) {
       const readiness = predictForPackage(snapshot, left, found, pkg, node, needsOperator(pkg.name, node));
       if (readiness === null) continue;
-      const majority = isLast ? [`the cluster would have no quorum without ${node}`] : [];
-      found[pkg.name] = { ok: readiness.ok && !isLast, why: [...readiness.why, ...majority] };
+      const majority: Reason[] = isLast ? [{ code: 'needed-for-quorum', node }] : [];
+      found[pkg.name] = { ok: readiness.ok && !isLast, blockers: [...readiness.blockers, ...majority] };
     }
   }
   return found;
@@ -73,44 +73,43 @@ function predictForPackage(
   const others = inPriorityOrder(snapshot, pkg, pkg.nodes).filter((node) => node !== from);
   if (others.length === 0 || !enabled || failover === 'never') return null;
   const isByHand = failover === 'manual';
-  if (!isByHand && orders.packages[name]?.enabled === false) return { ok: false, why: ['the package is disabled'] };
+  if (!isByHand && orders.packages[name]?.enabled === false) return { ok: false, blockers: [{ code: 'disabled' }] };
   const stopped = isByHand ? null : whyMoveLimitForbidsFailover(snapshot, orders, pkg, 'node-lost');
-  if (stopped !== null) return { ok: false, why: [stopped] };
+  if (stopped !== null) return { ok: false, blockers: [stopped] };
   const stuck = dependsOn.find((other) => left[other] === undefined);
   if (stuck !== undefined)
-    return found[stuck] === undefined ? null : { ok: false, why: [`it depends on ${stuck}, which would stay down`] };
+    return found[stuck] === undefined
+      ? null
+      : { ok: false, blockers: [{ code: 'dependency-not-ready', package: stuck }] };
   const allowed = others.filter((node) => dependsOn.every((other) => left[other]!.node === node));
   // A package with dependents prefers a node on which its whole group can run.
   const isOfGroup = group.dependencyGroup(snapshot.packages, pkg).length > 1;
   const bestIn = (view: ClusterSnapshot): string | undefined => {
     const suits = (node: string): boolean =>
-      whyPackageCannotRunOnNode(view, orders, left, pkg, node, isByHand) === null;
+      findBlocker({ snapshot: view, orders, placements: left, candidate: pkg }, node, { byOperator: isByHand }) ===
+      null;
     const suitsAll = (node: string): boolean => group.whyGroupCannotRunOnNode(view, orders, left, pkg, node) === null;
     return (isOfGroup ? allowed.find(suitsAll) : undefined) ?? allowed.find(suits);
   };
-  const whyNot = (node: string): string | null =>
-    whyPackageCannotRunOnNode(snapshot, orders, left, pkg, node, isByHand);
+  const whyNot = (node: string): Reason | null =>
+    findBlocker({ snapshot, orders, placements: left, candidate: pkg }, node, { byOperator: isByHand });
   for (const view of isByHand ? [snapshot] : progressivelyRelaxedSnapshots(snapshot)) {
     const to = bestIn(view);
     if (to === undefined) continue;
     // Make no prediction if the package has a standby, but would start there only after an operator confirms that its
     // current node is off.
     if (needsOperator) return null;
-    const drawback = whyNot(to) ?? describeFailedTest(snapshot, pkg, to);
+    const drawback = whyNot(to) ?? findFailedTest(snapshot, pkg, to);
     left[name] = { node: to, state: 'run' };
     // A node starts a package only after it has stored the placement.
     const ok = !snapshot.nodes[to]?.failedTests?.includes('disk');
-    return { ok, why: drawback === null ? [] : [drawback] };
+    return { ok, blockers: drawback === null ? [] : [drawback] };
   }
-  const reasons = allowed.map((node) => ({ node, reason: whyNot(node)! }));
+  const reasons = allowed.map((node) => whyNot(node)!);
   // Make no prediction if a standby fails only the check for being the service's leader, because other software decides
   // whether that replica is promoted.
-  const isWorkingReplica = ({ node, reason }: (typeof reasons)[number]): boolean =>
-    failsLeaderCheck(snapshot, pkg, node) && reason === describeCheckFailure(snapshot, pkg, node);
-  if (reasons.some(isWorkingReplica)) return null;
+  if (reasons.some(({ code }) => code === 'not-leader')) return null;
   // Do not report a healthy node that is full or runs an excluded package, because that is how it was configured.
-  const why = reasons.flatMap(({ node, reason }) =>
-    reason === conflictWithOtherPackages(snapshot, left, pkg, node) ? [] : [reason],
-  );
-  return why.length === 0 ? null : { ok: false, why };
+  const blockers = reasons.filter(({ code }) => code !== 'excluded' && code !== 'no-capacity');
+  return blockers.length === 0 ? null : { ok: false, blockers };
 }

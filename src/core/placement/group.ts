@@ -8,7 +8,7 @@ import { memoizeByObject } from '../computed-once.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
 import {
   whyNodeLacksCapacity,
-  whyPackageCannotRunOnNode,
+  findBlocker,
   excludeEachOther,
   packageOccupiesNode,
   type Placements,
@@ -16,6 +16,7 @@ import {
 } from './eligibility.js';
 import type { ClusterSnapshot } from './state.js';
 import { findPackage } from '../lookup.js';
+import type { Reason } from '../reason.js';
 
 /** A move of one package from the node `from` to the node `to`, so that the package `for` can run there. */
 export interface Eviction {
@@ -120,7 +121,7 @@ export function whyGroupCannotRunOnNode(
   placements: Placements,
   pkg: Package,
   node: string,
-): string | null {
+): Reason | null {
   const members = dependencyGroup(snapshot.packages, pkg).filter(
     (it) => it === pkg || shouldRunAutomatically(snapshot, orders, it),
   );
@@ -135,7 +136,7 @@ export function whyRunningGroupCannotMoveToNode(
   pkg: Package,
   node: string,
   byOperator: boolean,
-): string | null {
+): Reason | null {
   const members = dependencyGroup(snapshot.packages, pkg).filter((it) => it === pkg || isStarted(snapshot, it));
   return membersBlocker(snapshot, orders, placements, pkg, members, node, byOperator);
 }
@@ -148,13 +149,13 @@ function membersBlocker(
   members: readonly Package[],
   node: string,
   byOperator: boolean,
-): string | null {
+): Reason | null {
   // The placements are overlaid and not copied, because this runs for every package.
   const tentative = Object.create(placements) as Placements;
   for (const { name } of members) tentative[name] = { node: null, state: 'halt' };
   for (const member of members) {
-    const blocker = whyPackageCannotRunOnNode(snapshot, orders, tentative, member, node, byOperator);
-    if (blocker !== null) return member === pkg ? blocker : `${member.name} cannot run there: ${blocker}`;
+    const blocker = findBlocker({ snapshot, orders, placements: tentative, candidate: member }, node, { byOperator });
+    if (blocker !== null) return member === pkg ? blocker : { code: 'member-blocked', package: member.name, blocker };
     tentative[member.name] = { node, state: 'run' };
   }
   return null;
@@ -207,7 +208,10 @@ function evictionsOnNode(
     conflicting.push(other);
     delete tentative[other.name];
   }
-  if (conflicting.length === 0 || whyPackageCannotRunOnNode(snapshot, orders, tentative, pkg, node, false) !== null)
+  if (
+    conflicting.length === 0 ||
+    findBlocker({ snapshot, orders, placements: tentative, candidate: pkg }, node) !== null
+  )
     return null;
   const evictions: Record<string, Eviction> = {};
   for (const evicted of conflicting) {
@@ -241,9 +245,7 @@ export function evictionsToMakeRoomForPackage(
   const nodes = pkg.dependsOn.length === 0 ? own : own.filter((node) => node === bound);
   const options = nodes.map((node) => {
     const evictions = evictionsOnNode(snapshot, orders, pkg, node);
-    return (
-      evictions ?? (whyPackageCannotRunOnNode(snapshot, orders, placements, pkg, node, false) === null ? {} : null)
-    );
+    return evictions ?? (findBlocker({ snapshot, orders, placements, candidate: pkg }, node) === null ? {} : null);
   });
   const found = options.filter((evictions) => evictions !== null);
   return found.some((evictions) => Object.keys(evictions).length === 0) ? null : (found[0] ?? null);

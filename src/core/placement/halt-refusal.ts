@@ -1,6 +1,7 @@
 /** Keeps `baton node halt` from giving up a working package while its standby nodes are not ready. */
 import type { Package } from '../../config/cluster.js';
-import { isNodeOutOfService, servingNode, whyPackageCannotRunOnNode } from './eligibility.js';
+import { describeReasons, type Reason } from '../reason.js';
+import { isNodeOutOfService, servingNode, findBlocker } from './eligibility.js';
 import { dependencyGroup, mayMoveAutomatically } from './group.js';
 import type { ClusterSnapshot } from './state.js';
 
@@ -17,17 +18,17 @@ export function whyNodeHaltIsRefused(snapshot: ClusterSnapshot, node: string): s
     const reasons = pkg.nodes
       .filter((other) => other !== node && !isNodeOutOfService(orders, other))
       .map((other) => whyNotReady(snapshot, group, other));
-    if (reasons.length > 0 && !reasons.includes(null))
-      return `no other node is ready to take over ${pkg.name}: ${reasons.join('; ')}. To take ${node} out of service anyway, add --force`;
+    if (reasons.length > 0 && reasons.every((reason) => reason !== null))
+      return `no other node is ready to take over ${pkg.name}: ${describeReasons(snapshot, reasons)}. To take ${node} out of service anyway, add --force`;
   }
   return null;
 }
 
 /** Node lists, capacities and exclusions are left out, because a package that they stop is stopped as configured. */
-function whyNotReady(snapshot: ClusterSnapshot, group: readonly Package[], node: string): string | null {
-  const unlimited = { ...snapshot, capacities: {} };
+function whyNotReady(snapshot: ClusterSnapshot, group: readonly Package[], node: string): Reason | null {
+  const unlimited = { snapshot: { ...snapshot, capacities: {} }, orders: snapshot.document.orders, placements: {} };
   const reasons = group
     .filter(({ nodes }) => nodes.includes(node))
-    .flatMap((pkg) => whyPackageCannotRunOnNode(unlimited, snapshot.document.orders, {}, pkg, node, true) ?? []);
+    .flatMap((pkg) => findBlocker({ ...unlimited, candidate: pkg }, node, { byOperator: true }) ?? []);
   return reasons[0] ?? null;
 }

@@ -1,8 +1,9 @@
 /** Decides where a package goes when it should not stay on its node, and whether it may go there now. */
 import type { PlacementAlarm } from '../cause.js';
-import { whyPackageCannotRunOnNode, packageNets, packageNetsDownOrUnknown } from './eligibility.js';
+import type { Reason } from '../reason.js';
+import { findBlocker, packageNets, packageNetsDownOrUnknown } from './eligibility.js';
 import {
-  describeCheckFailure,
+  findCheckFailure,
   failsOnlyOptionalChecks,
   passedChecksSinceFailure,
   unmetRequiredCheck,
@@ -17,7 +18,6 @@ import {
   type PlacementVerdict,
 } from './verdict.js';
 import { causeTraits, type PlacementCause } from '../placement-causes.js';
-import { nodeHealthText } from './wording.js';
 
 /**
  * Returns the verdict for a package that should leave `node`. It stays or is stopped if it cannot or may not go
@@ -27,7 +27,7 @@ export function decidePackageMoveOffNode(
   inputs: PackagePlacementInputs,
   node: string,
   cause: PlacementCause,
-  why: string[],
+  why: Reason[],
 ): PlacementVerdict {
   const { snapshot, candidate, allowed } = inputs;
   const failsRequired = cause === 'check-failed' && unmetRequiredCheck(snapshot, candidate, node) !== null;
@@ -35,24 +35,23 @@ export function decidePackageMoveOffNode(
   // storage is released.
   const must =
     causeTraits(cause).mustLeave || failsRequired || (cause === 'node-leaving' && candidate.exclusive === true);
-  const stayOr = (more: string[], alarm?: PlacementAlarm): PlacementVerdict => ({
+  const stayOr = (more: Reason[], alarm?: PlacementAlarm): PlacementVerdict => ({
     ...(must ? { to: 'rest' } : stayOnNode(inputs, node, cause)),
     cause,
     why: [...why, ...more],
     ...(alarm === undefined ? {} : { alarm }),
   });
-  if (!isPackageEnabled(inputs)) return stayOr(['the package is disabled']);
+  if (!isPackageEnabled(inputs)) return stayOr([{ code: 'disabled' }]);
   const mayMove = canMoveAutomatically(inputs);
-  if (!mayMove && cause !== 'program-failed')
-    return stayOr([`the package is configured with "failover: ${candidate.failover}"`]);
+  if (!mayMove && cause !== 'program-failed') return stayOr([{ code: 'no-failover', failover: candidate.failover }]);
   const others = mayMove ? allowed.filter((it) => it !== node) : [];
   const steady = others.filter(
     (it) => isSteadyFor(inputs, cause, node, it) || (failsRequired && failsOnlyOptionalChecks(snapshot, candidate, it)),
   );
   const chosen = destination(inputs, node, cause, steady, failsRequired);
   if (chosen.node === null) {
-    const unsteady = others.filter((it) => !steady.includes(it)).map((it) => unsteadyText(inputs, cause, it));
-    const nobody = others.length === 0 ? ['no other node is allowed to run the package'] : [...chosen.why, ...unsteady];
+    const unsteady = others.filter((it) => !steady.includes(it)).map((it) => whyUnsteady(inputs, cause, it));
+    const nobody: Reason[] = others.length === 0 ? [{ code: 'no-other-node' }] : [...chosen.why, ...unsteady];
     return stayOr(nobody, cause === 'net-down' || cause === 'check-failed' ? `${cause}-nowhere-to-go` : undefined);
   }
   // Skip the failover back-off if a move is being canceled, because returning the package to the node that still serves
@@ -86,7 +85,7 @@ function destination(
       (it) => nodes.includes(it) || (it === node && cause === 'program-failed'),
     );
     const [next = null] = views.flatMap((view) =>
-      inTurn.filter((it) => whyPackageCannotRunOnNode(view, orders, placements, candidate, it, false) === null),
+      inTurn.filter((it) => findBlocker({ ...inputs, snapshot: view }, it) === null),
     );
     return { node: next, why: healthy.why };
   }
@@ -116,16 +115,13 @@ function isSteadyFor(
   return cause !== 'check-failed' || passedChecksSinceFailure(snapshot, candidate, to, from);
 }
 
-function unsteadyText({ snapshot, candidate }: PackagePlacementInputs, cause: PlacementCause, node: string): string {
+function whyUnsteady({ snapshot, candidate }: PackagePlacementInputs, cause: PlacementCause, node: string): Reason {
   const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
   const health = snapshot.nodes[node]?.health ?? 'unheard';
-  if (health !== 'alive') return nodeHealthText(node, health);
-  if (cause === 'check-failed')
-    return (
-      describeCheckFailure(snapshot, candidate, node) ?? `${node} has not passed its health checks since the failure`
-    );
-  const nets = (down.length > 0 ? down : packageNets(snapshot, candidate)).join(', ');
-  return down.length > 0 ? `network ${nets} is down on ${node}` : `network ${nets} has only just come up on ${node}`;
+  if (health !== 'alive') return { code: 'node-health', node, health };
+  if (cause === 'check-failed') return findCheckFailure(snapshot, candidate, node) ?? { code: 'checks-pending', node };
+  if (down.length > 0) return { code: 'net-down', node, nets: down };
+  return { code: 'net-unsteady', node, nets: packageNets(snapshot, candidate) };
 }
 
 /** Cancels a halt that began as part of a move, if the package can still run on its node. */

@@ -3,12 +3,11 @@
  * that conflict with them.
  */
 import type { OperatorOverrides } from '../membership/cluster-state.js';
-import { manualFenceHint } from '../membership/exclusive.js';
 import { isPlacementFrozen } from '../membership/maintenance.js';
 import type { ClusterRequest, LockParameters } from '../request.js';
 import { whyNodeIsUnavailable, packageNamesPlacedOn } from './eligibility.js';
 import { dependencyGroup } from './group.js';
-import { areLocksWithinSizeLimit, withLockDuration, describeLock, withLock, type LockKey } from './locks.js';
+import { areLocksWithinSizeLimit, withLockDuration, findLock, withLock, type LockKey } from './locks.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from './state.js';
 
 const IN_MAINTENANCE: readonly ClusterRequest['ask'][] = ['cluster-run', 'cluster-keep', 'node-fenced'];
@@ -22,7 +21,7 @@ export function planLock(
   { owner, reason, forMs, adopts }: LockParameters & { adopts?: string[] },
 ): PlanningResult {
   const { orders, placements } = snapshot.document;
-  if ((orders.locks?.[key]?.owner ?? owner) !== owner) return { refused: unlockText(orders, key)! };
+  if ((orders.locks?.[key]?.owner ?? owner) !== owner) return { refused: unlockText(snapshot, key)! };
   const [what, name] = key.split(' ') as [string, string];
   const isDown = what === 'package' && placements[name]?.state !== 'run';
   const lock = { owner, reason, ...(isDown && { isDown }), ...(adopts && { adopts }) };
@@ -31,18 +30,18 @@ export function planLock(
     return { refused: 'the cluster state has no room for more locks. Remove some locks, or use shorter reasons' };
   return planned(
     next,
-    `${describeLock(next, key)!}${isDown ? '. The package is not running, and will not start while it is locked' : ''}`,
+    `${snapshot.wording.reason(findLock(next, key)!)}${isDown ? '. The package is not running, and will not start while it is locked' : ''}`,
   );
 }
 
 export function planUnlock({ document: { orders } }: ClusterSnapshot, key: LockKey): PlanningResult {
-  if (describeLock(orders, key) === null) return { done: `${key} is not locked` };
+  if (findLock(orders, key) === null) return { done: `${key} is not locked` };
   return planned(withLock(orders, key, null), `${key} is unlocked`);
 }
 
-function unlockText(orders: OperatorOverrides, key: LockKey): string | null {
-  const text = describeLock(orders, key);
-  return text && `${text}. To unlock it, run: baton ${key.replace(' ', ' unlock ')}`;
+function unlockText({ document, wording }: ClusterSnapshot, key: LockKey): string | null {
+  const lock = findLock(document.orders, key);
+  return lock && `${wording.reason(lock)}. To unlock it, run: baton ${key.replace(' ', ' unlock ')}`;
 }
 
 /**
@@ -58,9 +57,11 @@ export function planMaintenance(snapshot: ClusterSnapshot): PlanningResult {
     exclusive ? !placements[name]?.isLetGo : placements[name]?.state === 'run',
   );
   const nodes = [...new Set(held.flatMap(({ name }) => placements[name]?.node ?? []))];
-  const unable = nodes.flatMap((node) =>
-    node in snapshot.nodes ? (whyNodeIsUnavailable(snapshot, node) ?? []) : `${node} is no longer in the configuration`,
-  );
+  const unable = nodes.flatMap((node) => {
+    if (!(node in snapshot.nodes)) return `${node} is no longer in the configuration`;
+    const reason = whyNodeIsUnavailable(snapshot, node);
+    return reason ? snapshot.wording.reason(reason) : [];
+  });
   const moving = Object.entries(placements).flatMap(([name, { node, state, giver }]) => {
     const job = snapshot.nodes[node ?? '']?.jobs[name];
     const rests = !giver && !job?.isBusy && (state === 'run' ? job?.state === 'running' : job?.state !== 'halting');
@@ -79,7 +80,7 @@ export function lockOrMaintenanceRefusal(
 ): string | null {
   const { orders, fences } = snapshot.document;
   if (!isPlacementFrozen(orders))
-    return touchedPackages(snapshot, task).flatMap((name) => unlockText(orders, `package ${name}`) ?? [])[0] ?? null;
+    return touchedPackages(snapshot, task).flatMap((name) => unlockText(snapshot, `package ${name}`) ?? [])[0] ?? null;
   const { ask } = task.request;
   if (!IN_MAINTENANCE.includes(ask))
     return 'the cluster is in maintenance mode. To end maintenance mode, run: baton cluster run';
@@ -89,7 +90,7 @@ export function lockOrMaintenanceRefusal(
     (node) => snapshot.nodes[node]!.health !== 'alive' && fences?.[node]?.state !== 'done',
   );
   return ask === 'cluster-run' && away !== undefined
-    ? `maintenance mode cannot end while ${away} is offline. Start batond on ${away} first. ${manualFenceHint(away)}`
+    ? snapshot.wording.reason({ code: 'maintenance-node-offline', node: away })
     : null;
 }
 

@@ -6,7 +6,7 @@ import type { Ms } from '../input.js';
 import { formatStateVersion, type OperatorLock, type OperatorOverrides } from '../membership/cluster-state.js';
 import type { LockStatus } from '../status.js';
 import type { PlacementStageContext, ClusterSnapshot } from './state.js';
-import { asSingleLine } from '../journal.js';
+import type { Reason } from '../reason.js';
 
 export type LockKey = `${'package' | 'node'} ${string}`;
 
@@ -18,10 +18,12 @@ const COUNTDOWN_STEP_MS: Ms = 60_000;
 /** The maximum length of all locks as JSON. A disk arbiter has room for that even if every character is escaped. */
 const LOCKS_LENGTH_MAX = 5000;
 
-/** Describes the lock on a package or node, or returns null if it is not locked. */
-export function describeLock({ locks }: OperatorOverrides, key: LockKey): string | null {
+/** Returns the lock on a package or node, or null if it is not locked. */
+export function findLock({ locks }: OperatorOverrides, key: LockKey): Reason | null {
   const lock = locks?.[key];
-  return lock === undefined ? null : asSingleLine(`${key.split(' ')[1]!} is locked by ${lock.owner} (${lock.reason})`);
+  if (lock === undefined) return null;
+  const [what, name] = key.split(' ') as [LockStatus['what'], string];
+  return { code: 'locked', what, name, owner: lock.owner, reason: lock.reason };
 }
 
 /** Returns the orders with that lock set, or with it removed if `lock` is null. */

@@ -21,6 +21,11 @@ export function moveOffLossyLink(inputs: PackagePlacementInputs, node: string): 
       whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, other, false) === null,
   );
   const { node: to } = chooseBestNode(snapshot, orders, placements, candidate, cleaner);
-  const why = [`${node} loses frames on network ${lossy[0]!.net}, and ${to} does not`];
-  return to === null ? null : { to: 'node', node: to, cause: 'lossy-link', why };
+  if (to === null) return null;
+  return {
+    to: 'node',
+    node: to,
+    cause: 'lossy-link',
+    why: [{ code: 'net-lossy', node, net: lossy[0]!.net, cleaner: to }],
+  };
 }

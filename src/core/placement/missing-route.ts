@@ -4,9 +4,10 @@
  */
 import type { Ms } from '../input.js';
 import type { NamedMissingRoute } from '../membership/node-view.js';
+import type { Reason } from '../reason.js';
 import { dependencyGroup, shouldRunAutomatically, whyRunningGroupCannotMoveToNode } from './group.js';
 import { decidePackageMoveOffNode } from './leaving.js';
-import { describeMissingRoute, missingRoutesOf } from './readiness-tests.js';
+import { missingRoutesOf } from './readiness-tests.js';
 import type { PackagePlacementInputs, PlacementVerdict } from './verdict.js';
 
 /** The time that a DHCP client, a network manager or a routing daemon gets to put the route back. */
@@ -32,7 +33,7 @@ export function moveIfRouteIsMissing(inputs: PackagePlacementInputs, node: strin
       whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, other, false) === null,
   );
   if (better.length === 0 || !snapshot.lasts(`no-route ${candidate.name}@${node}`, RESTORE_WAIT_MS)) return null;
-  const why = [describeMissingRoute(lost, node)];
+  const why: Reason[] = [{ code: 'no-route', node, family: lost.family }];
   const verdict = decidePackageMoveOffNode({ ...inputs, allowed: better }, node, 'net-down', why);
   return verdict.to === 'node' && verdict.node !== node ? verdict : null;
 }

@@ -33,7 +33,8 @@ export function noteFailedMoves(snapshot: ClusterSnapshot, task: OperatorRequest
   for (const pkg of movedPackages(snapshot, task)) {
     const failed = failedPlannedMove(snapshot, pkg);
     const source = request.ask === 'node-halt' ? request.node : task.targets[pkg.name]?.from;
-    if (failed !== null && failed.from === source) (task.failedMoves ??= {})[pkg.name] = failed;
+    if (failed !== null && failed.from === source)
+      (task.failedMoves ??= {})[pkg.name] = { from: source, why: snapshot.wording.reason(failed.why) };
   }
 }
 

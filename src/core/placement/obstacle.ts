@@ -3,6 +3,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import { checkedUnit } from '../health/checked-unit.js';
 import { findPackage } from '../lookup.js';
 import type { PackageObstacle, PackageStatus } from '../status.js';
+import { commandLine } from '../request.js';
 import { exclusionMap, packageNetsDownOrUnknown } from './eligibility.js';
 import { dependencyGroup } from './group.js';
 import { decidePlacements } from './placement.js';
@@ -82,10 +83,14 @@ function findObstacle(
 ): PackageObstacle {
   const { cause, why, delay } = decidePlacements(snapshot, snapshot.document.orders).verdicts[pkg.name]!;
   const online = cluster.nodes.filter(({ name }) => pkg.nodes.includes(name) && isNodePresent(snapshot, name));
+  const blockers = [...why, delay, snapshot.awaited?.[pkg.name]].flatMap((reason) => reason ?? []);
+  const requests = findRemedy(snapshot, pkg, status.state === 'running' ? nodesWithSameFault(snapshot, status) : null);
   return {
     cause,
-    why: [...why, delay, snapshot.awaited?.[pkg.name]].flatMap((text) => text ?? []),
-    commands: findRemedy(snapshot, pkg, status.state === 'running' ? nodesWithSameFault(snapshot, status) : null),
+    blockers,
+    why: blockers.map(snapshot.wording.reason),
+    requests,
+    commands: requests?.map(commandLine) ?? null,
     unconfirmed: nodesAwaitingConfirmation(snapshot, pkg.name),
     nodes: [...pkg.nodes],
     dependsOn: [...pkg.dependsOn],

@@ -12,7 +12,7 @@ import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { isPlacementFrozen } from '../membership/maintenance.js';
 import {
   canFollowOrders,
-  whyPackageCannotRunOnNode,
+  findBlocker,
   whyNodeIsUnavailable,
   isNodeOutOfService,
   packageNetsDownOrUnknown,
@@ -21,23 +21,22 @@ import {
   whyStorageBlocksPackageStart,
   type Placements,
 } from './eligibility.js';
-import { awaitsRequiredCheck, describeCheckFailure, unmetRequiredCheck } from './check-results.js';
+import { awaitsRequiredCheck, findCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { chooseAnyUsableNode, snapshotForRequestedMove } from './choice.js';
 import { canBePrepared, mayFailOverEarly } from './early-failover.js';
 import {
-  bannedNodeText,
-  disabledPackageText,
+  whyDisabledByFailure,
   failureInCurrentPlacement,
   isDisabledByFailure,
   mustDisableFailedPackage,
-  describeIncompletePackageStop,
+  findIncompleteStop,
 } from './failed-programs.js';
 import * as group from './group.js';
 import { moveToPreferredNode } from './failback.js';
 import { assumedPriority, fullPriority, knownPriority } from './priorities.js';
 import { moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './voluntary-moves.js';
 import { decidePackageMoveOffNode } from './leaving.js';
-import { describeLock } from './locks.js';
+import { findLock } from './locks.js';
 import { moveOffLossyLink } from './lossy-link.js';
 import { moveIfRouteIsMissing } from './missing-route.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
@@ -51,10 +50,10 @@ import {
 } from './verdict.js';
 import { causeTraits, type PlacementCause } from '../placement-causes.js';
 import { moveIfUnreachable } from './unreachable.js';
-import { nodeHealthText } from './wording.js';
 import { findPackage } from '../lookup.js';
 import { directDependents } from './group.js';
 import { batchIntervalMs } from '../batching.js';
+import type { Reason } from '../reason.js';
 
 export interface PlacementDecision {
   verdicts: Record<string, PlacementVerdict>;
@@ -113,16 +112,16 @@ function decideForPackage(
 ): PlacementVerdict {
   const { snapshot, orders, placements, candidate } = input;
   const { name } = candidate;
-  if (isPlacementFrozen(orders)) return { to: 'as-is', cause: 'kept', why: ['the cluster is in maintenance mode'] };
-  if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: ['an operator stopped the cluster'] };
+  if (isPlacementFrozen(orders)) return { to: 'as-is', cause: 'kept', why: [{ code: 'maintenance' }] };
+  if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: [{ code: 'cluster-halted' }] };
   if (orders.packages[name]?.halted === true)
-    return { to: 'rest', cause: 'package-halted', why: ['an operator stopped the package'] };
+    return { to: 'rest', cause: 'package-halted', why: [{ code: 'package-halted' }] };
   const key = `package ${name}` as const;
-  if (orders.locks?.[key]?.isDown) return { to: 'rest', cause: 'locked', why: [describeLock(orders, key)!] };
-  const unclean = describeIncompletePackageStop(snapshot, name);
+  if (orders.locks?.[key]?.isDown) return { to: 'rest', cause: 'locked', why: [findLock(orders, key)!] };
+  const unclean = findIncompleteStop(snapshot, name);
   if (unclean !== null) return { to: 'rest', cause: 'unclean', why: [unclean] };
   if (mustDisableFailedPackage(snapshot, name))
-    return { to: 'rest', cause: 'program-failed', why: [disabledPackageText(snapshot, name)] };
+    return { to: 'rest', cause: 'program-failed', why: [whyDisabledByFailure(snapshot, name)] };
   const bound = boundTo(snapshot, placements, verdicts, candidate);
   if (bound !== null && bound.node === null) return { to: 'rest', cause: 'depends-on', why: [bound.why] };
   const allowed = bound === null ? candidate.nodes : candidate.nodes.filter((node) => node === bound.node);
@@ -134,8 +133,8 @@ function decideForPackage(
       !isNodeOutOfService(orders, requestedNode) &&
       whyPackageWillNotRun(snapshot, name, requestedNode) === null;
     const view = snapshotForRequestedMove(snapshot, name);
-    if (isThere || whyPackageCannotRunOnNode(view, orders, placements, candidate, requestedNode, true) === null)
-      return { to: 'node', node: requestedNode, cause: 'operator', why: ['an operator requested this node'] };
+    if (isThere || findBlocker({ ...input, snapshot: view }, requestedNode, { byOperator: true }) === null)
+      return { to: 'node', node: requestedNode, cause: 'operator', why: [{ code: 'requested' }] };
   }
   const node = placements[name]?.node ?? null;
   return node === null ? decideUnplaced(inputs) : decidePlaced(inputs, node);
@@ -150,30 +149,30 @@ function boundTo(
   placements: Placements,
   verdicts: Record<string, PlacementVerdict>,
   candidate: Package,
-): { node: string; why: '' } | { node: null; why: string } | null {
+): { node: string } | { node: null; why: Reason } | null {
   let node: string | null = null;
   for (const name of candidate.dependsOn) {
     const placement = placements[name];
     const verdict = verdicts[name];
     const goesAway = verdict?.to === 'node' && verdict.node !== placement?.node;
     if (placement?.node == null || placement.state === 'halt' || goesAway || verdict?.to === 'rest')
-      return { node: null, why: `it depends on ${name}, which is not running` };
+      return { node: null, why: { code: 'dependency-down', package: name } };
     if (node !== null && placement.node !== node)
-      return { node: null, why: `it depends on ${candidate.dependsOn.join(', ')}, which run on different nodes` };
+      return { node: null, why: { code: 'dependencies-apart', packages: candidate.dependsOn } };
     node = placement.node;
     const isHere = packageOccupiesNode(snapshot, placements, candidate.name, node);
     if (!isHere && snapshot.nodes[node]?.jobs[name]?.state !== 'running')
-      return { node: null, why: `it depends on ${name}, which has not started on ${node} yet` };
+      return { node: null, why: { code: 'dependency-starting', node, package: name } };
   }
-  return node === null ? null : { node, why: '' };
+  return node === null ? null : { node };
 }
 
 function decideUnplaced(inputs: PackagePlacementInputs): PlacementVerdict {
   const { snapshot, orders, placements, candidate, allowed } = inputs;
-  if (!isPackageEnabled(inputs)) return { to: 'as-is', cause: 'disabled', why: ['the package is disabled'] };
+  if (!isPackageEnabled(inputs)) return { to: 'as-is', cause: 'disabled', why: [{ code: 'disabled' }] };
   const nodes = canMoveAutomatically(inputs) ? allowed : allowed.filter((node) => node === candidate.nodes[0]);
   const { node, why } = chooseAnyUsableNode(snapshot, orders, placements, candidate, nodes);
-  if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : [whyNowhere(inputs)] };
+  if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : whyNowhere(inputs) };
   // At power-up the nodes appear one after another, so wait briefly for a more preferred node.
   const { nodePriorities, checks = [] } = candidate;
   const isChecking = (it: string): boolean => awaitsRequiredCheck(snapshot, candidate, it);
@@ -187,19 +186,18 @@ function decideUnplaced(inputs: PackagePlacementInputs): PlacementVerdict {
       to: 'as-is',
       cause: 'never-placed',
       awaitsPreferred: true,
-      why: [`baton is waiting briefly for a preferred node (${better.join(', ')}) to come online`],
+      why: [{ code: 'awaits-preferred', nodes: better }],
     };
   return { to: 'node', node, cause: 'first-placement', why };
 }
 
 /** Explains why no node is even a candidate for the package. */
-function whyNowhere({ placements, candidate, allowed }: PackagePlacementInputs): string {
-  const { dependsOn, failover, name, nodes } = candidate;
-  const [other] = dependsOn;
-  const bound = other === undefined ? '' : `${dependsOn.join(', ')} runs on ${placements[other]?.node ?? 'no node'}`;
-  if (allowed.length === 0) return `${bound}, where ${name} is not allowed to run`;
-  const only = `the package is configured with "failover: ${failover}", so it starts automatically only on ${nodes[0]!}`;
-  return other === undefined ? only : `${bound}; ${only}`;
+function whyNowhere({ placements, candidate, allowed }: PackagePlacementInputs): Reason[] {
+  const { dependsOn: packages, failover, name, nodes } = candidate;
+  const only: Reason = { code: 'no-failover', failover, startsOn: nodes[0]! };
+  if (packages.length === 0) return [only];
+  const bound = { code: 'bound-to-dependency', packages, on: placements[packages[0]!]?.node ?? null } as const;
+  return allowed.length === 0 ? [{ ...bound, forbiddenFor: name }] : [bound, only];
 }
 
 function isUnknown(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
@@ -228,46 +226,46 @@ function decidePlaced(inputs: PackagePlacementInputs, node: string): PlacementVe
     why: [],
   };
   if (owner === undefined || !candidate.nodes.includes(node))
-    return decidePackageMoveOffNode(inputs, node, 'node-removed', [`${node} is no longer in the node list of ${name}`]);
+    return decidePackageMoveOffNode(inputs, node, 'node-removed', [{ code: 'no-longer-listed', node, package: name }]);
   if (orders.removedNodes.includes(node))
-    return decidePackageMoveOffNode(inputs, node, 'node-removed', [`${node} was removed from the cluster`]);
+    return decidePackageMoveOffNode(inputs, node, 'node-removed', [{ code: 'node-removed', node }]);
   if (orders.haltedNodes.includes(node))
-    return decidePackageMoveOffNode(inputs, node, 'node-halted', [`an operator took ${node} out of service`]);
+    return decidePackageMoveOffNode(inputs, node, 'node-halted', [{ code: 'node-halted', node }]);
   if (!allowed.includes(node))
     return decidePackageMoveOffNode(inputs, node, 'follows', [
-      `it depends on ${candidate.dependsOn.join(', ')}, which runs on another node`,
+      { code: 'dependency-elsewhere', packages: candidate.dependsOn },
     ]);
   if (owner.isRestarting && placements[name]!.state === 'run')
-    return { ...stay, why: [`batond on ${node} is restarting`] };
-  if (owner.leaving) return leaveOrStop(inputs, node, 'node-leaving', [`batond on ${node} is stopping`]);
+    return { ...stay, why: [{ code: 'node-restarting', node }] };
+  if (owner.leaving) return leaveOrStop(inputs, node, 'node-leaving', [{ code: 'node-stopping', node }]);
   if (owner.health === 'left')
-    return decidePackageMoveOffNode(inputs, node, 'node-left', [nodeHealthText(node, 'left')]);
+    return decidePackageMoveOffNode(inputs, node, 'node-left', [{ code: 'node-health', node, health: 'left' }]);
   if (owner.health === 'lost' || mayFailOverEarly(snapshot, node))
-    return decidePackageMoveOffNode(inputs, node, 'node-lost', [nodeHealthText(node, 'lost')]);
+    return decidePackageMoveOffNode(inputs, node, 'node-lost', [{ code: 'node-health', node, health: 'lost' }]);
   if (owner.health === 'unheard')
-    return decidePackageMoveOffNode(inputs, node, 'node-lost', [nodeHealthText(node, 'unheard')]);
+    return decidePackageMoveOffNode(inputs, node, 'node-lost', [{ code: 'node-health', node, health: 'unheard' }]);
   const unable = whyNodeIsUnavailable(snapshot, node);
   if (unable !== null) return leaveOrStop(inputs, node, owner.stores ? 'no-answer' : 'cannot-store', [unable]);
-  const unprepared = unpreparedText(snapshot, name, node);
+  const unprepared = whyUnprepared(snapshot, name, node);
   if (unprepared !== null) return decidePackageMoveOffNode(inputs, node, 'no-answer', [unprepared]);
   if (failureInCurrentPlacement(snapshot, name) === 'here')
-    return decidePackageMoveOffNode(inputs, node, 'program-failed', [bannedNodeText(name, node)]);
+    return decidePackageMoveOffNode(inputs, node, 'program-failed', [{ code: 'program-failed', node, package: name }]);
   if (!isPackageEnabled(inputs) && isDisabledByFailure(snapshot, name))
-    return { to: 'rest', cause: 'disabled', why: [disabledPackageText(snapshot, name)] };
+    return { to: 'rest', cause: 'disabled', why: [whyDisabledByFailure(snapshot, name)] };
   // A node starts a package only once it passes the required checks, so a package that waits for them has not failed to start.
   const unmet = unmetRequiredCheck(snapshot, candidate, node);
   if (unmet !== null && (placements[name]!.state === 'halt' || didNotStart(snapshot, name, node)))
     return leaveFailing(inputs, node, unmet);
   if (didNotStart(snapshot, name, node))
-    return decidePackageMoveOffNode(inputs, node, 'not-started', [`the package did not start on ${node}`]);
+    return decidePackageMoveOffNode(inputs, node, 'not-started', [{ code: 'not-started', node }]);
   const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
   if (down.length > 0) {
     if (!snapshot.lasts(`net-down ${name}@${node}`, snapshot.netDownMs)) return stay;
-    return leaveOrStop(inputs, node, 'net-down', [`network ${down.join(', ')} is down on ${node}`]);
+    return leaveOrStop(inputs, node, 'net-down', [{ code: 'net-down', node, nets: down }]);
   }
   const locked = placements[name]!.state === 'run' ? applicableLock(inputs, node) : null;
   if (locked !== null) return { ...stay, cause: 'locked', why: [locked] };
-  const failing = describeCheckFailure(snapshot, candidate, node);
+  const failing = findCheckFailure(snapshot, candidate, node);
   if (failing !== null) return leaveFailing(inputs, node, failing);
   const together =
     moveIfDependentLacksNetwork(inputs, node) ??
@@ -278,8 +276,8 @@ function decidePlaced(inputs: PackagePlacementInputs, node: string): PlacementVe
   if (together !== null) return together;
   if (placements[name]!.state === 'run')
     return moveIfBlockingOtherPackage(inputs, node) ?? moveToPreferredNode(inputs, node, stay);
-  if (!isPackageEnabled(inputs)) return { to: 'rest', cause: 'disabled', why: ['the package is disabled'] };
-  const closed = describeLock(orders, `node ${node}`);
+  if (!isPackageEnabled(inputs)) return { to: 'rest', cause: 'disabled', why: [{ code: 'disabled' }] };
+  const closed = findLock(orders, `node ${node}`);
   if (closed !== null) return decidePackageMoveOffNode(inputs, node, 'locked', [closed]);
   const taken =
     conflictWithOtherPackages(snapshot, placements, candidate, node) ??
@@ -296,27 +294,27 @@ function leaveOrStop(
   inputs: PackagePlacementInputs,
   node: string,
   cause: PlacementCause,
-  why: string[],
+  why: Reason[],
 ): PlacementVerdict {
   const { snapshot, candidate } = inputs;
   const verdict = decidePackageMoveOffNode(inputs, node, cause, why);
   const stays = verdict.to === 'as-is' || (verdict.to === 'node' && verdict.node === node);
-  if (!stays || describeCheckFailure(snapshot, candidate, node) === null || applicableLock(inputs, node) !== null)
+  if (!stays || findCheckFailure(snapshot, candidate, node) === null || applicableLock(inputs, node) !== null)
     return verdict;
   const unmet = unmetRequiredCheck(snapshot, candidate, node);
   return unmet === null ? verdict : leaveFailing(inputs, node, unmet);
 }
 
 /**
- * Describes the lock on the package, on a package that would have to move with it, or on its node. Returns null if
+ * Returns the lock on the package, on a package that would have to move with it, or on its node. Returns null if
  * there is none.
  */
-function applicableLock({ snapshot, orders, candidate }: PackagePlacementInputs, node: string): string | null {
+function applicableLock({ snapshot, orders, candidate }: PackagePlacementInputs, node: string): Reason | null {
   if (orders.locks === undefined) return null;
   const ofGroup = group
     .dependencyGroup(snapshot.packages, candidate)
-    .flatMap(({ name }) => describeLock(orders, `package ${name}`) ?? []);
-  return ofGroup[0] ?? describeLock(orders, `node ${node}`);
+    .flatMap(({ name }) => findLock(orders, `package ${name}`) ?? []);
+  return ofGroup[0] ?? findLock(orders, `node ${node}`);
 }
 
 /** Returns how long a node may take to start a package that has only addresses. */
@@ -326,34 +324,35 @@ export function packageStartTimeoutMs(snapshot: ClusterSnapshot): number {
 }
 
 /** Returns why a package that is placed on the node will not run there. Returns null if it runs or may still start. */
-export function whyPackageWillNotRun(snapshot: ClusterSnapshot, name: string, node: string): string | null {
-  const unable = whyNodeIsUnavailable(snapshot, node) ?? unpreparedText(snapshot, name, node);
+export function whyPackageWillNotRun(snapshot: ClusterSnapshot, name: string, node: string): Reason | null {
+  const unable = whyNodeIsUnavailable(snapshot, node) ?? whyUnprepared(snapshot, name, node);
   if (unable !== null) return unable;
   // Count a program failure only while the package is ordered to run. A package that is started again on a node where
   // it failed gets the full start timeout again.
   const isPut = snapshot.document.placements[name]?.state === 'run';
-  if (isPut && failureInCurrentPlacement(snapshot, name) !== undefined) return bannedNodeText(name, node);
+  if (isPut && failureInCurrentPlacement(snapshot, name) !== undefined)
+    return { code: 'program-failed', node, package: name };
   const unmet = unmetRequiredCheck(snapshot, findPackage(snapshot, name)!, node);
   if (unmet !== null) return unmet;
-  return isPut && didNotStart(snapshot, name, node) ? `the package did not start on ${node}` : null;
+  return isPut && didNotStart(snapshot, name, node) ? { code: 'not-started', node } : null;
 }
 
 /**
- * Returns a message if the package is moving to a node that has not stored the new placement. The package then keeps
+ * Returns a reason if the package is moving to a node that has not stored the new placement. The package then keeps
  * running on its old node.
  */
-function unpreparedText(snapshot: ClusterSnapshot, name: string, node: string): string | null {
+function whyUnprepared(snapshot: ClusterSnapshot, name: string, node: string): Reason | null {
   const { giver } = snapshot.document.placements[name] ?? {};
   const { isBehind, jobs } = snapshot.nodes[node]!;
   const hasArrived = giver?.relay !== undefined && jobs[name]?.state === 'running';
-  return giver !== undefined && !hasArrived && isBehind ? `${node} has not saved the latest cluster state yet` : null;
+  return giver !== undefined && !hasArrived && isBehind ? { code: 'state-behind', node } : null;
 }
 
 /**
  * Moves a package away from a node that fails a check. No alarm is raised until the other nodes have had time to rerun
  * their checks.
  */
-function leaveFailing(inputs: PackagePlacementInputs, node: string, failing: string): PlacementVerdict {
+function leaveFailing(inputs: PackagePlacementInputs, node: string, failing: Reason): PlacementVerdict {
   const { snapshot, candidate } = inputs;
   const verdict = decidePackageMoveOffNode(inputs, node, 'check-failed', [failing]);
   const patienceMs = Math.max(...candidate.checks!.map(({ everyMs, timeoutMs }) => everyMs + timeoutMs));
@@ -373,7 +372,7 @@ function leaveUnstableLease(inputs: PackagePlacementInputs, node: string): Place
     snapshot.nodes[other]?.health === 'alive' && snapshot.nodes[other].keepsLease;
   if (snapshot.nodes[node]!.keepsLease || !allowed.some(isBetter)) return null;
   if (!snapshot.lasts(`loses-lease ${candidate.name}@${node}`, snapshot.netDownMs)) return null;
-  const verdict = decidePackageMoveOffNode(inputs, node, 'loses-lease', [`${node} keeps losing its lease`]);
+  const verdict = decidePackageMoveOffNode(inputs, node, 'loses-lease', [{ code: 'loses-lease', node }]);
   return verdict.alarm !== undefined || (verdict.to === 'node' && verdict.node !== node) ? verdict : null;
 }
 

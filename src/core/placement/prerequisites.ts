@@ -10,6 +10,7 @@ import { NEVER } from '../health/state.js';
 import type { PackagePrerequisites, Input, Ms } from '../input.js';
 import { countDroppedInput, type PlacementStageContext, type ClusterSnapshot } from './state.js';
 import { findPackage } from '../lookup.js';
+import type { Reason } from '../reason.js';
 
 /** The interval at which the report is repeated, because it is not acknowledged and a restarted daemon has lost it. */
 const REPORT_INTERVAL_MS: Ms = 5000;
@@ -66,17 +67,19 @@ export function prerequisiteProblems(
   { state }: PlacementStageContext,
   snapshot: ClusterSnapshot,
   pkg: Package,
-): Record<string, string[] | null> | undefined {
+): Record<string, Reason[] | null> | undefined {
   const known = state.prerequisites?.of[pkg.name];
   if (known === undefined) return undefined;
   const heard = pkg.nodes.filter(
     (node) => node in known && ['alive', 'suspect'].includes(snapshot.nodes[node]!.health),
   );
   const model = heard.find((node) => node === snapshot.document.placements[pkg.name]?.node) ?? heard[0]!;
-  const faultsOf = (node: string): string[] =>
-    Object.entries(known[node]!).flatMap(([thing, digest]) => {
-      if (digest === null) return `${thing} is missing or unusable on ${node}`;
-      return digest === (known[model]![thing] ?? digest) ? [] : `${thing} on ${node} differs from the one on ${model}`;
+  const faultsOf = (node: string): Reason[] =>
+    Object.entries(known[node]!).flatMap(([prerequisite, digest]): Reason[] => {
+      if (digest === null) return [{ code: 'prerequisite-missing', node, prerequisite }];
+      return digest === (known[model]![prerequisite] ?? digest)
+        ? []
+        : [{ code: 'prerequisite-differs', node, prerequisite, from: model }];
     });
   return Object.fromEntries(pkg.nodes.map((node) => [node, heard.includes(node) ? faultsOf(node) : null]));
 }

@@ -2,6 +2,7 @@
 import type { HealthCheck, Package } from '../../config/cluster.js';
 import { describeCheck, effectivePriority, weightedChecks } from '../health/monitor.js';
 import type { PackageStatus } from '../status.js';
+import type { Outranked } from '../reason.js';
 import type { NodeSnapshot } from './state.js';
 
 type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>> };
@@ -57,12 +58,10 @@ export function isMoreDegraded(snapshot: Nodes, pkg: Package, node: string, othe
   return pkg.nodePriorities !== undefined && loss(node) > loss(other);
 }
 
-export function describePriorityLead(snapshot: Nodes, pkg: Package, higher: string, lower: string): string {
-  const [more, less] = [higher, lower].map((node) => assumedPriority(snapshot, pkg, node));
-  const failing = (failingWeightedChecks(snapshot, pkg, lower) ?? []).map(({ target }) => describeCheck(target));
-  const lead = `${higher} has a higher priority (${more!}) than ${lower} (${less!})`;
-  if (failing.length === 0) return lead;
-  return `${lead}, where the weighted health ${failing.length === 1 ? `check ${failing[0]!} fails` : `checks ${failing.join(', ')} fail`}`;
+export function priorityLead(snapshot: Nodes, pkg: Package, by: string, node: string): Outranked {
+  const checks = (failingWeightedChecks(snapshot, pkg, node) ?? []).map(({ target }) => describeCheck(target));
+  const priority = assumedPriority(snapshot, pkg, node);
+  return { code: 'outranked', node, priority, by, byPriority: assumedPriority(snapshot, pkg, by), checks };
 }
 
 /** A check of a file or an interface says nothing about the service itself. */

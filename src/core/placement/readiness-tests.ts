@@ -3,33 +3,19 @@ import type { Package } from '../../config/cluster.js';
 import type { ReadinessTest } from '../wire/health-flags.js';
 import { describeCheck } from '../health/monitor.js';
 import type { NamedMissingRoute } from '../membership/node-view.js';
+import type { Reason } from '../reason.js';
 import { failingWeightedChecks } from './priorities.js';
 import type { ClusterSnapshot } from './state.js';
 
-export function failedTestText(test: ReadinessTest, node: string): string {
-  switch (test) {
-    case 'disk':
-      return `${node} cannot write to its state directory`;
-    case 'arbiter':
-      return `${node} cannot write to the arbiter`;
-    case 'ipv4-route':
-      return `the IPv4 default route does not work on ${node}`;
-    case 'ipv6-route':
-      return `the IPv6 default route does not work on ${node}`;
-    case 'provider':
-      return `requests to the provider's API fail on ${node}`;
-  }
-}
-
-/** Describes a failed test that shows that the package would not serve its clients on the node, or returns null. */
-export function describeFailedTest(snapshot: ClusterSnapshot, pkg: Package, node: string): string | null {
+/** Finds a failed test that shows that the package would not serve its clients on the node, or returns null. */
+export function findFailedTest(snapshot: ClusterSnapshot, pkg: Package, node: string): Reason | null {
   const failed = snapshot.nodes[node]?.failedTests?.find((test) => matters(snapshot, pkg, test));
-  if (failed !== undefined) return failedTestText(failed, node);
+  if (failed !== undefined) return { code: 'test-failed', node, test: failed };
   const unrouted = findMissingRouteOnStandby(snapshot, pkg, node);
-  if (unrouted !== undefined) return describeMissingRoute(unrouted, node);
+  if (unrouted !== undefined) return { code: 'no-route', node, family: unrouted.family };
   const prerequisites = snapshot.memory.prerequisites?.of[pkg.name]?.[node];
-  for (const thing in prerequisites)
-    if (prerequisites[thing] === null) return `${thing} is missing or unusable on ${node}`;
+  for (const prerequisite in prerequisites)
+    if (prerequisites[prerequisite] === null) return { code: 'prerequisite-missing', node, prerequisite };
   return null;
 }
 
@@ -39,10 +25,6 @@ export function missingRoutesOf(snapshot: ClusterSnapshot, { name }: Package, no
   return (snapshot.nodes[node]?.missingRoutes ?? []).filter((route) =>
     paths.some(({ net, family }) => net === route.net && family === route.family),
   );
-}
-
-export function describeMissingRoute({ family }: NamedMissingRoute, node: string): string {
-  return `${node} has no IPv${family} route to the clients`;
 }
 
 /** A route that the active node lacks too does not count, because a move loses nothing. */
@@ -59,17 +41,12 @@ function findMissingRouteOnStandby(
   );
 }
 
-/** Describes a weighted check that fails on `node` but not on `other`, and is not a mere preference. */
-export function describeWeightedFault(
-  snapshot: ClusterSnapshot,
-  pkg: Package,
-  node: string,
-  other: string,
-): string | null {
+/** Finds a weighted check that fails on `node` but not on `other`, and is not a mere preference. */
+export function findWeightedFault(snapshot: ClusterSnapshot, pkg: Package, node: string, other: string): Reason | null {
   const fault = failingWeightedChecks(snapshot, pkg, node)?.find(
     (check) => !check.preference && !failingWeightedChecks(snapshot, pkg, other)?.includes(check),
   );
-  return fault ? `the weighted health check ${describeCheck(fault.target)} fails on ${node}` : null;
+  return fault ? { code: 'weighted-check-failed', node, check: describeCheck(fault.target) } : null;
 }
 
 function matters({ nodes, document }: ClusterSnapshot, pkg: Package, test: ReadinessTest): boolean {

@@ -4,7 +4,7 @@ import { memoizeByObject } from '../computed-once.js';
 import { mayFailOnPurpose } from '../health/check-failure.js';
 import type { Ms } from '../input.js';
 import { compareVersions } from '../membership/cluster-state.js';
-import { describeCheckFailure } from './check-results.js';
+import { findCheckFailure } from './check-results.js';
 import { canFollowOrders, packageNetsDownOrUnknown, type Placements } from './eligibility.js';
 import type { ClusterSnapshot } from './state.js';
 import type { PlacementVerdict } from './verdict.js';
@@ -35,7 +35,7 @@ export function mayRelay(
   const { name } = candidate;
   const { node: from, epoch } = snapshot.document.placements[name]!;
   if (from === null || !isUsableSource(snapshot, candidate, from)) return false;
-  const isHealthy = cause !== 'check-failed' && describeCheckFailure(snapshot, candidate, from) === null;
+  const isHealthy = cause !== 'check-failed' && findCheckFailure(snapshot, candidate, from) === null;
   if (!isHealthy && !mayDrainDespiteCheck(snapshot, candidate, from)) return false;
   if (cause !== 'check-failed' && !causeTraits(cause).isRelayed) return false;
   if (!snapshot.canRelay(candidate, [from, to])) return false;
@@ -85,8 +85,7 @@ export function nextPlacementDuringRelay(
   // Rule M7: `sourceNodes` names the source node only once the destination node has released the package or lost its
   // lease, because its kernel may have begun to answer without its daemon.
   if (snapshot.sourceNodes[candidate.name])
-    return isUsableSource(snapshot, candidate, giver.node) &&
-      describeCheckFailure(snapshot, candidate, giver.node) === null
+    return isUsableSource(snapshot, candidate, giver.node) && findCheckFailure(snapshot, candidate, giver.node) === null
       ? { node: giver.node, state: 'run' }
       : { node, state: 'halt' };
   if (mayMoveBack(snapshot, candidate, verdict.node, verdict.cause))

@@ -3,10 +3,9 @@
  * it, so the advice cannot disagree with the rules of placement.
  */
 import type { Package } from '../../config/cluster.js';
-import { manualFenceHint } from '../membership/exclusive.js';
 import { isPlacementFrozen } from '../membership/maintenance.js';
 import type { ClusterRequest } from '../request.js';
-import { describeCheckFailure } from './check-results.js';
+import { findCheckFailure } from './check-results.js';
 import { packageNetsDownOrUnknown, whyNodeIsUnavailable } from './eligibility.js';
 import { dependencyGroup } from './group.js';
 import { decidePlacements } from './placement.js';
@@ -21,13 +20,13 @@ export function findRemedy(
   snapshot: ClusterSnapshot,
   pkg: Package,
   failsOn: readonly string[] | null,
-): string[] | null {
+): ClusterRequest[] | null {
   const isUsable = (node: string): boolean =>
     whyNodeIsUnavailable(snapshot, node) === null && packageNetsDownOrUnknown(snapshot, pkg, node, false).length === 0;
   const usable = pkg.nodes.filter((node) => !failsOn?.includes(node) && isUsable(node));
-  const healthy = usable.filter((node) => describeCheckFailure(snapshot, pkg, node) === null);
+  const healthy = usable.filter((node) => findCheckFailure(snapshot, pkg, node) === null);
   if (failsOn !== null) return commandsToReach(snapshot, pkg, healthy, 'package-move');
-  const start = (nodes: string[]): string[] | null => commandsToReach(snapshot, pkg, nodes, 'package-start');
+  const start = (nodes: string[]): ClusterRequest[] | null => commandsToReach(snapshot, pkg, nodes, 'package-start');
   return start(healthy) ?? start(usable.filter((node) => !healthy.includes(node)));
 }
 
@@ -36,7 +35,7 @@ function commandsToReach(
   pkg: Package,
   nodes: readonly string[],
   ask: 'package-start' | 'package-move',
-): string[] | null {
+): ClusterRequest[] | null {
   if (nodes.length === 0) return null;
   const helps = (requests: readonly ClusterRequest[]): boolean =>
     nodes.includes(destinationAfter(snapshot, pkg, requests) ?? '');
@@ -53,7 +52,7 @@ function commandsToReach(
     const fewer: ClusterRequest[] = requests.filter((it) => it !== lift);
     if (helps(fewer)) requests = fewer;
   }
-  return requests.map(commandLine);
+  return requests;
 }
 
 /** Returns the offline nodes that hold the package back until an operator confirms that they are powered off. */
@@ -65,7 +64,7 @@ export function nodesAwaitingConfirmation(snapshot: ClusterSnapshot, name: strin
   return Object.keys(snapshot.nodes).filter(
     (node) =>
       !isNodePresent(snapshot, node) &&
-      (holdsMaintenance(node) || waits.some((text) => text?.endsWith(manualFenceHint(node)))),
+      (holdsMaintenance(node) || waits.some((wait) => wait?.node === node && 'needsConfirmation' in wait)),
   );
 }
 
@@ -107,10 +106,4 @@ function destinationAfter(
   }
   const verdict = decidePlacements({ ...snapshot, document }, document.orders).verdicts[name];
   return verdict?.to === 'node' && verdict.delay === undefined ? verdict.node : null;
-}
-
-function commandLine(request: ClusterRequest): string {
-  const subject = 'package' in request ? [request.package] : 'node' in request ? [request.node] : [];
-  const to = 'to' in request ? ['--to', request.to] : [];
-  return ['baton', request.ask.replace('-', ' '), ...subject, ...to].join(' ');
 }

@@ -8,6 +8,7 @@ import * as membership from '../membership/member.js';
 import { isRelayed } from '../membership/relayed-move.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
 import type { LocalPackageState } from '../environment.js';
+import { describeReasons } from '../reason.js';
 import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
 import { packageChecksStatus } from './check-results.js';
 import { prerequisiteProblems } from './prerequisites.js';
@@ -15,9 +16,9 @@ import {
   failureInCurrentPlacement,
   isBannedOnNode,
   isDisabledByFailure,
-  describeIncompletePackageStop,
+  findIncompleteStop,
 } from './failed-programs.js';
-import { describeLock } from './locks.js';
+import { findLock } from './locks.js';
 import { isLeftToOtherSoftware } from './other-software.js';
 import { packagesWithPrograms, maxMoveDelayFromProgramsMs } from './programs.js';
 import { predictFailoverReadiness } from './failover-readiness.js';
@@ -59,7 +60,7 @@ export function observedPackageState(
     )
       return { state, node: other, epoch: formatStateVersion(its) };
   }
-  if (describeIncompletePackageStop({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
+  if (findIncompleteStop({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
   if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
   const there = node === null ? undefined : nodes[node];
   const answers = there?.health === 'alive' || there?.health === 'suspect';
@@ -171,7 +172,9 @@ function dueAlarms(
     // The `package-down` alarm already says why a package is down, so the `too-many-moves` alarm then describes only
     // the delay before the next start.
     const isOnlyDelay = alarm === 'too-many-moves' && verdict.to !== 'node' && delay !== undefined;
-    const problem = isOnlyDelay ? `is waiting for its next start: ${delay}` : `${situation}: ${why.join('; ')}`;
+    const problem = isOnlyDelay
+      ? `is waiting for its next start: ${snapshot.wording.reason(delay)}`
+      : `${situation}: ${describeReasons(snapshot, why)}`;
     if (alarm !== undefined) due.push({ what: alarm, package: name, text: `${packageLabel(pkg)} ${problem}` });
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
     const { state } = observedPackageState(snapshot, name);
@@ -185,7 +188,8 @@ function dueAlarms(
     if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
       const awaited = snapshot.awaited?.[name] ?? null;
       const reasons = awaited === null ? why : [...why, awaited];
-      const reason = reasons.length > 0 ? reasons.join('; ') : `it is not running on ${node ?? 'any node'} yet`;
+      const reason =
+        reasons.length > 0 ? describeReasons(snapshot, reasons) : `it is not running on ${node ?? 'any node'} yet`;
       due.push({ what: 'package-down', package: name, text: `${packageLabel(pkg)} is down: ${reason}` });
     }
     return due;
@@ -194,8 +198,8 @@ function dueAlarms(
 
 function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot): DueAlarm[] {
   return packagesWithPrograms(context.env.cluster).flatMap((pkg): DueAlarm[] => {
-    const lacks = Object.values(prerequisiteProblems(context, snapshot, pkg) ?? {}).flatMap((texts) => texts ?? []);
-    const text = `not every node is ready for ${packageLabel(pkg)}: ${lacks.join('; ')}`;
+    const lacks = Object.values(prerequisiteProblems(context, snapshot, pkg) ?? {}).flatMap((reasons) => reasons ?? []);
+    const text = `not every node is ready for ${packageLabel(pkg)}: ${describeReasons(snapshot, lacks)}`;
     return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: pkg.name, text }];
   });
 }
@@ -233,7 +237,7 @@ function failbackStatuses(
     if (pending === undefined) continue;
     const { node, condition, delayMs, suspended } = pending;
     const remainingMs = Math.max(0, Math.ceil((state.since[condition] ?? now) + delayMs - now));
-    statuses[name] = { node, remainingMs, ...(suspended !== undefined && { suspended }) };
+    statuses[name] = { node, remainingMs, ...(suspended && { suspended: snapshot.wording.reason(suspended) }) };
   }
   return statuses;
 }
@@ -251,7 +255,10 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const priorities = packagePrioritiesStatus(snapshot, pkg);
     const checks = packageChecksStatus(snapshot, pkg);
     const { state, node, epoch } = observedPackageState(snapshot, name);
-    const lacks = prerequisiteProblems(context, snapshot, pkg);
+    const ready = elsewhere[name];
+    const lacks = Object.entries(prerequisiteProblems(context, snapshot, pkg) ?? {}).map(
+      ([where, reasons]) => [where, reasons?.map(snapshot.wording.reason) ?? null] as const,
+    );
     const barred = pkg.nodes.filter((other) => isBannedOnNode(snapshot, name, other));
     const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
@@ -266,20 +273,20 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       node,
       epoch,
       enabled: orders.packages[name]?.enabled ?? enabled,
-      locked: describeLock(orders, `package ${name}`) !== null,
+      locked: findLock(orders, `package ${name}`) !== null,
       addresses,
       ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
       ...(state !== 'running' && isServedByOther(context, snapshot, name) && { isServedByOther: true as const }),
       ...(netsDown.length > 0 && { netsDown }),
       ...(netsLossy.length > 0 && { netsLossy }),
-      ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
+      ...(ready && { ready: { ...ready, why: ready.blockers.map(snapshot.wording.reason) } }),
       ...(checks !== undefined && { checks }),
       ...(reachability && { reachability }),
       ...(priorities && { priorities }),
       ...(failbacks[name] && { failback: failbacks[name] }),
       ...(barred.length > 0 && { barred }),
       ...(failovers && { failovers: failovers.count }),
-      ...(lacks && { lacks }),
+      ...(lacks.length > 0 && { lacks: Object.fromEntries(lacks) }),
       ...(moveFallback !== null && { moveFallback }),
       reasons: membership.placementReasons(snapshot.document, name),
     };

@@ -15,8 +15,8 @@ import { whyNodeHaltIsRefused } from './halt-refusal.js';
 import { planMaintenance, planLock, lockOrMaintenanceRefusal, planUnlock } from './lock-requests.js';
 import { decidePlacements } from './placement.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from './state.js';
-import { nodeHealthText } from './wording.js';
 import { findPackage } from '../lookup.js';
+import { describeReasons } from '../reason.js';
 
 /**
  * Plans the request against the current cluster snapshot. The result is a plan, a refusal, or a message that there is
@@ -132,9 +132,10 @@ function runCluster(snapshot: ClusterSnapshot): PlanningResult {
       orders: { ...orders, clusterHalted: false, ...(orders.kept && { kept: { ...orders.kept, phase: 'ending' } }) },
       targets: {},
       awaits: names.filter((name) => !held.includes(name)),
-      text: ['the cluster is running', ...held.map((name) => `${name} is down: ${snapshot.awaited![name]!}`)].join(
-        '\n',
-      ),
+      text: [
+        'the cluster is running',
+        ...held.map((name) => `${name} is down: ${snapshot.wording.reason(snapshot.awaited![name]!)}`),
+      ].join('\n'),
     },
   };
 }
@@ -185,12 +186,15 @@ function removeNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
  * move, and it must give up its vote while it is still running. With two voters left both are needed, so stopping one
  * first would leave no quorum to remove it.
  */
-function whyNodeCannotBeRemoved({ nodes, document: { orders } }: ClusterSnapshot, node: string): string | null {
+function whyNodeCannotBeRemoved(
+  { nodes, document: { orders }, wording }: ClusterSnapshot,
+  node: string,
+): string | null {
   const { health } = nodes[node]!;
   const halt = `baton node halt ${node}`;
   if (!orders.haltedNodes.includes(node) && !orders.removedNodes.includes(node))
     return (
-      `${nodeHealthText(node, health)} and has not been taken out of service. First run "${halt}", then remove the node, and stop batond on it last. ` +
+      `${wording.reason({ code: 'node-health', node, health })} and has not been taken out of service. First run "${halt}", then remove the node, and stop batond on it last. ` +
       `If you stop batond earlier, the other nodes may lose their quorum`
     );
   const others = Object.keys(nodes).filter((name) => name !== node && !orders.removedNodes.includes(name));
@@ -235,7 +239,7 @@ function describePackageOutcomes(snapshot: ClusterSnapshot, orders: OperatorOver
     const verdict = verdicts[name];
     if (verdict?.to === 'node')
       return verdict.node === node ? `${name} stays on ${node}` : `${name} moves to ${verdict.node}`;
-    return `${name} is down (${verdict?.why.join('; ') ?? 'unknown'})`;
+    return `${name} is down (${verdict ? describeReasons(snapshot, verdict.why) : 'unknown'})`;
   });
   return lines.join(', ');
 }
@@ -310,7 +314,7 @@ function start(snapshot: ClusterSnapshot, name: string, to: string | undefined):
   const chosen = chooseBestNode(snapshot, next, placements, candidate, nodes, true);
   if (chosen.node === null) {
     const evictions = to === undefined ? evictionsToMakeRoomForPackage(snapshot, next, candidate) : null;
-    if (evictions === null) return { refused: `no node can start ${name}: ${chosen.why.join('; ')}` };
+    if (evictions === null) return { refused: `no node can start ${name}: ${describeReasons(snapshot, chosen.why)}` };
     const gone = Object.entries(evictions).map(([second, first]) =>
       first.to === null ? `${second} has stopped` : `${second} has moved from ${first.from} to ${first.to}`,
     );
@@ -441,8 +445,9 @@ function planMoves(
         : (whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, chosen.node, true) ??
           whyPrioritiesUndoMove(snapshot, orders, candidate, chosen.node));
     if (chosen.node === null || lost !== null) {
-      const nowhere = bound === null ? 'no other node is allowed to run the package' : bound.why;
-      refused.push(`${refusalPrefix} ${name}: ${lost ?? (chosen.why.length > 0 ? chosen.why.join('; ') : nowhere)}`);
+      const reasons = lost ? [lost] : chosen.why;
+      const nowhere = bound?.why ?? snapshot.wording.reason({ code: 'no-other-node' });
+      refused.push(`${refusalPrefix} ${name}: ${reasons.length > 0 ? describeReasons(snapshot, reasons) : nowhere}`);
       continue;
     }
     staying.delete(name);

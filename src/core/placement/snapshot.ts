@@ -4,7 +4,7 @@ import * as health from '../health/monitor.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/cluster-state.js';
-import { exclusivePackages, describeNodeStillUsingStorage, needsManualFencing } from '../membership/exclusive.js';
+import { exclusivePackages, findStorageUser, needsManualFencing } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
 import { clientPathsByPackage } from '../health/client-routes.js';
 import { isRoutedPackage } from '../routed.js';
@@ -65,13 +65,10 @@ export function buildClusterSnapshot(
       ]),
     ),
     awaited: Object.fromEntries(
-      packages.map(({ name }) => [name, membership.describeFenceWait(env, context.membership, now, name)]),
+      packages.map(({ name }) => [name, membership.findFenceWait(env, context.membership, now, name)]),
     ),
     otherUsers: Object.fromEntries(
-      [...exclusivePackages(cluster).keys()].map((name) => [
-        name,
-        describeNodeStillUsingStorage(env, context.membership, name),
-      ]),
+      [...exclusivePackages(cluster).keys()].map((name) => [name, findStorageUser(env, context.membership, name)]),
     ),
     reachability: context.reachability.packages,
     isRouted: (pkg) => isRoutedPackage(cluster, pkg),
@@ -80,6 +77,7 @@ export function buildClusterSnapshot(
     memory: state,
     lasts,
     wakeAt,
+    wording: env.wording,
   };
 }
 

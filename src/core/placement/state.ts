@@ -14,6 +14,8 @@ import type { ReachabilityState } from '../reachability/state.js';
 import type { Alarm, DecisionExplanation, PackageStatus } from '../status.js';
 import type { OperatorAnswer, ClusterRequest, MoveOrder } from '../request.js';
 import type { NodeEnvironment } from '../environment.js';
+import type { FenceWait } from '../reason.js';
+import type { Wording } from '../wording.js';
 
 /** An operator request that this node has received and not yet answered. */
 export interface PendingRequest {
@@ -274,13 +276,10 @@ export interface ClusterSnapshot {
    * to which it may return immediately. It is null for other packages.
    */
   sourceNodes: Record<string, string | null>;
-  /** For each package, a description of the fencing that it is waiting for, or null. */
-  awaited?: Record<string, string | null>;
-  /**
-   * For each exclusive package, a description of a node that may still have it although it is not placed there, or
-   * null.
-   */
-  otherUsers?: Record<string, string | null>;
+  /** For each package, the fencing that it is waiting for, or null. */
+  awaited?: Record<string, FenceWait | null>;
+  /** For each exclusive package, a node that may still have it although it is not placed there, or null. */
+  otherUsers?: Record<string, FenceWait | null>;
   /** The results of the reachability probes, for each package that has them. */
   reachability?: ReachabilityState['packages'];
   /** Returns whether a route or a provider leads clients to the package. */
@@ -295,6 +294,7 @@ export interface ClusterSnapshot {
   lasts: (condition: string, forMs: Ms) => boolean;
   /** Requests another evaluation at that time, even if nothing else changes. */
   wakeAt: (at: Ms) => void;
+  wording: Wording;
 }
 
 export interface LastPlacementInputs {

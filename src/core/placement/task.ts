@@ -12,10 +12,10 @@ import type { Ms } from '../input.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { authorOf, type OperatorAnswer } from '../request.js';
 import { snapshotForRequestedMove } from './choice.js';
-import { whyPackageCannotRunOnNode } from './eligibility.js';
+import { findBlocker } from './eligibility.js';
 import * as membership from '../membership/member.js';
 import { packageStopsAndStartsInPlan } from './dry-run.js';
-import { disabledPackageText, mustDisableFailedPackage, describeIncompletePackageStop } from './failed-programs.js';
+import { whyDisabledByFailure, mustDisableFailedPackage, findIncompleteStop } from './failed-programs.js';
 import { describeUnrelayedMoves } from './unrelayed-moves.js';
 import { dependencyGroup } from './group.js';
 import { lockOrMaintenanceRefusal } from './lock-requests.js';
@@ -226,7 +226,7 @@ function doneText({ targets, text, late = [] }: OperatorRequestTask): string {
 function uncleanAmong(snapshot: ClusterSnapshot, { request, targets, awaits }: OperatorRequestTask): string | null {
   const all = request.ask === 'cluster-halt' ? snapshot.packages.map(({ name }) => name) : [];
   const names = [...all, ...Object.keys(targets), ...awaits, ...('package' in request ? [request.package] : [])];
-  return names.flatMap((name) => describeIncompletePackageStop(snapshot, name) ?? [])[0] ?? null;
+  return names.flatMap((name) => findIncompleteStop(snapshot, name) ?? []).map(snapshot.wording.reason)[0] ?? null;
 }
 
 /**
@@ -247,15 +247,15 @@ function lostTarget(snapshot: ClusterSnapshot, { targets }: OperatorRequestTask)
   for (const [name, { to }] of Object.entries(targets)) {
     const candidate = findPackage(snapshot, name);
     if (candidate === undefined) continue;
-    if (mustDisableFailedPackage(snapshot, name)) return disabledPackageText(snapshot, name);
+    if (mustDisableFailedPackage(snapshot, name)) return snapshot.wording.reason(whyDisabledByFailure(snapshot, name));
     if (placements[name]?.node === to) {
       const failed = whyPackageWillNotRun(snapshot, name, to);
-      if (failed !== null) return `${name} could not start on ${to}: ${failed}`;
+      if (failed !== null) return `${name} could not start on ${to}: ${snapshot.wording.reason(failed)}`;
       continue;
     }
     const view = snapshotForRequestedMove(snapshot, name);
-    const blocker = whyPackageCannotRunOnNode(view, orders, placements, candidate, to, true);
-    if (blocker !== null) return `${name} can no longer move to ${to}: ${blocker}`;
+    const blocker = findBlocker({ snapshot: view, orders, placements, candidate }, to, { byOperator: true });
+    if (blocker !== null) return `${name} can no longer move to ${to}: ${snapshot.wording.reason(blocker)}`;
   }
   return null;
 }

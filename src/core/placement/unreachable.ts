@@ -4,7 +4,8 @@ import { causeTraits } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { placementReasons } from '../membership/member.js';
-import { whyPackageCannotRunOnNode } from './eligibility.js';
+import type { Reason } from '../reason.js';
+import { findBlocker } from './eligibility.js';
 import { dependencyGroup, whyRunningGroupCannotMoveToNode } from './group.js';
 import { decidePackageMoveOffNode } from './leaving.js';
 import type { ClusterSnapshot } from './state.js';
@@ -38,26 +39,26 @@ export function firstFailureWaitMs({ probePort }: Package, isRouted: boolean): M
   return isRouted ? CONVERGENCE_WAIT_MS : ANNOUNCEMENT_WAIT_MS;
 }
 
-/** Describes the failing probe once it has failed on that node for so long that the package should leave. */
-function lastingFailure(snapshot: ClusterSnapshot, pkg: Package, node: string): string | null {
+/** Returns the failing probe once it has failed on that node for so long that the package should leave. */
+function lastingFailure(snapshot: ClusterSnapshot, pkg: Package, node: string): Reason | null {
   const known = snapshot.reachability?.[pkg.name];
   if (known?.facts.failingOn !== node) return null;
   const uselessMoves = known.facts.failedOn.length - 1;
   const firstWaitMs = firstFailureWaitMs(pkg, snapshot.isRouted?.(pkg) === true);
   const backOffMs = backOffDelayMs(uselessMoves - 1, BACK_OFF_FIRST_MS, BACK_OFF_MAX_MS);
   const isDue = snapshot.lasts(`unreachable ${pkg.name}@${node}`, uselessMoves > 0 ? backOffMs : firstWaitMs);
-  return isDue ? `clients cannot reach ${pkg.name} on ${node}: ${known.finding.text}` : null;
+  return isDue ? { code: 'unreachable', node, package: pkg.name, detail: known.finding.text } : null;
 }
 
 /** Returns the source node and the reason if a planned move of the package has cut its clients off. */
-export function failedPlannedMove(snapshot: ClusterSnapshot, pkg: Package): { from: string; why: string } | null {
+export function failedPlannedMove(snapshot: ClusterSnapshot, pkg: Package): { from: string; why: Reason } | null {
   const { name } = pkg;
   const from = sourceOfUnverifiedMove(snapshot, name);
   const node = snapshot.document.placements[name]?.node ?? null;
   if (from === null || node === null) return null;
   const isWaiting = snapshot.nodes[node]?.jobs[name]?.provider === 'waiting';
   if (isWaiting && snapshot.lasts(`provider ${name}@${node}`, providerWaitMs(pkg)))
-    return { from, why: `the provider has not directed the addresses of ${name} to ${node}` };
+    return { from, why: { code: 'provider-waiting', node, package: name } };
   const why = lastingFailure(snapshot, pkg, node);
   return why === null ? null : { from, why };
 }
@@ -75,8 +76,9 @@ export function moveIfUnreachable(inputs: PackagePlacementInputs, node: string):
   // The probes end when the package stops, so a move that has begun continues for its recorded reason.
   if (placements[candidate.name]?.state === 'halt') {
     const reasons = placementReasons(snapshot.document, candidate.name);
-    if (reasons[0]?.cause === 'moved-back') return moveBack(inputs, reasons.at(-1)?.from, reasons[0].text);
-    if (reasons[0]?.cause === 'probe-failed') return failOver(inputs, node, reasons[0].text);
+    if (reasons[0]?.cause === 'moved-back')
+      return moveBack(inputs, reasons.at(-1)?.from, { code: 'quoted', text: reasons[0].text });
+    if (reasons[0]?.cause === 'probe-failed') return failOver(inputs, node, { code: 'quoted', text: reasons[0].text });
   }
   for (const member of group) {
     const failed = failedPlannedMove(snapshot, member);
@@ -88,14 +90,12 @@ export function moveIfUnreachable(inputs: PackagePlacementInputs, node: string):
   return null;
 }
 
-function moveBack(inputs: PackagePlacementInputs, to: string | undefined, why: string): PlacementVerdict | null {
-  const { snapshot, orders, placements, candidate } = inputs;
-  if (to === undefined || whyPackageCannotRunOnNode(snapshot, orders, placements, candidate, to, true) !== null)
-    return null;
+function moveBack(inputs: PackagePlacementInputs, to: string | undefined, why: Reason): PlacementVerdict | null {
+  if (to === undefined || findBlocker(inputs, to, { byOperator: true })) return null;
   return { to: 'node', node: to, cause: 'moved-back', why: [why] };
 }
 
-function failOver(inputs: PackagePlacementInputs, node: string, why: string): PlacementVerdict | null {
+function failOver(inputs: PackagePlacementInputs, node: string, why: Reason): PlacementVerdict | null {
   const verdict = decidePackageMoveOffNode(inputs, node, 'probe-failed', [why]);
   if (verdict.to !== 'node' || verdict.node === node) return null;
   const { snapshot, orders, placements, candidate } = inputs;

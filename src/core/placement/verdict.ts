@@ -3,20 +3,20 @@ import type { PlacementAlarm } from '../cause.js';
 import type { PlacementCause } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import type { OperatorOverrides } from '../membership/cluster-state.js';
-import { packageNets, type Placements } from './eligibility.js';
+import type { Reason } from '../reason.js';
+import { packageNets, type PlacementContext } from './eligibility.js';
 import * as group from './group.js';
 import type { ClusterSnapshot } from './state.js';
 
 /**
- * Where a package should be: on a node, stopped (`rest`), or unchanged. `why` holds explanations for operators, and
+ * Where a package should be: on a node, stopped (`rest`), or unchanged. `why` holds the reasons, and
  * `delay` explains why flap damping holds the failover back and until when.
  */
 export type PlacementVerdict = {
   cause: PlacementCause;
-  why: string[];
+  why: Reason[];
   alarm?: PlacementAlarm;
-  delay?: string;
+  delay?: Reason;
   failback?: PendingFailback;
   /** Set while the first placement waits for a preferred node. */
   awaitsPreferred?: true;
@@ -34,14 +34,10 @@ export interface PendingFailback {
   delayMs: Ms;
   isDue: boolean;
   /** The reason why the failback does not happen although it is due. */
-  suspended?: string;
+  suspended?: Reason;
 }
 
-export interface PackagePlacementInputs {
-  snapshot: ClusterSnapshot;
-  orders: OperatorOverrides;
-  placements: Placements;
-  candidate: Package;
+export interface PackagePlacementInputs extends PlacementContext {
   yields: Record<string, group.Eviction>;
   /**
    * The nodes on which the package may run: its configured nodes or, if it has dependencies, the node on which they

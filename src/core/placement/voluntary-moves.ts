@@ -1,4 +1,5 @@
 /** Decides when a healthy package moves anyway, for the benefit of other packages. */
+import type { Reason } from '../reason.js';
 import { packageNetsDownOrUnknown } from './eligibility.js';
 import { explainFailoverDelay } from './damping.js';
 import * as group from './group.js';
@@ -34,8 +35,7 @@ export function moveIfDependentLacksNetwork(inputs: PackagePlacementInputs, node
       cut.every((it) => hasStableNets(snapshot, it, other)) &&
       group.whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, other) === null,
   );
-  const names = cut.map(({ name }) => name).join(', ');
-  const why = [`a package that depends on it (${names}) has no working network on ${node}`];
+  const why: Reason[] = [{ code: 'dependent-net-down', node, packages: cut.map(({ name }) => name) }];
   return to === undefined ? null : moveUnlessDelayed(inputs, to, 'net-down', why);
 }
 
@@ -47,7 +47,7 @@ export function moveIfBlockingOtherPackage(inputs: PackagePlacementInputs, node:
   const yielding = yields[name];
   if (yielding?.from === node) {
     if (!snapshot.lasts(`in the way of ${yielding.for}`, MAKE_ROOM_TIMEOUTS * snapshot.nodeTimeoutMs)) return null;
-    const why = [`${yielding.for} needs to run on ${node}, and the two packages cannot run there together`];
+    const why: Reason[] = [{ code: 'gives-way', node, package: yielding.for }];
     if (yielding.to === null) return { to: 'rest', cause: 'gives-way', why };
     if (group.whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, yielding.to) !== null) return null;
     return moveUnlessDelayed(inputs, yielding.to, 'gives-way', why);
@@ -61,9 +61,7 @@ export function moveIfBlockingOtherPackage(inputs: PackagePlacementInputs, node:
   const isRunning = placements[name]!.state === 'run';
   if (to === null || (isRunning && !snapshot.lasts(`apart ${name}`, JOIN_DEPENDENTS_TIMEOUTS * snapshot.nodeTimeoutMs)))
     return null;
-  return moveUnlessDelayed(inputs, to, 'rallies', [
-    `the packages that depend on it can run on ${to}, but not on ${node}`,
-  ]);
+  return moveUnlessDelayed(inputs, to, 'rallies', [{ code: 'dependents-blocked', node, to }]);
 }
 
 /**
@@ -74,7 +72,7 @@ function moveUnlessDelayed(
   inputs: PackagePlacementInputs,
   to: string,
   cause: PlacementCause,
-  why: string[],
+  why: Reason[],
 ): PlacementVerdict | null {
   return explainFailoverDelay(inputs, cause, to) === null ? { to: 'node', node: to, cause, why } : null;
 }

@@ -11,8 +11,8 @@ import type { Ms } from '../input.js';
 import { formatStateVersion } from '../membership/cluster-state.js';
 import { PLANNED_MOVE_KINDS, type MoveOrder } from '../request.js';
 import { packageNetsDownOrUnknown } from './eligibility.js';
-import { describeCheckFailure } from './check-results.js';
-import { failureInCurrentPlacement, describeIncompletePackageStop } from './failed-programs.js';
+import { findCheckFailure } from './check-results.js';
+import { failureInCurrentPlacement, findIncompleteStop } from './failed-programs.js';
 import { dependencyGroup, inDependencyOrder } from './group.js';
 import { nodesWithMoveListeners, sendMoveWarningMessages } from './listeners.js';
 import { isRunningOnNode } from './request-planning.js';
@@ -92,9 +92,7 @@ function shortenWait(
  * for an operator.
  */
 function isStuck(snapshot: ClusterSnapshot, pkg: Package): boolean {
-  return dependencyGroup(snapshot.packages, pkg).some(
-    ({ name }) => describeIncompletePackageStop(snapshot, name) !== null,
-  );
+  return dependencyGroup(snapshot.packages, pkg).some(({ name }) => findIncompleteStop(snapshot, name) !== null);
 }
 
 /** Ends the move warnings of packages that have reached their new node, and sends the other warnings again. */
@@ -142,7 +140,7 @@ function isInService(snapshot: ClusterSnapshot, pkg: Package, node: string): boo
   const there = snapshot.nodes[node];
   if (there === undefined || snapshot.document.placements[pkg.name]?.state !== 'run') return false;
   if (!there.isRestarting && (there.health !== 'alive' || !there.answers)) return false;
-  if (failureInCurrentPlacement(snapshot, pkg.name) !== undefined || describeCheckFailure(snapshot, pkg, node) !== null)
+  if (failureInCurrentPlacement(snapshot, pkg.name) !== undefined || findCheckFailure(snapshot, pkg, node) !== null)
     return false;
   return packageNetsDownOrUnknown(snapshot, pkg, node, false).length === 0;
 }

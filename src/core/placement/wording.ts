@@ -1,26 +1,9 @@
-/** Builds the phrases about nodes and packages that several alarms and responses share. */
+/** Builds the phrases about packages that several alarms and responses share. */
 import type { Cluster, Package } from '../../config/cluster.js';
-import type { PeerStatus } from '../status.js';
 import { programsInStartOrder } from './programs.js';
 
 /** Above this number, a label counts virtual IPs or programs instead of naming each one. */
 const NAMED_MAX = 3;
-
-/** Returns a clause such as "alpha is offline". */
-export function nodeHealthText(node: string, health: PeerStatus['health']): string {
-  switch (health) {
-    case 'alive':
-      return `${node} is online`;
-    case 'suspect':
-      return `${node} is missing heartbeats`;
-    case 'lost':
-      return `${node} is offline`;
-    case 'left':
-      return `batond on ${node} is stopped`;
-    case 'unheard':
-      return `${node} has not been seen yet`;
-  }
-}
 
 /** Returns the name with the virtual IPs and programs: "web (10.0.0.100, haproxy.service)". */
 export function formatPackageLabel(name: string, addresses: readonly string[], programs: readonly string[]): string {

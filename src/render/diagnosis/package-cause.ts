@@ -6,7 +6,7 @@ import { isNodeOnline } from '../alarm/heard.js';
 import type { PackageNotUpReason, ServiceState } from '../alarm/service-state.js';
 import { splitWords } from '../alarm/subject.js';
 import type { AlarmName } from '../../core/cause.js';
-import { nodeHealthText } from '../../core/placement/wording.js';
+import { describeReason } from '../wording/reasons.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
 import { isCutOff } from './alarm-findings.js';
 import { withoutAdvice, type Advice, type Topic } from './finding.js';
@@ -94,7 +94,7 @@ function explainLostQuorum(context: PackageContext): PackageCause {
     const action = isArbiterLost ? catalogEntry('arbiter-unreachable').action : 'If this lasts, run `baton doctor`.';
     return { why: [`${noQuorum} and is ${waiting}`], action, covers };
   }
-  const absent = missing.map(({ node, health }) => nodeHealthText(node, health));
+  const absent = missing.map(({ node, health }) => describeReason({ code: 'node-health', node, health }));
   const why = [
     `${noQuorum}, because ${[...absent, ...(isArbiterLost ? ['the arbiter is unreachable'] : [])].join(' and ')}`,
   ];

@@ -2,8 +2,10 @@
 import { describeAgentOutcome } from '../../core/journal.js';
 import type { Wording } from '../../core/wording.js';
 import { alarmWords } from '../alarm/catalog.js';
+import { describeReasonWithAdvice } from './reasons.js';
 
 export const ENGLISH: Wording = {
   alarm: alarmWords,
   agentOutcome: describeAgentOutcome,
+  reason: describeReasonWithAdvice,
 };

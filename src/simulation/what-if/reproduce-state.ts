@@ -8,7 +8,7 @@ import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { FAILBACK_TIMEOUTS } from '../../core/placement/failback.js';
 import { DISK_TEST_INTERVAL_MS } from '../../core/membership/disk-test.js';
-import { failedTestText } from '../../core/placement/readiness-tests.js';
+import { describeReason } from '../../render/wording/reasons.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
@@ -211,7 +211,9 @@ async function differences(
       wrong.push(`package ${name} is banned from ${node}, but the ban is missing in the simulator`);
   for (const [node, tests] of Object.entries(standing.failedTests ?? {}))
     for (const test of tests.filter((it) => it.endsWith('-route')))
-      wrong.push(`${failedTestText(test, node)}, so it could not serve remote clients, but it can in the simulator`);
+      wrong.push(
+        `${describeReason({ code: 'test-failed', node, test })}, so it could not serve remote clients, but it can in the simulator`,
+      );
   const found = status?.membership?.coordinator ?? null;
   if (standing.coordinator !== null && found !== standing.coordinator)
     wrong.push(

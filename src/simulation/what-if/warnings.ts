@@ -2,7 +2,7 @@
 import type { Cluster, Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../core/placement/programs.js';
-import { failedTestText } from '../../core/placement/readiness-tests.js';
+import { describeReason } from '../../render/wording/reasons.js';
 import { isRoutedNet } from '../../core/routed.js';
 import { SHARED_SWITCH_FIX } from '../../core/shared-switch.js';
 import { physicalNicName } from './components.js';
@@ -15,7 +15,7 @@ export function collectAuditWarnings(situation: WhatIfClusterInput, singles: rea
   return [
     ...downNow(situation),
     ...Object.entries(situation.standing.failedTests ?? {}).flatMap(([node, tests]) =>
-      tests.map((test) => `A readiness test is failing: ${failedTestText(test, node)}.`),
+      tests.map((test) => `A readiness test is failing: ${describeReason({ code: 'test-failed', node, test })}.`),
     ),
     ...packagesBlindToBgpSessions(cluster).map(
       ({ name }) =>

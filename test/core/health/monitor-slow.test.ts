@@ -490,7 +490,7 @@ describe('readiness of a standby NIC', () => {
     eth0.addresses = [];
     host.handleInput({ kind: 'host-observed', nics: [eth0, eth1], missing: [] });
     const shown = health.status(host.env, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
-    expect(shown!.ready).toEqual({ ok: true, why: [] });
+    expect(shown!.ready).toEqual({ ok: true, blockers: [], why: [] });
   });
 
   it('a standby NIC stays ready while a virtual IP is still on it during a failback', () => {
@@ -517,7 +517,7 @@ describe('readiness of a standby NIC', () => {
     Object.assign(host.host['eth1']!, change);
     host.handleInput({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
     const shown = health.status(host.env, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
-    expect(shown!.ready).toEqual({ ok: false, why: [why] });
+    expect(shown!.ready).toMatchObject({ ok: false, why: [why] });
     expect(host.events('readiness')).toMatchObject([{ from: 'ready', to: why }]);
     host.observe(fabric.card('alpha/eth1'));
     expect(Object.values(host.state.alarms)).toEqual([]);

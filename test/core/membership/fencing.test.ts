@@ -183,7 +183,11 @@ describe('when a node is fenced', () => {
     const one = started({ alone: true }, 's2').wakeUntil(30_000);
     expect(one.role).toBe('coordinator');
     expect(agentRuns(one)).toEqual([]);
-    expect(member.describeFenceWait(one.env, one.state, one.now, 'web')).toMatch(/baton node fenced beta$/);
+    expect(member.findFenceWait(one.env, one.state, one.now, 'web')).toEqual({
+      code: 'never-seen',
+      node: 'beta',
+      needsConfirmation: true,
+    });
   });
 
   test("a node's fence agents are tried in configuration order until one succeeds", () => {
@@ -326,9 +330,11 @@ describe('packages released by fencing', () => {
   ])('with %s, failover waits until the node is fenced', (_, options) => {
     const one = runWithSilentNode(fencingFixture(options), 3000);
     expect(isWebReleased(one)).toBe(false);
-    expect(member.describeFenceWait(one.env, one.state, one.now, 'web')).toBe(
-      'failover waits until beta is fenced by /sbin/first',
-    );
+    expect(member.findFenceWait(one.env, one.state, one.now, 'web')).toEqual({
+      code: 'awaits-fence',
+      node: 'beta',
+      agents: ['/sbin/first'],
+    });
     expect(isWebReleased(finishAgent(one, AGENT_SUCCEEDED))).toBe(true);
   });
 

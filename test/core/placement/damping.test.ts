@@ -107,8 +107,7 @@ describe('failover damping', () => {
   test('a delayed failover raises an alarm with the time of the next attempt and the command to retry immediately', () => {
     expect(decidePlacementFor({ ...failedOn('alpha'), ...after(2500) }).verdicts['web']).toMatchObject({
       alarm: 'too-many-moves',
-      delay:
-        'failover is delayed after 4 attempts. The next attempt, on beta, is in 6 s. To retry now, run: baton package reset-failed web',
+      delay: { code: 'failover-delayed', package: 'web', attempts: 4, to: 'beta', seconds: 6 },
     });
   });
 

@@ -1,6 +1,7 @@
 /** Tests the prediction of what would happen if a package's node died now, which lets monitoring warn in advance. */
 import { describe, expect, it } from 'vitest';
 import { predictFailoverReadiness } from '../../../src/core/placement/failover-readiness.js';
+import { describeReasonWithAdvice } from '../../../src/render/wording/reasons.js';
 import { makePackage, makeSnapshot, type SnapshotSetup } from './snapshots.js';
 
 const PAIR = [makePackage('web', { nodes: ['alpha', 'beta'] })];
@@ -10,7 +11,7 @@ const TWO_NODES = { packages: PAIR, placements: ['web@alpha'] } satisfies Snapsh
 function placeOf(setup: SnapshotSetup, name = 'web', isLast = false): string {
   const found = predictFailoverReadiness(makeSnapshot(setup), () => isLast)[name];
   if (found === undefined) return '-';
-  return found.ok ? 'ok' : found.why.join('; ');
+  return found.ok ? 'ok' : found.blockers.map(describeReasonWithAdvice).join('; ');
 }
 
 describe('standby readiness', () => {

@@ -1,6 +1,8 @@
 /** Tests the placement constraints between packages: `dependsOn`, `excludes` and `capacity`. */
 import { describe, expect, test } from 'vitest';
 import { inDependencyOrder } from '../../../src/core/placement/group.js';
+import { describeReasons } from '../../../src/core/reason.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 import {
   placementChangesFor,
   decidePlacementFor,
@@ -304,6 +306,6 @@ describe('dependency groups, and packages that block others', () => {
       why: 'web runs on alpha, where mail is not allowed to run',
     },
   ])('the status explains that a package is down because $what', ({ why, ...setup }) =>
-    expect(decidePlacementFor(setup).verdicts['mail']!.why).toEqual([why]),
+    expect(describeReasons({ wording: ENGLISH }, decidePlacementFor(setup).verdicts['mail']!.why)).toBe(why),
   );
 });

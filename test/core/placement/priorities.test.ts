@@ -8,6 +8,7 @@ import type { PlacementStageContext } from '../../../src/core/placement/state.js
 import { decodeCheckReport, encodeCheckReport } from '../../../src/core/wire/check-report.js';
 import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 import { failbackText, prioritiesText } from '../../../src/render/text/priority-text.js';
+import { describeReason } from '../../../src/render/wording/reasons.js';
 import { decidePlacementFor, makePackage, makeSnapshot, TCP_CHECK, type SnapshotSetup } from './snapshots.js';
 
 const weighted = (...weights: number[]) => weights.map((weight) => ({ ...TCP_CHECK, weight }));
@@ -89,7 +90,7 @@ describe('placement by priority', () => {
 
   test('a suspended failback is explained', () => {
     const { failback } = decidePlacementFor({ ...setup([0, 0, 0]), ...onBeta, ...worn }).verdicts['web']!;
-    expect(failbackText({ ...failback!, remainingMs: 0 })).toBe(
+    expect(failbackText({ ...failback!, remainingMs: 0, suspended: describeReason(failback!.suspended!) })).toBe(
       'to alpha is suspended: the package has reached movesMax (3)',
     );
   });
@@ -97,7 +98,9 @@ describe('placement by priority', () => {
   test('a manual move is refused only if a failover would undo it', () => {
     const snapshot = makeSnapshot({ ...setup([0, 1, 0]), ...onAlpha });
     const why = (to: string) => whyPrioritiesUndoMove(snapshot, snapshot.document.orders, snapshot.packages[0]!, to);
-    expect(why('beta')).toContain('alpha has a higher priority (110) than beta (80), where the weighted health check');
+    expect(describeReason(why('beta')!)).toContain(
+      'alpha has a higher priority (110) than beta (80), where the weighted health check',
+    );
     expect(why('gamma')).toBeNull();
   });
 

@@ -129,9 +129,9 @@ describe('the failover prediction in the status', () => {
       released: ['web'],
       nodes: { alpha: dead, beta },
     });
-    const { ok, why } = predict({ packages: required, nodes: { alpha: passes, beta } })!;
+    const { ok, blockers } = predict({ packages: required, nodes: { alpha: passes, beta } })!;
     expect(ok).toBe(formatPlacementChanges(real).includes('web@beta'));
-    expect(why.length === 0).toBe(beta === passes);
+    expect(blockers.length === 0).toBe(beta === passes);
   });
 
   test('the prediction promises no failover that would wait for an operator, but still reports an offline standby', () => {
@@ -150,7 +150,7 @@ describe('the failover prediction in the status', () => {
     const offline = { ...failsRequired, health: 'lost' as const };
     expect(predict({ packages: leader, nodes: { alpha: passes, beta: offline } })).toEqual({
       ok: false,
-      why: ['beta is offline'],
+      blockers: [{ code: 'node-health', node: 'beta', health: 'lost' }],
     });
   });
 });

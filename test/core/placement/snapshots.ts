@@ -5,6 +5,7 @@ import { clientNetsByPackage } from '../../../src/core/client-nets.js';
 import type { OperatorOverrides, Placement } from '../../../src/core/membership/cluster-state.js';
 import { decidePlacements, type PlacementDecision } from '../../../src/core/placement/placement.js';
 import type { NodeSnapshot, ClusterSnapshot } from '../../../src/core/placement/state.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 export function makePackage(name: string, more: Partial<Package> = {}): Package {
   return {
@@ -131,6 +132,7 @@ export function makeSnapshot(setup: SnapshotSetup = {}): ClusterSnapshot {
       failed: setup.failed ?? {},
       failovers: setup.failovers ?? {},
     },
+    wording: ENGLISH,
     wakeAt: () => undefined,
     lasts: (condition) => setup.young?.test(condition) !== true,
   };

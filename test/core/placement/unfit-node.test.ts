@@ -194,12 +194,12 @@ describe('operator requests that involve ineligible nodes', () => {
   });
 
   test('a move is reported as failed when the target node dies or the package does not start there', () => {
-    const at = (told: SnapshotSetup): string | null =>
+    const at = (told: SnapshotSetup): unknown =>
       whyPackageWillNotRun(makeSnapshot({ placements: ['web@gamma'], ...told }), 'web', 'gamma');
     expect(at({})).toBeNull();
-    expect(at({ nodes: { gamma: lost } })).toBe('gamma is offline');
+    expect(at({ nodes: { gamma: lost } })).toEqual({ code: 'node-health', node: 'gamma', health: 'lost' });
     const jobs = { web: { state: 'starting' as const, epoch: null, held: true } };
-    expect(at({ nodes: { gamma: { jobs } } })).toBe('the package did not start on gamma');
+    expect(at({ nodes: { gamma: { jobs } } })).toEqual({ code: 'not-started', node: 'gamma' });
     expect(at({ nodes: { gamma: { jobs } }, young: /not-running/ })).toBeNull();
   });
 });

@@ -76,7 +76,7 @@ describe('a probe that used to succeed fails', () => {
     for (const node of THREE) await heal(`block-service ${node}`);
     await wait(3);
     expect(await state()).toBe('reachable');
-    expect((await web()).ready).toEqual({ ok: true, why: [] });
+    expect((await web()).ready).toEqual({ ok: true, blockers: [], why: [] });
   });
 
   test('the failure is not forgotten while the former node is not yet an observer', async () => {
