@@ -1,4 +1,5 @@
 /** Lets the coordinator write the next version of the cluster state, and commits it once a quorum has stored it. */
+import { assert } from '../assert.js';
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
 import {
@@ -23,7 +24,10 @@ export function appendClusterState(
 ): StateVersion {
   const { state } = context;
   const { term, document } = state.record;
-  const version = { term, revision: clusterStateVersionInRecord(state.record).revision + 1 };
+  assert(state.election === election, 'only the coordinator in office writes the cluster state');
+  const newest = clusterStateVersionInRecord(state.record);
+  assert(cause === 'elected' || compareVersions(election.committed, newest) === 0, 'one change at a time (rule C3)');
+  const version = { term, revision: newest.revision + 1 };
   election.cause = cause;
   election.proposedAt = context.now;
   election.before = document;

@@ -3,6 +3,7 @@
  * on it is sent before the write completes. A failed write is retried every second, and meanwhile this node sends
  * only what rules D1 and D2 allow.
  */
+import { assert } from '../assert.js';
 import type { Input, Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
 import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
@@ -65,6 +66,9 @@ export function restoreDurableRecord(context: MembershipContext, input: Extract<
  */
 export function updateDurableRecord(context: MembershipContext, part: Partial<DurableRecord>): void {
   const { state } = context;
+  const { term = state.record.term } = part;
+  assert(term >= state.record.term, 'the term never decreases');
+  assert(part.votedFor === undefined || term > state.record.term, 'a vote changes only together with the term');
   state.record = { ...state.record, ...part };
   store(context);
 }

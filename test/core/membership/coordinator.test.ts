@@ -126,6 +126,15 @@ describe('the coordinator', () => {
     expect(stand.state.dropped['proposal-untimely']).toBe(1);
   });
 
+  test('C3: code that writes a second uncommitted cluster state stops the daemon, and stores nothing', () => {
+    const stand = MembershipBench.coordinator();
+    propose(stand, place('beta'));
+    const { env, state, now } = stand;
+    const out: Action[] = [];
+    expect(() => member.proposeClusterState(env, state, now, state.record.document!, 'operator', out)).toThrow(/C3/);
+    expect(out).toEqual([]);
+  });
+
   test("C4: a lease granted to a node never outlasts the coordinator's own lease, and requires the newest proposed cluster state", () => {
     const stand = MembershipBench.coordinator();
     propose(stand, place('beta'));
