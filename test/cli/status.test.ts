@@ -241,7 +241,7 @@ test('the JSON status document keeps every released field', () => {
             health: 'up',
             reason: null,
             carrying: ['10.77.0.1/24', 'fd77::1/64'],
-            ready: { ok: true, blockers: [], why: [] },
+            ready: { ok: true, why: [] },
             locked: { owner: 'ann', reason: 'cable work', until: '2026-01-01T00:02:40.000Z' },
           },
         ],

@@ -165,7 +165,7 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
   for (const { name } of env.cluster.packages)
     facts.push(
       membership.isPackageReleasedByOwner(env, membershipState, now, name),
-      membership.findFenceWait(env, membershipState, now, name),
+      membership.findFenceWait(env, membershipState, now, name)?.code,
     );
   const document = membership.clusterState(membershipState);
   for (const [name] of document === null ? [] : relayedMoves(document))
