@@ -2,15 +2,15 @@
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CheckTarget } from '../../src/config/cluster.js';
-import type { AgentOutcome, Ms } from '../../src/core/input.js';
-import { lastOutputLineAsErrorSuffix } from '../../src/core/journal.js';
+import type { AgentOutcome, CheckFailure, Ms } from '../../src/core/input.js';
+import { lastOutputLine } from '../../src/core/journal.js';
 import { keeperExecutablePath } from '../keeper/unit.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.js';
 import { whyHttpCheckFails } from './http-check.js';
 import { whyInterfaceCheckFails } from './interface-check.js';
 import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
-import { meansProcessIsGone, whyProcessCheckFails } from './process-check.js';
+import { whyProcessCheckFails } from './process-check.js';
 import { runConfiguredCommand } from './run-once.js';
 import { secretsInCommand } from '../../src/core/secret.js';
 
@@ -29,7 +29,10 @@ const PRESENT = 0;
 const ABSENT = 3;
 
 /** The reason why the health check fails, or null if it passes. */
-type Result = string | null;
+type Result = CheckFailure | null;
+
+/** The failures that prove that the service has ended. A process that is only stopped may continue. */
+const CONCLUSIVE: readonly CheckFailure['code'][] = ['refused', 'no-process', 'process-zombie'];
 
 /** Turns `unknown` results that go on for too long into failures, so that no check keeps an old pass forever. */
 export class UnknownCheckResultTimeout {
@@ -64,24 +67,29 @@ export async function runCheck(
   const slot = needsLauncher ? await launcher.reserve() : DIRECT_SPAWN_RESERVATION;
   if (slot === null || ending.signal.aborted) {
     slot?.release();
-    const text = `the check did not run, because baton-launcher is unavailable: ${launcher?.problem}`;
-    return { kind: 'check-answered', id, result: 'unknown', text };
+    const failure = { code: 'no-launcher', detail: String(launcher?.problem) } as const;
+    return { kind: 'check-answered', id, result: 'unknown', failure };
   }
   const startedAt = performance.now();
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<Result>(
-    (resolve) => (timer = setTimeout(resolve, withinMs, `no answer within ${withinMs} ms`).unref()),
+    (resolve) => (timer = setTimeout(resolve, withinMs, { code: 'timed-out', withinMs }).unref()),
   );
-  const text = await Promise.race([probe(check, withinMs, ending.signal, slot), late]).catch(errorText);
+  const failure = await Promise.race([probe(check, withinMs, ending.signal, slot), late]).catch(failureOfError);
   clearTimeout(timer);
   slot.release();
   // Only a failed probe is aborted. One that passed has already finished, and aborting it would cost more than the
   // probe did.
-  if (text !== null) ending.abort();
+  if (failure !== null) ending.abort();
   const isInconclusive = slot.isLost() || performance.now() - startedAt > withinMs + OWN_STALL_MS;
-  const result = text === null ? 'passes' : isInconclusive ? 'unknown' : 'fails';
-  const isGone = watch && text !== null && (text === 'ECONNREFUSED' || meansProcessIsGone(text));
-  return { kind: 'check-answered', id, result, text: text ?? '', ...(isGone && { isGone }) };
+  const result = failure === null ? 'passes' : isInconclusive ? 'unknown' : 'fails';
+  const isGone = watch && failure !== null && CONCLUSIVE.includes(failure.code);
+  return { kind: 'check-answered', id, result, ...(failure && { failure }), ...(isGone && { isGone }) };
+}
+
+function failureOfError(error: unknown): CheckFailure {
+  const detail = errorText(error);
+  return detail === 'ECONNREFUSED' ? { code: 'refused' } : { code: 'error', detail };
 }
 
 function errorText(error: unknown): string {
@@ -118,7 +126,7 @@ function checkTcp(host: string, port: number, signal: AbortSignal): Promise<Resu
     socket.once('error', reject).once('connect', () => {
       // If nothing listens on a local port, the kernel may choose that port as the source and connect the socket to itself.
       const isItself = socket.localPort === socket.remotePort && socket.localAddress === socket.remoteAddress;
-      resolve(isItself ? 'ECONNREFUSED' : null);
+      resolve(isItself ? { code: 'refused' } : null);
       // A reset leaves no TIME_WAIT socket behind that would keep the service from binding its port.
       if (isItself) socket.resetAndDestroy();
       else end();
@@ -135,20 +143,20 @@ async function checkCommand(
   const secrets = secretsInCommand(command);
   const { outcome, output } = await runConfiguredCommand(command, { withinMs, signal, user, secrets }, () => slot);
   if (outcome.how === 'exited' && outcome.code === 0) return null;
-  return `${describeOutcome(outcome, withinMs)}${lastOutputLineAsErrorSuffix(output)}`;
+  return failureOfCommand(outcome, withinMs, lastOutputLine(output));
 }
 
-function describeOutcome(outcome: AgentOutcome, withinMs: Ms): string {
+function failureOfCommand(outcome: AgentOutcome, withinMs: Ms, lastLine = ''): CheckFailure {
   switch (outcome.how) {
     case 'exited':
-      return `exit code ${outcome.code}`;
+      return { code: 'exit-code', exitCode: outcome.code, lastLine };
     case 'killed':
-      return `killed by ${outcome.signal}`;
+      return { code: 'killed', signal: outcome.signal, lastLine };
     case 'refused':
-      return outcome.text;
+      return { code: 'error', detail: outcome.text };
     case 'timed-out':
     case 'ended':
-      return `timed out after ${withinMs} ms`;
+      return { code: 'command-timed-out', withinMs, lastLine };
   }
 }
 
@@ -161,21 +169,22 @@ async function checkFile(
   signal: AbortSignal,
   slot: CommandSpawnReservation,
 ): Promise<Result> {
-  if (hungProbes.has(path)) return 'the file system is not responding (an earlier check still hangs)';
+  if (hungProbes.has(path)) return { code: 'file-system-hangs' };
   const probe = runConfiguredCommand([keeperExecutablePath(), '--exists', path], { withinMs, signal }, () => slot);
   const markHung = (): void => void hungProbes.set(path, probe);
   signal.addEventListener('abort', markHung, { once: true });
   const { outcome, output } = await probe;
   signal.removeEventListener('abort', markHung);
   if (hungProbes.get(path) === probe) hungProbes.delete(path);
-  if (outcome.how !== 'exited') return describeOutcome(outcome, withinMs);
+  if (outcome.how !== 'exited') return failureOfCommand(outcome, withinMs);
   const result = judgeExistence(outcome.code, isThere);
-  return result === undefined ? output || describeOutcome(outcome, withinMs) : result;
+  if (result !== undefined) return result;
+  return output === '' ? failureOfCommand(outcome, withinMs) : { code: 'error', detail: output };
 }
 
 function judgeExistence(code: number, isThere: boolean): Result | undefined {
-  if (code === PRESENT) return isThere ? null : 'the file exists';
-  if (code === ABSENT) return isThere ? 'the file does not exist' : null;
+  if (code === PRESENT) return isThere ? null : { code: 'file-exists' };
+  if (code === ABSENT) return isThere ? { code: 'no-file' } : null;
   return undefined;
 }
 
@@ -200,8 +209,8 @@ export async function runFileChecksTogether(
   const codes = answer?.outcome.how === 'exited' && answer.outcome.code === 0 ? answer.output : '';
   const byPath = new Map(paths.map((path, i) => [path, Number(codes[i])]));
   return actions.map(({ id, check }) => {
-    const text = check.kind === 'file' ? judgeExistence(byPath.get(check.path) ?? NaN, check.isThere) : undefined;
-    if (text === undefined) return null;
-    return { kind: 'check-answered', id, result: text === null ? 'passes' : 'fails', text: text ?? '' };
+    const failure = check.kind === 'file' ? judgeExistence(byPath.get(check.path) ?? NaN, check.isThere) : undefined;
+    if (failure === undefined) return null;
+    return { kind: 'check-answered', id, result: failure ? 'fails' : 'passes', ...(failure && { failure }) };
   });
 }

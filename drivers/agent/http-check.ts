@@ -5,12 +5,13 @@
 import { connect, isIP, type Socket } from 'node:net';
 import type { CheckTarget } from '../../src/config/cluster.js';
 import { endpointOfUrl } from '../../src/config/model/check-endpoint.js';
+import type { CheckFailure } from '../../src/core/input.js';
 
 const HEADER_BYTES_MAX = 65_536;
 /** The limits on reading the rest of a response, which may be endless. */
 const BODY_BYTES_MAX = 1 << 20;
 const BODY_WAIT_MS = 1000;
-const NOT_HTTP = 'the response is not HTTP';
+const NOT_HTTP: CheckFailure = { code: 'not-http' };
 /** All sockets can share this buffer, because each read is copied at once. */
 const buffer = Buffer.allocUnsafeSlow(HEADER_BYTES_MAX);
 
@@ -18,7 +19,7 @@ const buffer = Buffer.allocUnsafeSlow(HEADER_BYTES_MAX);
 export async function whyHttpCheckFails(
   check: Extract<CheckTarget, { kind: 'http' }>,
   signal: AbortSignal,
-): Promise<string | null> {
+): Promise<CheckFailure | null> {
   const url = new URL(check.url);
   const host = check.host ?? url.host;
   const tls = url.protocol === 'https:' ? await import('node:tls') : null;
@@ -26,12 +27,12 @@ export async function whyHttpCheckFails(
   return new Promise((resolve, reject) => {
     let received = '';
     let isJudged = false;
-    const finish = (result: string | null): void => {
+    const finish = (result: CheckFailure | null): void => {
       resolve(result);
       socket.destroy();
     };
     // The result does not wait for the body, but a server that cannot send it logs an error.
-    const finishAndDiscardBody = (result: string | null): void => {
+    const finishAndDiscardBody = (result: CheckFailure | null): void => {
       resolve(result);
       isJudged = true;
       const timer = setTimeout(() => socket.destroy(), BODY_WAIT_MS).unref();
@@ -45,7 +46,7 @@ export async function whyHttpCheckFails(
       received += buffer.toString('latin1', 0, length);
       const result = judgeResponse(received);
       if (result !== undefined) finishAndDiscardBody(result);
-      else if (received.length > HEADER_BYTES_MAX) finish('the response header is too long');
+      else if (received.length > HEADER_BYTES_MAX) finish({ code: 'header-too-long' });
       return true;
     };
     const options = { ...endpointOfUrl(url), onread: { buffer, callback } };
@@ -53,8 +54,8 @@ export async function whyHttpCheckFails(
     const socket: Socket = tls
       ? tls.connect({ ...options, rejectUnauthorized: false, servername: serverName(host) })
       : connect(options);
-    signal.addEventListener('abort', () => isJudged || finish('canceled'));
-    socket.on('error', reject).on('end', () => finish('ECONNRESET'));
+    signal.addEventListener('abort', () => isJudged || finish({ code: 'error', detail: 'canceled' }));
+    socket.on('error', reject).on('end', () => finish({ code: 'error', detail: 'ECONNRESET' }));
     socket.write(
       `GET ${url.pathname}${url.search} HTTP/1.1\r\nuser-agent: baton\r\nHost: ${host}\r\nConnection: close\r\n\r\n`,
     );
@@ -68,13 +69,13 @@ function serverName(host: string): string {
 }
 
 /** Returns undefined until the header of the final response is complete. Interim responses (1xx) are skipped. */
-function judgeResponse(received: string): string | null | undefined {
+function judgeResponse(received: string): CheckFailure | null | undefined {
   const headers = received.trimStart().split(/\r?\n\r?\n/);
   const incomplete = headers.pop() ?? '';
   for (const header of headers) {
     const status = Number(/^HTTP\/\d\.\d (\d{3})(?:\s|$)/.exec(header)?.[1]);
     if (Number.isNaN(status)) return NOT_HTTP;
-    if (status >= 200) return status < 400 ? null : `HTTP status ${status}`;
+    if (status >= 200) return status < 400 ? null : { code: 'http-status', status };
   }
   return 'HTTP/'.startsWith(incomplete.slice(0, 5)) ? undefined : NOT_HTTP;
 }

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
+import type { CheckFailure } from '../../src/core/input.js';
 
 /**
  * Matches the script name of the `baton` command as the distribution package or npm installs it. The process that runs
@@ -15,10 +16,10 @@ const lastSeen = new Map<string, string>();
 const pendingReads = new Map<string, Promise<string>>();
 
 /** Returns why the check fails, or null if it passes. */
-export async function whyProcessCheckFails(name: string, signal: AbortSignal): Promise<string | null> {
+export async function whyProcessCheckFails(name: string, signal: AbortSignal): Promise<CheckFailure | null> {
   const known = lastSeen.get(name);
   if (known !== undefined && (await stateOf(known, name)) === 'alive') return null;
-  let reason = 'no such process';
+  let failure: CheckFailure = { code: 'no-process' };
   for (const pid of await readdir('/proc')) {
     signal.throwIfAborted();
     const state = /^\d+$/.test(pid) ? await stateOf(pid, name) : null;
@@ -27,27 +28,22 @@ export async function whyProcessCheckFails(name: string, signal: AbortSignal): P
       lastSeen.set(name, pid);
       return null;
     }
-    if (meansProcessIsGone(reason)) reason = `process ${pid} is ${state}`;
+    if (failure.code !== 'process-stopped') failure = { code: `process-${state}`, pid: Number(pid) };
   }
-  return reason;
-}
-
-/** Returns whether a failure of the check is conclusive. A process that is only stopped may continue. */
-export function meansProcessIsGone(reason: string): boolean {
-  return reason === 'no such process' || reason.endsWith(' is a zombie');
+  return failure;
 }
 
 /** Returns whether the process that last passed the check has not exited. */
 export function isLastMatchPresent(name: string): boolean {
   const pid = lastSeen.get(name);
   try {
-    return pid !== undefined && readStat(pid).state !== 'a zombie';
+    return pid !== undefined && readStat(pid).state !== 'zombie';
   } catch {
     return false;
   }
 }
 
-type ProcessState = 'alive' | 'stopped' | 'a zombie';
+type ProcessState = 'alive' | 'stopped' | 'zombie';
 
 /** Throws if the process does not exist. */
 function readStat(pid: string): { ownName: string; parent: number; state: ProcessState } {
@@ -58,7 +54,7 @@ function readStat(pid: string): { ownName: string; parent: number; state: Proces
   const [letter, parent] = fields;
   // A process whose first thread has exited is listed as a zombie while its other threads run.
   const hasExited = letter === 'X' || (letter === 'Z' && Number(fields[17]) <= 1);
-  const state = hasExited ? 'a zombie' : letter === 'T' ? 'stopped' : 'alive';
+  const state = hasExited ? 'zombie' : letter === 'T' ? 'stopped' : 'alive';
   return { ownName: stat.slice(stat.indexOf('(') + 1, nameEnd), parent: Number(parent), state };
 }
 

@@ -8,7 +8,7 @@ import type { AgentOutcome } from '../../src/core/input.js';
 import { monotonicMs } from '../linux/wake-timer.js';
 import type { AgentExitedInput, RunFenceAgentAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type RunningCommand, type CommandSpawnReservation } from './child.js';
-import { wrapCommandForUser, commandRefusalReason, whyRunAsUserWasRefused } from './user.js';
+import { wrapCommandForUser, refusalOfCommand, whyRunAsUserWasRefused } from './user.js';
 import { redactSecrets } from '../../src/core/secret.js';
 
 /** The environment variables that every program gets. */
@@ -66,8 +66,8 @@ export class AgentRunner {
   ): Promise<Omit<AgentExitedInput, 'kind' | 'id'>> {
     const startedAt = performance.now();
     const took = (): Ms => Math.round((performance.now() - startedAt) * 1000) / 1000;
-    const reason = commandRefusalReason(action.command, user);
-    if (reason !== null) return { outcome: { how: 'refused', text: reason }, output: '', tookMs: took() };
+    const reason = refusalOfCommand(action.command, user);
+    if (reason !== null) return { outcome: reason, output: '', tookMs: took() };
     const slot = await this.#reserve();
     if (monotonicMs() >= (action.until ?? Infinity)) run.cut ??= { how: 'ended' };
     // Do not start a program that was canceled while it waited for its turn to run.
@@ -81,7 +81,7 @@ export class AgentRunner {
       slot,
     );
     const refusal = whyRunAsUserWasRefused(outcome, output);
-    if (refusal !== null) return { outcome: { how: 'refused', text: refusal }, output: '', tookMs: took() };
+    if (refusal !== null) return { outcome: refusal, output: '', tookMs: took() };
     return { outcome: run.cut ?? outcome, output: redactOutput(output, action), tookMs: took() };
   }
 }

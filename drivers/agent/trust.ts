@@ -4,6 +4,7 @@
  */
 import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
+import type { AgentOutcome } from '../../src/core/input.js';
 
 const WRITABLE_BY_OTHERS = 0o002;
 const WRITABLE_BY_GROUP = 0o020;
@@ -11,19 +12,21 @@ const EXECUTABLE = 0o111;
 /** The maximum number of symbolic links that the kernel follows (path_resolution(7)). */
 const LINKS_MAX = 40;
 
-/**
- * Returns the reason why the program must not be run, or null if it is safe. It checks every directory, link and file
- * along the path.
- */
-export function whyProgramIsUnsafeToRun(program: string): string | null {
-  if (!isAbsolute(program)) return `${program} is not an absolute path`;
+export type Refusal = Extract<AgentOutcome, { how: 'refused' }>;
+
+/** Returns why the program must not be run, or null if it is safe. It checks every directory, link and file along the path. */
+export function refusalOfProgram(program: string): Refusal | null {
   try {
-    return walk(resolve(program), 0);
+    const text = isAbsolute(program) ? walk(resolve(program), 0) : `${program} is not an absolute path`;
+    return text === null ? null : { how: 'refused', text };
   } catch (error) {
     const { code, path } = error as NodeJS.ErrnoException;
-    return `${path ?? program} cannot be accessed: ${code ?? String(error)}`;
+    const text = `${path ?? program} cannot be accessed: ${code ?? String(error)}`;
+    return { how: 'refused', text, ...(code === 'ENOENT' && { isMissing: true }) };
   }
 }
+
+export const whyProgramIsUnsafeToRun = (program: string): string | null => refusalOfProgram(program)?.text ?? null;
 
 function walk(path: string, links: number): string | null {
   if (links > LINKS_MAX) return `${path} has too many levels of symbolic links`;

@@ -10,7 +10,7 @@ import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
 import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/secret.js';
 import { cleanEnvironment } from '../agent/runner.js';
 import { programPathOnThisHost } from '../agent/program-path.js';
-import { wrapCommandForUser, commandRefusalReason, whyRunAsUserWasRefused } from '../agent/user.js';
+import { wrapCommandForUser, refusalOfCommand, whyRunAsUserWasRefused } from '../agent/user.js';
 import { monotonicMs } from '../linux/wake-timer.js';
 import { connectKeeper, type KeeperConnection } from './connection.js';
 import { deviceReleaseCheckCommand, findMountedDevice, programMount } from './mounts.js';
@@ -25,6 +25,7 @@ import {
   type ProgramRecord,
 } from './records.js';
 import { takeInactivePeriod, wrapSystemctlCommandInScript } from './systemd-unit.js';
+import type { Refusal } from '../agent/trust.js';
 
 const RETRY_MS: Ms = 10_000;
 const COMMANDS_PER_TURN = 100;
@@ -185,12 +186,15 @@ export class KeeperClient {
     if (started && mount) started.mount ??= mount;
     if (started !== record) this.#findDevice(started);
     // The command that checks whether a block device is free is baton's own, so its file permissions are not verified.
-    const permissionError = check ? null : commandRefusalReason(command, user);
-    const refusal =
+    const permissionError = check ? null : refusalOfCommand(command, user);
+    const refusal: Refusal | null =
       this.#connection === null
-        ? 'baton-keeper, which supervises programs, is not running'
+        ? { how: 'refused', text: 'baton-keeper, which supervises programs, is not running' }
         : (permissionError ?? this.#write(record));
-    if (refusal !== null) return this.#reportChange(record, `refused ${refusal}`, 'gone');
+    if (refusal !== null) {
+      record.run.outcome ??= refusal;
+      return this.#reportChange(record, 'gone');
+    }
     const environment = cleanEnvironment(variables);
     const limits = [String(Math.ceil(withinMs ?? 0)), `${leaves ? 1 : 0}${awaitsStuck ? 'w' : ''}`];
     const argv = wrapSystemctlCommandInScript(action, command, this.#findStartRecord(run)?.run, this.#options.asUnit);
@@ -201,14 +205,13 @@ export class KeeperClient {
    * Writes the file that records this program run, and returns the reason if the command must not run. A program is not
    * started without that file, but a full disk never prevents a stop.
    */
-  #write(record: ProgramRecord): string | null {
+  #write(record: ProgramRecord): Refusal | null {
     try {
       writeProgramRunRecord(this.#folder, record);
       return null;
     } catch (error) {
-      return record.run.does === 'start'
-        ? `baton cannot record the start in its run directory: ${(error as Error).message}`
-        : null;
+      const text = `baton cannot record the start in its run directory: ${(error as Error).message}`;
+      return record.run.does === 'start' ? { how: 'refused', text } : null;
     }
   }
 
@@ -245,7 +248,7 @@ export class KeeperClient {
     if (record === undefined) return;
     const { run } = record;
     const refusal = record.user && whyRunAsUserWasRefused(parseOutcomeFromKeeperReport(report), record.saidLast);
-    if (refusal) run.outcome ??= { how: 'refused', text: refusal };
+    if (refusal) run.outcome ??= refusal;
     if (said !== undefined) {
       if (takeInactivePeriod(run, said)) return;
       run.lastLine = redactSecrets(

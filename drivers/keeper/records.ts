@@ -9,6 +9,7 @@ import type { RunProgramAction } from '../../src/core/action.js';
 import type { AgentOutcome, ProgramRun } from '../../src/core/input.js';
 import { signalName } from '../agent/signal.js';
 import { readRegularFileSync } from '../../src/config/reading/bounded-file.js';
+import { parseKeeperRefusal } from '../agent/user.js';
 
 const FORMAT = 1;
 const ID = /^[0-9a-f]+-\d+$/;
@@ -110,7 +111,7 @@ export function parseOutcomeFromKeeperReport(report: string): AgentOutcome | nul
     case 'killed':
       return { how: 'killed', signal: signalName(Number(rest)) };
     case 'refused':
-      return { how: 'refused', text: rest };
+      return parseKeeperRefusal(rest);
     case 'timed-out':
       return { how: 'timed-out' };
     case 'ended':

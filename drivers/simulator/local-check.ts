@@ -1,5 +1,5 @@
 /** Runs a health check against a simulated host's own services. A service that is off has crashed. */
-import type { Ms } from '../../src/core/input.js';
+import type { CheckFailure, Ms } from '../../src/core/input.js';
 import { SERVICE_WATCH_MS, type AgentChannelInput, type RunHealthCheckAction } from '../agent/agent-port.js';
 import type { Host } from './host.js';
 import { checkedLinkState } from './services.js';
@@ -14,21 +14,14 @@ export function runLocalCheck(
   nth: number,
   deliver: (input: AgentChannelInput) => void,
 ): void {
+  const fail = (failure: CheckFailure, isGone?: true): void =>
+    deliver({ kind: 'check-answered', id, result: 'fails', failure, ...(isGone && { isGone }) });
   clock.after(CHECK_MS, () => {
     if (!services.stateForCheck(name, nth).isOn || !checkedLinkState(nics, check).isOn) {
-      if (services.hangs) {
-        const answer = {
-          kind: 'check-answered',
-          id,
-          result: 'fails',
-          text: `no answer within ${withinMs} ms`,
-        } as const;
-        return void clock.after(withinMs, () => deliver(answer));
-      }
-      const text = check.kind === 'interface' ? 'the interface has no carrier' : 'ECONNREFUSED';
-      return deliver({ kind: 'check-answered', id, result: 'fails', text, ...(watch && { isGone: true }) });
+      if (services.hangs) return void clock.after(withinMs, () => fail({ code: 'timed-out', withinMs }));
+      return fail({ code: check.kind === 'interface' ? 'no-carrier' : 'refused' }, watch);
     }
-    deliver({ kind: 'check-answered', id, result: 'passes', text: '' });
+    deliver({ kind: 'check-answered', id, result: 'passes' });
     if (!watch) return;
     // The real watch polls, and notices after half an interval on average.
     services.watch(name, nth, () =>

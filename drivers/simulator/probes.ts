@@ -4,7 +4,7 @@
  */
 import type { Package } from '../../src/config/cluster.js';
 import { endpointOfCheck } from '../../src/config/model/check-endpoint.js';
-import type { Ms } from '../../src/core/input.js';
+import type { CheckFailure, Ms } from '../../src/core/input.js';
 import type { ProbeAction, ProbeInput } from '../../src/core/probe-io.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from '../agent/agent-port.js';
@@ -77,12 +77,13 @@ export function runOutsideCheck(
   const { clock } = host.sim;
   const nth = (pkg.checks ?? []).findIndex(({ target }) => endpointOfCheck(target)?.port === port) + 1;
   let isDone = false;
-  const finish = (text: string): void => {
-    if (!isDone) deliver({ kind: 'check-answered', id, result: text === '' ? 'passes' : 'fails', text });
+  const finish = (failure: CheckFailure | null): void => {
+    if (!isDone)
+      deliver({ kind: 'check-answered', id, result: failure ? 'fails' : 'passes', ...(failure && { failure }) });
     isDone = true;
   };
   const onAnswer = (isAccepted: boolean): void =>
-    void clock.after(ROUND_TRIP_MS, () => finish(isAccepted ? '' : 'ECONNREFUSED'));
+    void clock.after(ROUND_TRIP_MS, () => finish(isAccepted ? null : { code: 'refused' }));
   const connect = (retransmitMs: Ms): void => {
     if (isDone) return;
     clock.after(retransmitMs, () => connect(2 * retransmitMs));
@@ -92,7 +93,7 @@ export function runOutsideCheck(
     }
     const route = host.routes.lookup(address);
     const source = route && host.sourceOn(route.nic, route.gateway);
-    if (source === null) return void clock.after(0, () => finish('ENETUNREACH'));
+    if (source === null) return void clock.after(0, () => finish({ code: 'error', detail: 'ENETUNREACH' }));
     host.send({
       family: ipFamily(address),
       source,
@@ -104,6 +105,6 @@ export function runOutsideCheck(
       trace: { answered: () => {}, chance: null, counted: [] },
     });
   };
-  clock.after(withinMs, () => finish(`no answer within ${withinMs} ms`));
+  clock.after(withinMs, () => finish({ code: 'timed-out', withinMs }));
   connect(RETRANSMIT_MS);
 }

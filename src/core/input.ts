@@ -188,13 +188,27 @@ export type GateOutcome = { ok: true } | { ok: false; why: 'late' } | { ok: fals
 /**
  * Describes how a command ended. With `timed-out` and `ended` (by `end-agent`, or because the daemon exited), its
  * process group was killed. With `refused`, it was never run and `text` gives the reason.
+ * `isMissing` means that the program does not exist.
  */
 export type AgentOutcome =
   | { how: 'exited'; code: number }
   | { how: 'killed'; signal: string }
   | { how: 'timed-out' }
   | { how: 'ended' }
-  | { how: 'refused'; text: string };
+  | { how: 'refused'; text: string; isMissing?: true };
+
+/** Describes why one attempt of a check did not pass. `error` passes on an error code or message from outside baton. */
+export type CheckFailure =
+  | {
+      code: 'refused' | 'not-http' | 'header-too-long' | 'no-process' | 'file-exists' | 'no-file' | 'file-system-hangs';
+    }
+  | { code: 'no-interface' | 'interface-disabled' | 'no-carrier' }
+  | { code: 'timed-out' | 'command-timed-out'; withinMs: Ms; lastLine?: string }
+  | { code: 'http-status'; status: number }
+  | { code: 'process-stopped' | 'process-zombie'; pid: number }
+  | { code: 'exit-code'; exitCode: number; lastLine?: string }
+  | { code: 'killed'; signal: string; lastLine?: string }
+  | { code: 'interface-state' | 'no-launcher' | 'error'; detail: string };
 
 /** The metadata that an installed fence agent reports about itself, as far as it is needed to run the agent. */
 export interface FenceAgentMetadata {
@@ -389,14 +403,14 @@ export type Input =
   /** The listeners or processes behind these passed runs of `run-check` have disappeared. */
   | { kind: 'services-vanished'; ids: number[] }
   /**
-   * The result of `run-check`. `unknown` means that the checker itself was stalled. `text` explains a failure. A run with
+   * The result of `run-check`. `unknown` means that the checker itself was stalled. A run with
    * `watch` has `isGone` if the connection was refused or the process does not exist.
    */
   | ({
       kind: 'check-answered';
       id: number;
       result: 'passes' | 'fails' | 'unknown';
-      text: string;
+      failure?: CheckFailure;
       isGone?: true;
     } & Batchable)
   | KeeperInput

@@ -4,7 +4,7 @@
  */
 import type { AlarmName, Cause } from './cause.js';
 import type { Action } from './action.js';
-import type { AgentOutcome, Ms } from './input.js';
+import type { Ms } from './input.js';
 import type { Alarm, DecisionExplanation, JournalEntry } from './status.js';
 import { buildAlarm, type AlarmFacts } from './alarm.js';
 import type { NodeEnvironment } from './environment.js';
@@ -26,30 +26,16 @@ export function logEvent({ now, out }: Context, entry: Omit<JournalEntry, 'at' |
   out.push({ kind: 'journal', entry: { at: now, ...entry } });
 }
 
-/** Describes how a command ended, as a phrase that follows the command's name. */
-export function describeAgentOutcome(outcome: AgentOutcome): string {
-  switch (outcome.how) {
-    case 'exited':
-      return `exited with code ${outcome.code}`;
-    case 'killed':
-      return `was killed (${outcome.signal})`;
-    case 'timed-out':
-      return 'timed out';
-    case 'ended':
-      return 'was terminated';
-    case 'refused':
-      return `could not be run: ${outcome.text}`;
-  }
-}
-
 /**
  * Returns the last line of a command's output as a suffix for an error message, or an empty string if there was no
  * output.
  */
 export function lastOutputLineAsErrorSuffix(output: string): string {
-  const line = output.trim().split('\n').at(-1) ?? '';
-  return line === '' ? '' : `: ${line.slice(0, 200)}`;
+  const line = lastOutputLine(output);
+  return line === '' ? '' : `: ${line}`;
 }
+
+export const lastOutputLine = (output: string): string => output.trim().split('\n').at(-1)!.slice(0, 200);
 
 /** Escapes the line feeds in a user's text. A client cannot tell them from those between the lines of an answer. */
 export const asSingleLine = (text: string): string => text.replaceAll('\n', '\\n');

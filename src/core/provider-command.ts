@@ -5,8 +5,9 @@
 import type { ProviderAddress } from '../config/model/provider-address.js';
 import type { RunAgentOptions } from './action.js';
 import type { AgentOutcome, Ms } from './input.js';
-import { describeAgentOutcome, lastOutputLineAsErrorSuffix } from './journal.js';
+import { lastOutputLineAsErrorSuffix } from './journal.js';
 import { secretsInCommand } from './secret.js';
+import type { Wording } from './wording.js';
 
 /** The ID of each `run-agent` action for a provider command begins with this. */
 export const PROVIDER_RUN_PREFIX = 'provider ';
@@ -53,7 +54,12 @@ export function providerCommandOptions(
 }
 
 /** Interprets the result of a command. Results are marked lines, because the output also contains standard error. */
-export function parseProviderAnswer(does: ProviderCommand, outcome: AgentOutcome, output: string): ProviderAnswer {
+export function parseProviderAnswer(
+  wording: Wording,
+  does: ProviderCommand,
+  outcome: AgentOutcome,
+  output: string,
+): ProviderAnswer {
   const lines = output.split('\n').map((line) => line.trim());
   const valueOf = (name: string): string | undefined =>
     lines.findLast((line) => line.startsWith(`${name}=`))?.slice(name.length + 1);
@@ -64,7 +70,7 @@ export function parseProviderAnswer(does: ProviderCommand, outcome: AgentOutcome
     const text = `the ${does} command was rate limited${detail}`;
     return { is: 'rate-limited', retryAfterMs: seconds > 0 ? seconds * 1000 : 0, text };
   }
-  if (code !== 0) return { is: 'failed', text: `the ${does} command ${describeAgentOutcome(outcome)}${detail}` };
+  if (code !== 0) return { is: 'failed', text: `the ${does} command ${wording.agentOutcome(outcome)}${detail}` };
   if (does === 'claim') return { is: 'accepted' };
   const id = valueOf('holder');
   if (id !== undefined) return { is: 'holder', id: id.trim() };

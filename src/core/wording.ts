@@ -2,10 +2,11 @@
  * Defines how the state machine obtains sentences. It decides on data alone, but its outputs have text fields that
  * released programs and peers read. `render/wording` fills them, and nothing in the core looks at the result.
  */
-import type { AgentOutcome } from './input.js';
 import type { AlarmFacts, AlarmWords } from './alarm.js';
 import type { NodeEnvironment } from './environment.js';
 import type { Reason } from './reason.js';
+import type { CheckTarget } from '../config/cluster.js';
+import type { AgentOutcome, CheckFailure, ProgramRun } from './input.js';
 
 export interface Wording {
   alarm<Code extends keyof AlarmFacts>(what: Code, facts: AlarmFacts[Code], env: NodeEnvironment): AlarmWords;
@@ -13,4 +14,8 @@ export interface Wording {
   agentOutcome(outcome: AgentOutcome): string;
   /** States a reason as a clause, followed by its advice if it has any. */
   reason: (reason: Reason) => string;
+  runEnd(run: ProgramRun): string;
+  /** Names a check, such as `tcp 80`. */
+  check(target: CheckTarget): string;
+  checkFailure(failure: CheckFailure): string;
 }

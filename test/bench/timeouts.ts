@@ -16,7 +16,8 @@ async function serve(listener?: RequestListener): Promise<string> {
 export async function httpCheck(): Promise<number> {
   const check = { kind: 'http', url: await serve() } as const;
   const begun = performance.now();
-  assert.match((await runCheck({ kind: 'run-check', id: 1, package: 'web', check, withinMs: 100 })).text, /no answer/);
+  const { failure } = await runCheck({ kind: 'run-check', id: 1, package: 'web', check, withinMs: 100 });
+  assert.equal(failure?.code, 'timed-out');
   return performance.now() - begun;
 }
 

@@ -62,6 +62,8 @@ import { upgradeStatus } from '../../src/client/released-status.js';`,
         find: 'this.#violated = violated;',
         replace: `this.#violated = (name, text) => ${JSON.stringify(NEWER_INVARIANTS)}.includes(name) || violated(name, text);`,
       },
+      // The last release expects a text with each failed check.
+      { file: 'drivers/simulator/local-check.ts', find: "'fails', failure,", replace: "'fails', failure, text: ''," },
       // S5 and S23 compare a state machine with a twin, which must be of the same version.
       { file: 'src/simulation/invariant/inert-input.ts', find: 'new Node(', replace: 'new machine.constructor(' },
       { file: 'src/simulation/invariant/checked-shortcuts.ts', find: 'new Node(', replace: 'new machine.constructor(' },

@@ -2,14 +2,13 @@
  * Judges from the way in which a health check fails whether the service can still finish its connections (rule M9). A
  * maintenance file or a readiness endpoint fails on purpose, and does so with a prompt answer.
  */
-import type { HealthCheck, Package } from '../../config/cluster.js';
+import type { CheckTarget, HealthCheck, Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import { describeCheck } from './check-text.js';
 import type { HealthCheckState, HealthState } from './state.js';
 
 /** A failing check that is no sign of maintenance. With `isHung`, the service did not answer at all. */
 export interface UnplannedFailure {
-  check: string;
+  check: CheckTarget;
   isHung: boolean;
 }
 
@@ -38,9 +37,9 @@ export function ownUnplannedFailure(
   for (const [index, own] of (state.checks.own[pkg.name] ?? []).entries()) {
     const check = pkg.checks![index]!;
     if (own.passes !== false || (check.weight !== undefined && !countsWeighted)) continue;
-    if (isHung(check, own)) return { check: describeCheck(check.target), isHung: true };
-    const isAnswered = check.target.kind !== 'http' || own.text.startsWith('HTTP status');
-    if (!mayFailOnPurpose(check) || !isAnswered) found ??= { check: describeCheck(check.target), isHung: false };
+    if (isHung(check, own)) return { check: check.target, isHung: true };
+    const isAnswered = check.target.kind !== 'http' || own.failedWith === 'http-status';
+    if (!mayFailOnPurpose(check) || !isAnswered) found ??= { check: check.target, isHung: false };
   }
   return found;
 }

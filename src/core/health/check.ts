@@ -16,12 +16,11 @@ import {
   type PackageCheckResult,
 } from '../wire/check-report.js';
 import type { HeartbeatPart } from '../wire/part.js';
-import type { Input, Ms } from '../input.js';
+import type { CheckFailure, Input, Ms } from '../input.js';
 import { logEvent, recordDecision } from '../journal.js';
 import type { NodeEnvironment } from '../environment.js';
 import { confirmsCrash, retrySoonIfGone } from './check-crash.js';
 import { awaitPeerRecovery, beginRecovery } from './check-recovery.js';
-import { describeCheck } from './check-text.js';
 import { effectivePriority } from './priority.js';
 import {
   type HealthCheckState,
@@ -60,7 +59,6 @@ export function initialChecksState({ cluster, self }: NodeEnvironment, now: Ms):
     begunWith: 0,
     succeededWith: 0,
     failure: 0,
-    text: '',
   });
   return {
     own: Object.fromEntries(mine.map(({ name, checks }) => [name, checks.map(fresh)])),
@@ -124,7 +122,7 @@ export function handleCheckResult(context: HealthContext, answer: Answered): voi
   if (answer.result !== 'unknown') {
     const check = findPackage(env.cluster, name)!.checks![index]!;
     if (answer.result === 'passes') recordPass(context, name, check, checkState, answer.id);
-    else checkState.text = answer.text;
+    else if (answer.failure) checkState.failedWith = answer.failure.code;
     countResult(context, name, check, checkState, answer);
     retrySoonIfGone(env.cluster, check, checkState, now);
   }
@@ -177,7 +175,7 @@ function countResult(
   name: string,
   check: HealthCheck,
   checkState: HealthCheckState,
-  { result, text, isGone }: Answered,
+  { result, failure, isGone }: Answered,
 ): void {
   const { state, now } = context;
   const { passes: before, startedAt = now } = checkState;
@@ -195,7 +193,7 @@ function countResult(
   if (before === null && succeeds) return;
   checkState.change = { at: now, onsetAt: checkState.streak.since };
   state.checks.changedAt = now;
-  logResultChange(context, name, check, text, before, succeeds);
+  logResultChange(context, name, check, failure, before, succeeds);
   reportAtOnce(context);
 }
 
@@ -224,11 +222,13 @@ function logResultChange(
   context: HealthContext,
   name: string,
   check: HealthCheck,
-  text: string,
+  failure: CheckFailure | undefined,
   before: boolean | null,
   passes: boolean,
 ): void {
-  const what = describeCheck(check.target);
+  const { wording } = context.env;
+  const what = wording.check(check.target);
+  const text = failure ? wording.checkFailure(failure) : '';
   const cause = passes ? 'check-passed' : 'check-failed';
   const evidence = { check: what, ...(!passes && { text }) };
   const from = before === null ? {} : { from: resultLabel(before) };

@@ -7,7 +7,7 @@ import type { MissingRoute } from '../wire/health-flags.js';
 import type { HealthInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
 import type { NodeEnvironment } from '../environment.js';
-import type { Ms } from '../input.js';
+import type { CheckFailure, Ms } from '../input.js';
 import type { NodePresence } from '../wire/poll-content.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { PackageCheckResult } from '../wire/check-report.js';
@@ -35,8 +35,8 @@ export interface HealthCheckState {
   succeededWith: number;
   /** The cluster-wide sequence number that this check's last failure was given. */
   failure: number;
-  /** The error message of the last failed attempt. */
-  text: string;
+  /** How the last failed attempt failed. */
+  failedWith?: CheckFailure['code'];
   /** The start time of the newest attempt. */
   startedAt?: Ms;
   /** How long the last passed and the last failed attempt took. */

@@ -5,7 +5,7 @@
 import { backOffDelayMs } from '../back-off.js';
 import type { Action } from '../action.js';
 import type { FenceAgent } from '../../config/cluster.js';
-import { logEvent, lastOutputLineAsErrorSuffix, describeAgentOutcome, recordDecision } from '../journal.js';
+import { logEvent, lastOutputLineAsErrorSuffix, recordDecision } from '../journal.js';
 import type { AgentOutcome, Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
 import { holdsExclusiveStorage, storageFenceAgentNames } from './exclusive.js';
@@ -138,7 +138,7 @@ export function handleFenceAgentResult(
   fence.run = null;
   fence.changedAt = now;
   if (!isDone)
-    fence.text = `${fenceAgentName(agent)} ${describeAgentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`;
+    fence.text = `${fenceAgentName(agent)} ${env.wording.agentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`;
   const effect = fence.does === 'fence' ? fenceAgentEffectOnAddresses(agent) : 'node';
   const hasFenced = isDone && fence.does === 'fence';
   const cut = storageFencingMethod(agent);

@@ -106,6 +106,6 @@ export function localServiceFacts(
     isGateBlocked:
       addresses.length > 0 && 'gate refused' in state.alarms && gateStatus({ env, state }, now) === 'closed',
     cannotAnswer: addresses.some(({ address }) => `unanswerable ${address.address}` in state.alarms),
-    programs: programState && programStatuses(env.cluster, pkg, programState, now),
+    programs: programState && programStatuses(env, pkg, programState, now),
   };
 }

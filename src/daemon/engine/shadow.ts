@@ -70,7 +70,7 @@ export function suppressActionsInShadowMode(
         return refuse({ kind: 'gate-written', id: action.id, outcome, tookMs: 0 });
       }
       case 'run-check':
-        return refuse({ kind: 'check-answered', id: action.id, result: 'unknown', text: '' });
+        return refuse({ kind: 'check-answered', id: action.id, result: 'unknown' });
       case 'run-agent': {
         const outcome = { how: 'refused', text: 'shadow: nothing is run' } as const;
         refuse({ kind: 'agent-exited', id: action.id, outcome, output: '', tookMs: 0 });

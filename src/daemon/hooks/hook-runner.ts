@@ -4,10 +4,11 @@ import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import type { Hook, HookState } from '../../config/model/hook.js';
 import { secretArguments } from '../../config/redaction/secrets.js';
 import type { Ms } from '../../core/input.js';
-import { describeAgentOutcome, lastOutputLineAsErrorSuffix } from '../../core/journal.js';
+import { lastOutputLineAsErrorSuffix } from '../../core/journal.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { HookTransition } from './hook-observer.js';
 import type { HookRecord, HookRecords } from './hook-records.js';
+import { describeAgentOutcome } from '../../render/wording/checks.js';
 
 /** The number of transitions that may wait behind a slow hook. Beyond it, the oldest is skipped. */
 export const WAITING_MAX = 16;

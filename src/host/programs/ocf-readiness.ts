@@ -4,7 +4,7 @@ import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import type { Package, PackageProgram } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import { unknownNameMessage } from '../../config/problem.js';
-import { lastOutputLineAsErrorSuffix, describeAgentOutcome } from '../../core/journal.js';
+import { lastOutputLineAsErrorSuffix } from '../../core/journal.js';
 import { ocfEnvironment } from '../../core/placement/ocf.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { secretValues } from '../../core/secret.js';
@@ -12,6 +12,7 @@ import { readFileOrNull } from '../host-files.js';
 import { checkOcfAgentCompatibility } from './ocf-compatibility.js';
 import type { ProgramFinding } from './program-finding.js';
 import { shellWord } from '../../config/shell-quote.js';
+import { describeAgentOutcome } from '../../render/wording/checks.js';
 
 const FORMS: Readonly<Record<string, { pattern: RegExp; what: string }>> = {
   integer: { pattern: /^-?\d+$/, what: 'a whole number' },

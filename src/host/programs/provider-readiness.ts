@@ -9,6 +9,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import type { ProviderAddress } from '../../config/model/provider-address.js';
 import { parseProviderAnswer, providerCommandOptions } from '../../core/provider-command.js';
 import type { ProgramFinding } from './program-finding.js';
+import { ENGLISH } from '../../render/wording/english.js';
 
 const FIX = 'see docs/configuring/cloud-providers.md';
 
@@ -61,7 +62,7 @@ export async function askProviders(cluster: Cluster, node: string): Promise<Prog
       const { outcome, output } = await runConfiguredCommand(resolveShippedCommand(options.command), options);
       const subject = `the provider of ${entry.label} (package ${pkg.name})`;
       if (entry.provider !== undefined) found.push(...findingsOfCheck(subject, output));
-      const answer = parseProviderAnswer('holder', outcome, output);
+      const answer = parseProviderAnswer(ENGLISH, 'holder', outcome, output);
       if (!('text' in answer)) continue;
       failing.add(program);
       const text = `${subject} cannot be asked: ${answer.text}`;

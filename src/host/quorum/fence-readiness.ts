@@ -3,7 +3,7 @@
  * configured to do.
  */
 import { readMetadata, type AgentMetadata } from '../../../drivers/agent/metadata.js';
-import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
+import { refusalOfProgram, type Refusal } from '../../../drivers/agent/trust.js';
 import type { Cluster, FenceAgent } from '../../config/cluster.js';
 import type { FenceAgentMetadata } from '../../core/input.js';
 import {
@@ -56,10 +56,10 @@ export async function checkFenceAgents(cluster: Cluster): Promise<FenceAgentChec
   };
   const all = await Promise.all(
     cluster.fenceAgents.map(async (agent) => {
-      const reason = whyProgramIsUnsafeToRun(fenceAgentPath(agent));
-      if (reason !== null)
+      const refusal = refusalOfProgram(fenceAgentPath(agent));
+      if (refusal !== null)
         return {
-          findings: [unusableAgentFinding(agent, reason)],
+          findings: [unusableAgentFinding(agent, refusal)],
           setup: describeSetup(agent, null, null),
           traits: null,
         };
@@ -82,14 +82,13 @@ export async function checkFenceAgents(cluster: Cluster): Promise<FenceAgentChec
   };
 }
 
-function unusableAgentFinding(agent: FenceAgent, reason: string): FenceFinding {
-  const isMissing = reason.includes('ENOENT');
+function unusableAgentFinding(agent: FenceAgent, { text, isMissing }: Refusal): FenceFinding {
   const fix = isMissing
     ? 'agent' in agent.run
       ? 'run: apt-get install fence-agents'
       : 'install the command at that path'
     : 'make the file and all its parent directories owned by root and writable only by root';
-  return fenceFinding(agent, 'missing', 'error', reason, fix);
+  return fenceFinding(agent, 'missing', 'error', text, fix);
 }
 
 function unreadableMetadataFinding(agent: FenceAgent, reason: string): FenceFinding {

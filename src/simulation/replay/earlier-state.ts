@@ -2,6 +2,8 @@
  * Migrates the state snapshot of a recording that begins mid-run and was written by an earlier version. Fields that
  * were added since get their initial values, and fields whose form has changed are converted.
  */
+import { parseKeeperRefusal } from '../../../drivers/agent/user.js';
+import type { CheckFailure, Input, ProgramRun } from '../../core/input.js';
 import { newSession } from '../../core/health/session.js';
 import { initialMembershipPeer } from '../../core/membership/heartbeat-header.js';
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
@@ -21,6 +23,9 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
   if (state.membership.election.role === 'coordinator')
     fillMissing(state.membership.election, { prepared: [], given: [], withheld: [] });
+  for (const check of Object.values(state.health.checks.own).flat())
+    if ('text' in check) check.failedWith ??= failureOfText(String(check.text)).code;
+  for (const { runs } of Object.values(state.takeover.programs)) runs.forEach(migrateRun);
   upgradeAlarms(state, options);
   return state;
 }
@@ -43,6 +48,23 @@ function upgradeAlarms(state: NodeState, { cluster, node }: NodeOptions): void {
     state.change,
   ])
     for (const key in alarms) alarms[key] = upgradeAlarm(alarms[key]!, names);
+}
+
+/** Migrates `input` in place. Versions up to 0.4.0 recorded only a text for a failed check and for a refused program. */
+export function migrateRecordedInput(input: Input): void {
+  if (input.kind === 'check-answered' && 'text' in input && input.text)
+    input.failure = failureOfText(input.text as string);
+  if (input.kind === 'program-changed') migrateRun(input.run);
+  if (input.kind === 'started') input.runs?.forEach(migrateRun);
+}
+
+function failureOfText(detail: string): CheckFailure {
+  const status = /^HTTP status (\d+)$/.exec(detail)?.[1];
+  return status === undefined ? { code: 'error', detail } : { code: 'http-status', status: Number(status) };
+}
+
+function migrateRun(run: ProgramRun): void {
+  if (run.outcome?.how === 'refused') run.outcome = parseKeeperRefusal(run.outcome.text);
 }
 
 /**

@@ -49,7 +49,7 @@ class Host {
 
   answer(id: number, result: 'passes' | 'fails' | 'unknown', more = {}): void {
     this.now += 1;
-    handleCheckResult(this.#context, { kind: 'check-answered', id, result, text: 'ECONNREFUSED', ...more });
+    handleCheckResult(this.#context, { kind: 'check-answered', id, result, failure: { code: 'refused' }, ...more });
   }
 
   /** Runs one round of checks with the given result: `+` passes, `-` fails and `?` is unknown. */

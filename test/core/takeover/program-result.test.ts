@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ProgramRun } from '../../../src/core/input.js';
-import { describeRunEnd } from '../../../src/core/takeover/program/result.js';
+import { describeRunEnd } from '../../../src/render/wording/checks.js';
 
 test.each([
   ['start', 'start'],

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { HealthCheckResultInput } from '../../../drivers/agent/agent-port.js';
 import { CheckQueue } from '../../../drivers/agent/check-queue.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
+import { describeCheckFailure } from '../../../src/render/wording/checks.js';
 
 function start(checks: CheckTarget[]) {
   const results: HealthCheckResultInput[] = [];
@@ -28,9 +29,11 @@ test('each of 600 file checks gets its own result, including one that needs an e
   cases[100] = [`${folder}/link`, false, `${folder}/link is a dangling symbolic link`];
   const results = start(cases.map(([path, isThere]) => ({ kind: 'file', path, isThere })));
   await vi.waitFor(() => expect(results).toHaveLength(cases.length), 60_000);
-  expect(results.sort((a, b) => a.id - b.id).map(({ result, text }) => [result, text])).toEqual(
-    cases.map(([, , text]) => [text === '' ? 'passes' : 'fails', text]),
-  );
+  expect(
+    results
+      .sort((a, b) => a.id - b.id)
+      .map(({ result, failure }) => [result, failure ? describeCheckFailure(failure) : '']),
+  ).toEqual(cases.map(([, , text]) => [text === '' ? 'passes' : 'fails', text]));
 });
 
 test('checks that hang do not block the checks behind them', async () => {

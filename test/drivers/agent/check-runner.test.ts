@@ -8,10 +8,11 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { runCheck } from '../../../drivers/agent/check-runner.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
 import { programs, type Programs } from './inside-program.js';
+import { describeCheckFailure } from '../../../src/render/wording/checks.js';
 
 const probe = async (check: CheckTarget, withinMs = 5000) => {
-  const { result, text } = await runCheck({ kind: 'run-check', id: 1, package: 'web', check, withinMs });
-  return text === '' ? result : `${result}: ${text}`;
+  const { result, failure } = await runCheck({ kind: 'run-check', id: 1, package: 'web', check, withinMs });
+  return failure ? `${result}: ${describeCheckFailure(failure)}` : result;
 };
 
 const tcp = (port: number): CheckTarget => ({ kind: 'tcp', host: '127.0.0.1', port });

@@ -12,6 +12,7 @@ import {
 } from '../../../drivers/agent/check-runner.js';
 import { CommandLauncherClient } from '../../../drivers/agent/launcher.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
+import { describeCheckFailure } from '../../../src/render/wording/checks.js';
 
 const PATIENCE = { timeout: 20_000, interval: 20 };
 const folder = mkdtempSync(join(tmpdir(), 'baton-checks-'));
@@ -30,8 +31,8 @@ const actionOf = (check: CheckTarget): RunHealthCheckAction => ({
 });
 
 async function resultOf(check: CheckTarget): Promise<string> {
-  const { result, text } = await runCheck(actionOf(check), undefined, null);
-  return text === '' ? result : `${result}: ${text}`;
+  const { result, failure } = await runCheck(actionOf(check), undefined, null);
+  return failure ? `${result}: ${describeCheckFailure(failure)}` : result;
 }
 
 /** Runs the program under a parent that never reaps it, and returns its pid. */
@@ -88,11 +89,11 @@ test.skipIf(spawnSync('unshare', ['--net', 'ip', 'link', 'set', 'lo', 'up']).sta
     const script = `
       const { runCheck } = await import('${join(process.cwd(), 'dist/drivers/agent/check-runner.js')}');
       const check = { kind: 'tcp', host: '127.0.0.1', port: 40000 };
-      console.log((await runCheck({ id: 1, check, withinMs: 20000 })).text);`;
+      console.log((await runCheck({ id: 1, check, withinMs: 20000 })).failure?.code);`;
     const onePort = 'ip link set lo up && echo 40000 40000 > /proc/sys/net/ipv4/ip_local_port_range && exec "$@"';
     const node = [process.execPath, '--input-type=module', '-e', script];
     const { stdout } = spawnSync('unshare', ['--net', 'sh', '-c', onePort, 'sh', ...node], { encoding: 'utf8' });
-    expect(stdout).toBe('ECONNREFUSED\n');
+    expect(stdout).toBe('refused\n');
   },
 );
 
@@ -103,7 +104,7 @@ test('a health check keeps its last result for a while and then fails if the pro
     undefined,
     new CommandLauncherClient(() => Promise.reject(new Error('no bus'))),
   );
-  expect(unknown.text).toMatch(/baton-launcher is unavailable: no bus$/);
+  expect(unknown.failure).toEqual({ code: 'no-launcher', detail: 'no bus' });
   const results = new UnknownCheckResultTimeout();
   const at = (now: number, answer: HealthCheckResultInput = unknown): string =>
     results.limit(action, answer, now).result;

@@ -10,17 +10,17 @@ afterAll(() => rmSync(sysfs, { recursive: true }));
 test.each([
   ['0x1003', 'up', null],
   ['0x1003', 'unknown', null],
-  ['0x1003', 'down', 'the interface has no carrier'],
-  ['0x1003', 'lowerlayerdown', 'the interface has no carrier'],
-  ['0x1003', 'dormant', 'the interface is in the state dormant'],
-  ['0x1002', 'unknown', 'the interface is administratively down'],
-])('with the flags %s and the state %s, the reason for failure is: %s', (flags, state, expected) => {
+  ['0x1003', 'down', { code: 'no-carrier' }],
+  ['0x1003', 'lowerlayerdown', { code: 'no-carrier' }],
+  ['0x1003', 'dormant', { code: 'interface-state', detail: 'dormant' }],
+  ['0x1002', 'unknown', { code: 'interface-disabled' }],
+])('with the flags %s and the state %s, the reason for failure is %j', (flags, state, expected) => {
   mkdirSync(join(sysfs, 'eth1'), { recursive: true });
   writeFileSync(join(sysfs, 'eth1/flags'), `${flags}\n`);
   writeFileSync(join(sysfs, 'eth1/operstate'), `${state}\n`);
-  expect(whyInterfaceCheckFails('eth1', sysfs)).toBe(expected);
+  expect(whyInterfaceCheckFails('eth1', sysfs)).toEqual(expected);
 });
 
 test('the check fails for an interface that does not exist', () => {
-  expect(whyInterfaceCheckFails('no-such-nic')).toBe('the interface does not exist');
+  expect(whyInterfaceCheckFails('no-such-nic')).toEqual({ code: 'no-interface' });
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { AgentChannelInput } from '../../../drivers/agent/agent-port.js';
 import { ResultBatcher } from '../../../drivers/agent/result-batcher.js';
 
-const result = (id: number) => ({ kind: 'check-answered', id, result: 'passes', text: '' }) as const;
+const result = (id: number) => ({ kind: 'check-answered', id, result: 'passes' }) as const;
 
 function batch(intervalMs: number, inputs: AgentChannelInput[]) {
   const timers: (() => void)[] = [];

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import type { ProviderAddress } from '../../../src/config/model/provider-address.js';
 import { parseProviderAnswer, providerCommandOptions } from '../../../src/core/provider-command.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 test.skipIf(process.getuid?.() !== 0).each([
   ['echo holder=lb1-ams3', 'ams3-prod', { is: 'holder', id: 'lb1-ams3' }],
@@ -16,6 +17,6 @@ test.skipIf(process.getuid?.() !== 0).each([
   const entry: ProviderAddress = { ...common, commands: { claim: holder, holder }, ids };
   const options = providerCommandOptions(entry, 'holder', { cluster: 'shop', package: 'web', node: 'alpha' });
   const { outcome, output } = await runConfiguredCommand(holder, options);
-  expect(parseProviderAnswer('holder', outcome, output)).toMatchObject(expected);
+  expect(parseProviderAnswer(ENGLISH, 'holder', outcome, output)).toMatchObject(expected);
   expect(output.replace(ids.beta, '')).not.toContain(token);
 });

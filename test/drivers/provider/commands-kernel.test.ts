@@ -8,6 +8,7 @@ import { parseProviderAnswer, type ProviderAnswer, type ProviderCommand } from '
 import { asRoot, Namespace } from '../linux/inside.js';
 import { FakeHetznerApi, HETZNER_TOKEN, UNKNOWN_SERVER } from './hetzner-api.js';
 import { findMoto } from './moto.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 const AWS_SETTINGS = `AWS_ACCESS_KEY_ID=dummy\nAWS_SECRET_ACCESS_KEY="dummy"\nAWS_DEFAULT_REGION=eu-central-1\nAWS_EC2_METADATA_DISABLED=true\n`;
 /** An EC2 API with the interfaces eni-1 and eni-2, one secondary address, and an empty route table. */
@@ -50,7 +51,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
         BATON_ENVIRONMENT_FILE: `${folder}/${file}`,
         ...more,
       });
-      return parseProviderAnswer(does, { how: 'exited', code }, stdout + stderr);
+      return parseProviderAnswer(ENGLISH, does, { how: 'exited', code }, stdout + stderr);
     };
 
   /** Returns the problems that the action `check` prints. */

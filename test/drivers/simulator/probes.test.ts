@@ -6,7 +6,7 @@ import { performProbeAction, runOutsideCheck } from '../../../drivers/simulator/
 import { loadScenario } from '../../../src/simulation/load.js';
 
 const VIP = '192.0.2.100';
-const TIMEOUT = 'no answer within 100 ms';
+const TIMEOUT = 'timed-out';
 const WORKS = { client: true, ping: true, control: true, check: '', requested: true, accepted: true };
 const NO_CHECK = { ...WORKS, check: TIMEOUT, requested: false, accepted: false };
 const NO_PATH = { ...NO_CHECK, client: false, ping: false };
@@ -16,7 +16,7 @@ test.each([
   ['block-checks beta', 'routed-bgp-off', NO_CHECK],
   ['block-probes', 'routed-bgp-off', { ...NO_CHECK, ping: false, control: false }],
   ['block-service alpha', 'routed-bgp-off', { ...NO_CHECK, client: false, requested: true }],
-  ['service-off alpha web', 'routed-bgp-off', { ...WORKS, check: 'ECONNREFUSED', accepted: false }],
+  ['service-off alpha web', 'routed-bgp-off', { ...WORKS, check: 'refused', accepted: false }],
   ['bgp-off alpha', 'routed-bgp-off', NO_PATH],
   [`stale-route ${VIP} beta`, 'routed-bgp-off', NO_PATH],
   ['swap-provider-ids alpha beta', 'provider-late-claim', NO_PATH],
@@ -45,7 +45,11 @@ async function probeOnce(lab: SimulatorLab): Promise<typeof WORKS> {
   });
   const action = { kind: 'run-check', package: 'web', check: { kind: 'tcp', host: VIP, port: 80 } } as const;
   const pkg = lab.clusterOf('beta').packages[0]!;
-  runOutsideCheck(beta, { ...action, ...endpoint, pkg, withinMs: 100 }, ({ text }) => (seen.check = text));
+  runOutsideCheck(
+    beta,
+    { ...action, ...endpoint, pkg, withinMs: 100 },
+    ({ failure }) => (seen.check = failure?.code ?? ''),
+  );
   await lab.runUntil(lab.now() + 200);
   return seen;
 }

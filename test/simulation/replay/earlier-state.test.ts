@@ -10,6 +10,10 @@ import { afterAll, expect, it } from 'vitest';
 import { eventsFromActions, RecordingPlayer } from '../../../src/simulation/replay/player.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import { openRecording, readRecordedInputs } from '../../../src/simulation/replay/recording-file.js';
+import type { Input, ProgramRun } from '../../../src/core/input.js';
+import { interpretProgramProbe } from '../../../src/core/takeover/program/result.js';
+import { describeCheckFailure } from '../../../src/render/wording/checks.js';
+import { migrateRecordedInput } from '../../../src/simulation/replay/earlier-state.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-earlier-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -74,4 +78,22 @@ it('fields of a recorded snapshot that have been renamed keep their values under
   expect(JSON.stringify(state)).not.toMatch(
     /"(?:post|ailments|wish|wishes|inquests|mending|errands|equipment|lastMandate|isDark)":/,
   );
+});
+
+it.each([
+  ['HTTP status 503', { code: 'http-status', status: 503 }],
+  ['no answer within 1000 ms', { code: 'error', detail: 'no answer within 1000 ms' }],
+])('the recorded check result "%s" of an earlier version gets a code and keeps its words', (text, failure) => {
+  const input = { kind: 'check-answered', id: 1, result: 'fails', text } as Input & { kind: 'check-answered' };
+  migrateRecordedInput(input);
+  expect([input.failure, describeCheckFailure(input.failure!)]).toEqual([failure, text]);
+});
+
+it.each([
+  ['/srv/monitor cannot be accessed: ENOENT', 'unwell'],
+  ['/srv is world-writable', 'unknown'],
+])('a probe that an earlier version refused with "%s" has the result %s', (text, result) => {
+  const run = { kind: 'exec', does: 'look', outcome: { how: 'refused', text } } as ProgramRun;
+  migrateRecordedInput({ kind: 'program-changed', run });
+  expect(interpretProgramProbe(run)).toBe(result);
 });

@@ -6,7 +6,6 @@
  * runs only between the stop of the program and the release, when no other command of the package runs, and never on a standby.
  */
 import type { Ms, ProgramRun } from '../../input.js';
-import { describeAgentOutcome } from '../../journal.js';
 import type { TakeoverContext } from '../context.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
 import { findProgramOfRun, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
@@ -84,7 +83,7 @@ export function handleFinishedDeviceFreeChecks(context: TakeoverContext, program
     if (start === undefined || outcome === null || !run.id.startsWith(context.env.incarnation)) continue;
     const code = outcome.how === 'exited' ? outcome.code : null;
     const finding = code === FREE ? 'gone' : code === BUSY ? 'there' : 'unknown';
-    const failure = `baton cannot tell whether ${device.path} is still in use, because the check ${describeAgentOutcome(outcome)}${lastLine ? `: ${lastLine}` : ''}`;
+    const failure = `baton cannot tell whether ${device.path} is still in use, because the check ${context.env.wording.agentOutcome(outcome)}${lastLine ? `: ${lastLine}` : ''}`;
     const text =
       finding === 'there' ? `${run.name} has stopped, but ${lastLine ?? `${device.path} is still in use`}` : failure;
     start.deviceCheck = { sight: finding, text, at: context.now };

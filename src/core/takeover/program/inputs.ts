@@ -9,7 +9,6 @@ import type { TakeoverContext } from '../context.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
 import { markProgramsToProbeAtStartup } from './stop-verification.js';
 import { findLeftoverProgram } from './leftovers.js';
-import { describeRunEnd } from './result.js';
 import {
   hasProgramFailedOrExited,
   isProgramStopping,
@@ -59,7 +58,7 @@ function handleRunChanged(context: TakeoverContext, reported: TrackedProgramRun)
   const wasUnderWay = isRunInProgress(run);
   Object.assign(run, reported, run.exclusive && { exclusive: run.exclusive });
   if (run.does !== 'start' || !wasUnderWay || isRunInProgress(run)) return;
-  if (hasProgramFailedOrExited(run)) logProgramState(context, run, 'failed', 'failed', describeRunEnd(run));
+  if (hasProgramFailedOrExited(run)) logProgramState(context, run, 'failed', 'failed', context.env.wording.runEnd(run));
   else logProgramState(context, run, 'running', 'done');
 }
 
@@ -87,9 +86,9 @@ function clearPackage(
   context: TakeoverContext,
   { package: name, force, dryRun }: Request<'package-clear'>,
 ): OperatorAnswer {
-  const { cluster, self } = context.env;
+  const { self } = context.env;
   const programState = context.state.programs[name]!;
-  const leftover = findLeftoverProgram(cluster, name, programState);
+  const leftover = findLeftoverProgram(context.env, name, programState);
   if (leftover === null)
     return {
       ok: false,

@@ -3,9 +3,10 @@
  * verified (rules X4, X5).
  */
 import type { Cluster } from '../../../config/cluster.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { OCF_EXIT_CODE } from '../../placement/ocf.js';
 import { awaitsDeviceRelease } from './device.js';
-import { describeRunEnd, commandResult } from './result.js';
+import { commandResult } from './result.js';
 import {
   hasStopCompleted,
   findProgramOfRun,
@@ -56,7 +57,7 @@ export function mayForceStop(cluster: Cluster, start: TrackedProgramRun): boolea
  * nothing is left, or if baton is still working on it.
  */
 export function findLeftoverProgram(
-  cluster: Cluster,
+  { cluster, wording }: NodeEnvironment,
   name: string,
   programState: PackageProgramState,
 ): LeftoverProgram | null {
@@ -85,7 +86,7 @@ export function findLeftoverProgram(
     lastProbe?.sight === 'there'
       ? `${top.name} is still active`
       : (lastProbe?.text ?? `${top.name} has no monitor command to confirm that it has stopped`);
-  return { program: top.program, text: halt === undefined ? description : `${describeRunEnd(halt)}; ${description}` };
+  return { program: top.program, text: halt === undefined ? description : `${wording.runEnd(halt)}; ${description}` };
 }
 
 export function mayBeRunningExclusiveProgram({ runs, unseen }: PackageProgramState): boolean {

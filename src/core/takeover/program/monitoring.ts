@@ -7,7 +7,7 @@ import type { Ms } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { runProgramCommand } from './commands.js';
-import { describeRunEnd, monitorResult } from './result.js';
+import { monitorResult } from './result.js';
 import { isRunInProgress, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
 import { packageLabelByName } from '../../placement/wording.js';
@@ -68,7 +68,7 @@ function nextCheckLevel({ now }: TakeoverContext, start: TrackedProgramRun, { oc
  * that has just ended, if there is one.
  */
 export function detectProgramFailure(
-  { now }: TakeoverContext,
+  { env, now }: TakeoverContext,
   start: TrackedProgramRun,
   monitor: TrackedProgramRun | undefined,
 ): string | null {
@@ -78,8 +78,8 @@ export function detectProgramFailure(
   if (!monitor?.isGone || monitor.endedBy === 'order') return null;
   const finding = monitorResult(monitor);
   start.silences = finding === 'silent' ? (start.silences ?? 0) + 1 : 0;
-  setDegradedReason(start, 'monitor', finding === 'degraded' ? describeRunEnd(monitor) : null);
-  return finding === 'ill' || start.silences >= MONITOR_TIMEOUTS_UNTIL_FAILED ? describeRunEnd(monitor) : null;
+  setDegradedReason(start, 'monitor', finding === 'degraded' ? env.wording.runEnd(monitor) : null);
+  return finding === 'ill' || start.silences >= MONITOR_TIMEOUTS_UNTIL_FAILED ? env.wording.runEnd(monitor) : null;
 }
 
 /**

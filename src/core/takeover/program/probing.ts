@@ -9,7 +9,7 @@ import type { Ms } from '../../input.js';
 import { exclusivePackages } from '../../membership/exclusive.js';
 import type { TakeoverContext } from '../context.js';
 import { terminateRun, discardProgramRunRecord, probeStandbyProgram } from './commands.js';
-import { describeRunEnd, interpretProgramProbe } from './result.js';
+import { interpretProgramProbe } from './result.js';
 import { runsOfRemovedPrograms, startRunsOfMovingPrograms, findProgramOfRun, programsOfPackage } from './stack.js';
 import type { PackageProgramState } from './state.js';
 import { isProgramStartedOnThisNode, recordStrayProgram } from './strays.js';
@@ -80,7 +80,7 @@ export function handleFinishedStandbyProbes(
     )
       continue;
     programState.unseen.push(id);
-    programState.looks[id] = { sight: finding, text: describeRunEnd(probe), at: context.now };
+    programState.looks[id] = { sight: finding, text: context.env.wording.runEnd(probe), at: context.now };
     recordStrayProgram(context, programState, id);
   }
 }

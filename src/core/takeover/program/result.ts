@@ -1,7 +1,6 @@
 /** Interprets how a program's command ended (see the table in docs/configuring/services.md). */
 import type { ProgramRun } from '../../input.js';
-import { lastOutputLineAsErrorSuffix, describeAgentOutcome } from '../../journal.js';
-import { OCF_EXIT_CODE, OCF_DEGRADED_CODES, OCF_EXIT_CODE_TEXTS } from '../../placement/ocf.js';
+import { OCF_EXIT_CODE, OCF_DEGRADED_CODES } from '../../placement/ocf.js';
 import type { ProgramProbeResult } from './state.js';
 
 /** The exit codes with which LSB init scripts and OCF agents report "not running". */
@@ -45,7 +44,7 @@ export function monitorResult({ kind, outcome }: ProgramRun): 'well' | 'degraded
  */
 export function interpretProgramProbe(run: ProgramRun): ProgramProbeResult {
   const { kind, outcome, lastLine: output = '' } = run;
-  if (outcome?.how === 'refused' && outcome.text.endsWith('ENOENT')) return 'unwell';
+  if (outcome?.how === 'refused' && outcome.isMissing) return 'unwell';
   if (outcome?.how !== 'exited') return 'unknown';
   if (monitorResult(run) !== 'ill') return 'there';
   const { code } = outcome;
@@ -54,13 +53,4 @@ export function interpretProgramProbe(run: ProgramRun): ProgramProbeResult {
   if (kind !== 'ocf') return NOT_RUNNING.includes(code) ? 'gone' : code < FIRST_SHELL_EXIT_CODE ? 'unwell' : 'unknown';
   if (code === OCF_EXIT_CODE.notRunning) return 'gone';
   return code === OCF_EXIT_CODE.notInstalled || code === OCF_EXIT_CODE.wrongArguments ? 'unwell' : 'unknown';
-}
-
-/** Describes how a run ended, such as `the start command of nginx exited with code 2: no such file`. */
-export function describeRunEnd({ name, kind, does, outcome, endedBy, lastLine: output = '' }: ProgramRun): string {
-  if (endedBy === 'loss') return `${name} was terminated because the keeper process died`;
-  const command = does === 'look' ? 'monitor' : does === 'halt' ? 'stop' : does;
-  const what = kind === 'service' ? name : `the ${command} command of ${name}`;
-  const meaning = kind === 'ocf' && outcome?.how === 'exited' ? OCF_EXIT_CODE_TEXTS[outcome.code] : undefined;
-  return `${what} ${outcome === null ? 'runs' : describeAgentOutcome(outcome)}${meaning ? ` (${meaning})` : ''}${lastOutputLineAsErrorSuffix(output)}`;
 }

@@ -13,7 +13,7 @@ import { discardProgramRunRecord, logProgramState } from './commands.js';
 import { programStopDeferredUntil } from './lifecycle.js';
 import { markProgramsOfMovedAwayPackage, handleFinishedStopProbes } from './stop-verification.js';
 import { isConfirmedStopped } from './leftovers.js';
-import { describeRunEnd, commandResult } from './result.js';
+import { commandResult } from './result.js';
 import {
   hasStartedSuccessfully,
   hasProgramFailedOrExited,
@@ -54,7 +54,9 @@ function reviewProgram(context: TakeoverContext, programState: PackageProgramSta
   // Do not evaluate a program's failure while this node may not serve the package, unless the program also runs on
   // standby nodes. It is evaluated once the node may serve again, if the program is still there.
   if (!isHere && !isKeptWarm(context, start)) return;
-  const text = hasProgramFailedOrExited(start) ? describeRunEnd(start) : detectProgramFailure(context, start, monitor);
+  const text = hasProgramFailedOrExited(start)
+    ? context.env.wording.runEnd(start)
+    : detectProgramFailure(context, start, monitor);
   if (text === null) return;
   start.hasFailed = true;
   if (!isHere) retryWarmProgram(context, programState, start, text);
@@ -185,7 +187,7 @@ export function forgetStoppedPrograms(context: TakeoverContext): void {
 function reviewHalt(context: TakeoverContext, programState: PackageProgramState, start: TrackedProgramRun): void {
   const halt = findRunForProgram(programState, start, 'halt');
   if (halt === undefined || commandResult(halt) === 'done') return logProgramState(context, start, 'halted', 'done');
-  const text = describeRunEnd(halt);
+  const text = context.env.wording.runEnd(halt);
   logProgramState(context, start, 'halted', 'failed', text);
   if (start.isBegun && !halt.isBegun)
     raiseTakeoverAlarm(

@@ -99,16 +99,15 @@ export function mayPackageHaveProgramsRunning(context: TakeoverContext, name: st
 }
 
 /** Returns whether the package has programs that are given time for an orderly stop. */
-export function hasProgramsToStopInOrder({ env: { cluster }, state }: TakeoverContext, name: string): boolean {
+export function hasProgramsToStopInOrder({ env, state }: TakeoverContext, name: string): boolean {
   const programState = state.programs[name];
-  if (programState === undefined || findLeftoverProgram(cluster, name, programState) !== null) return false;
-  return startRunsOfMovingPrograms(cluster, programState).some(({ isDoomed }) => !isDoomed);
+  if (programState === undefined || findLeftoverProgram(env, name, programState) !== null) return false;
+  return startRunsOfMovingPrograms(env.cluster, programState).some(({ isDoomed }) => !isDoomed);
 }
 
 /** Returns whether a stopping daemon has nothing left to do for its programs. */
 export function areProgramsReadyForDaemonExit({ env, state }: TakeoverContext): boolean {
   return Object.entries(state.programs).every(
-    ([name, programState]) =>
-      programState.runs.length === 0 || findLeftoverProgram(env.cluster, name, programState) !== null,
+    ([name, programState]) => programState.runs.length === 0 || findLeftoverProgram(env, name, programState) !== null,
   );
 }

@@ -1,5 +1,5 @@
 /** Builds the status of this node's programs for `baton status` and `baton why`. */
-import type { Cluster, Package } from '../../../config/cluster.js';
+import type { Package } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
@@ -11,25 +11,25 @@ import { degradedReason } from './monitoring.js';
 
 /** Returns the status of each package's programs, in start order. */
 export function buildProgramStatuses(
-  { cluster }: NodeEnvironment,
+  env: NodeEnvironment,
   programStates: ProgramStatesByPackage,
   now: Ms,
 ): Record<string, ProgramStatus[]> {
   return Object.fromEntries(
-    packagesWithPrograms(cluster).map((pkg) => [
+    packagesWithPrograms(env.cluster).map((pkg) => [
       pkg.name,
-      programStatuses(cluster, pkg, programStates[pkg.name]!, now),
+      programStatuses(env, pkg, programStates[pkg.name]!, now),
     ]),
   );
 }
 
 export function programStatuses(
-  cluster: Cluster,
+  env: NodeEnvironment,
   pkg: Package,
   programState: PackageProgramState,
   now: Ms,
 ): ProgramStatus[] {
-  const leftover = findLeftoverProgram(cluster, pkg.name, programState);
+  const leftover = findLeftoverProgram(env, pkg.name, programState);
   return programsInStartOrder(pkg).map(({ id, name, kind, commands, restartWindowMs }) => {
     const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
     const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;

@@ -23,7 +23,7 @@ import {
 } from './commands.js';
 import { awaitsDeviceRelease, checkDeviceIsFree, handleFinishedDeviceFreeChecks } from './device.js';
 import { isLeftOverAfterStop, isProgramGone, mayForceStop, findLeftoverProgram } from './leftovers.js';
-import { describeRunEnd, interpretProgramProbe } from './result.js';
+import { interpretProgramProbe } from './result.js';
 import {
   runsOfRemovedPrograms,
   isRunInProgress,
@@ -70,7 +70,7 @@ export function handleFinishedStopProbes(context: TakeoverContext, programState:
     discardProgramRunRecord(context, programState, run);
     if (run.endedBy !== undefined || !run.id.startsWith(context.env.incarnation)) continue;
     const finding = interpretProgramProbe(run);
-    programState.looks[run.program] = { sight: finding, text: describeRunEnd(run), at: context.now };
+    programState.looks[run.program] = { sight: finding, text: context.env.wording.runEnd(run), at: context.now };
     if (finding === 'gone' || finding === 'unwell')
       programState.unseen = programState.unseen.filter((id) => id !== run.program);
   }
@@ -159,7 +159,7 @@ export function reportProgramsNotStopped(
   programState: PackageProgramState,
 ): void {
   const { env, servingPermission } = context;
-  const leftover = findLeftoverProgram(env.cluster, name, programState);
+  const leftover = findLeftoverProgram(env, name, programState);
   const job = env.jobs[name];
   if (leftover === null) {
     if (job?.isUnclean) delete job.isUnclean;

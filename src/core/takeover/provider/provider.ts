@@ -90,7 +90,12 @@ function handleCommandExited(context: ProviderContext, input: Input & { kind: 'a
   claim.run = null;
   // The driver could not start the command before the lease that it was given ran out. The command is still due.
   if (input.outcome.how === 'ended') return;
-  handleProviderAnswer(context, target, claim, parseProviderAnswer(claim.command, input.outcome, input.output));
+  handleProviderAnswer(
+    context,
+    target,
+    claim,
+    parseProviderAnswer(context.env.wording, claim.command, input.outcome, input.output),
+  );
 }
 
 /** A node that was paused or cut off may deliver an old claim to the provider when it returns. */

@@ -74,7 +74,7 @@ function handleResult(
   test.run = null;
   if (outcome.how === 'ended') return;
   test.turn++;
-  const answer = parseProviderAnswer('holder', outcome, output);
+  const answer = parseProviderAnswer(context.env.wording, 'holder', outcome, output);
   if (answer.is !== 'failed' && answer.is !== 'rate-limited') {
     test.failures = 0;
     test.dueAt = now + target.entry.verifyEveryMs;

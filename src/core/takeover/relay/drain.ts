@@ -1,6 +1,6 @@
 /** Counts and resets the connections of a drain through the driver, runs the `onDrain` command and reports progress. */
 import type { Input, Ms } from '../../input.js';
-import { describeAgentOutcome, lastOutputLineAsErrorSuffix } from '../../journal.js';
+import { lastOutputLineAsErrorSuffix } from '../../journal.js';
 import { findPackage } from '../../lookup.js';
 import { compareVersions, type ClusterState } from '../../membership/cluster-state.js';
 import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../relay.js';
@@ -88,7 +88,7 @@ export function handleDrainHookExited(
   { id, outcome, output }: Input & { kind: 'agent-exited' },
 ): void {
   if (!id.startsWith(DRAIN_HOOK_PREFIX) || (outcome.how === 'exited' && outcome.code === 0)) return;
-  const text = `the onDrain command ${describeAgentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`;
+  const text = `the onDrain command ${context.env.wording.agentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`;
   const name = packageOfRelayId(id.slice(DRAIN_HOOK_PREFIX.length));
   logEvent(context, { event: 'relay', package: name, cause: 'failed', evidence: { text } });
 }

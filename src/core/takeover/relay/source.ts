@@ -135,15 +135,15 @@ function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: Ou
  * service may close its listener in order to finish, and one that dies takes its sockets with it.
  */
 function whyDrainHarmsClients(
-  { servingPermission }: TakeoverContext,
+  { env, servingPermission }: TakeoverContext,
   name: string,
   relay: OutgoingRelay,
 ): string | null {
   if (relay.harm !== undefined) return relay.harm;
   const isMovedByCheck = placementReasons(servingPermission.document!, name).at(-1)?.cause === 'check-failed';
   const failure = servingPermission.unplannedFailure?.(name, isMovedByCheck);
-  if (failure?.isHung) return `the health check ${failure.check} gets no answer`;
-  return failure && isBeforeSwitch(relay) ? `the health check ${failure.check} fails` : null;
+  if (failure?.isHung) return `the health check ${env.wording.check(failure.check)} gets no answer`;
+  return failure && isBeforeSwitch(relay) ? `the health check ${env.wording.check(failure.check)} fails` : null;
 }
 
 /**

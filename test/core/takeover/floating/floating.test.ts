@@ -25,7 +25,7 @@ describe('taking over floating addresses', () => {
     bench.pass(2000);
     expect(bench.job().state).toBe('halted');
     bench.servingPermission.passesRequiredChecks = () => true;
-    bench.handleInput({ kind: 'check-answered', id: 1, result: 'passes', text: '' });
+    bench.handleInput({ kind: 'check-answered', id: 1, result: 'passes' });
     expect(bench.job().state).toBe('running');
   });
 

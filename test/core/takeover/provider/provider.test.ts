@@ -10,6 +10,7 @@ import { initialProviderState } from '../../../../src/core/takeover/provider/sta
 import { initialTakeoverState } from '../../../../src/core/takeover/state.js';
 import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
 import { twoNodeConfigWith } from '../../../config/two-nodes.js';
+import { ENGLISH } from '../../../../src/render/wording/english.js';
 
 type Run = Action & { kind: 'run-agent' };
 
@@ -190,7 +191,7 @@ test.each<[AgentOutcome, string, object]>([
   [exited(75), 'retry-after=1.5', { is: 'rate-limited', retryAfterMs: 1500 }],
   [exited(75), 'retry-after=soon', { is: 'rate-limited', retryAfterMs: 0 }],
 ])('the outcome %j with the output %j means %j', (outcome, output, answer) => {
-  expect(parseProviderAnswer('holder', outcome, output)).toMatchObject(answer);
+  expect(parseProviderAnswer(ENGLISH, 'holder', outcome, output)).toMatchObject(answer);
 });
 
 test('a standby asks once per minute for any number of addresses, and a claim does not wait for that', () => {

@@ -1,0 +1,58 @@
+/** Describes checks, their failures and the ends of commands. */
+import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
+import { lastOutputLineAsErrorSuffix } from '../../core/journal.js';
+import { OCF_EXIT_CODE_TEXTS } from '../../core/placement/ocf.js';
+
+const FAILURES: { [Code in CheckFailure['code']]: string | ((failure: CheckFailure & { code: Code }) => string) } = {
+  refused: 'ECONNREFUSED',
+  'timed-out': ({ withinMs }) => `no answer within ${withinMs} ms`,
+  'http-status': ({ status }) => `HTTP status ${status}`,
+  'not-http': 'the response is not HTTP',
+  'header-too-long': 'the response header is too long',
+  'no-process': 'no such process',
+  'process-stopped': ({ pid }) => `process ${pid} is stopped`,
+  'process-zombie': ({ pid }) => `process ${pid} is a zombie`,
+  'file-exists': 'the file exists',
+  'no-file': 'the file does not exist',
+  'file-system-hangs': 'the file system is not responding (an earlier check still hangs)',
+  'no-interface': 'the interface does not exist',
+  'interface-disabled': 'the interface is administratively down',
+  'no-carrier': 'the interface has no carrier',
+  'interface-state': ({ detail }) => `the interface is in the state ${detail}`,
+  'exit-code': ({ exitCode }) => `exit code ${exitCode}`,
+  killed: ({ signal }) => `killed by ${signal}`,
+  'command-timed-out': ({ withinMs }) => `timed out after ${withinMs} ms`,
+  'no-launcher': ({ detail }) => `the check did not run, because baton-launcher is unavailable: ${detail}`,
+  error: ({ detail }) => detail,
+};
+
+export function describeCheckFailure(failure: CheckFailure): string {
+  const words = FAILURES[failure.code] as string | ((failure: CheckFailure) => string);
+  const output = 'lastLine' in failure && failure.lastLine ? `: ${failure.lastLine}` : '';
+  return `${typeof words === 'string' ? words : words(failure)}${output}`;
+}
+
+/** Describes how a command ended, as a phrase that follows the command's name. */
+export function describeAgentOutcome(outcome: AgentOutcome): string {
+  switch (outcome.how) {
+    case 'exited':
+      return `exited with code ${outcome.code}`;
+    case 'killed':
+      return `was killed (${outcome.signal})`;
+    case 'timed-out':
+      return 'timed out';
+    case 'ended':
+      return 'was terminated';
+    case 'refused':
+      return `could not be run: ${outcome.text}`;
+  }
+}
+
+/** Describes how a run ended, such as `the start command of nginx exited with code 2: no such file`. */
+export function describeRunEnd({ name, kind, does, outcome, endedBy, lastLine: output = '' }: ProgramRun): string {
+  if (endedBy === 'loss') return `${name} was terminated because the keeper process died`;
+  const command = does === 'look' ? 'monitor' : does === 'halt' ? 'stop' : does;
+  const what = kind === 'service' ? name : `the ${command} command of ${name}`;
+  const meaning = kind === 'ocf' && outcome?.how === 'exited' ? OCF_EXIT_CODE_TEXTS[outcome.code] : undefined;
+  return `${what} ${outcome === null ? 'runs' : describeAgentOutcome(outcome)}${meaning ? ` (${meaning})` : ''}${lastOutputLineAsErrorSuffix(output)}`;
+}
