@@ -51,7 +51,9 @@ async function printStatus(args: readonly string[]): Promise<boolean> {
       lines =
         values.json === true
           ? toTerminalSafeJson(buildStatusDocument(daemon, Date.now()), 2).split('\n')
-          : statusText(daemon, colorizerFor(process.stdout), process.stdout.columns).map(repeatPathFlags(args));
+          : statusText(daemon, colorizerFor(process.stdout), { width: process.stdout.columns }).map(
+              repeatPathFlags(args),
+            );
     } finally {
       control.close();
     }

@@ -60,11 +60,11 @@ const withoutQuorum: NodeStatus = {
   ],
 };
 
-function shown(status: NodeStatus): string {
+function shown(status: NodeStatus, isVerbose = false): string {
   const lateness = { p99Ms: 0, maxMs: 0 };
-  return statusText({ version: '1', pid: 1, uptimeMs: 0, lateness, shadow: false, inputs: 0, status }, noColors).join(
-    '\n',
-  );
+  return statusText({ version: '1', pid: 1, uptimeMs: 0, lateness, shadow: false, inputs: 0, status }, noColors, {
+    isVerbose,
+  }).join('\n');
 }
 
 test('`baton why arbiter` shows the state of the arbiter and its alarm', () => {
@@ -94,8 +94,9 @@ test('after a forced quorum, status says that the package depends on a standby t
 
 test('after a power loss, status does not suggest that the node has lost its cluster state', () => {
   const restarted = { ...withoutQuorum.membership!, committed: null };
-  expect(shown({ ...withoutQuorum, membership: restarted })).toContain('stored state version 1.2');
-  expect(shown({ ...withoutQuorum, membership: { ...restarted, voters: [] } })).toContain('no cluster state yet');
+  expect(shown({ ...withoutQuorum, membership: restarted }, true)).toContain('stored state version 1.2');
+  expect(shown({ ...withoutQuorum, membership: restarted })).not.toMatch(/term|state version/);
+  expect(shown({ ...withoutQuorum, membership: { ...restarted, voters: [] } }, true)).toContain('no cluster state yet');
 });
 
 test('without a quorum, the status shows nothing from before the outage as current', () => {
@@ -142,7 +143,10 @@ test('an outage that an interface failover has ended is logged as over', () => {
 test('a printed placement decision separates its reasons, and does not repeat the name of the package', () => {
   const evidence = { why: ['it failed on alpha', 'it failed on beta'] };
   const decision = { at: 0, subject: 'web', text: 'web is assigned to beta', cause: 'program-failed', evidence };
-  expect(decisionText(decision, 0, noColors).join('\n')).toMatch(/^web is assigned[^]*on alpha; it failed on beta/);
+  expect(decisionText(decision, 0, noColors, false).join('\n')).not.toContain('evidence');
+  expect(decisionText(decision, 0, noColors, true).join('\n')).toMatch(
+    /^web is assigned[^]*on alpha; it failed on beta/,
+  );
 });
 
 test('a virtual IP given as a command argument resolves to the name of the package that owns it', () => {

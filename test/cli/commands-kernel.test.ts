@@ -197,8 +197,9 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
   test('after a cable is pulled, baton status --check exits with 5 and reports the lost carrier', async () => {
     execFileSync('ip', ['-n', net, 'link', 'set', 'to-eth0', 'down']);
     await until('the verdict', () => healthOf('eth0') === 'down carrier');
-    const { code, stderr } = run('status', '--check');
+    const { code, stdout, stderr } = run('status', '--check');
     expect(code).toBe(5);
+    expect(stdout).not.toContain('WARNING');
     expect(stderr).toMatch(/baton: warning: Interface eth0 on alpha is down \(no carrier\)/);
     execFileSync('ip', ['-n', net, 'link', 'set', 'to-eth0', 'up']);
   });

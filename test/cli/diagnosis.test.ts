@@ -340,7 +340,7 @@ describe('voter findings', () => {
       'no quorum',
       { quorum: false, waiting: 'waiting for beta, because only beta has the latest cluster state' },
       [],
-      /^error: this node has no quorum \(waiting for beta, because only beta has .*--force/,
+      /^error: Node alpha has no quorum \(waiting for beta, because only beta has .*--force/,
     ],
     [
       'a voter change in progress',
@@ -381,15 +381,14 @@ describe('voter findings', () => {
   });
 
   test.each([
-    ['arbiter-foreign', 'waits until the arbiter is cleared of a former cluster (baton arbiter clear)', true],
-    ['arbiter-unreachable', 'waits for the arbiter', true],
-    ['arbiter-unreachable', 'waiting for the arbiter', true],
-    ['arbiter-unreachable', 'waiting for beta and the arbiter', false],
-  ])(
-    'without a quorum, baton doctor advises fixing the arbiter first only if that would restore the quorum (alarm %s, status "%s")',
-    (what, waiting, isFirst) => {
+    ['arbiter-foreign', 'arbiter-clearing', true],
+    ['arbiter-unreachable', 'arbiter', true],
+    ['arbiter-unreachable', 'voters', false],
+  ] as const)(
+    'without a quorum, baton doctor advises fixing the arbiter first only if that would restore the quorum (alarm %s, waiting for %s)',
+    (what, waitingFor, isFirst) => {
       const alarm: Alarm = { what, about: {}, text: 'its words', since: 0 };
-      const [found] = findings({ quorum: false, waiting }, [], [alarm]);
+      const [found] = findings({ quorum: false, waitingFor }, [], [alarm]);
       expect(found?.endsWith('; Fix the arbiter first: its words')).toBe(isFirst);
     },
   );

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { diagnose } from '../../src/render/diagnosis/diagnose.js';
-import { diagnosePackages } from '../../src/cli/doctor/packages.js';
+import { diagnoseCluster } from '../../src/cli/doctor/cluster-problems.js';
+import { healthyEvidence } from './healthy-host.js';
 import { noColors } from '../../src/render/text/colors.js';
 import { buildStatusDocument } from '../../src/cli/output/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
@@ -70,7 +71,7 @@ test('status and doctor say why a package is not verified, and neither calls tha
   const daemon = daemonWith({ now: 3000, packages: [{ ...web, reachability }] });
   const text = 'The reachability of web is not verified: no ping was ever answered.';
   expect(statusText(daemon, noColors)).toContain(text);
-  expect(diagnosePackages({ daemon })).toMatchObject([{ severity: 'note', text }]);
+  expect(diagnoseCluster({ ...healthyEvidence, daemon })).toMatchObject([{ severity: 'note', text }]);
   expect(buildStatusDocument(daemon, 60_000)).toMatchObject({
     severity: 'ok',
     diagnosis: null,
@@ -83,7 +84,7 @@ test('status, --json and doctor report an unreachable package in the same words'
   const daemon = daemonWith({ packages: [{ ...web, reachability }] });
   const text = 'web (10.77.0.100) is DOWN: its pings are not answered.';
   expect(statusText(daemon, noColors)[0]).toBe(`CRITICAL  ${text}`);
-  expect(diagnosePackages({ daemon })).toMatchObject([{ severity: 'error', text }]);
+  expect(diagnoseCluster({ ...healthyEvidence, daemon })).toMatchObject([{ severity: 'error', text }]);
   expect(buildStatusDocument(daemon, 0).diagnosis).toMatchObject({ severity: 'critical', cause: text, fix: null });
 });
 

@@ -85,7 +85,6 @@ const daemon: DaemonStatus = {
 test('the output of baton status matches its snapshot', () => {
   expect(statusText(daemon, noColors).join('\n')).toMatchInlineSnapshot(`
     "WARNING   Interface eth0 on alpha is down (no carrier). Network public is using eth1.
-              Effect: No network of alpha is down.
               What to do: Check the cable and the switch port of eth0. For details, run \`baton why eth0\` on alpha.
 
     WARNING   standby interface eth1 has MTU 1400, eth0 has 1500. [standby-unfit, for 12 s]
@@ -109,7 +108,7 @@ test('the output of baton status matches its snapshot', () => {
 test('on a narrow terminal, baton status prints notes below each NIC and reports ignored poll frames', () => {
   const narrow = structuredClone(daemon);
   narrow.status.dropped = { 'poll-seal': 1200, 'poll-foreign-incarnation': 3, 'poll-stale': 9 };
-  const lines = statusText(narrow, noColors, 80);
+  const lines = statusText(narrow, noColors, { width: 80 });
   expect(lines.slice(lines.findIndex((line) => line.startsWith('NETWORK'))).join('\n')).toMatchInlineSnapshot(`
     "NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES
     public   eth0  primary  down (no carrier)    2 s  1 234 567     89  -

@@ -61,8 +61,8 @@ export class SampleLab extends NamespacesLab {
   async waitUntilHealthy(nodes: readonly string[]): Promise<void> {
     for (const node of nodes)
       await vi.waitFor(async () => {
-        const { code, stdout } = await this.runCommand(node, ['status', '--check']);
-        expect(code, stdout).toBe(0);
+        const { code, stderr } = await this.runCommand(node, ['status', '--check']);
+        expect(code, stderr).toBe(0);
       }, PATIENCE);
   }
 }

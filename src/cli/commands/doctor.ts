@@ -21,7 +21,7 @@ import { CUTOVER_ADVICE, isKeepalivedRunning } from '../setup/start-advice.js';
 
 export default class Doctor extends BatonCommand {
   static override summary = 'Diagnose problems on this host and suggest fixes';
-  static override description = `Checks the required tools, the kernel, the cluster key, the interfaces and their settings, and programs that conflict with baton, such as network managers. If batond is running, its status is checked too, and a package that is down is an error. On a tie-breaker, the command checks the credentials and the service instead. Nothing is changed. Each finding is an error, a warning or an informational note, and the exit code is ${EXIT.refused} if there is an error.`;
+  static override description = `Checks the required tools, the kernel, the cluster key, the interfaces and their settings, and programs that conflict with baton, such as network managers. If batond is running, the problems that "baton status" shows are listed too, and a critical one is an error. On a tie-breaker, the command checks the credentials and the service instead. Nothing is changed. Each finding is an error, a warning or an informational note, and the exit code is ${EXIT.refused} if there is an error.`;
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --node alpha --json',
@@ -60,7 +60,6 @@ export default class Doctor extends BatonCommand {
     if (isSound) this.log(paint.good('No problems were found on this host.'));
     const served = daemon === null ? [] : serviceStates(daemon.status).filter(({ state }) => state === 'up');
     if (served.length > 0) this.log(servicesSummary(served));
-    if (isSound && daemon !== null) this.log('For failed interfaces and nodes, run: baton status');
     if (daemon === null) {
       const start = isKeepalivedRunning()
         ? CUTOVER_ADVICE

@@ -26,8 +26,13 @@ export default class Status extends BatonCommand {
   static override enableJsonFlag = true;
   static override flags = {
     watch: Flags.boolean({ char: 'w', description: 'Refresh every second until interrupted', default: false }),
+    verbose: Flags.boolean({
+      char: 'v',
+      description: 'Also show the term, the version of the cluster state and the remaining lease',
+      default: false,
+    }),
     check: Flags.boolean({
-      description: `List every problem on standard error, and exit with code ${EXIT.degraded} if there is any (${EXIT.noQuorum} if this node has no quorum)`,
+      description: `List the problems in full, on standard error instead of standard output, and exit with code ${EXIT.degraded} if there is any (${EXIT.noQuorum} if this node has no quorum)`,
       default: false,
     }),
   };
@@ -35,10 +40,11 @@ export default class Status extends BatonCommand {
   async run(): Promise<StatusDocument> {
     const { flags } = await this.parse(Status);
     const runDir = flags['run-dir'];
-    if (flags.watch && !this.jsonEnabled()) await this.watch(runDir);
+    if (flags.watch && !this.jsonEnabled()) await this.watch(runDir, flags.verbose);
     const daemon = await this.withDaemon(runDir, (control) => control.status());
     const paint = colorizerFor(process.stdout);
-    for (const line of statusText(daemon, paint, process.stdout.columns)) this.log(line);
+    const options = { width: process.stdout.columns, isVerbose: flags.verbose, omitsProblems: flags.check };
+    for (const line of statusText(daemon, paint, options)) this.log(line);
     if (flags.check) {
       const problems = diagnose(daemon.status);
       for (const line of checkText(problems)) this.logToStderr(line);
@@ -49,14 +55,14 @@ export default class Status extends BatonCommand {
   }
 
   /** Redraws the status every second and never returns. If the daemon restarts, the loop waits for it. */
-  private async watch(runDir: string): Promise<never> {
+  private async watch(runDir: string, isVerbose: boolean): Promise<never> {
     const paint = colorizerFor(process.stdout);
     exitWhenStdoutCloses();
     for (;;) {
       let lines: string[];
       try {
         const daemon: DaemonStatus = await this.withDaemon(runDir, (control) => control.status());
-        lines = statusText(daemon, paint, process.stdout.columns);
+        lines = statusText(daemon, paint, { width: process.stdout.columns, isVerbose });
       } catch (error) {
         if (!(error instanceof NoDaemon)) throw error;
         lines = error.message.split('\n').map(paint.bad);

@@ -1,4 +1,4 @@
-import { Args } from '@oclif/core';
+import { Args, Flags } from '@oclif/core';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { JournalLine } from '../../client/document.js';
 import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
@@ -35,7 +35,7 @@ interface Explanation extends Pick<PackageStatus, 'priorities' | 'failback'> {
 export default class Why extends BatonCommand {
   static override summary = 'Explain the state of a package, node, interface or network';
   static override description =
-    'Shows the current state, followed by the most recent decisions and the evidence for each. Any node can explain why a package runs where it does. The decisions are those that this node observed or made, so the coordinator usually has the most detail. Events from before batond last started are taken from the event log.';
+    'Shows the current state, followed by the most recent decisions and the cause of each. Any node can explain why a package runs where it does. The decisions are those that this node observed or made, so the coordinator usually has the most detail. Events from before batond last started are taken from the event log.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> web',
     '<%= config.bin %> <%= command.id %> eth0',
@@ -47,6 +47,9 @@ export default class Why extends BatonCommand {
       description: 'Name of a package, node, interface or network, a virtual IP, or the word "arbiter" or "key"',
       required: true,
     }),
+  };
+  static override flags = {
+    verbose: Flags.boolean({ char: 'v', description: 'Also show the evidence for each decision', default: false }),
   };
 
   async run(): Promise<Explanation> {
@@ -80,7 +83,7 @@ export default class Why extends BatonCommand {
       throw new CommandFailure(unknownNameMessage('package, node, interface or network', subject, known), EXIT.usage);
     }
     if (nic !== undefined) for (const line of nicDetailText(nic, status, paint)) this.log(line);
-    if (pkg !== undefined) for (const line of packageDetailText(pkg, status, paint)) this.log(line);
+    if (pkg !== undefined) for (const line of packageDetailText(pkg, status, paint, flags.verbose)) this.log(line);
     if (peer !== undefined) for (const line of peerDetailText(peer, status, paint)) this.log(line);
     if (subject === 'arbiter') for (const line of arbiterText(status, paint)) this.log(line);
     if (subject === status.node)
@@ -95,7 +98,7 @@ export default class Why extends BatonCommand {
         ),
       );
     for (const decision of decisions.slice(-MAX_LINES_SHOWN))
-      for (const line of decisionText(decision, status.now, paint)) this.log(line);
+      for (const line of decisionText(decision, status.now, paint, flags.verbose)) this.log(line);
     const when = hasNoDecisions ? 'Recent' : 'Earlier';
     if (earlier.length > 0) this.logLines(`\n${when} events from the event log of ${status.node}:`);
     for (const line of earlier) this.log(eventText(line, paint));

@@ -9,8 +9,7 @@ import { REQUIRED_TOOLS, type HostFacts } from './host-facts.js';
 import { diagnoseSavedGateTables } from './firewall.js';
 import { diagnoseMasquerade } from './masquerade.js';
 import { diagnoseNodeTimeout } from './node-timeout.js';
-import { diagnosePackages } from './packages.js';
-import { diagnosePeers } from './peers.js';
+import { diagnoseCluster } from './cluster-problems.js';
 import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } from './competing-software.js';
 import { diagnoseKeepalived, diagnoseLeftoverGate } from './keepalived.js';
 import { diagnoseKeyRotation } from './key-rotation.js';
@@ -321,9 +320,8 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     fabric,
     diagnoseNodeTimeout,
     diagnoseSharedSwitches,
-    diagnosePeers,
     diagnoseVoters,
-    diagnosePackages,
+    diagnoseCluster,
     settings,
     notMoved,
   ].flatMap((check) => check(evidence));

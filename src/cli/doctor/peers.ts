@@ -27,20 +27,8 @@ function receivesPollFramesFrom({ nics }: NodeStatus, node: string): boolean {
   return nics.some(({ hears }) => Object.keys(hears).some((from) => from.startsWith(`${node}/`)));
 }
 
-export function diagnosePeers(evidence: HostFacts): Diagnosis[] {
-  const { daemon } = evidence;
-  if (!daemon || daemon.shadow) return [];
-  const { alarms, peers: known } = daemon.status;
-  return [
-    ...known
-      .filter(({ health }) => health === 'lost' || health === 'unheard')
-      .flatMap(({ node }) => diagnoseSilentPeer(node, evidence) ?? []),
-    ...alarms.filter(({ what }) => what === 'path-down').map(diagnosePathAlarm),
-  ];
-}
-
 /** Returns the likely reason why no heartbeats arrive from the node, or null if another diagnosis already reports it. */
-function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis | null {
+export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis | null {
   const { cluster, signs } = evidence;
   const { status } = evidence.daemon!;
   const found = (text: string, fix: string): Diagnosis => ({ what: 'unheard', severity: 'warning', text, fix });
@@ -82,15 +70,6 @@ function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis | null
     `${node} is unreachable: it sends no heartbeats, and none of its addresses answers`,
     `Check the power and the network cables of ${node}.`,
   );
-}
-
-function diagnosePathAlarm({ text }: Alarm): Diagnosis {
-  return {
-    what: 'path',
-    severity: 'warning',
-    text,
-    fix: 'Check the cables, switches and firewalls on that network. To see all heartbeat paths, run: baton links',
-  };
 }
 
 /**

@@ -14,34 +14,26 @@ export function hasRunningButSilentPeer({ alarms }: NodeStatus): boolean {
   return findPeerKeyOrConfigMismatchAlarm(alarms) !== undefined;
 }
 
-export function diagnoseVoters(evidence: HostFacts): Diagnosis[] {
-  const { cluster, daemon } = evidence;
+/** Says how to restore the quorum. It advises against force if the probes show that a silent node is running. */
+export function quorumAdvice(facts: HostFacts): string {
+  const sign = describeSignsOfSilentPeer(facts);
+  if (sign !== undefined)
+    return `Do not force the cluster to start, because another node is running and that could cause a split brain. Restore contact with it first: ${sign}`;
+  const { alarms, membership } = facts.daemon!.status;
+  const arbiter = alarms.find(
+    ({ what }) =>
+      what === 'arbiter-foreign' || (what === 'arbiter-unreachable' && membership?.waitingFor === 'arbiter'),
+  );
+  return arbiter === undefined
+    ? 'Bring the missing nodes back online (see docs/operating/troubleshooting.md). Only if you are certain that they are powered off, run: baton cluster run --force'
+    : `Fix the arbiter first: ${arbiter.text}`;
+}
+
+export function diagnoseVoters({ cluster, daemon }: HostFacts): Diagnosis[] {
   const membership = daemon?.status.membership;
-  if (!daemon || daemon.shadow || !membership) return [];
-  const { quorum, waiting, hasVote, coordinator, previousVoters } = membership;
+  if (!daemon || daemon.shadow || !membership?.quorum) return [];
+  const { hasVote, coordinator, previousVoters } = membership;
   const { node, halted } = daemon.status;
-  if (!quorum) {
-    const sign = describeSignsOfSilentPeer(evidence);
-    const arbiter = daemon.status.alarms.find(
-      ({ what }) =>
-        what === 'arbiter-foreign' ||
-        (what === 'arbiter-unreachable' && /^wait\w+ for the arbiter$/.test(waiting ?? '')),
-    );
-    const fix =
-      sign !== undefined
-        ? `Do not force the cluster to start, because another node is running and that could cause a split brain. Restore contact with it first: ${sign}`
-        : arbiter !== undefined
-          ? `Fix the arbiter first: ${arbiter.text}`
-          : 'Bring the missing nodes back online (see docs/operating/troubleshooting.md). Only if you are certain that they are powered off, run: baton cluster run --force';
-    return [
-      {
-        what: 'no-quorum',
-        severity: 'error',
-        text: `this node has no quorum${waiting === undefined ? '' : ` (${waiting})`}`,
-        fix,
-      },
-    ];
-  }
   if (previousVoters !== undefined)
     return [
       {

@@ -28,7 +28,7 @@ function labeled(label: string, lines: readonly string[]): string[] {
 
 function detailLines(problem: Problem, previous: Problem | undefined, paint: Colorizer, related: string[]): string[] {
   return [
-    ...labeled('Effect:', problem.effect === previous?.effect ? [] : [problem.effect]),
+    ...labeled('Effect:', problem.effect === '' || problem.effect === previous?.effect ? [] : [problem.effect]),
     ...labeled('What to do:', adviceLines(problem)),
     ...labeled('Related:', related).map((line) => paint.dim(line)),
   ];

@@ -29,6 +29,8 @@ export interface StatusDocument {
   severity: Severity | 'ok';
   /** The problem with which `baton status` begins, or null if there is none. */
   diagnosis: DiagnosisJson | null;
+  /** All problems, beginning with `diagnosis`. */
+  problems: DiagnosisJson[];
   /** The name of the coordinator, or null if the cluster has none. */
   coordinator: string | null;
   term: number | null;
@@ -58,9 +60,9 @@ export interface StatusDocument {
   membership: MembershipJson | null;
 }
 
-export interface DiagnosisJson {
-  severity: Severity;
+export interface DiagnosisJson extends Pick<Problem, 'key' | 'kind' | 'about' | 'scope' | 'severity' | 'subject'> {
   cause: string;
+  /** It is empty if there is nothing to say. */
   effect: string;
   /** What to do, including `fix`, as one or two lines of text. */
   action: string;
@@ -169,12 +171,13 @@ export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): Statu
   const { status } = daemon;
   const toIsoTime = isoTimeConverter(daemon, wallMs);
   const services = serviceStates(status);
-  const [problem] = diagnose(status);
+  const problems = diagnose(status).map(diagnosisToJson);
   return {
     cluster: status.cluster,
     node: status.node,
-    severity: problem?.severity ?? 'ok',
-    diagnosis: problem ? diagnosisToJson(problem) : null,
+    severity: problems[0]?.severity ?? 'ok',
+    diagnosis: problems[0] ?? null,
+    problems,
     coordinator: status.membership?.coordinator ?? null,
     term: status.membership?.term ?? null,
     quorum: status.membership?.quorum ?? null,
@@ -214,9 +217,14 @@ export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): Statu
 }
 
 function diagnosisToJson(problem: Problem): DiagnosisJson {
-  const { severity, text, effect, fix, related } = problem;
+  const { key, kind, about, scope, severity, subject, text, effect, fix, related } = problem;
   return {
+    key,
+    kind,
+    about,
+    scope,
     severity,
+    subject,
     cause: text,
     effect,
     action: adviceLines(problem).join('\n'),

@@ -100,18 +100,25 @@ function netTable({ status }: DaemonStatus, paint: Colorizer): string[] {
   return formatTable(columns, rows, paint.dim);
 }
 
-/** Formats the whole status. `width` is the number of columns of the terminal. */
-export function statusText(daemon: DaemonStatus, paint: Colorizer, width = Infinity): string[] {
+interface StatusTextOptions {
+  /** The number of columns of the terminal. */
+  width?: number;
+  isVerbose?: boolean;
+  omitsProblems?: boolean;
+}
+
+export function statusText(daemon: DaemonStatus, paint: Colorizer, options: StatusTextOptions = {}): string[] {
+  const { width = Infinity, isVerbose = false, omitsProblems = false } = options;
   const { status, lateness } = daemon;
   const lines = [
-    ...problemsText(diagnose(status), paint),
+    ...(omitsProblems ? [] : problemsText(diagnose(status), paint)),
     `${paint.bold(`cluster ${status.cluster}, node ${status.node}`)}${daemon.shadow ? paint.warn(' (shadow mode: monitors only, changes nothing)') : ''}`,
     paint.dim(
       `batond ${daemon.version}, up ${formatTimeSpan(daemon.uptimeMs)}; scheduling delay ${lateness.p99Ms.toFixed(1)} ms (p99), ${lateness.maxMs.toFixed(1)} ms (max)`,
     ),
     ...configStatusText(daemon, paint),
   ];
-  const cluster = clusterText(daemon, paint);
+  const cluster = clusterText(daemon, paint, isVerbose);
   if (status.membership !== null) lines.push('');
   lines.push(...cluster, ...keyRotationText(status.keys, status.node, paint));
   lines.push('', ...nicTable(daemon, paint, width), '', ...netTable(daemon, paint));

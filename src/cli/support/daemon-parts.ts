@@ -54,7 +54,11 @@ export function daemonArchiveEntries(answers: DaemonSupportData | Error): Suppor
     },
   });
   return [
-    part('status.txt', ({ daemon }) => [...statusText(daemon, noColors), '', ...linksText(daemon, noColors)]),
+    part('status.txt', ({ daemon }) => [
+      ...statusText(daemon, noColors, { isVerbose: true }),
+      '',
+      ...linksText(daemon, noColors),
+    ]),
     part('status.json', ({ daemon }) => [toTerminalSafeJson(daemon, 2)]),
     part('events.txt', ({ journal }) => journal.map((line) => eventText(line, noColors, true))),
     part('cluster-in-force.yaml', ({ file }) => [file]),

@@ -1,10 +1,7 @@
 /** Lists the problems that `baton status` shows, for all nodes, and adds what only the console observes. */
 import type { ServiceState } from '../../render/alarm/service-state.js';
 import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
-import { createFact } from '../../render/diagnosis/fact.js';
-import { knownNics } from '../../render/diagnosis/interface-findings.js';
 import { bestKnownServiceStates } from '../../render/diagnosis/package-findings.js';
-import { nicStateClause } from '../../render/events/states.js';
 import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { NodeStatus } from '../../core/status.js';
 import { statusReportedBy, whyPeerStatusIsMissing, type ConsoleSnapshot } from './snapshot.js';
@@ -21,32 +18,22 @@ export function consoleServiceStates(snapshot: ConsoleSnapshot): ServiceState[] 
   return bestKnownServiceStates(snapshot.daemon.status, peerReports(snapshot));
 }
 
-function warning(title: string, text: string, action: string): Problem {
-  return { ...createFact('', 'console', {}, text), title, action, effect: '', related: [] };
+/** A problem, or a finding of the console's own connections and link tests, which the status does not contain. */
+export type BannerItem = Pick<Problem, 'severity' | 'title' | 'text' | 'effect' | 'related'> & Partial<Problem>;
+
+function warning(title: string, text: string, action: string): BannerItem {
+  return { severity: 'warning', title, text, action, effect: '', related: [] };
 }
 
-export function consoleProblems(snapshot: ConsoleSnapshot): Problem[] {
+export function consoleProblems(snapshot: ConsoleSnapshot): BannerItem[] {
   const { status } = snapshot.daemon;
   const problems = diagnose(status, peerReports(snapshot));
-  const hasLossAlarm = (node: string): boolean =>
-    statusReportedBy(snapshot, node)?.alarms.some(({ what }) => what === 'link-degraded') ?? false;
-  const impaired = knownNics(status, [])
-    .filter(({ node, state }) => state !== 'up lossy' || !hasLossAlarm(node))
-    .filter(({ state }) => /^up (?!unproven|isolated)/.test(state))
-    .map(({ node, nic, state }) => {
-      const subject = `Interface ${nic} on ${node} is`;
-      return warning(
-        `${subject} impaired`,
-        `${subject} ${nicStateClause(state)}.`,
-        `For details, run \`baton why ${nic}\` on ${node}.`,
-      );
-    });
   const missing = onlinePeers(snapshot).flatMap((node) => {
     const error = whyPeerStatusIsMissing(snapshot, node);
     const text = `The web console cannot get details from ${node}, so the alarms and programs of that node are not shown.`;
     return error === undefined ? [] : warning(`No details from ${node}`, text, error);
   });
-  const all = [...problems, ...impaired, ...missing];
+  const all = [...problems, ...missing];
   // The matrices can be older than the status, so a partition is shown only as the explanation of a current problem.
   const partitions = (all.length === 0 ? [] : snapshot.matrices).flatMap(({ net, suspicions }) => {
     const title = `Network ${net} is partitioned`;

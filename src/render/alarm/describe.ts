@@ -14,7 +14,7 @@ export interface AlarmDescription {
   title: string;
   /** The description of the problem, which is the alarm's own text ending with a period. */
   problem: string;
-  /** Full sentences that say what clients experience now, and which node serves them. */
+  /** Full sentences that say what clients experience now, and which node serves them. It is empty if there is nothing to say. */
   effect: string;
   /** Full sentences that say what to do. Commands are in backquotes. */
   action: string;
@@ -143,6 +143,5 @@ function withRealNames(action: string, text: string, name: string | undefined, s
 
 export function effectWithoutPackages(status: NodeStatus): string {
   const down = networksDown(status);
-  if (down.length > 0) return `Clients cannot reach ${status.node} on network ${down.join(', ')}.`;
-  return `No network of ${status.node} is down.`;
+  return down.length === 0 ? '' : `Clients cannot reach ${status.node} on network ${down.join(', ')}.`;
 }

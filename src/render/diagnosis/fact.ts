@@ -27,6 +27,11 @@ export const STATE_KINDS = {
   'node-restarting': { ...NODE, isOrdered: true, news: ['batond on {node} is restarting', '{node} is online again'] },
   'nic-down': { ...NIC, scope: 'cluster', news: ['{nic} on {node} is down', '{nic} on {node} is up again'] },
   'nic-suspect': { ...NIC, news: ['{nic} on {node} is being tested', '{nic} on {node} is up'] },
+  'nic-impaired': {
+    scope: 'cluster',
+    per: ['node', 'nic'],
+    news: ['{nic} on {node} is impaired', '{nic} on {node} is no longer impaired'],
+  },
   'port-down': { news: ['Port {nic} on {node} is down', 'Port {nic} on {node} is up again'] },
   'on-standby-nic': {
     news: ['{node} uses its standby interface for {net}', '{node} uses its primary interface for {net}'],

@@ -4,7 +4,7 @@ import type { About } from '../alarm/entry.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { networksDown } from '../alarm/service-state.js';
 import type { NicStatus, NodeStatus } from '../../core/status.js';
-import { nicStateLabel } from '../events/states.js';
+import { nicStateClause, nicStateLabel } from '../events/states.js';
 import { joinWithAnd } from '../text/words.js';
 import { createFact, type Fact, type ProblemKind } from './fact.js';
 import type { Advice, Finding } from './finding.js';
@@ -82,7 +82,25 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
   const lossy = nics.filter(
     ({ node, state }) => /lossy|small-frames/.test(state) && !reports.some((it) => it.node === node),
   );
-  return [...failures, ...lossy.map((it) => lossFinding(status.node, it)), ...reports.flatMap(redundancyFindings)];
+  const impaired = nics.filter(({ state }) => state === 'up split' || state === 'up one-way');
+  return [
+    ...failures,
+    ...lossy.map((it) => lossFinding(status.node, it)),
+    ...impaired.map((it) => impairmentFinding(status, it)),
+    ...reports.flatMap(redundancyFindings),
+  ];
+}
+
+function impairmentFinding(status: NodeStatus, { node, nic, state }: KnownNic): Finding {
+  const subject = `Interface ${nic} on ${node} is`;
+  return {
+    ...createFact(status.node, 'nic-impaired', { node, nic }, `${subject} ${nicStateClause(state)}.`),
+    title: `${subject} impaired`,
+    action: `For details, run \`baton why ${nic}\` on ${node}.`,
+    topic: 'impaired',
+    // A fault between interfaces shows on all of them, and is one problem.
+    causedBy: [...onlineNodeNames(status).map((name) => `nics ${name}` as const), 'impaired'],
+  };
 }
 
 function lossFinding(seenBy: string, { node, nic }: KnownNic): Finding {

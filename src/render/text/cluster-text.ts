@@ -41,26 +41,29 @@ export function nodeStates({ node, peers, halted, roles }: NodeStatus): Record<s
 }
 
 /** Returns the cluster section of the status output. It is empty for a standalone node. */
-export function clusterText(daemon: DaemonStatus, paint: Colorizer): string[] {
-  const { status } = daemon;
+export function clusterText({ status }: DaemonStatus, paint: Colorizer, isVerbose: boolean): string[] {
   const lines: string[] = [];
-  if (status.membership !== null) lines.push(...membershipText(status, status.membership, paint));
+  if (status.membership !== null) lines.push(...membershipText(status, status.membership, paint, isVerbose));
   if (status.peers.length > 0) lines.push('', ...nodeTable(status, paint));
   if (status.packages.length > 0) lines.push('', ...packageTable(status, paint));
   return lines;
 }
 
-function membershipText({ gate }: NodeStatus, membership: MembershipStatus, paint: Colorizer): string[] {
+function membershipText(
+  { gate }: NodeStatus,
+  membership: MembershipStatus,
+  paint: Colorizer,
+  isVerbose: boolean,
+): string[] {
   const { coordinator, term, quorum, waiting, leaseLeftMs, arbiter } = membership;
   const why = waiting === undefined ? '' : `: ${waiting}`;
   const who = coordinator === null ? paint.bad('no coordinator') : `coordinator ${paint.bold(coordinator)}`;
   const lease = leaseLeftMs === null ? paint.warn('no lease') : `lease ${formatTimeSpan(leaseLeftMs)} left`;
   const parts = [
     who,
-    `term ${term}`,
-    stateVersionText(membership),
+    ...(isVerbose ? [`term ${term}`, stateVersionText(membership)] : []),
     quorum ? paint.good('quorum') : paint.bad(`no quorum${why}`),
-    lease,
+    ...(isVerbose || leaseLeftMs === null ? [lease] : []),
     gate === 'open' ? paint.good('gate open') : `gate ${gate}`,
   ];
   if (arbiter !== undefined) parts.push(arbiterState(arbiter, paint));
@@ -248,7 +251,12 @@ export function peerDetailText(
 }
 
 /** Formats the details of one package for `baton why`. */
-export function packageDetailText(pkg: PackageStatus, status: NodeStatus, paint: Colorizer): string[] {
+export function packageDetailText(
+  pkg: PackageStatus,
+  status: NodeStatus,
+  paint: Colorizer,
+  isVerbose = false,
+): string[] {
   const { membership, node } = status;
   const service = serviceStates({ ...status, packages: [pkg] })[0]!;
   const age = stateAge(pkg, service, status);
@@ -257,7 +265,7 @@ export function packageDetailText(pkg: PackageStatus, status: NodeStatus, paint:
     `${paint.bold(pkg.name)}  ${paintPackage(pkg, service, paint)}${where}${age === null ? '' : ` for ${age}`}`,
     ...(service.state === 'up' ? [] : [`  ${serviceSentence(service)}`]),
     `  addresses ${pkg.addresses.join(' ') || 'none'}`,
-    `  placement ${pkg.epoch === null ? 'none yet' : `decided in cluster state version ${pkg.epoch}`}`,
+    ...(isVerbose && pkg.epoch !== null ? [`  placement decided in cluster state version ${pkg.epoch}`] : []),
     ...(service.state === 'up' ? [`  evidence  ${service.evidence}`] : []),
     ...(pkg.provider?.addresses ?? []).map((address) => `  provider  ${providerAddressText(address)}`),
     ...(pkg.drain === undefined ? [] : [`  draining  ${drainText(pkg.drain)}`]),

@@ -39,8 +39,13 @@ export function eventText(line: JournalLine, paint: Colorizer, hasEvidence = fal
   return `${paint.dim(line.time)} ${line.node} ${paintEvent(line, paint)} ${eventSentence(line)} ${paint.dim(`[${codes}]`)}`;
 }
 
-/** Formats one decision: what was decided, when, and on what evidence. */
-export function decisionText(decision: DecisionExplanation, now: number, paint: Colorizer): string[] {
+/** Formats one decision: what was decided, when and why. With `hasEvidence`, the evidence follows. */
+export function decisionText(
+  decision: DecisionExplanation,
+  now: number,
+  paint: Colorizer,
+  hasEvidence: boolean,
+): string[] {
   const evidence = Object.entries(decision.evidence)
     .map(([key, value]) => formatEvidenceItem(key, value))
     .map(([label, value]) => `    ${label}: ${valueText(value)}`);
@@ -48,6 +53,6 @@ export function decisionText(decision: DecisionExplanation, now: number, paint: 
   return [
     `${paint.bold(about)} ${paint.dim(`(${formatTimeSpan(now - decision.at)} ago)`)}`,
     `  cause: ${decisionCauseText(decision.cause)}`,
-    ...(evidence.length > 0 ? ['  evidence:', ...evidence] : []),
+    ...(hasEvidence && evidence.length > 0 ? ['  evidence:', ...evidence] : []),
   ];
 }

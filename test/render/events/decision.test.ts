@@ -8,7 +8,7 @@ function linesOf(
   cause: DecisionExplanation['cause'],
   evidence: DecisionExplanation['evidence'],
 ): string[] {
-  return decisionText({ at: 0, subject: 'web', text, cause, evidence }, 2000, noColors);
+  return decisionText({ at: 0, subject: 'web', text, cause, evidence }, 2000, noColors, true);
 }
 
 test('`baton why` prints a state change of a package as a sentence', () => {

@@ -3,16 +3,15 @@ import { fixSentence } from '../../../render/alarm/fix.js';
 import { servicesSummary, type ServiceState } from '../../../render/alarm/service-state.js';
 import { pluralize } from '../../../render/text/words.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
-import type { Problem } from '../../../render/diagnosis/diagnose.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
-import { consoleProblems, consoleServiceStates } from '../problems.js';
+import { consoleProblems, consoleServiceStates, type BannerItem } from '../problems.js';
 import { colorForSeverity, statusReportedBy, type ConsoleSnapshot, type DisplayState } from '../snapshot.js';
 import { timeOfDay, statusIcon, renderBackquotesAsCode } from './widgets.js';
 
 export interface HealthBanner extends DisplayState {
   /** Full sentences that say what clients experience now. */
   summary: string;
-  problems: Problem[];
+  problems: BannerItem[];
 }
 
 export function computeHealthBanner(
@@ -57,7 +56,7 @@ function foldedList(noun: string, items: Markup[]): Markup | null {
 }
 
 /** Renders one problem. Its effect on clients is omitted if the summary above the list already contains that text. */
-function problemItem({ severity, text, effect, fix, action, alarm, related }: Problem, summary: string): Markup {
+function problemItem({ severity, text, effect, fix, action, alarm, related }: BannerItem, summary: string): Markup {
   const label = `${severity === 'critical' ? 'Critical' : 'Warning'}${alarm?.node ? ` on ${alarm.node}` : ''}`;
   const command = fix
     ? markup`<p class="fix">${fixSentence({ ...fix, command: '' })}<code>${fix.command}</code></p>`
