@@ -2,8 +2,7 @@
  * Derives the structured fields that versions up to 0.4.0 lack from the sentences that they send. This is the only code that may read
  * baton's own sentences. Its results can be coarser than the real data.
  */
-import type { Alarm, AlarmSubject } from '../core/alarm.js';
-import type { JournalEntry, NodeStatus } from '../core/status.js';
+import type { JournalEntry, NodeStatus, Alarm, AlarmSubject } from '../core/status.js';
 
 const ADDRESS = /^(?:\d+(?:\.\d+){3}|[\da-f]*:[\da-f:]+)$/;
 const ADVICE = /\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Stop (?:it|what)|Check) .*$/s;

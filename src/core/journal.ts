@@ -5,8 +5,8 @@
 import type { AlarmName, Cause } from './cause.js';
 import type { Action } from './action.js';
 import type { Ms } from './input.js';
-import type { Alarm, DecisionExplanation, JournalEntry } from './status.js';
-import { buildAlarm, type AlarmFacts } from './alarm.js';
+import type { Alarm, DecisionExplanation, JournalEntry, AlarmWords } from './status.js';
+import { type AlarmFacts } from './alarm.js';
 import type { NodeEnvironment } from './environment.js';
 import type { JournalEvent } from './event-catalog.js';
 
@@ -79,13 +79,23 @@ export function raiseAlarm(
   if (known === undefined) logAlarm(context, 'alarm-raised', alarm, typeof facts === 'string' ? more : evidence);
 }
 
-export function clearAlarm(context: Context, key: string, { evidence }: WordedSubject = {}): void {
+export function clearAlarm(context: Context, key: string, evidence?: object): void {
   const { state, now } = context;
   // Usually there are no alarms, and checking for that is cheaper than looking up a newly concatenated key.
   const known = hasAlarms(state) ? state.alarms[key] : undefined;
   if (known === undefined) return;
   delete state.alarms[key];
   logAlarm(context, 'alarm-cleared', known, { ...evidence, forMs: now - known.since });
+}
+
+const SUBJECT_FIELDS = new Set(['package', 'node', 'net', 'nic', 'address', 'program']);
+
+export function buildAlarm(what: string, since: Ms, facts: object, words: AlarmWords): Alarm {
+  const about: Record<string, unknown> = {};
+  const details: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(facts))
+    if (value !== undefined) (SUBJECT_FIELDS.has(name) ? about : details)[name] = value;
+  return { since, what, ...words, about, details };
 }
 
 function logAlarm(context: Context, event: JournalEvent, { what, about, text }: Alarm, evidence?: object): void {
@@ -104,11 +114,13 @@ export function hasAlarms({ alarms }: Context['state']): boolean {
   return false;
 }
 
-/**
- * Clears the alarms about things that were removed from the configuration file. An alarm's key contains the name of its
- * subject.
- */
+export function clearAlarmsWhere(context: Context, isOver: (alarm: Alarm, key: string) => boolean): void {
+  for (const [key, alarm] of Object.entries(context.state.alarms)) if (isOver(alarm, key)) clearAlarm(context, key);
+}
+
+/** Clears the alarms about things that were removed from the configuration file. */
 export function clearAlarmsForRemovedSubjects(context: Context, gone: ReadonlySet<string>): void {
-  for (const key of Object.keys(context.state.alarms))
-    if (key.split(' ').some((word) => gone.has(word))) clearAlarm(context, key);
+  clearAlarmsWhere(context, ({ about }) =>
+    [about.package, about.node, about.net, about.nic, about.address].some((name) => gone.has(name ?? '')),
+  );
 }

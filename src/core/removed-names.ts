@@ -2,8 +2,8 @@
 import type { Cluster } from '../config/cluster.js';
 
 /**
- * Returns the names of the nodes, networks, packages, floating addresses and NICs that the new configuration no longer
- * has. NICs are named like `alpha/eth0`, and this node's own NICs also like `eth0`.
+ * Returns the names of the nodes, networks, packages, floating addresses and own NICs that the new configuration no
+ * longer has.
  */
 export function namesRemovedFromConfig(before: Cluster, after: Cluster, self: string): Set<string> {
   const staying = namesIn(after, self);
@@ -12,9 +12,8 @@ export function namesRemovedFromConfig(before: Cluster, after: Cluster, self: st
 
 function namesIn({ nodes, nets, packages }: Cluster, self: string): Set<string> {
   const names = [...nodes, ...nets, ...packages].map(({ name }) => name);
-  for (const node of nodes)
-    for (const nic of node.nets.flatMap(({ primary, standby }) => [primary, ...standby]))
-      names.push(`${node.name}/${nic}`, ...(node.name === self ? [nic] : []));
+  for (const { primary, standby } of nodes.find(({ name }) => name === self)?.nets ?? [])
+    names.push(primary, ...standby);
   for (const resource of packages.flatMap(({ resources }) => resources))
     if (resource.kind === 'address') names.push(resource.address.address);
   return new Set(names);

@@ -10,7 +10,6 @@ import type { Reason } from './reason.js';
 import type { ClusterRequest } from './request.js';
 import type { LinkDetails, LinkQualityStatus } from './link-status.js';
 import type { Revision, RevisionOrigin } from './revision.js';
-import type { Alarm } from './alarm.js';
 
 export type NicHealth = 'up' | 'suspect' | 'down';
 
@@ -37,7 +36,36 @@ export interface JournalEntry {
   evidence?: Record<string, unknown>;
 }
 
-export type { Alarm };
+/** The names of what an alarm is about. */
+export interface AlarmSubject {
+  package?: string;
+  /** Another node than the one that raised the alarm. */
+  node?: string;
+  net?: string;
+  /** An interface of the node that raised the alarm. */
+  nic?: string;
+  /** An IP address without a prefix length, usually a virtual IP. */
+  address?: string;
+  program?: string;
+}
+
+export interface AlarmWords {
+  /** The statement and the advice together. */
+  text: string;
+  /** The text without its advice. It is absent if the text has no advice. */
+  statement?: string;
+  /** The shell command with which the text ends, if it does. */
+  command?: string;
+}
+
+export interface Alarm extends AlarmWords {
+  since: Ms;
+  /** An `AlarmName`, or a code from another version of baton. */
+  what: string;
+  about: AlarmSubject;
+  /** The facts other than those in `about`. Versions up to 0.4.0 report none. */
+  details?: Record<string, unknown>;
+}
 
 export interface NicStatus {
   name: string;

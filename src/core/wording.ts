@@ -2,14 +2,14 @@
  * Defines how the state machine obtains sentences. It decides on data alone, but its outputs have text fields that
  * released programs and peers read. `render/wording` fills them, and nothing in the core looks at the result.
  */
-import type { AlarmFacts, AlarmWords } from './alarm.js';
-import type { NodeEnvironment } from './environment.js';
+import type { AlarmFacts, AlarmPlace } from './alarm.js';
 import type { Reason } from './reason.js';
 import type { CheckTarget } from '../config/cluster.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from './input.js';
+import type { AlarmWords } from './status.js';
 
 export interface Wording {
-  alarm<Code extends keyof AlarmFacts>(what: Code, facts: AlarmFacts[Code], env: NodeEnvironment): AlarmWords;
+  alarm<Code extends keyof AlarmFacts>(what: Code, facts: AlarmFacts[Code], env: AlarmPlace): AlarmWords;
   /** Describes how a command ended, as a phrase that follows the command's name. */
   agentOutcome(outcome: AgentOutcome): string;
   /** States a reason as a clause, followed by its advice if it has any. */

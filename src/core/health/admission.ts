@@ -269,7 +269,7 @@ function dispatchParts(
   heartbeat: Heartbeat,
   isNewest: boolean,
 ): void {
-  const { env, state, now, out } = context;
+  const { env } = context;
   const answersUs = heartbeat.accepted === env.incarnation;
   const parts: HeartbeatPart[] = [];
   for (const part of heartbeat.parts)
@@ -284,7 +284,7 @@ function dispatchParts(
     } else if (part.kind === LOSSY_NETS_PART_KIND) {
       if (isNewest) handleLossyNetsReport(context, peer.node, part.bytes);
     } else if (part.kind === LINK_PROBE_PART_KIND) handleProbePart(context, peer.node, part.bytes);
-    else if (part.kind === CLOCK_PART_KIND) handleClockReport(state, peer, part, answersUs, now, out);
+    else if (part.kind === CLOCK_PART_KIND) handleClockReport(context, peer, part, answersUs);
     else handleLinkReport(context, peer, part);
   env.heard.push({ node: peer.node, incarnation, sequence, parts });
 }

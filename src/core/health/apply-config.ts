@@ -32,8 +32,8 @@ export function applyConfig(context: HealthContext, before: Cluster): void {
   retainConfiguredLinks(context);
   clearAlarmsForRemovedSubjects(context, namesRemovedFromConfig(before, env.cluster, env.self.name));
   // Clear the standby readiness of each primary NIC, which may have been a standby in the old configuration.
-  for (const { net, primary } of env.self.nets) {
-    clearAlarm(context, `unfit ${primary}`, { net, nic: primary });
+  for (const { primary } of env.self.nets) {
+    clearAlarm(context, `unfit ${primary}`);
     const nic = context.state.nics[primary];
     if (nic !== undefined) nic.readiness = [];
   }

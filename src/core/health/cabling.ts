@@ -3,10 +3,11 @@
  * swapped or plugged into the wrong switch, or that two networks are connected.
  */
 import type { PollFrame } from '../wire/poll-content.js';
-import { clearAlarm, raiseAlarm } from '../journal.js';
-import { findCablingErrors, buildLayer2Segments, type SegmentNic, type CablingFinding } from './segment.js';
+import { raiseAlarm, clearAlarmsWhere } from '../journal.js';
+import { findCablingErrors, buildLayer2Segments } from './segment.js';
 import type { NicState } from './nic-state.js';
 import type { HealthContext } from './state.js';
+import type { SegmentNic, CablingFinding } from '../alarm.js';
 
 /**
  * The number of normal poll intervals after which a frame that arrived from the wrong network is forgotten, unless
@@ -54,49 +55,30 @@ export function updateCablingAlarms(context: HealthContext): void {
   for (const [key, { at }] of Object.entries(state.cabling)) if (at <= over) delete state.cabling[key];
   const isOver = Object.keys(state.cabling).length === 0;
   const segments = isOver ? [] : buildLayer2Segments(context, now - POLLS_ON_WIRE * pollMs);
-  const texts = findCablingErrors(segments).map(describeFinding);
-  const found = [...new Set(texts)].sort().join('\n');
+  const findings = new Map(findCablingErrors(segments).map((it) => [alarmKey(it), it]));
+  const found = [...findings.keys()].sort().join('\n');
   if (found !== miscabled.found) {
     miscabled.found = found;
     miscabled.since = now;
   }
   if (!isOver && now - miscabled.since < POLLS_UNTIL_ALARM * pollMs) return;
-  for (const key of Object.keys(state.alarms))
-    if (key.startsWith('cabling ') && !texts.includes(key.slice(8))) clearAlarm(context, key);
-  for (const text of texts) raiseAlarm(context, `cabling ${text}`, 'cabling', text);
+  clearAlarmsWhere(context, ({ what }, key) => what === 'cabling' && !findings.has(key));
+  for (const [key, finding] of findings) {
+    const [card] = finding.kind === 'swapped' ? finding.cards : finding.kind === 'misplaced' ? [finding.card] : [];
+    raiseAlarm(context, key, 'cabling', { net: finding.kind === 'joined' ? finding.nets[0] : card?.net, finding });
+  }
   if (isOver) state.miscabled = null;
 }
 
-const describeNic = ({ nic, net }: SegmentNic): string => `${nic} (network ${net})`;
-
-function describeFinding(finding: CablingFinding): string {
-  switch (finding.kind) {
-    case 'joined':
-      return `the networks ${finding.nets.join(' and ')} should be separate, but a cable or a switch port connects them`;
-    case 'swapped': {
-      const [first, second] = [...finding.cards].sort(byNic);
-      return `the cables of two interfaces of ${first!.node} are swapped: ${describeNic(first!)} and ${describeNic(second!)}`;
-    }
-    case 'misplaced':
-      return `${describeNic(finding.card)} of ${finding.card.node} is plugged into the wrong network, ${finding.lies}`;
-    case 'undecided': {
-      const [some, others] = finding.sides.map(describeNics).sort();
-      if (finding.crossed) return `the cables of two interfaces are swapped, either on ${some!}, or on ${others!}`;
-      return `interfaces of different networks receive each other's frames, so a cable is plugged into the wrong network. The mistake is either on ${some!}, or on ${others!}`;
-    }
-  }
-}
-
-function describeNics(cards: readonly SegmentNic[]): string {
-  const nodes = [...new Set(cards.map(({ node }) => node))].sort();
-  const of = (node: string): string[] =>
+/** Identifies a finding, regardless of the order in which its interfaces were seen. */
+function alarmKey(finding: CablingFinding): string {
+  const names = (cards: readonly SegmentNic[]): string =>
     cards
-      .filter((card) => card.node === node)
-      .sort(byNic)
-      .map(describeNic);
-  return nodes.map((node) => `${node}: ${of(node).join(' and ')}`).join(', ');
-}
-
-function byNic(first: SegmentNic, second: SegmentNic): number {
-  return `${first.node}/${first.nic}` < `${second.node}/${second.nic}` ? -1 : 1;
+      .map(({ node, nic }) => `${node}/${nic}`)
+      .sort()
+      .join();
+  if (finding.kind === 'joined') return `cabling joined ${finding.nets.join()}`;
+  if (finding.kind === 'swapped') return `cabling swapped ${names(finding.cards)}`;
+  if (finding.kind === 'misplaced') return `cabling misplaced ${names([finding.card])} ${finding.lies}`;
+  return `cabling ${finding.crossed ? 'crossed' : 'undecided'} ${finding.sides.map(names).sort().join(' ')}`;
 }

@@ -4,13 +4,12 @@
  * and all calculations use those bounds. Jitter or a permanent change in delay therefore makes the measurement less
  * precise but never wrong, and the alarm is raised and cleared only on proof.
  */
-import type { Action } from '../action.js';
 import { MAX_CLOCK_RATE_ERROR, decodeClock, encodeClock } from '../wire/clock.js';
 import type { HeartbeatPart } from '../wire/part.js';
 import type { Ms } from '../input.js';
 import { clearAlarm, raiseAlarm, recordDecision } from '../journal.js';
 import type { ClockSample, ClockState, PeerState } from './peer-state.js';
-import { NEVER, type HealthState, type HealthContext } from './state.js';
+import { NEVER, type HealthContext } from './state.js';
 
 /** The interval between clock reports to a peer. */
 const REPORT_INTERVAL_MS: Ms = 2000;
@@ -48,13 +47,12 @@ export function buildClockReportForHeartbeat({ clock }: PeerState, now: Ms): Hea
  * current instance of this daemon, rather than to one from before a restart.
  */
 export function handleClockReport(
-  state: HealthState,
+  context: HealthContext,
   peer: PeerState,
   part: HeartbeatPart,
   answersUs: boolean,
-  now: Ms,
-  out: Action[],
 ): void {
+  const { now } = context;
   const report = decodeClock(part);
   if (report === null) return;
   const { clock } = peer;
@@ -68,7 +66,7 @@ export function handleClockReport(
       Math.max(0, now - report.heard / 1000 - (1 - CLOCK_RATE_DIFFERENCE_MAX) * heldMs) +
     ROUNDING_MARGIN_MS;
   addSample(clock, { at: now, aheadMs: now - report.time / 1000, roundTripMs });
-  updateAlarm(state, peer, now, out);
+  updateAlarm(context, peer);
 }
 
 function addSample({ samples }: ClockState, sample: ClockSample): void {
@@ -92,19 +90,23 @@ export function clockRateDifference({ samples }: ClockState): { least: number; m
   return { least: (fellMs - first.roundTripMs) / overMs, most: (fellMs + last.roundTripMs) / overMs, overMs };
 }
 
-function updateAlarm(state: HealthState, peer: PeerState, now: Ms, out: Action[]): void {
+function updateAlarm(context: HealthContext, peer: PeerState): void {
   const measured = clockRateDifference(peer.clock);
   if (measured === null) return;
   const { least, most, overMs } = measured;
-  const context = { state, now, out };
+  const { state } = context;
   const key = alarmKey(peer);
-  const about = { peer: peer.node };
   const isKnown = state.alarms[key] !== undefined;
   const evidence = { leastPpm: ppm(least), mostPpm: ppm(most), overMs };
   if (least > CLOCK_RATE_DIFFERENCE_MAX || most < CLOCK_RATE_DIFFERENCE_MIN) {
-    const text = `the clock of ${peer.node} runs ${rateText(measured)} than the clock of this node, and leases are safe only up to a difference of ${ppm(CLOCK_RATE_DIFFERENCE_MAX)} ppm`;
-    if (!isKnown) recordDecision(context, peer.node, text, 'clock-rate', evidence);
-    raiseAlarm(context, key, 'clock-rate', text, { ...about, evidence });
+    raiseAlarm(
+      context,
+      key,
+      'clock-rate',
+      { node: peer.node, limitPpm: ppm(CLOCK_RATE_DIFFERENCE_MAX), ...evidence },
+      evidence,
+    );
+    if (!isKnown) recordDecision(context, peer.node, state.alarms[key]!.text, 'clock-rate', evidence);
   } else if (isKnown && least >= CLOCK_RATE_DIFFERENCE_MIN && most <= CLOCK_RATE_DIFFERENCE_MAX) {
     recordDecision(
       context,
@@ -113,13 +115,13 @@ function updateAlarm(state: HealthState, peer: PeerState, now: Ms, out: Action[]
       'clock-rate',
       evidence,
     );
-    clearAlarm(context, key, { ...about, evidence });
+    clearAlarm(context, key, evidence);
   }
 }
 
 /** Clears the clock rate alarm about a peer that is gone. Its clock is measured again when it returns. */
 export function clearClockRateAlarm(context: HealthContext, peer: PeerState): void {
-  clearAlarm(context, alarmKey(peer), { peer: peer.node });
+  clearAlarm(context, alarmKey(peer));
 }
 
 function alarmKey({ node }: PeerState): string {
@@ -128,10 +130,4 @@ function alarmKey({ node }: PeerState): string {
 
 function ppm(part: number): number {
   return Math.round(part * 1e6);
-}
-
-function rateText({ least, most }: { least: number; most: number }): string {
-  const [a, b] = [least, most].map((part) => Math.abs(ppm(part))).sort((x, y) => x - y);
-  const much = a === b ? `${a}` : `${a} to ${b}`;
-  return `${much} ppm ${least > 0 ? 'faster' : 'slower'}`;
 }

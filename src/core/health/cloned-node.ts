@@ -81,7 +81,6 @@ export function updateClonedNodeAlarms(context: HealthContext): void {
   const { env, state, now } = context;
   const over = now - GONE_AFTER * env.cluster.timing.heartbeatMs;
   const { double } = state;
-  const { name } = env.self;
   if (double !== null) {
     if (!double.isSecond && now - double.defendedAt >= env.cluster.timing.nodeTimeoutMs) {
       double.defendedAt = now;
@@ -89,16 +88,8 @@ export function updateClonedNodeAlarms(context: HealthContext): void {
     }
     const key = 'node-copied';
     if (double.at > over) {
-      const senders = sendersText(double.nic, env.host[double.nic]?.mac, double.mac);
-      const so = double.isSecond
-        ? 'The other machine started first, so this one takes no part in the cluster'
-        : 'The other machine started later, so the cluster ignores it';
-      raiseAlarm(
-        context,
-        key,
-        'node-copied',
-        `another machine is also running as ${name}${senders}. ${so}. ${fixAdvice(name)}`,
-      );
+      const { nic, mac, isSecond } = double;
+      raiseAlarm(context, key, 'node-copied', { on: nic, first: env.host[nic]?.mac, second: mac, isSecond });
     } else {
       state.double = null;
       clearAlarm(context, key);
@@ -110,12 +101,10 @@ export function updateClonedNodeAlarms(context: HealthContext): void {
     const key = `node-copied ${node}`;
     if (session.copy.at > over) {
       const { nic, mac } = session.copy;
-      const senders = sendersText(nic, state.macs[nicKey(node, nic)], mac);
-      const text = `two machines are running as ${node}${senders}. The cluster ignores the one that started later. ${fixAdvice(node)}`;
-      raiseAlarm(context, key, 'node-copied', text, { peer: node });
+      raiseAlarm(context, key, 'node-copied', { node, on: nic, first: state.macs[nicKey(node, nic)], second: mac });
     } else {
       session.copy = null;
-      clearAlarm(context, key, { peer: node });
+      clearAlarm(context, key);
     }
   }
 }
@@ -134,16 +123,4 @@ function defend({ env, state, out }: HealthContext): void {
     const bytes = ipFamily(from) === 4 ? gratuitousArpRequest(mac, from) : unsolicitedAdvertisement(mac, from, false);
     out.push({ kind: 'send-frame', nic, bytes });
   }
-}
-
-/** Describes the MAC addresses of the two machines. A clone may have the same MAC as its original. */
-function sendersText(nic: string, first: string | undefined, second: string): string {
-  if (first === undefined || second === '') return '';
-  return first === second
-    ? ` (${nic} has the MAC address ${first} on both)`
-    : ` (${nic} has the MAC address ${first} on one and ${second} on the other)`;
-}
-
-function fixAdvice(node: string): string {
-  return `Shut down the copy of ${node}, or give it its own name, its own addresses and an empty state directory`;
 }

@@ -73,18 +73,15 @@ function review(context: HealthContext, key: string, routes: readonly DefaultRou
   const about = `no-way-out ${key}`;
   if (known.since === null) return clearAlarm(context, about);
   if (now - known.since < ALARM_AFTER_MS) return;
-  const via = known.via.length === 0 ? '' : ` via ${known.via.join(', ')}`;
-  const why = isLost
-    ? `${nameOf(key)}${via} has disappeared from all interfaces that baton manages. If you removed it on purpose, restart batond`
-    : `the router of ${nameOf(key)}${via} does not answer`;
-  raiseAlarm(context, about, 'no-way-out', `this node cannot reach other subnets: ${why}`);
-  state.alarms[about]!.details = { family: Number(key[0]) };
-}
-
-function nameOf(key: string): string {
-  const [family, table] = key.split(' ');
-  const where = Number(table) === MAIN_TABLE ? '' : ` of table ${table}`;
-  return `the IPv${family} default route${where}`;
+  const [family, table] = key.split(' ').map(Number) as [number, number];
+  const { via } = known;
+  raiseAlarm(context, about, 'no-way-out', {
+    address: via[0],
+    family,
+    via,
+    isLost,
+    ...(table !== MAIN_TABLE && { table }),
+  });
 }
 
 /** Returns whether the route's gateway is a ping target that answers none of the local NICs with carrier. */

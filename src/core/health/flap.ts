@@ -28,9 +28,8 @@ export function recordNicFailure(context: HealthContext, net: Net, nic: NicState
   );
   const second = nic.downs[Math.max(0, nic.downs.length - net.flapMax)] ?? now;
   nic.verdict.holdUntil = Math.max(now + nic.flapHoldMs, second + net.flapWindowMs);
-  const seconds = Math.round((nic.verdict.holdUntil - now) / 1000);
-  const text = `${nic.nic} went down ${nic.downs.length} times within ${Math.round(net.flapWindowMs / 1000)} s, so baton will not move addresses back to it for ${seconds} s`;
-  raiseAlarm(context, `flapping ${nic.nic}`, 'flapping', text, { net: nic.net, nic: nic.nic });
+  const facts = { times: nic.downs.length, windowMs: net.flapWindowMs, holdMs: nic.verdict.holdUntil - now };
+  raiseAlarm(context, `flapping ${nic.nic}`, 'flapping', { net: nic.net, nic: nic.nic, ...facts });
 }
 
 /**
@@ -40,6 +39,6 @@ export function recordNicFailure(context: HealthContext, net: Net, nic: NicState
 export function expireNicFlapHoldDown(context: HealthContext, nic: NicState): Ms | null {
   const { now } = context;
   if (nic.verdict.holdUntil > now) return nic.verdict.holdUntil;
-  clearAlarm(context, `flapping ${nic.nic}`, { net: nic.net, nic: nic.nic });
+  clearAlarm(context, `flapping ${nic.nic}`);
   return null;
 }

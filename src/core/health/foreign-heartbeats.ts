@@ -21,9 +21,8 @@ export function updateHeartbeatMismatchAlarms(context: HealthContext, peer: Peer
   const lastAt = Math.max(state.otherClusterAt, peer.badSealAt, peer.otherFileAt);
   if (lastAt === NEVER && !hasAlarms(state)) return;
   const recent = (at: Ms): boolean => now - at < STOPPED_AFTER * env.cluster.timing.heartbeatMs;
-  const foreign =
-    'this node receives heartbeats from another cluster. Check whether two clusters use the same addresses and port';
-  if (recent(state.otherClusterAt)) raiseAlarm(context, 'other-cluster', 'other-cluster', foreign);
+
+  if (recent(state.otherClusterAt)) raiseAlarm(context, 'other-cluster', 'other-cluster', {});
   else clearAlarm(context, 'other-cluster');
   reviewKey(context, peer, recent(peer.badSealAt));
   // Do not raise the configuration mismatch alarm for a peer that still counts as alive, because nodes briefly run
@@ -33,17 +32,17 @@ export function updateHeartbeatMismatchAlarms(context: HealthContext, peer: Peer
 
 function reviewKey(context: HealthContext, peer: PeerState, recent: boolean): void {
   const { node } = peer;
-  const text = `heartbeats from ${node} are signed with a different cluster key and are ignored. Compare the key files of both nodes`;
+
   if (!recent) peer.badSeals = 0;
-  if (peer.badSeals >= AUTH_FAILURES_MIN) raiseAlarm(context, `other-key ${node}`, 'other-key', text, { peer: node });
-  else if (peer.badSeals === 0) clearAlarm(context, `other-key ${node}`, { peer: node });
+  if (peer.badSeals >= AUTH_FAILURES_MIN) raiseAlarm(context, `other-key ${node}`, 'other-key', { node });
+  else if (peer.badSeals === 0) clearAlarm(context, `other-key ${node}`);
 }
 
 function reviewFile(context: HealthContext, peer: PeerState, recent: boolean): void {
   const { node } = peer;
-  const text = `${node} has a different configuration file, so this node ignores it until both have the same configuration`;
-  if (recent) raiseAlarm(context, `other-file ${node}`, 'other-file', text, { peer: node });
-  else clearAlarm(context, `other-file ${node}`, { peer: node });
+
+  if (recent) raiseAlarm(context, `other-file ${node}`, 'other-file', { node });
+  else clearAlarm(context, `other-file ${node}`);
 }
 
 const IGNORED_PEER_ALARMS: readonly string[] = ['other-key', 'other-file', 'heartbeats-blocked'];

@@ -132,15 +132,12 @@ export function handleKeysRead(
  * keys valid. An alarm is raised, since a peer may still use a dropped key.
  */
 function dropExcessRemovedKeys(context: HealthContext): void {
-  const { env, state } = context;
-  const { leaving } = state.keys;
+  const { leaving } = context.state.keys;
   const surplus = Object.keys(leaving)
     .sort((a, b) => leaving[b]! - leaving[a]!)
     .slice(REMOVED_KEYS_MAX);
   for (const key of surplus) delete leaving[key];
-  if (surplus.length === 0) return;
-  const text = `${env.cluster.key} was changed too often, so key ${surplus.join()} is no longer accepted. Wait ten seconds between two changes of the key file`;
-  raiseAlarm(context, 'key-file-changes', 'key-file', text);
+  if (surplus.length > 0) raiseAlarm(context, 'key-file-changes', 'key-file', { dropped: surplus });
 }
 
 /**
@@ -160,7 +157,7 @@ export function advanceKeyRotationAndAlarms(context: HealthContext): void {
   keys.reviewAt = now + env.cluster.timing.heartbeatMs;
   for (const key of Object.keys(keys.leaving)) if (now >= keys.leaving[key]!) delete keys.leaving[key];
   if (Object.keys(keys.leaving).length === 0) clearAlarm(context, 'key-file-changes');
-  if (keys.trouble !== null) raiseAlarm(context, 'key-file', 'key-file', keys.trouble);
+  if (keys.trouble !== null) raiseAlarm(context, 'key-file', 'key-file', { error: keys.trouble });
   else clearAlarm(context, 'key-file');
   if (keys.taken.length > 1) reviewRotation(context);
   for (const name in state.peers) reviewPeerKeys(context, state.peers[name]!);
@@ -222,21 +219,17 @@ function canRetireOldKey(state: HealthState, fresh: KeyId): boolean {
 
 /** Raises an alarm if the peer's key file, or this node's, is out of date. */
 function reviewPeerKeys(context: HealthContext, peer: PeerState): void {
-  const { env, state, now } = context;
+  const { state, now } = context;
   const { keys } = state;
   const { node } = peer;
-  const { key: path } = env.cluster;
   const isTime = hasReportedKeys(peer) && now - Math.max(keys.since, peer.keysSince) >= ALARM_AFTER_MS;
   const isOlder = keys.taken.length > 1 && !peer.keys.includes(newest(keys));
   const isNewer = !keys.file.includes(peer.keys.at(-1) ?? newest(keys));
   if (!isOlder && !isNewer && !hasAlarms(state)) return;
-  const older = `${node} does not have the new cluster key ${newest(keys)}. Copy ${path} from this node to ${node}`;
-  const newer = `${node} has the cluster key ${peer.keys.at(-1)}, which this node lacks. Copy ${path} from ${node} to this node`;
-  const about = { peer: node };
-  if (isTime && isOlder) raiseAlarm(context, `key-old ${node}`, 'key-old', older, about);
-  else clearAlarm(context, `key-old ${node}`, about);
-  if (isTime && isNewer) raiseAlarm(context, `key-newer ${node}`, 'key-newer', newer, about);
-  else clearAlarm(context, `key-newer ${node}`, about);
+  if (isTime && isOlder) raiseAlarm(context, `key-old ${node}`, 'key-old', { node, key: newest(keys) });
+  else clearAlarm(context, `key-old ${node}`);
+  if (isTime && isNewer) raiseAlarm(context, `key-newer ${node}`, 'key-newer', { node, key: peer.keys.at(-1) });
+  else clearAlarm(context, `key-newer ${node}`);
 }
 
 export function keysStatus(state: HealthState): ClusterKeysStatus {

@@ -12,10 +12,11 @@ import { bridgedNetName } from './bridged.js';
 import { isRoutedNet } from '../routed.js';
 import { usesPublicHeartbeatFallback } from './reroute.js';
 import { emptyReplayWindow } from './replay.js';
-import { hasSerialLine, describeSerialFailure, SERIAL_NET_NAME } from './serial.js';
+import { hasSerialLine, SERIAL_NET_NAME } from './serial.js';
 import { receivesPollFrames } from './sign-of-life.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
+import type { PathFailure } from '../alarm.js';
 
 /**
  * The number of heartbeat intervals between two test heartbeats on a public network path that is not currently carrying
@@ -200,7 +201,7 @@ function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPat
   if (path.state === 'up' && !hasAlarms(state)) return;
   const key = `path-down ${heartbeatPathKey(path.peer, path.net)}`;
   const { net, peer: node } = path;
-  if (path.state === 'up' || peer.health !== 'alive') return clearAlarm(context, key, { net, peer: node });
+  if (path.state === 'up' || peer.health !== 'alive') return clearAlarm(context, key);
   const sinceMs = now - Math.max(path.since, peer.since);
   // On an idle path, the peer's acknowledgment comes only with its next periodic test heartbeat. That delays the path
   // at startup and after an interface failover.
@@ -212,25 +213,20 @@ function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPat
       env.cluster.timing.heartbeatMs
   )
     return;
-  const text =
-    path.kind === 'serial'
-      ? describeSerialFailure(context, path)
-      : `this node cannot exchange heartbeats with ${node} over network ${net}: ${describePathFailure(context, peer, path)}`;
-  raiseAlarm(context, key, 'path-down', text, { net, peer: node });
+  raiseAlarm(context, key, 'path-down', { net, node, ...diagnosePath(context, peer, path) });
 }
 
-/** Explains why a network path is down, as far as this node can determine. */
-function describePathFailure(context: HealthContextWithoutActions, peer: PeerState, path: HeartbeatPathState): string {
-  const { env, now } = context;
+/** Finds why a path is down, as far as this node can determine. */
+function diagnosePath(context: HealthContextWithoutActions, peer: PeerState, path: HeartbeatPathState): PathFailure {
+  const { env, state, now } = context;
   const { nic, net, usable } = path;
-  const port = `UDP port ${env.cluster.port}`;
-  if (nic === '') return `no interface of this node has the address ${path.from}`;
-  if (!usable) return `interface ${nic} of this node is down`;
-  if (now - path.heardAt <= pathTimeoutMs(env, peer, path))
-    return `heartbeats from ${peer.node} arrive, but ${peer.node} receives none from this node. Check that its firewall allows ${port}`;
-  if (isRoutedNet(env.cluster, net))
-    return `no heartbeats arrive from ${path.to}. Check the routes between the nodes, and that every firewall on the way allows ${port}`;
-  if (receivesPollFrames(context, peer.node, net))
-    return `poll frames from ${peer.node} do arrive, so the link works. Check that the firewalls of both nodes allow ${port}`;
-  return `no poll frames arrive from ${peer.node} either. Check the cable, the switch port and the interface at both ends`;
+  if (path.kind === 'serial') {
+    if (!state.serial.isUp) return { cause: 'serial-down', error: state.serial.text };
+    return { cause: state.serial.ownAt > path.heardAt ? 'serial-looped' : 'serial-silent' };
+  }
+  if (nic === '') return { cause: 'no-address', from: path.from };
+  if (!usable) return { cause: 'nic-down', on: nic };
+  if (now - path.heardAt <= pathTimeoutMs(env, peer, path)) return { cause: 'one-way' };
+  if (isRoutedNet(env.cluster, net)) return { cause: 'not-routed', to: path.to };
+  return { cause: receivesPollFrames(context, peer.node, net) ? 'blocked' : 'no-frames' };
 }

@@ -134,5 +134,5 @@ function setPeerHealth(context: HealthContext, peer: PeerState, to: PeerHealth, 
   if (to === 'lost' || to === 'left') clearClockRateAlarm(context, peer);
   const key = `node-lost ${node}`;
   if (to === 'lost') raiseAlarm(context, key, 'node-lost', { node });
-  else if (to !== 'suspect') clearAlarm(context, key, { peer: node });
+  else if (to !== 'suspect') clearAlarm(context, key);
 }

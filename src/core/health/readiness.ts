@@ -26,7 +26,7 @@ export function updateStandbyNicReadiness(context: HealthContext, net: NetState)
     const problems = why.map((it) =>
       it === verdictLabel(nic.verdict) ? `it is ${describeNicHealth(nic.verdict)}` : it,
     );
-    if (why.length === 0) clearAlarm(context, key, about);
+    if (why.length === 0) clearAlarm(context, key);
     else
       raiseAlarm(
         context,

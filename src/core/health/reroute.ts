@@ -43,7 +43,7 @@ export function recordHeartbeatOnPrivatePath(context: HealthContext, peer: PeerS
   peer.reroutedAt = null;
   if (peer.rerouteTold) logReroute(context, peer, 'public', 'private', 'heard-again', { forMs });
   peer.rerouteTold = false;
-  clearAlarm(context, alarmKey(peer), { peer: peer.node });
+  clearAlarm(context, alarmKey(peer));
 }
 
 /**
@@ -75,14 +75,13 @@ export function resetPublicPathTimers({ state, now }: HealthContextWithoutAction
 
 function reviewAlarm(context: HealthContext, peer: PeerState): void {
   const { env, now } = context;
-  if (peer.health !== 'alive') return clearAlarm(context, alarmKey(peer), { peer: peer.node });
+  if (peer.health !== 'alive') return clearAlarm(context, alarmKey(peer));
   if (peer.reroutedAt === null) return;
   const forMs = now - Math.max(peer.privateSilentFrom, peer.since);
   if (forMs < ALARM_INTERVALS * env.cluster.timing.heartbeatMs) return;
   if (!peer.rerouteTold) logReroute(context, peer, 'private', 'public', 'silent', { forMs });
   peer.rerouteTold = true;
-  const text = `${peer.node} cannot be reached over any dedicated heartbeat link, so heartbeats now use the public network`;
-  raiseAlarm(context, alarmKey(peer), 'rerouted', text, { peer: peer.node });
+  raiseAlarm(context, alarmKey(peer), 'rerouted', { node: peer.node });
 }
 
 function alarmKey(peer: PeerState): string {

@@ -11,29 +11,13 @@ import type { Ms } from '../input.js';
 import { nicsWithCarrier, nicKey, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState, NicKey } from './nic-state.js';
 import { pingTargetState } from './target.js';
-
-export interface SegmentNic {
-  node: string;
-  nic: string;
-  net: string;
-}
+import type { CablingFinding, SegmentNic } from '../alarm.js';
 
 export interface Layer2Segment {
   cards: SegmentNic[];
   /** The networks whose ping targets answer on this segment. */
   answering: string[];
 }
-
-export type CablingFinding =
-  | { kind: 'joined'; nets: [string, string] }
-  | { kind: 'swapped'; cards: [SegmentNic, SegmentNic] }
-  /** The NIC is plugged into the segment of the network `lies` instead of its own. */
-  | { kind: 'misplaced'; card: SegmentNic; lies: string }
-  /**
-   * NICs of two networks share a segment, and nothing shows which of them belong there. `crossed` means that a second
-   * segment has the opposite mix.
-   */
-  | { kind: 'undecided'; sides: [SegmentNic[], SegmentNic[]]; crossed: boolean };
 
 /** Builds the layer 2 segments from the frames received after the time `after`. */
 export function buildLayer2Segments(context: HealthContextWithoutActions, after: Ms): Layer2Segment[] {

@@ -16,14 +16,8 @@ import { serialKeyDerivationInfo, encryptSerialHeartbeat, serialHeartbeatLength 
 import type { Input, Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { KeyId } from '../wire/crypto.js';
-import {
-  countDroppedInput,
-  NEVER,
-  type HealthState,
-  type HealthContext,
-  type HealthContextWithoutActions,
-} from './state.js';
-import type { PeerState, HeartbeatPathState, SerialState } from './peer-state.js';
+import { countDroppedInput, NEVER, type HealthState, type HealthContext } from './state.js';
+import type { PeerState, SerialState } from './peer-state.js';
 
 /** The name that the serial path has in place of a network name. No configured network may have this name. */
 export const SERIAL_NET_NAME = 'serial';
@@ -101,14 +95,4 @@ function hasRoom(env: NodeEnvironment, parts: readonly HeartbeatPart[], waitMs: 
   const { heartbeatMs } = env.cluster.timing;
   if (!parts.some(({ kind }) => kind === PART_KIND.piece)) return waitMs <= heartbeatMs;
   return waitMs <= heartbeatMs / 4 && env.random() < 0.5;
-}
-
-/** Returns the alarm text for a serial line that is down. */
-export function describeSerialFailure({ env, state }: HealthContextWithoutActions, path: HeartbeatPathState): string {
-  const { device, baud } = env.self.serial!;
-  const line = `the serial line ${device} (${baud} baud)`;
-  if (!state.serial.isUp) return `${line} to ${path.peer} is down: ${state.serial.text}`;
-  if (state.serial.ownAt > path.heardAt)
-    return `${line} returns this node's own heartbeats: it is looped back instead of being connected to ${path.peer}`;
-  return `this node cannot exchange heartbeats with ${path.peer} over ${line}`;
 }

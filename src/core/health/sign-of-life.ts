@@ -109,13 +109,9 @@ export function updateBlockedHeartbeatAlarm(context: HealthContext, peer: PeerSt
   const { nodeTimeoutMs } = env.cluster.timing;
   if (nets.length === 0 || !framesOutlastHeartbeats(context, lastFrameAt(state, node, nets), peer, nodeTimeoutMs)) {
     peer.onlyFramesFrom = null;
-    return clearAlarm(context, key, { peer: node });
+    return clearAlarm(context, key);
   }
   // Wait before raising the alarm, because poll frames arrive slightly before heartbeats when a network recovers.
   peer.onlyFramesFrom ??= now;
-  if (now - peer.onlyFramesFrom < nodeTimeoutMs) return;
-  const text =
-    `${node} is running, because its poll frames arrive, but its heartbeats do not. Either a firewall on one of the nodes blocks UDP port ` +
-    `${env.cluster.port}, or ${node} is configured with a different port`;
-  raiseAlarm(context, key, 'heartbeats-blocked', text, { peer: node });
+  if (now - peer.onlyFramesFrom >= nodeTimeoutMs) raiseAlarm(context, key, 'heartbeats-blocked', { node });
 }

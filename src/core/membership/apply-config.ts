@@ -8,13 +8,13 @@ import { retainEntries } from '../removed-names.js';
 import type { HealthState } from '../health/state.js';
 import { runsRevision } from '../revision.js';
 import type { NodeEnvironment } from '../environment.js';
-import { clearMembershipAlarm } from './alarm.js';
 import { initialArbiterState } from './arbiter.js';
 import { handleCoordinatorDeparture } from './election.js';
 import { membershipKind } from './quorum-switch.js';
 import { becomeFollower } from './role.js';
 import { NEVER, otherNodeNames, type MembershipContext, type MembershipState } from './state.js';
 import { publishHeartbeatHeader } from './heartbeat-header.js';
+import { clearAlarm } from '../journal.js';
 
 /**
  * Migrates the membership state from the old configuration `before` to the new one, which is already in
@@ -59,12 +59,11 @@ function keepsLease({ cluster, file }: NodeEnvironment, { record }: MembershipSt
 }
 
 function migrateArbiter(context: MembershipContext, before: Cluster): void {
-  const { env, state, now, out } = context;
+  const { env, state } = context;
   const arbiterOf = ({ quorum }: Cluster): unknown => (typeof quorum === 'object' ? quorum.arbiter : undefined);
   if (isDeepEqual(arbiterOf(before), arbiterOf(env.cluster))) return;
   const fresh = initialArbiterState(env);
   // Continue the request numbering, so that a late answer from the old arbiter cannot match a request to the new one.
   state.arbiter = fresh && { ...fresh, sequence: state.arbiter?.sequence ?? 0 };
-  for (const what of ['foreign', 'lost', 'restored', 'unreachable'] as const)
-    clearMembershipAlarm(state, `arbiter-${what}`, now, out);
+  for (const what of ['foreign', 'lost', 'restored', 'unreachable'] as const) clearAlarm(context, `arbiter-${what}`);
 }

@@ -3,9 +3,9 @@
  * when a failover needs a vote. No message waits for such a write, so its failure costs no lease.
  */
 import type { Input, Ms } from '../input.js';
-import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { isRecordOnDisk } from './durable.js';
 import type { MembershipContext } from './state.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
 
 /** The ID of every test write. It is below that of any real write, so its result confirms none of those. */
 export const TEST_WRITE_ID = 0;
@@ -19,7 +19,10 @@ export function testDiskIfDue(context: MembershipContext): void {
   const { state, now, out } = context;
   const { diskTest } = state;
   if (diskTest === undefined || now < diskTest.dueAt) return;
-  if (diskTest.isWriting) return reportFailure(context, `it has not completed within ${TIMEOUT_MS / 1000} s`);
+  if (diskTest.isWriting)
+    return raiseAlarm(context, 'disk-test-failed', 'disk-test-failed', {
+      error: `it has not completed within ${TIMEOUT_MS / 1000} s`,
+    });
   // A node without a lease may be about to vote, and that write must not queue behind a test.
   if (!isRecordOnDisk(state) || (!state.told.lease && !('disk-test-failed' in state.alarms))) return;
   state.diskTest = { isWriting: true, dueAt: now + TIMEOUT_MS };
@@ -31,14 +34,9 @@ export function recordDiskTestResult(
   context: MembershipContext,
   { id, failed }: Extract<Input, { kind: 'persisted' }>,
 ): void {
-  const { state, now, out } = context;
+  const { state, now } = context;
   if (state.diskTest === undefined) return;
   state.diskTest = { isWriting: false, dueAt: now + (failed ? RETRY_MS : DISK_TEST_INTERVAL_MS) };
-  if (failed === undefined) clearMembershipAlarm(state, 'disk-test-failed', now, out);
-  else if (id === TEST_WRITE_ID) reportFailure(context, failed.text);
-}
-
-function reportFailure({ state, now, out }: MembershipContext, why: string): void {
-  const text = `a test write to the state directory failed (${why}), so this node could not take part in a failover`;
-  raiseMembershipAlarm(state, 'disk-test-failed', text, now, out);
+  if (failed === undefined) clearAlarm(context, 'disk-test-failed');
+  else if (id === TEST_WRITE_ID) raiseAlarm(context, 'disk-test-failed', 'disk-test-failed', { error: failed.text });
 }

@@ -116,7 +116,6 @@ export function recordDoubleRun(context: MembershipContext, { package: name, nod
 }
 
 function updateAlarm(context: MembershipContext, name: string, nodes: readonly string[] | undefined): void {
-  if (nodes === undefined) return clearAlarm(context, `${ALARM} ${name}`, { package: name });
-  const text = `${name} may have run on ${nodes.join(' and ')} at the same time. Check its data, and then run: baton package reset-failed ${name}`;
-  raiseAlarm(context, `${ALARM} ${name}`, ALARM, text, { package: name, evidence: { nodes } });
+  if (nodes === undefined) return clearAlarm(context, `${ALARM} ${name}`);
+  raiseAlarm(context, `${ALARM} ${name}`, ALARM, { package: name, nodes }, { nodes });
 }

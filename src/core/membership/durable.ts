@@ -6,7 +6,6 @@
 import { assert } from '../assert.js';
 import type { Input, Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
-import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import {
   compareVersions,
   parseClusterState,
@@ -25,6 +24,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
 
 const RETRY_MS = 1000;
 /** The longest write, in multiples of `nodeTimeout`, that elections allow for. A disk that was frozen is not slow. */
@@ -109,9 +109,10 @@ function slowDiskAllowanceMs({ cluster }: NodeEnvironment, { writeTookMs = 0 }: 
 }
 
 export function handleDurableWriteResult(
-  { env, state, now, out }: MembershipContext,
+  context: MembershipContext,
   { id, failed }: Extract<Input, { kind: 'persisted' }>,
 ): void {
+  const { env, state, now } = context;
   const done = state.storing.filter((storing) => storing.id <= id);
   if (done.length === 0) return;
   state.storing = state.storing.filter((storing) => storing.id > id);
@@ -123,11 +124,10 @@ export function handleDurableWriteResult(
       state.electAt = Math.max(state.electAt, now + slowDiskAllowanceMs(env, state));
     // A vote has only now left this node, and the candidate needs a moment to count it.
     else state.electAt = Math.max(state.electAt, now + Math.min(state.writeTookMs, minElectionTimeoutMs(env)));
-    clearMembershipAlarm(state, 'state-not-stored', now, out);
+    clearAlarm(context, 'state-not-stored');
     return;
   }
-  const text = `the cluster state cannot be written to the state directory (${failed.text}), so this node cannot vote or accept packages`;
-  raiseMembershipAlarm(state, 'state-not-stored', text, now, out);
+  raiseAlarm(context, 'state-not-stored', 'state-not-stored', { error: failed.text });
   if (state.storing.length === 0) state.retryAt = now + RETRY_MS;
 }
 

@@ -99,10 +99,6 @@ export function findStorageUser(env: NodeEnvironment, state: MembershipState, na
   return null;
 }
 
-export function manualFenceHint(node: string): string {
-  return `If you are certain that ${node} is powered off, run: baton node fenced ${node}`;
-}
-
 /** Returns what an exclusive package is waiting for while its owner is unreachable. */
 export function waitForStorageRelease(env: NodeEnvironment, placement: Placement, node: string): FenceWait {
   const agents = storageFenceAgentNames(env.cluster, node);

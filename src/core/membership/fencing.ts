@@ -8,9 +8,8 @@
  * A node that was fenced with `off` is unfenced once it is back and has released everything that is not placed on it.
  */
 import type { Input, Ms } from '../input.js';
-import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { appendClusterState } from './commit.js';
-import { exclusivePackages, holdsExclusiveStorage, manualFenceHint } from './exclusive.js';
+import { exclusivePackages, holdsExclusiveStorage } from './exclusive.js';
 import { fenceAgentsForNode, canUnfenceRemotely } from './fence-agent.js';
 import {
   beginFenceOperation,
@@ -46,6 +45,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
 
 /** For this long after the daemon starts, a node that has not sent anything yet may still be starting too. */
 const STARTUP_GRACE_MS: Ms = 10_000;
@@ -85,36 +85,35 @@ export function advanceFenceOperations(context: MembershipContext, mayJudgeSilen
  * Ends the running agents and discards all operations when this node's term as coordinator is over, because the next
  * coordinator starts from scratch.
  */
-function abandon({ state, now, out }: MembershipContext): void {
+function abandon(context: MembershipContext): void {
+  const { state, out } = context;
   const { fencing } = state;
   for (const { run } of Object.values(fencing.nodes)) if (run !== null) out.push({ kind: 'end-agent', id: run });
   fencing.nodes = {};
   fencing.term = state.record.term;
-  clearMembershipAlarm(state, 'unfencing-failed', now, out);
+  clearAlarm(context, 'unfencing-failed');
 }
 
 /**
  * Raises an alarm on a node that is not the coordinator while another node remains unfenced. Only the coordinator knows
  * the reason.
  */
-function watchAsFollower({ env, state, now, out }: MembershipContext): void {
+function watchAsFollower(context: MembershipContext): void {
+  const { env, state, now } = context;
   const { fencing, record } = state;
   const marked = Object.entries(record.document?.fences ?? {});
   const due = marked.filter(
     ([node, { state: is }]) => is === 'due' && fenceAgentsForNode(env.cluster, node).length > 0,
   );
   fencing.dueSince = due.length === 0 ? null : (fencing.dueSince ?? now);
-  if (fencing.dueSince === null) clearMembershipAlarm(state, 'fencing-failed', now, out);
+  if (fencing.dueSince === null) clearAlarm(context, 'fencing-failed');
   else if (now - fencing.dueSince >= 2 * env.cluster.timing.nodeTimeoutMs) {
-    const names = due.map(([node]) => node).join(', ');
-    const who = state.coordinator ?? 'none at present';
-    raiseMembershipAlarm(
-      state,
-      'fencing-failed',
-      `fencing of ${names} has not succeeded yet. To see why, run baton status on the coordinator (${who})`,
-      now,
-      out,
-    );
+    const nodes = due.map(([node]) => node);
+    raiseAlarm(context, 'fencing-failed', 'fencing-failed', {
+      node: nodes.find((it) => it !== env.self.name),
+      nodes,
+      coordinator: state.coordinator,
+    });
   }
 }
 
@@ -295,25 +294,27 @@ export function handleFenceAgentExited(
   handleFenceAgentResult({ env, state, election, now, out }, found[0], found[1], outcome, output);
 }
 
-function reviewAlarms({ env, state, now, out }: FencingContext): void {
+function reviewAlarms(context: FencingContext): void {
+  const { env, state } = context;
   const failing = (does: FenceOperation['does']): [string, FenceOperation][] =>
     Object.entries(state.fencing.nodes).filter(
       ([, fence]) => fence.does === does && fence.failures > 0 && fence.phase !== 'done',
     );
-  const fenceFailures = failing('fence').map(([node, { text }]) => {
+  const failures = failing('fence').map(([node, { text }]) => {
     const placements = state.record.document?.placements ?? {};
     const waiting = packageNames(env).filter(
       (name) =>
         placements[name]?.node === node &&
         (exclusivePackages(env.cluster).has(name) || waitsForFence(env, state, name, node)),
     );
-    return `${node} could not be fenced: ${text}${waiting.length > 0 ? `. Until it is fenced, ${waiting.join(', ')} cannot fail over. ${manualFenceHint(node)}` : ''}`;
+    return { node, error: text, waiting };
   });
-  if (fenceFailures.length > 0) raiseMembershipAlarm(state, 'fencing-failed', fenceFailures.join('; '), now, out);
-  else clearMembershipAlarm(state, 'fencing-failed', now, out);
-  const unfence = failing('unfence').map(([node, { text }]) => `${node} could not be unfenced: ${text}`);
-  if (unfence.length > 0) raiseMembershipAlarm(state, 'unfencing-failed', unfence.join('; '), now, out);
-  else clearMembershipAlarm(state, 'unfencing-failed', now, out);
+  if (failures[0]) raiseAlarm(context, 'fencing-failed', 'fencing-failed', { node: failures[0].node, failures });
+  else clearAlarm(context, 'fencing-failed');
+  const unfence = failing('unfence').map(([node, { text }]) => ({ node, error: text }));
+  if (unfence[0])
+    raiseAlarm(context, 'unfencing-failed', 'unfencing-failed', { node: unfence[0].node, failures: unfence });
+  else clearAlarm(context, 'unfencing-failed');
 }
 
 /**

@@ -8,10 +8,10 @@ import type { HealthState } from '../health/state.js';
 import type { NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
 import type { Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
-import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { canArbiterVote } from './arbiter.js';
 import { mayOwnGateStayOpenPastLease } from './maintenance.js';
 import type { MembershipState, MembershipContext, MembershipContextWithoutActions } from './state.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
 
 /** The number of lease losses that marks a node as slow. One may be due to an election, and two to a brief disturbance. */
 const LEASE_LOSS_LIMIT = 3;
@@ -78,12 +78,14 @@ export function failedTestsByNode(env: NodeEnvironment, state: MembershipState):
   return found;
 }
 
-export function updateSlowNodeAlarm({ env, state, now, out }: MembershipContext): void {
-  if (!losesLease(env, state)) return clearMembershipAlarm(state, 'node-slow', now, out);
-  const seconds = Math.round(windowMs(env) / 1000);
-  const trip = state.grantTookMs === null ? '' : `; the last renewal took ${Math.round(state.grantTookMs)} ms`;
-  const text = `this node keeps losing its lease (at least ${LEASE_LOSS_LIMIT} times within ${seconds} s${trip}). The node or its network is too slow, so it gets no packages while another node is healthy`;
-  raiseMembershipAlarm(state, 'node-slow', text, now, out);
+export function updateSlowNodeAlarm(context: MembershipContext): void {
+  const { env, state } = context;
+  if (!losesLease(env, state)) return clearAlarm(context, 'node-slow');
+  raiseAlarm(context, 'node-slow', 'node-slow', {
+    times: LEASE_LOSS_LIMIT,
+    windowMs: windowMs(env),
+    renewalMs: state.grantTookMs,
+  });
 }
 
 /** Returns the times at which the health flags can change without any input. */

@@ -9,7 +9,6 @@
 import { isLaterClone, isAliveWithoutHeartbeats, reachesPingTarget, peerReachesNoTarget } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
-import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { maxLeaseExpiryMs } from './lease-config.js';
 import { becomeCoordinator } from './coordinator.js';
 import { compareVersions, type ClusterState } from './cluster-state.js';
@@ -29,6 +28,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
 
 /**
  * Decides whether this node leads, based on the time and the peer's heartbeats. The peer's silence is acted on only if
@@ -39,7 +39,7 @@ export function electCoordinatorWithoutQuorum(
   health: HealthState,
   mayJudgeSilence: boolean,
 ): void {
-  const { env, state, now, out } = context;
+  const { env, state, now } = context;
   const peer = peerOf(context);
   updateLastNode(context, health);
   const isPeerOnline = peer?.health === 'alive' && peer.standing !== null;
@@ -47,13 +47,7 @@ export function electCoordinatorWithoutQuorum(
   if (state.election.role === 'coordinator') {
     // A header with this node's own term was sent before the peer passed the role on (rule H2).
     if (otherCoordinator !== null && otherCoordinator.term !== state.record.term) {
-      raiseMembershipAlarm(
-        state,
-        'dual',
-        'split brain occurred: both nodes acted as coordinator at the same time',
-        now,
-        out,
-      );
+      raiseAlarm(context, 'dual', 'dual', {});
       // Both nodes are coordinators, so the one with the lower term steps down. The next message that the two exchange
       // would have the same effect.
       if (otherCoordinator.term > state.record.term) followHigherTerm(context, otherCoordinator.term);
@@ -61,10 +55,10 @@ export function electCoordinatorWithoutQuorum(
       // node steps down instead.
       else if (now - state.alarms['dual']!.since >= env.cluster.timing.nodeTimeoutMs) becomeFollower(context);
     } else if (!isPeerOnline && shouldStepDownAlone(context, health)) becomeFollower(context);
-    else clearMembershipAlarm(state, 'dual', now, out);
+    else clearAlarm(context, 'dual');
     return;
   }
-  if (state.coordinator !== null || !isPeerOnline) clearMembershipAlarm(state, 'dual', now, out);
+  if (state.coordinator !== null || !isPeerOnline) clearAlarm(context, 'dual');
   if (!mayJudgeSilence || !isRecordOnDisk(state) || otherCoordinator !== null || isLaterClone(health)) return;
   if (isPeerOnline ? shouldLeadWithPeer(context) : shouldLeadAlone(context, health)) takeOverAsCoordinator(context);
 }

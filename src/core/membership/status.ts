@@ -4,14 +4,13 @@ import type { Ms } from '../input.js';
 import type { MembershipStatus, QuorumWaitCode } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
 import { hasTieBreaker } from './arbiter.js';
-import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import { nodesForcedWithoutThisNode, votersAwaitedAfterBoot } from './boot.js';
 import { ARBITER_VOTER_NAME, compareVersions, formatStateVersion, type ClusterState } from './cluster-state.js';
 import { isWaitingForPeersAfterBoot } from './election.js';
 import { fenceStatuses } from './fence.js';
 import { failedTestsByNode, recordLeaseLoss, updateSlowNodeAlarm } from './node-fitness.js';
 import { nodesBlockingFormation } from './formation.js';
-import { findOldClusterOnArbiter, type FormerCluster } from './former-cluster.js';
+import { findOldClusterOnArbiter } from './former-cluster.js';
 import { currentLeaseEnd } from './lease.js';
 import { absentVoters, allBut, isArbiterReached } from './reachable-voters.js';
 import { majorityLeaseEnd } from './role.js';
@@ -26,6 +25,8 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
+import type { AlarmFacts } from '../alarm.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
 
 const RAN_ALONE_TEXT =
   'waiting for an operator, because this node last ran alone with "quorum: none". On the node that served last, run: baton cluster run --force';
@@ -231,12 +232,12 @@ function votersText({ next, previous }: ClusterState['voters']): string {
 }
 
 function reviewAlarms(context: MembershipContext): void {
-  const { env, state, now, out } = context;
+  const { env, state, now } = context;
   const { arbiter, record } = state;
   const waiting = describeQuorumWait(context);
-  if (waiting === undefined) clearMembershipAlarm(state, 'no-quorum', now, out);
+  if (waiting === undefined) clearAlarm(context, 'no-quorum');
   else if (now >= state.quorumMissedAt + env.cluster.timing.nodeTimeoutMs)
-    raiseMembershipAlarm(state, 'no-quorum', `the cluster has no quorum: this node is ${waiting.text}`, now, out);
+    raiseAlarm(context, 'no-quorum', 'no-quorum', `the cluster has no quorum: this node is ${waiting.text}`);
   if (waiting === undefined) state.quorumMissedAt = now;
   if (arbiter !== null) {
     reviewArbiterAlarms(context, arbiter);
@@ -247,21 +248,12 @@ function reviewAlarms(context: MembershipContext): void {
     // Report that the arbiter has lost its data only after two readings show it, because a reading from before the
     // cluster was formed is out of date.
     if (isLost && now - arbiter.lostSince >= env.cluster.timing.nodeTimeoutMs)
-      raiseMembershipAlarm(
-        state,
-        'arbiter-lost',
-        'the arbiter has lost its data, and cannot vote until the coordinator has added it again',
-        now,
-        out,
-      );
-    else if (!isLost && seen !== undefined) clearMembershipAlarm(state, 'arbiter-lost', now, out);
+      raiseAlarm(context, 'arbiter-lost', 'arbiter-lost', {});
+    else if (!isLost && seen !== undefined) clearAlarm(context, 'arbiter-lost');
   }
   const self = record.document?.voters.next.find(({ name }) => name === env.self.name);
-  if (self !== undefined && self.storageId !== record.storageId) {
-    const text =
-      'this node has lost its saved state. It can run packages, but cannot vote until the coordinator has added it again';
-    raiseMembershipAlarm(state, 'state-lost', text, now, out);
-  } else clearMembershipAlarm(state, 'state-lost', now, out);
+  if (self !== undefined && self.storageId !== record.storageId) raiseAlarm(context, 'state-lost', 'state-lost', {});
+  else clearAlarm(context, 'state-lost');
 }
 
 /**
@@ -269,32 +261,20 @@ function reviewAlarms(context: MembershipContext): void {
  * or is unreachable.
  */
 function reviewArbiterAlarms(context: MembershipContext, arbiter: ArbiterState): void {
-  const { env, state, now, out } = context;
+  const { env } = context;
   const { missed, trouble } = arbiter;
   const isBack = missed > 0 && trouble?.why === 'stale' && arbiter.disk === null;
   const command = hasTieBreaker(env) ? 'baton arbiter clear --force' : `etcdctl del /baton/${env.cluster.name}/voter`;
-  const text = `the arbiter was restored from an older backup and cannot vote (${trouble?.text ?? ''}). Run: ${command}`;
-  if (isBack) return raiseMembershipAlarm(state, 'arbiter-restored', text, now, out);
-  clearMembershipAlarm(state, 'arbiter-restored', now, out);
+  if (isBack) return raiseAlarm(context, 'arbiter-restored', 'arbiter-restored', { error: trouble.text, command });
+  clearAlarm(context, 'arbiter-restored');
   const isForeign = trouble?.why === 'foreign' || trouble?.why === 'unprepared';
   const former = findOldClusterOnArbiter(context);
-  if (missed > 0 && isForeign)
-    raiseMembershipAlarm(
-      state,
-      'arbiter-foreign',
-      `the configured arbiter cannot be used by this cluster: ${trouble.text}`,
-      now,
-      out,
-    );
-  else if (former !== null) raiseMembershipAlarm(state, 'arbiter-foreign', formerText(former), now, out);
-  else clearMembershipAlarm(state, 'arbiter-foreign', now, out);
-  const silence = isForeign ? null : arbiterFailureText(arbiter);
-  if (silence !== null) raiseMembershipAlarm(state, 'arbiter-unreachable', silence, now, out);
-  else if (missed === 0 || isForeign) clearMembershipAlarm(state, 'arbiter-unreachable', now, out);
-}
-
-function formerText({ nodes, command }: FormerCluster): string {
-  return `the arbiter still holds the data of an earlier cluster with the same name (nodes ${nodes.join(', ')}). If that cluster no longer exists, run: ${command}`;
+  if (missed > 0 && isForeign) raiseAlarm(context, 'arbiter-foreign', 'arbiter-foreign', { error: trouble.text });
+  else if (former !== null) raiseAlarm(context, 'arbiter-foreign', 'arbiter-foreign', former);
+  else clearAlarm(context, 'arbiter-foreign');
+  const silence = isForeign ? null : findArbiterFailure(arbiter);
+  if (silence !== null) raiseAlarm(context, 'arbiter-unreachable', 'arbiter-unreachable', silence);
+  else if (missed === 0 || isForeign) clearAlarm(context, 'arbiter-unreachable');
 }
 
 /**
@@ -302,10 +282,14 @@ function formerText({ nodes, command }: FormerCluster): string {
  * or two failed writes while reads succeed. If the cause is unknown it takes six failed requests, because only the
  * alarm's first text is logged and it should name the cause.
  */
-function arbiterFailureText({ missed, trouble, lostWrites, failure }: ArbiterState): string | null {
-  if (missed >= 3 && trouble !== null) return `the arbiter is unreachable: ${trouble.text}`;
-  if (missed >= 6) return 'the arbiter does not answer';
-  return lostWrites >= 2 ? `the arbiter can be read but not written, so it cannot vote: ${failure}` : null;
+function findArbiterFailure({
+  missed,
+  trouble,
+  lostWrites,
+  failure,
+}: ArbiterState): AlarmFacts['arbiter-unreachable'] | null {
+  if (missed >= (trouble === null ? 6 : 3)) return { isReadable: false, error: trouble?.text ?? null };
+  return lostWrites >= 2 ? { isReadable: true, error: failure } : null;
 }
 
 /** Returns the times at which the reported state can change without any input. */

@@ -1,6 +1,6 @@
 /** Derives each package's state for the status output and the alarms. */
 import type { AlarmName } from '../cause.js';
-import { clearAlarm, raiseAlarm, recordDecision } from '../journal.js';
+import { raiseAlarm, recordDecision, clearAlarmsWhere } from '../journal.js';
 import { compareVersions, formatStateVersion } from '../membership/cluster-state.js';
 import { needsManualFencing } from '../membership/exclusive.js';
 import { countMove } from './damping.js';
@@ -143,8 +143,7 @@ export function updatePackageAlarms(
     keys.add(key);
     raiseAlarm(context, key, what, text, { package: name });
   }
-  for (const [key, { what }] of Object.entries(context.state.alarms))
-    if (!keys.has(key)) clearAlarm(context, key, { package: key.slice(what.length + 1) });
+  clearAlarmsWhere(context, (_, key) => !keys.has(key));
 }
 
 /** Returns the placement alarms that apply now. A planned move raises none. */

@@ -170,7 +170,7 @@ function setFinding(context: ReachabilityContext, name: string, finding: Reachab
     logEvent(context, { event: 'reachability', package: name, from, to, cause, evidence: { text } });
     recordDecision(context, name, sentence, cause, {});
   }
-  if (!isFailure(to)) clearAlarm(context, `unreachable ${name}`, { package: name });
+  if (!isFailure(to)) clearAlarm(context, `unreachable ${name}`);
   else raiseAlarm(context, `unreachable ${name}`, 'unreachable', sentence, { package: name });
 }
 

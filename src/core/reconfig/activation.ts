@@ -120,14 +120,14 @@ function activateKnownRevision(
     if (state.texts[id]?.is === 'being-read') return true;
     const isOverdue = now - at >= FETCH_GIVE_UP_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
     if (isOverdue) membershipState.forgone = revision;
-    const why = reading === null ? 'no online node has a copy of that revision' : reading.problems.join('; ');
-    const problem = `cannot load revision ${number} of the configuration: ${why}`;
+    const facts = { revision: number, problems: reading?.problems ?? null };
+
     if (compareRevisions(suspendedRevision(env, membershipState), revision) === 0) {
       clearAlarm(context, 'file-not-taken');
-      raiseAlarm(context, 'file-outdated', 'file-outdated', outdatedText(problem));
+      raiseAlarm(context, 'file-outdated', 'file-outdated', facts);
     } else if (isOverdue) {
       clearAlarm(context, 'file-outdated');
-      raiseAlarm(context, 'file-not-taken', 'file-not-taken', `this node ${problem}`);
+      raiseAlarm(context, 'file-not-taken', 'file-not-taken', facts);
     }
     return true;
   }
@@ -196,7 +196,7 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
   const { env, state, now, out, health, takeover, membership: membershipState } = context;
   const { known, file } = state;
   if (file.leftWith === undefined) clearAlarm(context, 'node-removed');
-  else raiseAlarm(context, 'node-removed', 'node-removed', removedText(file.leftWith));
+  else raiseAlarm(context, 'node-removed', 'node-removed', { revision: file.leftWith.number });
   if (known === null) return false;
   const runsKnownRevision = runsRevision(file, known.revision);
   const isClear =
@@ -210,12 +210,4 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
     for (const node of listeners) sendToPeer(env, health, now, node, [], out, true);
   }
   return runsKnownRevision && !isClear;
-}
-
-function outdatedText(problem: string): string {
-  return `this node serves with an older file, because it ${problem}. Start a node that has the revision. To replace the revision with this node's file for good, run: baton apply`;
-}
-
-function removedText({ number }: Revision): string {
-  return `revision ${number} of the configuration removed this node from the cluster. You can stop batond on this node`;
 }

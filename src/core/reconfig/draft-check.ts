@@ -40,12 +40,6 @@ export function forgetDraftCheck(context: ReconfigContext): void {
 /** Updates the alarm, and returns whether there are no problems. */
 function recordVerdict(context: ReconfigContext, problems: readonly string[]): boolean {
   if (problems.length === 0) clearAlarm(context, 'file-rejected');
-  else
-    raiseAlarm(
-      context,
-      'file-rejected',
-      'file-rejected',
-      `the edited configuration file on this node does not become active, because it failed its checks (${problems.slice(0, PROBLEMS_SHOWN).join('; ')}). Fix that and run baton apply, or restore the file from the output of baton file show`,
-    );
+  else raiseAlarm(context, 'file-rejected', 'file-rejected', { problems: problems.slice(0, PROBLEMS_SHOWN) });
   return problems.length === 0;
 }

@@ -273,11 +273,6 @@ function rollBack(
   }
   // Postpone the rollback while a daemon is restarting, because a restart takes only a moment.
   if (document.restarts !== undefined && now < back.survey.until + 2 * configProbationTimeoutMs(env)) return;
-  raiseAlarm(
-    context,
-    'file-stays',
-    'file-stays',
-    `revision ${number} is still active, although ${back.why}. The previous configuration cannot be restored: ${refusal}`,
-  );
+  raiseAlarm(context, 'file-stays', 'file-stays', { revision: number, why: back.why, refusal });
   finishChange(context, document, state.watch!);
 }

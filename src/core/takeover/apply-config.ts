@@ -187,7 +187,7 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
   for (const [name, test] of Object.entries(floating.macTests.own)) {
     if (test.of === 'follow' ? places.includes(test.nic) && follows(test.net) : places.includes(name)) continue;
     delete floating.macTests.own[name];
-    clearAlarm(context, macTestAlarmKey(test), { evidence: { about: macTestAlarmKey(test) } });
+    clearAlarm(context, macTestAlarmKey(test), { about: macTestAlarmKey(test) });
   }
   for (const key of ['adopting', 'shared'] as const) floating[key] = floating[key].filter((name) => name in env.jobs);
   announcer.bursts = { ...announcer.bursts };

@@ -7,8 +7,8 @@ import { NODE_ALARMS } from './catalog/node-alarms.js';
 import { PACKAGE_ALARMS } from './catalog/package-alarms.js';
 import { QUORUM_ALARMS } from './catalog/quorum-alarms.js';
 import type { AlarmEntries, AlarmEntry, AlarmText } from './entry.js';
-import type { AlarmFacts, AlarmWords } from '../../core/alarm.js';
-import type { NodeEnvironment } from '../../core/environment.js';
+import type { AlarmFacts, AlarmPlace } from '../../core/alarm.js';
+import type { AlarmWords } from '../../core/status.js';
 
 /** The alarms by topic, under the headings of the reference page. */
 export const ALARM_GROUPS: Readonly<Record<string, AlarmEntries>> = {
@@ -45,7 +45,7 @@ export function catalogEntry(code: string): AlarmEntry {
 export function alarmWords<Code extends keyof AlarmFacts>(
   what: Code,
   facts: AlarmFacts[Code],
-  env: NodeEnvironment,
+  env: AlarmPlace,
 ): AlarmWords {
   const words = (CATALOG[what] as Required<AlarmText<'node-lost'>>).text(facts as never, env);
   return typeof words === 'string' ? { text: words } : words;

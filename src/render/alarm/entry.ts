@@ -1,8 +1,8 @@
 /** Defines the structure of an entry in the alarm catalog. */
 import type { AlarmName } from '../../core/cause.js';
 import type { PackageNotUpReason } from './service-state.js';
-import type { AlarmFacts, AlarmWords } from '../../core/alarm.js';
-import type { NodeEnvironment } from '../../core/environment.js';
+import type { AlarmFacts, AlarmPlace } from '../../core/alarm.js';
+import type { AlarmWords } from '../../core/status.js';
 
 /** The names of what a problem is about. `node` is the node that has the fault, or that raised the alarm. */
 export type About = Partial<Record<'package' | 'node' | 'peer' | 'nic' | 'net' | 'address', string | undefined>>;
@@ -49,7 +49,7 @@ export interface AlarmEntry extends ProblemTraits {
 
 export interface AlarmText<Code extends AlarmName> {
   /** Words the facts of one raised alarm, without a final period. */
-  text?: (facts: Code extends keyof AlarmFacts ? AlarmFacts[Code] : never, env: NodeEnvironment) => string | AlarmWords;
+  text?: (facts: Code extends keyof AlarmFacts ? AlarmFacts[Code] : never, env: AlarmPlace) => string | AlarmWords;
 }
 
 export type AlarmEntries = { readonly [Code in AlarmName]?: AlarmEntry & AlarmText<Code> };

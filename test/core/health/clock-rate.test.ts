@@ -9,9 +9,10 @@ import {
   initialClockState,
   handleClockReport,
 } from '../../../src/core/health/clock-rate.js';
-import type { HealthState } from '../../../src/core/health/state.js';
+import type { HealthState, HealthContext } from '../../../src/core/health/state.js';
 import type { PeerState } from '../../../src/core/health/peer-state.js';
 import type { Ms } from '../../../src/core/input.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 interface NetworkConditions {
   /** Returns the transit time of a message. */
@@ -39,6 +40,10 @@ class End {
 
   now(world: Ms): Ms {
     return this.#from.own + (world - this.#from.world) * this.rate;
+  }
+
+  context(now: Ms): HealthContext {
+    return { env: { wording: ENGLISH }, state: this.state, now, out: this.out } as HealthContext;
   }
 
   drift(world: Ms, ppm: number): void {
@@ -77,7 +82,7 @@ class Pair {
     const sent = this.#sent++;
     if (this.#conditions.loses?.(sent) === true) return;
     const at = this.#at + laterMs + this.#conditions.delayMs(this.#at, sent);
-    const arrive = (): void => handleClockReport(to.state, to.peer, part, true, to.now(at), to.out);
+    const arrive = (): void => handleClockReport(to.context(to.now(at)), to.peer, part, true);
     this.#inFlight.push({ at, arrive });
   }
 
@@ -210,9 +215,9 @@ describe('both nodes raise an alarm when their clock rates differ by more than l
       { ...end.peer, clock: { ...initialClockState(), heard: { time: 77, at: 0 } } },
       1000,
     )!;
-    handleClockReport(end.state, end.peer, old, false, 1000, end.out);
+    handleClockReport(end.context(1000), end.peer, old, false);
     expect(end.peer.clock.samples).toEqual([]);
-    handleClockReport(end.state, end.peer, old, true, 1000, end.out);
+    handleClockReport(end.context(1000), end.peer, old, true);
     expect(end.peer.clock.samples).toHaveLength(1);
   });
 

@@ -1,6 +1,5 @@
 /** Tests `quorum: none`, where each of two nodes forms a quorum on its own. */
 import { describe, expect, test, vi } from 'vitest';
-import { raiseMembershipAlarm } from '../../../src/core/membership/alarm.js';
 import { mayBeServedElsewhere } from '../../../src/core/membership/node-view.js';
 import { nodeLostAt } from '../../../src/core/membership/proposal.js';
 import { makeClusterState, MembershipBench, makeVersion } from './bench.js';
@@ -85,7 +84,7 @@ describe.each([1, 2, 3])('two nodes with `quorum: none`, seed %i', (seed) => {
   test('a split-brain alarm on the node that yielded is cleared once that node is a follower', () => {
     const arena = running(seed);
     const follower = arena.nodes.find((node) => arena.roleOf(node) === 'follower')!;
-    raiseMembershipAlarm(follower.state, 'dual', 'both nodes were coordinator at once', 5000, []);
+    follower.state.alarms['dual'] = { since: 5000, what: 'dual', about: {}, text: 'both nodes were coordinator' };
     arena.runUntil(6000);
     expect(Object.keys(follower.state.alarms)).toEqual([]);
   });

@@ -87,7 +87,13 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
   state.floating.lookAt = Math.min(state.floating.lookAt ?? Infinity, dueAt);
   const about = { net, nic, address, package: floating.package, evidence: { mac } };
   if (peer === null)
-    raiseTakeoverAlarm(context, `conflict ${address}`, 'address-conflict', conflictText(context, address, mac, net));
+    raiseTakeoverAlarm(context, `conflict ${address}`, 'address-conflict', {
+      kind: isOwnMac(context, mac) ? 'own-mac' : 'virtual-ip',
+      package: floating.package,
+      address,
+      net,
+      mac,
+    });
   if (isDue || isNew) {
     if (peer === null) logEvent(context, { event: 'address-conflict', cause: 'stranger', ...about });
     else logEvent(context, { event: 'rival', cause: 'other-node', peer, ...about });
@@ -96,12 +102,6 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
   if (!isDue || active === null) return;
   if (peer === null) announceOnce(state.announcer, now, { net, nic: active, address, cause: 'address-conflict' });
   else startAnnouncementBurst(state.announcer, now, { net, nic: active, address, cause: 'rival' });
-}
-
-function conflictText(context: TakeoverContext, address: string, mac: string, net: string): string {
-  if (!isOwnMac(context, mac))
-    return `${address} is also used by another host, with the MAC address ${mac}, on network ${net}`;
-  return `${address} is announced by another host that uses this node's MAC address ${mac}, or network ${net} has a loop`;
 }
 
 /** Returns the cluster node that has reported or sent poll frames from the MAC address, or null. */

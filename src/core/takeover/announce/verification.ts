@@ -170,19 +170,8 @@ function handleUnconfirmed(
   const reannounce = over > 0 ? announceOnce : startAnnouncementBurst;
   if (nic !== null) reannounce(state.announcer, now, { net: floating.net, nic, address, cause: 'unconfirmed' });
   if (over < 0) return;
-  const who = open.others.length > 0 ? open.others.join(', ') : 'no host';
-  // Word the alarm differently if no peer reported, because the address may still be reachable if only the probe
-  // requests or results were lost.
-  const why =
-    isAnswered || open.others.length > 0
-      ? `the other nodes report that ${who} answers for it`
-      : 'the other nodes did not report whether they can reach it';
-  raiseTakeoverAlarm(
-    context,
-    `unconfirmed ${address}`,
-    'announce-unconfirmed',
-    `${address} was announced on ${nic ?? 'this node'}, but ${why}`,
-  );
+  const facts = { package: floating.package, address, on: nic, others: open.others, isAnswered };
+  raiseTakeoverAlarm(context, `unconfirmed ${address}`, 'announce-unconfirmed', facts);
 }
 
 function stopVerifying(context: TakeoverContext, address: string): void {

@@ -46,9 +46,6 @@ const HEARTBEATS_UNTIL_STANDBY_ALARM = 3;
 /** They must also hear from that node in this many rounds, because the first heartbeats may be older than the answer. */
 const HEARD_ROUNDS_UNTIL_STANDBY_ALARM = 2;
 
-const HUNG_NODE_ADVICE =
-  '. If it is a node whose batond hangs or has died, restart batond there or power that node off';
-
 const alarmKey = (name: string): string => `in use ${name}`;
 
 /** `inherited` lists the virtual IPs that other software was serving on this host when the daemon started. */
@@ -277,19 +274,14 @@ function judgeAnswers(context: TakeoverContext, name: string, probe: FirstClaimP
 function reportOtherOwner(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
   const job = context.env.jobs[name]!;
   const [inherited, probe] = [claims.inherited[name], claims.probes[name]];
-  const raise = (text: string): void => raiseTakeoverAlarm(context, alarmKey(name), 'address-in-use', text);
+
   if (inherited !== undefined && job.state === 'halted') {
     job.servedByOther = 'here';
-    raise(
-      `${inherited.addresses[0]} is served by other software on this host, so baton leaves it alone and does not start ${name}. To take it over, run: baton cutover`,
-    );
+    raiseTakeoverAlarm(context, alarmKey(name), 'address-in-use', { package: name, address: inherited.addresses[0]! });
   } else if (probe?.owner !== undefined) {
     job.servedByOther = 'elsewhere';
     const { address, mac } = probe.owner;
-    const hint = context.env.cluster.nodes.length > 1 ? HUNG_NODE_ADVICE : '';
-    raise(
-      `${address} is served by another host (MAC address ${mac}), so baton does not start ${name} until that host stops answering. If it runs keepalived, run "baton cutover" there${hint}`,
-    );
+    raiseTakeoverAlarm(context, alarmKey(name), 'address-in-use', { package: name, address, mac });
   } else {
     delete job.servedByOther;
     clearTakeoverAlarm(context, alarmKey(name));

@@ -104,12 +104,7 @@ export function handleGateWritten(context: TakeoverContext, id: number, outcome:
   const evidence = { text, tookMs: Math.round(tookMs * 1000) / 1000, times: gate.refusals, addresses: held.length };
   logEvent(context, { event: 'gate', cause: outcome.why, evidence });
   if (gate.refusals >= REFUSALS_UNTIL_ALARM)
-    raiseTakeoverAlarm(
-      context,
-      'gate refused',
-      'gate-refused',
-      `the nftables rules that guard the virtual IPs (the gate) cannot be updated: ${text}`,
-    );
+    raiseTakeoverAlarm(context, 'gate refused', 'gate-refused', { error: text });
 }
 
 function endRefusals(context: TakeoverContext): void {
@@ -149,12 +144,7 @@ export function handleGateRulesFlushed(context: TakeoverContext, text: string): 
   gate.again = gate.pending.length > 0;
   gate.lostAt = context.now;
   logEvent(context, { event: 'gate', to: 'closed', cause: 'flushed', evidence: { text } });
-  raiseTakeoverAlarm(
-    context,
-    'gate flushed',
-    'gate-flushed',
-    `another program removed the nftables rules that guard the virtual IPs (the gate), and baton restored them: ${text}`,
-  );
+  raiseTakeoverAlarm(context, 'gate flushed', 'gate-flushed', { error: text });
 }
 
 /**

@@ -86,8 +86,13 @@ function dueRepairs(context: TakeoverContext, steps: readonly KernelNetworkChang
   const times = (last?.times ?? 0) + 1;
   state.floating.hostRouteRepair = { at: now + backOffDelayMs(times - 1, REPAIR_FIRST, REPAIR_LONGEST), times };
   if (times >= REPAIRS_UNTIL_ALARM) {
-    const text = `the host route ${example.destination} on ${example.nic} cannot be kept up to date, so BIRD may not advertise the virtual IP correctly. Check that no other program removes routes of protocol ${HOST_ROUTE_PROTOCOL}`;
-    raiseTakeoverAlarm(context, ALARM_KEY, 'switch-failed', text);
+    const { destination, nic } = example;
+    raiseTakeoverAlarm(context, ALARM_KEY, 'switch-failed', {
+      kind: 'host-route',
+      destination,
+      on: nic,
+      protocol: HOST_ROUTE_PROTOCOL,
+    });
   }
   return repairs;
 }

@@ -392,9 +392,14 @@ function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure)
       cause: failed.code as ErrorCode,
       evidence,
     });
-    const text =
-      `the kernel refused to ${does} the virtual IP ${address.local} on ${nic}: ${failed.code} ${failed.text}`.trim();
-    raiseTakeoverAlarm(context, refusalKey(address.local), 'switch-failed', text);
+    const facts = {
+      package: owner || undefined,
+      address: address.local,
+      on: nic,
+      does,
+      error: `${failed.code} ${failed.text}`.trim(),
+    };
+    raiseTakeoverAlarm(context, refusalKey(address.local), 'switch-failed', { kind: 'virtual-ip', ...facts });
   }
 }
 

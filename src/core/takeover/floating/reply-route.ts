@@ -12,6 +12,7 @@ import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, type FloatingAddress, floatingAddresses } from '../floating-address.js';
 import { activeNicForNet } from '../own-nets.js';
+import type { UnanswerableCause } from '../../alarm.js';
 
 const SUBNET_LENGTH_6 = 64;
 /** The delay before the alarm, because routes are briefly missing while the host boots or restarts its network. */
@@ -52,8 +53,8 @@ function hasReplyRoute({ env, state }: TakeoverContext, { package: owner, net, p
   );
 }
 
-/** Returns why the address could not answer on this node, and how to fix that. Returns null if it could. */
-function whyCannotAnswer(context: TakeoverContext, floating: FloatingAddress): string | null {
+/** Returns why the address could not answer on this node, or null if it could. */
+function whyCannotAnswer(context: TakeoverContext, floating: FloatingAddress): UnanswerableCause | null {
   const { env } = context;
   const { net, prefix } = floating;
   const nic = activeNicForNet(context, net);
@@ -61,13 +62,9 @@ function whyCannotAnswer(context: TakeoverContext, floating: FloatingAddress): s
   if (prefix.family === 6) {
     // A kernel without IPv6 does not have the setting.
     const disabled = env.host[nic]!.settings['ipv6/conf/{nic}/disable_ipv6'];
-    if (disabled === undefined) return 'the kernel has no IPv6. Remove ipv6.disable=1 from its command line and reboot';
-    if (disabled === '0') return null;
-    return `IPv6 is disabled on ${nic}. Run: sysctl -w net/ipv6/conf/${nic}/disable_ipv6=0, and correct /etc/sysctl.d`;
+    return disabled === undefined ? 'no-ipv6' : disabled === '0' ? null : 'ipv6-disabled';
   }
-  if (hasReplyRoute(context, floating)) return null;
-  const fix = `Write the virtual IP with the prefix length of its subnet in the configuration file, for example ${prefix.address}/24`;
-  return `the node has neither an address in the subnet of the virtual IP nor a default route, so replies cannot reach clients. ${fix}`;
+  return hasReplyRoute(context, floating) ? null : 'no-route';
 }
 
 /** Raises an alarm for each floating address that this node may have to serve and could not. */
@@ -82,8 +79,12 @@ export function raiseMissingReplyRouteAlarms(context: TakeoverContext): void {
     const { address } = floating.prefix;
     since[address] = before[address] ?? now;
     if (now < since[address] + ALARM_AFTER) continue;
-    const text = `${address} of package ${floating.package} cannot answer clients when it is on ${env.self.name}: ${problem}`;
-    raiseTakeoverAlarm(context, `unanswerable ${address}`, 'unsuitable', text);
+    raiseTakeoverAlarm(context, `unanswerable ${address}`, 'unsuitable', {
+      package: floating.package,
+      address,
+      cause: problem,
+      on: activeNicForNet(context, floating.net)!,
+    });
   }
   for (const address in before) if (!(address in since)) clearTakeoverAlarm(context, `unanswerable ${address}`);
   if (Object.keys(since).length > 0) state.floating.unanswerable = since;

@@ -23,8 +23,14 @@ export function recordTampering(context: TakeoverContext, floating: FloatingAddr
   const evidence = { times };
   logEvent(context, { event: 'mended', net: floating.net, nic, address, package: floating.package, cause, evidence });
   if (!isAlarming) return;
-  const text = `another program keeps ${cause === 'removed-by-other' ? 'removing' : 'adding'} ${address} on ${nic}`;
-  raiseTakeoverAlarm(context, `tampering ${address}`, 'rival-manager', text);
+  const does = cause === 'removed-by-other' ? 'removing' : 'adding';
+  raiseTakeoverAlarm(context, `tampering ${address}`, 'rival-manager', {
+    package: floating.package,
+    address,
+    on: nic,
+    does,
+    items: [address],
+  });
 }
 
 /**

@@ -255,10 +255,7 @@ function refuse(context: TakeoverContext, name: string, test: MacReachabilityTes
   const { mac, nic, net } = test;
   test.asking = null;
   test.nextAt = context.now + ASK_AGAIN;
-  const who = asking.deafTo.length > 0 ? asking.deafTo.join(', ') : 'no node';
-  const heard = asking.deafTo.length > 0 ? 'did not receive' : 'confirmed';
-  const text = `${nic} sent a test frame from the MAC address ${mac} on network ${net}, but ${who} ${heard} it, so baton announces the interface's own MAC address instead. Check whether the switch or hypervisor allows only one MAC address per port`;
-  raiseTakeoverAlarm(context, macTestAlarmKey(test), 'mac-refused', text);
+  raiseTakeoverAlarm(context, macTestAlarmKey(test), 'mac-refused', { net, nic, mac, deafTo: asking.deafTo });
   if (test.use !== 'plain') settle(context, name, test, 'plain', 'unheard', { by: asking.deafTo });
 }
 

@@ -169,12 +169,7 @@ export function handleMacvlanChangeResult(context: TakeoverContext, name: string
     cause: 'macvlan',
     evidence: { failure, times: known.refusals },
   });
-  raiseTakeoverAlarm(
-    context,
-    `macvlan ${name}`,
-    'switch-failed',
-    `the macvlan interface ${name} could not be changed: ${failure}`,
-  );
+  raiseTakeoverAlarm(context, `macvlan ${name}`, 'switch-failed', { kind: 'macvlan', nic: name, error: failure });
 }
 
 /** Discards the state of a macvlan that has disappeared, or whose NIC has. */

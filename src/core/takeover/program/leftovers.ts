@@ -21,6 +21,8 @@ export interface LeftoverProgram {
   program: string;
   /** An explanation of why the program does not count as gone. */
   text: string;
+  /** Whether baton sees the program running, rather than being unable to tell. */
+  isVisible?: boolean;
 }
 
 /** Returns whether a stopped program is confirmed to be gone and its block device to be free. */
@@ -69,12 +71,16 @@ export function findLeftoverProgram(
       text: `${stuck.name} may still be running under a keeper process that does not answer`,
     };
   if (stuck)
-    return { program: stuck.program, text: `a process of ${stuck.name} is stuck in the kernel and cannot be killed` };
+    return {
+      program: stuck.program,
+      text: `a process of ${stuck.name} is stuck in the kernel and cannot be killed`,
+      isVisible: true,
+    };
   const found = programsOfPackage(cluster, name).find(({ id }) => unseen.includes(id) && id in looks);
   if (found) {
     const { sight, text } = looks[found.id]!;
     const what = sight === 'there' ? `${found.name} is active, but baton did not start it` : text;
-    return { program: found.id, text: what };
+    return { program: found.id, text: what, isVisible: sight === 'there' };
   }
   const top = programStartRunsOldestFirst(programState).at(-1);
   if (top?.deviceCheck && awaitsDeviceRelease(programState, top))
@@ -86,7 +92,8 @@ export function findLeftoverProgram(
     lastProbe?.sight === 'there'
       ? `${top.name} is still active`
       : (lastProbe?.text ?? `${top.name} has no monitor command to confirm that it has stopped`);
-  return { program: top.program, text: halt === undefined ? description : `${wording.runEnd(halt)}; ${description}` };
+  const text = halt === undefined ? description : `${wording.runEnd(halt)}; ${description}`;
+  return { program: top.program, text, isVisible: lastProbe?.sight === 'there' };
 }
 
 export function mayBeRunningExclusiveProgram({ runs, unseen }: PackageProgramState): boolean {

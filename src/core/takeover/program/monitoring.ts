@@ -10,7 +10,6 @@ import { runProgramCommand } from './commands.js';
 import { monitorResult } from './result.js';
 import { isRunInProgress, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
-import { packageLabelByName } from '../../placement/wording.js';
 
 /** A single monitor timeout does not count as a failure, because the host may only be busy. */
 const MONITOR_TIMEOUTS_UNTIL_FAILED = 2;
@@ -111,11 +110,5 @@ export function degradedReason({ degraded }: TrackedProgramRun): string | undefi
 export function updateDegradedAlarm(context: TakeoverContext, name: string, programState: PackageProgramState): void {
   const texts = programState.runs.flatMap((run) => degradedReason(run) ?? []);
   if (texts.length === 0) clearTakeoverAlarm(context, `degraded ${name}`);
-  else
-    raiseTakeoverAlarm(
-      context,
-      `degraded ${name}`,
-      'program-degraded',
-      `${packageLabelByName(context.env.cluster, name)} is degraded: ${texts.join('; ')}`,
-    );
+  else raiseTakeoverAlarm(context, `degraded ${name}`, 'program-degraded', { package: name, reports: texts });
 }

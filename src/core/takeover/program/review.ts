@@ -26,7 +26,6 @@ import {
 } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
 import { detectProgramFailure, clearProgramHealthReportState } from './monitoring.js';
-import { packageLabelByName } from '../../placement/wording.js';
 import { findPackage } from '../../lookup.js';
 
 /**
@@ -134,12 +133,12 @@ function giveUp(
   programState.barredUntil = now + findPackage(env.cluster, name)!.movesWindowMs;
   programState.resetsAtFailure = servingPermission.document?.orders.packages[name]?.resets ?? 0;
   recordDecision(context, name, text, 'program-failed', {});
-  raiseTakeoverAlarm(
-    context,
-    `program ${name}`,
-    'program-failed',
-    `${packageLabelByName(env.cluster, name)} has failed on ${env.self.name}: ${text}`,
-  );
+  raiseTakeoverAlarm(context, `program ${name}`, 'program-failed', {
+    package: name,
+    program: run.program,
+    isStop: false,
+    error: text,
+  });
 }
 
 /**
@@ -190,12 +189,12 @@ function reviewHalt(context: TakeoverContext, programState: PackageProgramState,
   const text = context.env.wording.runEnd(halt);
   logProgramState(context, start, 'halted', 'failed', text);
   if (start.isBegun && !halt.isBegun)
-    raiseTakeoverAlarm(
-      context,
-      `halt ${start.package}`,
-      'program-failed',
-      `${packageLabelByName(context.env.cluster, start.package)} may not have stopped completely on this node: ${text}`,
-    );
+    raiseTakeoverAlarm(context, `halt ${start.package}`, 'program-failed', {
+      package: start.package,
+      program: start.program,
+      isStop: true,
+      error: text,
+    });
   // Ignore the failed stop command of a program that was killed or died with the process supervisor (keeper), because
   // the command found nothing to stop.
   if (start.isDoomed || start.endedBy === 'loss') return;

@@ -11,7 +11,6 @@ import type { Ms } from '../../input.js';
 import { BLANK_VERSION, compareVersions } from '../../membership/cluster-state.js';
 import { exclusivePackages } from '../../membership/exclusive.js';
 import { programsInStartOrder } from '../../placement/programs.js';
-import { packageLabelByName } from '../../placement/wording.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import {
@@ -32,7 +31,7 @@ import {
   programStartRunsOldestFirst,
 } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
-import { buildStrayProgramAlarm } from './strays.js';
+import { raiseStrayProgramAlarm } from './strays.js';
 
 const REPROBE_MS: Ms = 10_000;
 /**
@@ -169,18 +168,13 @@ export function reportProgramsNotStopped(
   const stray = programsOfPackage(env.cluster, name).find(
     ({ id }) => id === leftover.program && programState.strays?.[id],
   );
-  if (stray) {
-    const { what, text } = buildStrayProgramAlarm(context, name, stray);
-    return raiseTakeoverAlarm(context, `unclean ${name}`, what, text);
-  }
+  if (stray) return raiseStrayProgramAlarm(context, name, stray);
   const start = programStartRunsOldestFirst(programState).find(({ program }) => program === leftover.program);
   if (start) logProgramState(context, start, 'unclean', 'failed', leftover.text);
   const self = env.self.name;
   const owner = servingPermission.document?.placements[name]?.node ?? self;
-  const label = packageLabelByName(env.cluster, name);
   const mayUnmount = owner === self || !(start?.isStale ?? programState.looks[leftover.program]?.sight === 'there');
-  const text = mayUnmount
-    ? `${label} did not stop completely on ${self} and cannot start on any node: ${leftover.text}. Stop it manually, or reboot ${self}. If you are certain that it has stopped, run: baton package clear ${name}`
-    : `${label} has moved to ${owner}, but ${self} may still have its storage: ${leftover.text}. Do not unmount the storage, because unmounting writes to it. Reset ${self} without a shutdown`;
-  raiseTakeoverAlarm(context, `unclean ${name}`, mayUnmount ? 'unclean' : 'stale-storage', text);
+  const { program, text: error, isVisible = false } = leftover;
+  const facts = { package: name, program, owner, error, isVisible };
+  raiseTakeoverAlarm(context, `unclean ${name}`, mayUnmount ? 'unclean' : 'stale-storage', facts);
 }

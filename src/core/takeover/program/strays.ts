@@ -7,12 +7,10 @@
  *                         instance through the virtual IP or shared files, and its stop command would then stop that instance
  *   storage               never touched, because an unmount writes (rule X6)
  */
-import type { ProgramAlarm } from '../../cause.js';
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import type { ClusterState } from '../../membership/cluster-state.js';
-import { packageLabelByName } from '../../placement/wording.js';
-import { logEvent } from '../alarms.js';
+import { logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { hasValidLease } from '../serving-permission.js';
 import { stopStrayProgram } from './commands.js';
@@ -142,29 +140,16 @@ function logStray(context: TakeoverContext, name: string, program: PackageProgra
   logEvent(context, { event: 'program', package: name, from, to, cause: 'unclean', evidence });
 }
 
-/** Returns the alarm for a running instance of the program that baton did not start. */
-export function buildStrayProgramAlarm(
-  context: TakeoverContext,
-  name: string,
-  program: PackageProgram,
-): { what: ProgramAlarm; text: string } {
-  const { env, servingPermission } = context;
-  const self = env.self.name;
-  const active = activeNode(context, name);
-  const found = `${program.name} of the exclusive package ${packageLabelByName(env.cluster, name)} is active on ${self}, but baton did not start it.`;
-  const impact =
-    active === null
-      ? `${name} is down and cannot start until this instance is gone.`
-      : `Clients still use ${active}, but two writers can corrupt the data, and ${name} cannot fail over until this instance is gone.`;
-  if (isStorageProgram(program)) {
-    const fix = `If another node has had the storage mounted at the same time, do not unmount it, because unmounting writes to it. Instead, reset ${self} without a shutdown, and check the file system. If no other node has had it mounted, release the storage by hand.`;
-    return { what: 'stale-storage', text: `${found} ${impact} ${fix}` };
-  }
-  const reason = servingPermission.document && operatorReason(servingPermission.document, name);
-  const fix = reason
-    ? `baton does not stop it, because ${reason}. Stop it when your work is done.`
-    : program.kind === 'systemd'
-      ? `baton is stopping it. To find out what starts it, run on ${self}: baton check --host`
-      : `Stop it on ${self}. If the program is not really running there, change its monitor command to test the local host only, and run: baton package clear ${name} --force`;
-  return { what: 'unclean', text: `${found} ${impact} ${fix}` };
+/** Raises the alarm about a running instance of the program that baton did not start. */
+export function raiseStrayProgramAlarm(context: TakeoverContext, name: string, program: PackageProgram): void {
+  const { document } = context.servingPermission;
+  raiseTakeoverAlarm(context, `unclean ${name}`, isStorageProgram(program) ? 'stale-storage' : 'unclean', {
+    package: name,
+    program: program.id,
+    programName: program.name,
+    active: activeNode(context, name),
+    keptBecause: (document && operatorReason(document, name)) ?? null,
+    isUnit: program.kind === 'systemd',
+    isVisible: true,
+  });
 }

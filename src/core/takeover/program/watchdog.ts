@@ -38,11 +38,5 @@ export function disarmWatchdogOnExit({ env, state, servingPermission, out }: Tak
 export function handleWatchdogStatus(context: TakeoverContext, error: string | null): void {
   context.state.watchdog.isArmed = error === null;
   if (error === null) clearTakeoverAlarm(context, 'watchdog');
-  else
-    raiseTakeoverAlarm(
-      context,
-      'watchdog',
-      'watchdog',
-      `the watchdog is not available, so packages with "onLeaseLoss: reboot" cannot start on this node: ${error}`,
-    );
+  else raiseTakeoverAlarm(context, 'watchdog', 'watchdog', { error });
 }

@@ -103,7 +103,7 @@ function confirm(context: ProviderContext, target: ProviderTarget, claim: ClaimS
     claim.watchUntil = now + WATCH_MS;
   }
   Object.assign(claim, { accepted: null, failures: 0, error: null });
-  clearAlarm(context, failingAlarmKey(target.key), { package: target.package });
+  clearAlarm(context, failingAlarmKey(target.key));
   const intervalMs = Math.min(target.entry.verifyEveryMs, now < claim.watchUntil ? WATCH_INTERVAL_MS : Infinity);
   schedule(claim, 'holder', now + intervalMs);
 }
@@ -161,8 +161,7 @@ function recordFailure(
   if (!(key in context.state.alarms))
     logProviderEvent(context, target, cause, { text, retryInMs: Math.round(claim.dueAt - context.now) });
   if (cause === 'failed' && claim.failures < FAILURES_UNTIL_ALARM) return;
-  const problem = `provider requests for ${target.label} of package ${target.package} are failing: ${text}`;
-  raiseAlarm(context, key, 'provider-failing', problem, { package: target.package });
+  raiseAlarm(context, key, 'provider-failing', { package: target.package, target: target.label, error: text });
 }
 
 /** Returns the epoch in which the package runs on this node, or null if it does not run here. */

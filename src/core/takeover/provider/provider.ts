@@ -71,8 +71,7 @@ function followPackages(context: ProviderContext): void {
 function abandonClaim(context: ProviderContext, key: string): void {
   const { claims } = context.provider;
   endCommand(context, key);
-  for (const alarm of [failingAlarmKey(key), unconfirmedAlarmKey(key)])
-    clearAlarm(context, alarm, { package: claims[key]!.package });
+  for (const alarm of [failingAlarmKey(key), unconfirmedAlarmKey(key)]) clearAlarm(context, alarm);
   delete claims[key];
 }
 
@@ -113,14 +112,10 @@ function updateAlarms(context: ProviderContext): Ms {
     const claim = provider.claims[target.key];
     if (claim === undefined) continue;
     const key = unconfirmedAlarmKey(target.key);
-    const about = { package: target.package };
     const dueAt = claim.since + UNCONFIRMED_ALARM_AFTER_MS;
-    if (isConfirmed(context, target)) clearAlarm(context, key, about);
+    if (isConfirmed(context, target)) clearAlarm(context, key);
     else if (now < dueAt) next = Math.min(next, dueAt);
-    else {
-      const text = `package ${target.package} is waiting for the provider to direct ${target.label} to ${env.self.name}`;
-      raiseAlarm(context, key, 'provider-unconfirmed', text, about);
-    }
+    else raiseAlarm(context, key, 'provider-unconfirmed', { package: target.package, target: target.label });
   }
   return next;
 }

@@ -85,8 +85,7 @@ function handleResult(
     const api = apiPacing(context, target);
     api.pausedUntil = Math.max(api.pausedUntil, now + Math.min(answer.retryAfterMs, RETRY_AFTER_MAX_MS));
   } else if (test.failures < FAILURES_UNTIL_ALARM) return;
-  const text = `provider requests from this standby node are failing, so it could not claim an address: ${answer.text}`;
-  raiseAlarm(context, alarmKey(account), 'provider-failing', text);
+  raiseAlarm(context, alarmKey(account), 'provider-failing', { error: answer.text });
 }
 
 function endTest(context: ProviderContext, account: string, { run }: StandbyTest): void {

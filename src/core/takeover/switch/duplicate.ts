@@ -45,14 +45,14 @@ export function reportDuplicateAddresses(
   const key = `duplicate ${net.net}`;
   const here = found.filter((local) => addresses.some((address) => address.local === local));
   net.askAgainAt = here.length === 0 ? null : (net.askAgainAt ?? context.now + DAD_RETRY_MS);
-  if (here.length > 0) {
-    const text = `another host also uses ${here.join(', ')}, so the kernel has disabled the address on ${nic}`;
-    raiseTakeoverAlarm(
-      context,
-      key,
-      'address-conflict',
-      `${text}. baton checks once a minute whether the address is free`,
-    );
-  } else if (!addresses.some(({ flags, family }) => family === 6 && flags & IFA_F_TENTATIVE))
+  if (here.length > 0)
+    raiseTakeoverAlarm(context, key, 'address-conflict', {
+      kind: 'duplicate',
+      address: here[0]!,
+      net: net.net,
+      on: nic,
+      addresses: here,
+    });
+  else if (!addresses.some(({ flags, family }) => family === 6 && flags & IFA_F_TENTATIVE))
     clearTakeoverAlarm(context, key);
 }

@@ -196,8 +196,8 @@ function reportRefusal(context: TakeoverContext, net: NetState, choice: ActiveNi
     clearTakeoverAlarm(context, `refused ${net.net}`);
     return;
   }
-  const text = `network ${net.net} cannot fail over from ${net.active} to another interface: ${choice.why.join('; ')}`;
-  raiseTakeoverAlarm(context, `refused ${net.net}`, choice.cause === 'locked' ? 'locked' : 'standby-unfit', text);
+  const facts = { net: net.net, from: net.active, why: choice.why };
+  raiseTakeoverAlarm(context, `refused ${net.net}`, choice.cause === 'locked' ? 'locked' : 'standby-unfit', facts);
   if (net.refused === choice.cause) return;
   net.refused = choice.cause;
   const evidence = { health: healthWithReason(context.verdict(net.active)), why: choice.why };
@@ -223,12 +223,7 @@ function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState)
   net.unsuitable = unsuitable;
   net.dirty = true;
   if (unsuitable === null) return clearTakeoverAlarm(context, `unsuitable ${net.net}`);
-  raiseTakeoverAlarm(
-    context,
-    `unsuitable ${net.net}`,
-    'unsuitable',
-    `baton cannot manage network ${net.net}: ${unsuitable}`,
-  );
+  raiseTakeoverAlarm(context, `unsuitable ${net.net}`, 'unsuitable', { net: net.net, why: reasons });
   logEvent(context, {
     event: 'switch-refused',
     net: net.net,

@@ -224,12 +224,12 @@ export function handleMacMoveResult(
     net.unseen = following.back.map(({ nic }) => nic).filter((nic) => nic in env.host);
     net.unseenSince = context.now;
     if (failure !== null)
-      raiseTakeoverAlarm(
-        context,
-        `mac ${net.net}`,
-        'mac-refused',
-        `the MAC address of network ${net.net} could not be removed from ${following.to}: ${failure}`,
-      );
+      raiseTakeoverAlarm(context, `mac ${net.net}`, 'mac-refused', {
+        net: net.net,
+        step: 'remove',
+        on: following.to,
+        error: failure,
+      });
     return;
   }
   following.movedAt = context.now;
@@ -261,12 +261,7 @@ function fallBackToPlainFailover(
     cause: 'refused',
     evidence: { failure },
   });
-  raiseTakeoverAlarm(
-    context,
-    `mac ${net.net}`,
-    'mac-refused',
-    `the MAC address of network ${net.net} could not be moved to ${to}: ${failure}`,
-  );
+  raiseTakeoverAlarm(context, `mac ${net.net}`, 'mac-refused', { net: net.net, step: 'move', on: to, error: failure });
   request.mac = 'plain';
   // The MAC change failed, but no MAC addresses need restoring, because the netlink worker has already rolled back its
   // steps.

@@ -254,12 +254,12 @@ function fail(
   const text = `${step ? `${step.do} on ${nicOfStep(step)} failed with ` : ''}${failed.code} ${failed.text}`.trim();
   const evidence = { step: failed.step, what: step ?? null, code: failed.code, text: failed.text, undone, kind };
   logEvent(context, { event: 'switch-failed', net: net.net, from, to, cause, evidence });
-  raiseTakeoverAlarm(
-    context,
-    `switch-failed ${net.net}`,
-    'switch-failed',
-    `the addresses of network ${net.net} could not be set up on ${to}: ${text}`,
-  );
+  raiseTakeoverAlarm(context, `switch-failed ${net.net}`, 'switch-failed', {
+    kind: 'network',
+    net: net.net,
+    to,
+    error: text,
+  });
   recordDecision(context, net.net, `the addresses could not be set up on ${to}`, failed.code, evidence);
   if (kind === 'switch' || net.retries >= FULL_CONFIG_ATTEMPTS) net.unfinished = null;
   net.dirty = true;
@@ -301,12 +301,12 @@ export function checkNetChangeTimeouts(context: TakeoverContext, net: NetState):
   const { change } = net;
   if (change && !change.late && now - change.at >= NET_CHANGE_TIMEOUT_MS) {
     change.late = true;
-    raiseTakeoverAlarm(
-      context,
-      `late ${net.net}`,
-      'switch-failed',
-      `the addresses of network ${net.net} are being set up on ${change.to}, but the kernel has not answered for ${NET_CHANGE_TIMEOUT_MS / 1000} s`,
-    );
+    raiseTakeoverAlarm(context, `late ${net.net}`, 'switch-failed', {
+      kind: 'late',
+      net: net.net,
+      to: change.to,
+      forMs: NET_CHANGE_TIMEOUT_MS,
+    });
   }
   if (!change && net.unseen.length > 0 && now - net.unseenSince >= NIC_OBSERVATION_TIMEOUT_MS) {
     net.unseenSince = now;

@@ -15,6 +15,7 @@ import { onlyMonitors } from '../involvement.js';
 import { findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
 import { addressesOfNet, isLeftToHost, isSupplied, leaseInSubnet } from './leased-addresses.js';
 import type { NetState } from './state.js';
+import type { MissingAddress } from '../../alarm.js';
 
 const PROBES = 3;
 const PROBE_INTERVAL_MS: Ms = 100;
@@ -99,7 +100,7 @@ function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: Net
   const problems = own.addresses.flatMap((prefix) => {
     const found = present.find(({ local }) => local === prefix.address);
     if (found) delete net.taken?.[prefix.address];
-    return describeProblem(context, own, net, prefix, found) ?? [];
+    return findProblem(context, own, net, prefix, found) ?? [];
   });
   // An interface without a link is reported as such, and its DHCP client can do nothing.
   if (problems.length === 0 || !env.host[net.active]?.carrier) {
@@ -108,28 +109,28 @@ function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: Net
   }
   net.lackingSince ??= now;
   if (now >= net.lackingSince + MISSING_GRACE_MS)
-    raiseTakeoverAlarm(context, key, 'address-missing', problems.join('; '));
+    raiseTakeoverAlarm(context, key, 'address-missing', { net: net.net, nic: net.active, addresses: problems });
 }
 
-function describeProblem(
+function findProblem(
   context: TakeoverContext,
   own: NodeNet,
   net: NetState,
   prefix: IpPrefix,
   found: Address | undefined,
-): string | null {
+): MissingAddress | null {
   const { address } = prefix;
   const isLeased = context.state.leased?.includes(address) === true;
   if (found && !(isLeased && isSupplied(found))) return null;
-  const lease = leaseInSubnet(context, own, prefix);
-  const assigned = lease ? `, and DHCP has assigned ${lease.local}` : '';
-  if (found)
-    return `an earlier batond added ${address} to ${net.active}${assigned}. It may be another host's lease, so baton will not add it again`;
-  const mac = net.taken?.[address] ?? net.claims?.[address]?.mac;
-  const user = mac === undefined ? '' : `. The host with the MAC address ${mac} uses it`;
-  const missing = `${net.active} does not have this node's address ${address}${assigned}${user}`;
-  if (isLeased) return `${missing}. baton does not add a leased address`;
-  return net.taken?.[address] !== undefined || onlyMonitors(context.env) ? missing : null;
+  if (!isLeased && net.taken?.[address] === undefined && !onlyMonitors(context.env)) return null;
+  const usedBy = net.taken?.[address] ?? net.claims?.[address]?.mac ?? null;
+  return {
+    address,
+    isLeased,
+    isLeftOver: found !== undefined,
+    assigned: leaseInSubnet(context, own, prefix)?.local ?? null,
+    usedBy,
+  };
 }
 
 function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
@@ -145,13 +146,16 @@ function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, 
   );
   if (claims.length > 0) net.claims = Object.fromEntries(claims);
   else delete net.claims;
-  const texts = claims
+  const conflicts = claims
     .filter(([address, { reportAt }]) => now >= reportAt && present.some(({ local }) => local === address))
-    .map(
-      ([address, { mac }]) =>
-        `this node's address ${address} is also used by another host, with the MAC address ${mac}, on network ${net.net}`,
-    );
-  if (texts.length > 0) raiseTakeoverAlarm(context, key, 'address-conflict', texts.join('; '));
+    .map(([address, { mac }]) => ({ address, mac }));
+  if (conflicts[0])
+    raiseTakeoverAlarm(context, key, 'address-conflict', {
+      kind: 'own-address',
+      address: conflicts[0].address,
+      net: net.net,
+      conflicts,
+    });
   else clearTakeoverAlarm(context, key);
 }
 

@@ -84,15 +84,9 @@ export function pruneRefusedRoutes(
   net.refusedRoutes = routesRefusedOn(net, to).filter(({ until }) => until > plannedAt);
   forgetUnwanted(own, net, net.portfolio, to);
   const key = `switch-failed ${net.net}`;
-  const lacking = routesRefusedOn(net, to).map(({ destination, why }) => `${destination} (${why})`);
+  const lacking = routesRefusedOn(net, to).map(({ destination, why }) => ({ destination, why }));
   if (lacking.length === 0) clearTakeoverAlarm(context, key);
-  else
-    raiseTakeoverAlarm(
-      context,
-      key,
-      'switch-failed',
-      `the addresses of network ${net.net} are now on ${to}, but the kernel refused the route ${lacking.join(', ')}`,
-    );
+  else raiseTakeoverAlarm(context, key, 'switch-failed', { kind: 'routes', net: net.net, to, routes: lacking });
 }
 
 /**

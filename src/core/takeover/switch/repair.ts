@@ -199,12 +199,12 @@ function countInterference(context: TakeoverContext, net: NetState, what: string
   if (isAlarming) {
     // The key of an IPv4 address without a peer ends with a slash.
     const names = new Set(what.map((key) => key.replace(/\/$/, '')));
-    raiseTakeoverAlarm(
-      context,
-      `rival ${net.net}`,
-      'rival-manager',
-      `another program keeps changing ${[...names].join(', ')} on ${net.active}`,
-    );
+    raiseTakeoverAlarm(context, `rival ${net.net}`, 'rival-manager', {
+      net: net.net,
+      on: net.active,
+      does: 'changing',
+      items: [...names],
+    });
   }
 }
 

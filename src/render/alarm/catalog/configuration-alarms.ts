@@ -1,5 +1,6 @@
 /** The catalog entries of the alarms about the configuration. */
-import type { AlarmEntries } from '../entry.js';
+import { type AlarmEntries, advised } from '../entry.js';
+import type { AlarmFacts } from '../../../core/alarm.js';
 
 export const CONFIGURATION_ALARMS = {
   'other-file': {
@@ -13,6 +14,8 @@ export const CONFIGURATION_ALARMS = {
       'Compare the digests that `baton check` prints on both nodes. Copy the correct file to the node that differs, and restart batond there.',
     page: 'docs/operating/changing-configuration.md',
     explains: ['node', 'quorum'],
+    text: ({ node }) =>
+      `${node} has a different configuration file, so this node ignores it until both have the same configuration`,
   },
   'file-not-taken': {
     title: 'Configuration not loaded',
@@ -23,6 +26,7 @@ export const CONFIGURATION_ALARMS = {
       'Fix the problem that the alarm names on this node, or apply a configuration that works on every node with `baton apply`.',
     page: 'docs/operating/changing-configuration.md',
     explains: ['node', 'quorum'],
+    text: (facts) => `this node ${describeUnloadable(facts)}`,
   },
   'file-outdated': {
     title: 'Outdated configuration in use',
@@ -34,6 +38,12 @@ export const CONFIGURATION_ALARMS = {
     action:
       'Start a node that has the revision, which then comes back into force. If no such node will return, repeat the changes that you need in the file on this node, and run `baton apply`.',
     page: 'docs/operating/changing-configuration.md',
+    text: (facts) =>
+      advised(
+        `this node serves with an older file, because it ${describeUnloadable(facts)}`,
+        "Start a node that has the revision. To replace the revision with this node's file for good, run",
+        'baton apply',
+      ),
   },
   'file-rejected': {
     title: 'Edited configuration file rejected',
@@ -44,6 +54,11 @@ export const CONFIGURATION_ALARMS = {
     action:
       'Fix the problem that the alarm names. Then run `baton apply` or, for a change that needs a restart, restart batond. To discard the edits, replace the file with the output of `baton file show`.',
     page: 'docs/operating/changing-configuration.md',
+    text: ({ problems }) =>
+      advised(
+        `the edited configuration file on this node does not become active, because it failed its checks (${problems.join('; ')})`,
+        'Fix that and run baton apply, or restore the file from the output of baton file show',
+      ),
   },
   'file-stays': {
     title: 'Configuration not rolled back',
@@ -54,6 +69,8 @@ export const CONFIGURATION_ALARMS = {
       'Remove the obstacle that the alarm names. Then run `baton rollback`, or apply a corrected file with `baton apply`.',
     page: 'docs/operating/changing-configuration.md',
     explains: ['node', 'quorum', 'network', 'check', 'program', 'other'],
+    text: ({ revision, why, refusal }) =>
+      `revision ${revision} is still active, although ${why}. The previous configuration cannot be restored: ${refusal}`,
   },
   'file-not-written': {
     title: 'Configuration file not written',
@@ -91,5 +108,14 @@ export const CONFIGURATION_ALARMS = {
     effect: 'This node serves no packages. The remaining nodes are not affected.',
     action: 'Stop and disable batond on this node with `systemctl disable --now batond`.',
     page: 'docs/operating/changing-configuration.md',
+    text: ({ revision }) =>
+      advised(
+        `revision ${revision} of the configuration removed this node from the cluster`,
+        'You can stop batond on this node',
+      ),
   },
 } satisfies AlarmEntries;
+
+function describeUnloadable({ revision, problems }: AlarmFacts['file-not-taken']): string {
+  return `cannot load revision ${revision} of the configuration: ${problems?.join('; ') ?? 'no online node has a copy of that revision'}`;
+}

@@ -1,5 +1,14 @@
 /** The catalog entries of the alarms about interfaces and addresses. */
-import type { AlarmEntries } from '../entry.js';
+import { type AlarmEntries, advised } from '../entry.js';
+import {
+  describeCablingError,
+  describeLossyNic,
+  describeLossyPath,
+  describeSlowLink,
+  describeSlowPath,
+} from '../../wording/link-alarms.js';
+import type { AlarmFacts, MissingAddress, AlarmPlace } from '../../../core/alarm.js';
+import type { AlarmWords } from '../../../core/status.js';
 
 export const NETWORK_ALARMS = {
   'standby-unfit': {
@@ -13,6 +22,7 @@ export const NETWORK_ALARMS = {
       'Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run `baton links`.',
     page: 'docs/configuring/networks.md',
     explains: ['network'],
+    text: describeRefusedFailover,
   },
   locked: {
     title: 'Interface failover blocked by a lock',
@@ -23,6 +33,7 @@ export const NETWORK_ALARMS = {
     action: 'When the work on the interface is finished, unlock it with `baton link unlock NIC`.',
     page: 'docs/operating/maintenance.md',
     explains: ['network'],
+    text: describeRefusedFailover,
   },
   flapping: {
     title: 'Interface flapping',
@@ -32,6 +43,8 @@ export const NETWORK_ALARMS = {
     effect: 'Clients are not affected while another interface carries the addresses.',
     action: 'Check the cable, the transceiver and the switch port of the interface.',
     page: 'docs/configuring/networks.md',
+    text: ({ nic, times, windowMs, holdMs }) =>
+      `${nic} went down ${times} times within ${Math.round(windowMs / 1000)} s, so baton will not move addresses back to it for ${Math.round(holdMs / 1000)} s`,
   },
   'link-degraded': {
     title: 'Interface loses frames',
@@ -45,6 +58,7 @@ export const NETWORK_ALARMS = {
       'Check the cable, the transceiver and the switch port. If only full-size frames are lost, also check the MTU of that port. To see the loss on every path, run `baton links --matrix`.',
     page: 'docs/configuring/link-quality.md',
     explains: ['network'],
+    text: describeLossyNic,
   },
   'path-degraded': {
     title: 'Network path loses frames',
@@ -56,6 +70,7 @@ export const NETWORK_ALARMS = {
     effect: 'Clients whose traffic takes that path have slow transfers.',
     action: 'Run `baton links --matrix`, and check the cables and switch ports that the lossy paths share.',
     page: 'docs/configuring/link-quality.md',
+    text: describeLossyPath,
   },
   'path-slow': {
     title: 'Network path is slow',
@@ -67,6 +82,7 @@ export const NETWORK_ALARMS = {
     action:
       'Look for a saturated link or a changed route. If the delay is normal, raise `quality.latency` for the network.',
     page: 'docs/configuring/link-quality.md',
+    text: describeSlowPath,
   },
   cabling: {
     title: 'Cabling error',
@@ -80,6 +96,7 @@ export const NETWORK_ALARMS = {
     action: 'Correct the cables or the VLANs of the interfaces that the alarm names, then run `baton links`.',
     page: 'docs/configuring/networks.md',
     explains: ['network'],
+    text: describeCablingError,
   },
   'link-slow': {
     title: 'Reduced link speed',
@@ -90,6 +107,7 @@ export const NETWORK_ALARMS = {
     action:
       'Check the cable, the transceiver and the autonegotiation settings at both ends; `baton links` shows the speeds. If you lowered the speed on purpose, restart batond.',
     page: 'docs/configuring/networks.md',
+    text: describeSlowLink,
   },
   'no-way-out': {
     title: 'Default route lost',
@@ -103,6 +121,14 @@ export const NETWORK_ALARMS = {
     page: 'docs/configuring/host-network.md',
     explains: ['route'],
     withoutPackages: 'Clients in other subnets cannot reach this node.',
+    text: ({ family, table, via, isLost }) => {
+      const route = `the IPv${family} default route${table === undefined ? '' : ` of table ${table}`}${via.length === 0 ? '' : ` via ${via.join(', ')}`}`;
+      if (!isLost) return `this node cannot reach other subnets: the router of ${route} does not answer`;
+      return advised(
+        `this node cannot reach other subnets: ${route} has disappeared from all interfaces that baton manages`,
+        'If you removed it on purpose, restart batond',
+      );
+    },
   },
   'switch-failed': {
     title: 'Network change failed',
@@ -115,6 +141,7 @@ export const NETWORK_ALARMS = {
     page: 'docs/configuring/host-network.md',
     isAboutPackage: true,
     explains: ['network'],
+    text: describeFailedChange,
   },
   unsuitable: {
     title: 'Interface or address cannot be used',
@@ -127,6 +154,7 @@ export const NETWORK_ALARMS = {
     page: 'docs/configuring/networks.md',
     isAboutPackage: true,
     explains: ['network'],
+    text: describeUnsuitable,
   },
   'address-conflict': {
     title: 'Address conflict',
@@ -138,6 +166,7 @@ export const NETWORK_ALARMS = {
     page: 'docs/operating/troubleshooting.md',
     isAboutPackage: true,
     danger: 'Traffic for the address may go to the wrong host.',
+    text: describeConflict,
   },
   'address-missing': {
     title: 'Address of this node missing',
@@ -148,6 +177,7 @@ export const NETWORK_ALARMS = {
     action:
       'Give the host this address statically or with a DHCP reservation, or change the address in the configuration file. If another host had the address and has released it, restart batond.',
     page: 'docs/configuring/host-network.md',
+    text: ({ nic, addresses }) => addresses.map((it) => describeMissingAddress(nic, it)).join('; '),
   },
   'address-in-use': {
     title: 'Virtual IP served by other software',
@@ -160,6 +190,17 @@ export const NETWORK_ALARMS = {
       'To take the address over from keepalived, run `baton cutover` on each node. If a node answers without its batond, restart batond there or power that node off. If a router answers for the address with proxy ARP, set `probeBeforeClaim: false` for the network.',
     page: 'docs/getting-started/migrating.md',
     isAboutPackage: true,
+    text: ({ package: name, address, mac }, { cluster }) =>
+      mac === undefined
+        ? advised(
+            `${address} is served by other software on this host, so baton leaves it alone and does not start ${name}`,
+            'To take it over, run',
+            'baton cutover',
+          )
+        : advised(
+            `${address} is served by another host (MAC address ${mac}), so baton does not start ${name} until that host stops answering`,
+            `If it runs keepalived, run "baton cutover" there${cluster.nodes.length > 1 ? '. If it is a node whose batond hangs or has died, restart batond there or power that node off' : ''}`,
+          ),
   },
   'announce-unconfirmed': {
     title: 'Virtual IP not confirmed by other nodes',
@@ -171,6 +212,14 @@ export const NETWORK_ALARMS = {
       'If there is also an alarm about heartbeats or an offline node, fix that first, because the other nodes may be unable to send their confirmation. Test the virtual IP from a client. If it does not answer, check the switch or hypervisor for ARP inspection, address filters and rate limits.',
     page: 'docs/operating/troubleshooting.md',
     isAboutPackage: true,
+    text: ({ address, on, others, isAnswered }) => {
+      // If no peer reported, the address may still be reachable, because only the requests or results may have been lost.
+      const why =
+        isAnswered || others.length > 0
+          ? `report that ${others.join(', ') || 'no host'} answers for it`
+          : 'did not report whether they can reach it';
+      return `${address} was announced on ${on ?? 'this node'}, but the other nodes ${why}`;
+    },
   },
   'mac-refused': {
     title: 'MAC address refused',
@@ -182,6 +231,13 @@ export const NETWORK_ALARMS = {
     action:
       'Allow more than one MAC address on the switch port or in the hypervisor, or remove `mac` from the configuration.',
     page: 'docs/configuring/virtual-macs.md',
+    text: (facts) =>
+      'step' in facts
+        ? `the MAC address of network ${facts.net} could not be ${facts.step === 'move' ? 'moved to' : 'removed from'} ${facts.on}: ${facts.error}`
+        : advised(
+            `${facts.nic} sent a test frame from the MAC address ${facts.mac} on network ${facts.net}, but ${facts.deafTo.length > 0 ? `${facts.deafTo.join(', ')} did not receive` : 'no node confirmed'} it, so baton announces the interface's own MAC address instead`,
+            'Check whether the switch or hypervisor allows only one MAC address per port',
+          ),
   },
   'rival-manager': {
     title: 'Another program changes the addresses',
@@ -192,6 +248,7 @@ export const NETWORK_ALARMS = {
     action:
       'Run `baton doctor` to find the program, usually a network manager or a DHCP client, and stop it from managing those addresses.',
     page: 'docs/configuring/host-network.md',
+    text: ({ on, does, items }) => `another program keeps ${does} ${items.join(', ')} on ${on}`,
   },
   'gate-flushed': {
     title: 'Gate rules removed',
@@ -203,6 +260,8 @@ export const NETWORK_ALARMS = {
     action:
       'Change the firewall configuration so that it does not run `nft flush ruleset`, but flushes only its own tables.',
     page: 'docs/configuring/gate.md',
+    text: ({ error }) =>
+      `another program removed the nftables rules that guard the virtual IPs (the gate), and baton restored them: ${error}`,
   },
   'gate-refused': {
     title: 'Gate cannot be updated',
@@ -215,5 +274,73 @@ export const NETWORK_ALARMS = {
       'Run `baton doctor` to check that nftables works on this node. To move the packages to other nodes in the meantime, run `baton surrender`.',
     page: 'docs/configuring/gate.md',
     explains: ['address'],
+    text: ({ error }) => `the nftables rules that guard the virtual IPs (the gate) cannot be updated: ${error}`,
   },
 } satisfies AlarmEntries;
+
+function describeFailedChange(facts: AlarmFacts['switch-failed']): string | AlarmWords {
+  switch (facts.kind) {
+    case 'network':
+      return `the addresses of network ${facts.net} could not be set up on ${facts.to}: ${facts.error}`;
+    case 'late':
+      return `the addresses of network ${facts.net} are being set up on ${facts.to}, but the kernel has not answered for ${facts.forMs / 1000} s`;
+    case 'routes':
+      return `the addresses of network ${facts.net} are now on ${facts.to}, but the kernel refused the route ${facts.routes.map((it) => `${it.destination} (${it.why})`).join(', ')}`;
+    case 'virtual-ip':
+      return `the kernel refused to ${facts.does} the virtual IP ${facts.address} on ${facts.on}: ${facts.error}`;
+    case 'macvlan':
+      return `the macvlan interface ${facts.nic} could not be changed: ${facts.error}`;
+    case 'host-route':
+      return advised(
+        `the host route ${facts.destination} on ${facts.on} cannot be kept up to date, so BIRD may not advertise the virtual IP correctly`,
+        `Check that no other program removes routes of protocol ${facts.protocol}`,
+      );
+  }
+}
+
+function describeConflict(facts: AlarmFacts['address-conflict']): string {
+  const used = ({ address, mac }: { address: string; mac: string }): string =>
+    `${address} is also used by another host, with the MAC address ${mac}, on network ${facts.net}`;
+  switch (facts.kind) {
+    case 'virtual-ip':
+      return used(facts);
+    case 'own-mac':
+      return `${facts.address} is announced by another host that uses this node's MAC address ${facts.mac}, or network ${facts.net} has a loop`;
+    case 'own-address':
+      return facts.conflicts.map((it) => `this node's address ${used(it)}`).join('; ');
+    case 'duplicate':
+      return `another host also uses ${facts.addresses.join(', ')}, so the kernel has disabled the address on ${facts.on}. baton checks once a minute whether the address is free`;
+  }
+}
+
+function describeMissingAddress(
+  nic: string,
+  { address, isLeased, isLeftOver, assigned, usedBy }: MissingAddress,
+): string {
+  const lease = assigned === null ? '' : `, and DHCP has assigned ${assigned}`;
+  if (isLeftOver)
+    return `an earlier batond added ${address} to ${nic}${lease}. It may be another host's lease, so baton will not add it again`;
+  const user = usedBy === null ? '' : `. The host with the MAC address ${usedBy} uses it`;
+  return `${nic} does not have this node's address ${address}${lease}${user}${isLeased ? '. baton does not add a leased address' : ''}`;
+}
+
+function describeRefusedFailover({ net, from, why }: AlarmFacts['locked']): string {
+  return `network ${net} cannot fail over from ${from} to another interface: ${why.join('; ')}`;
+}
+
+function describeUnsuitable(facts: AlarmFacts['unsuitable'], { self }: AlarmPlace): string | AlarmWords {
+  if ('net' in facts) return `baton cannot manage network ${facts.net}: ${facts.why.join('; ')}`;
+  const { address, on, cause } = facts;
+  const problem = `${address} of package ${facts.package} cannot answer clients when it is on ${self.name}`;
+  if (cause === 'no-ipv6')
+    return advised(`${problem}: the kernel has no IPv6`, 'Remove ipv6.disable=1 from its command line and reboot');
+  if (cause === 'ipv6-disabled')
+    return advised(
+      `${problem}: IPv6 is disabled on ${on}`,
+      `Run: sysctl -w net/ipv6/conf/${on}/disable_ipv6=0, and correct /etc/sysctl.d`,
+    );
+  return advised(
+    `${problem}: the node has neither an address in the subnet of the virtual IP nor a default route, so replies cannot reach clients`,
+    `Write the virtual IP with the prefix length of its subnet in the configuration file, for example ${address}/24`,
+  );
+}

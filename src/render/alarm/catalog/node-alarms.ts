@@ -1,5 +1,7 @@
 /** The catalog entries of the alarms about nodes and heartbeats. */
-import type { AlarmEntries } from '../entry.js';
+import { type AlarmEntries, advised } from '../entry.js';
+import type { AlarmFacts, AlarmPlace } from '../../../core/alarm.js';
+import type { AlarmWords } from '../../../core/status.js';
 
 export const NODE_ALARMS = {
   'node-lost': {
@@ -27,6 +29,10 @@ export const NODE_ALARMS = {
     action:
       'Look for CPU overload, swapping and packet loss on this node. On a busy virtual machine, consider `timing: calm`.',
     page: 'docs/operating/troubleshooting.md',
+    text: ({ times, windowMs, renewalMs }) => {
+      const trip = renewalMs === null ? '' : `; the last renewal took ${Math.round(renewalMs)} ms`;
+      return `this node keeps losing its lease (at least ${times} times within ${Math.round(windowMs / 1000)} s${trip}). The node or its network is too slow, so it gets no packages while another node is healthy`;
+    },
   },
   'node-copied': {
     title: 'Two machines run as the same node',
@@ -40,6 +46,7 @@ export const NODE_ALARMS = {
       'Shut down the copy, which you can identify by the MAC addresses in the alarm. To keep it, give it its own name, its own addresses and an empty state directory.',
     page: 'docs/configuring/quorum.md',
     danger: 'Two machines use the same node name and addresses, so traffic may reach the wrong one.',
+    text: describeClone,
   },
   'clock-rate': {
     title: 'Clock runs at the wrong rate',
@@ -52,6 +59,10 @@ export const NODE_ALARMS = {
       "Find out which node's clock is wrong, for example with `chronyc tracking`, and fix its clock source or its time synchronization.",
     page: 'docs/reference/guarantees.md',
     danger: 'Leases may overlap during a failover, so split brain is possible.',
+    text: ({ node, leastPpm, mostPpm, limitPpm }) => {
+      const range = new Set([leastPpm, mostPpm].map(Math.abs).sort((a, b) => a - b));
+      return `the clock of ${node} runs ${[...range].join(' to ')} ppm ${leastPpm > 0 ? 'faster' : 'slower'} than the clock of this node, and leases are safe only up to a difference of ${limitPpm} ppm`;
+    },
   },
   'path-down': {
     title: 'Heartbeat path down',
@@ -63,6 +74,7 @@ export const NODE_ALARMS = {
     effect: 'Clients are not affected while another heartbeat path works.',
     action: 'Check the cable, the switch port and the firewalls for that path. To see all paths, run `baton links`.',
     page: 'docs/configuring/networks.md',
+    text: describePathFailure,
   },
   rerouted: {
     title: 'Heartbeats use the public network',
@@ -74,6 +86,8 @@ export const NODE_ALARMS = {
     effect: 'Clients are not affected, but a failure of the public network would now also separate the nodes.',
     action: 'Repair the private heartbeat network. To see all paths, run `baton links`.',
     page: 'docs/configuring/networks.md',
+    text: ({ node }) =>
+      `${node} cannot be reached over any dedicated heartbeat link, so heartbeats now use the public network`,
   },
   'heartbeats-blocked': {
     title: 'Heartbeats blocked',
@@ -85,6 +99,8 @@ export const NODE_ALARMS = {
       'Allow the UDP port that the alarm names in the firewalls of both nodes, and check that both configuration files have the same `port`.',
     page: 'docs/operating/troubleshooting.md',
     explains: ['node', 'quorum'],
+    text: ({ node }, { cluster }) =>
+      `${node} is running, because its poll frames arrive, but its heartbeats do not. Either a firewall on one of the nodes blocks UDP port ${cluster.port}, or ${node} is configured with a different port`,
   },
   'other-cluster': {
     title: 'Heartbeats from another cluster',
@@ -95,6 +111,11 @@ export const NODE_ALARMS = {
     action:
       'Check that `cluster` has the same value on all nodes, and that no other cluster lists an address of this node.',
     page: 'docs/configuring/networks.md',
+    text: () =>
+      advised(
+        'this node receives heartbeats from another cluster',
+        'Check whether two clusters use the same addresses and port',
+      ),
   },
   'other-key': {
     title: 'Cluster key mismatch',
@@ -106,6 +127,11 @@ export const NODE_ALARMS = {
       'Compare the key files of both nodes with `sha256sum`. Copy the correct one to the node that differs, and restart batond there.',
     page: 'docs/operating/security.md',
     explains: ['node', 'quorum'],
+    text: ({ node }) =>
+      advised(
+        `heartbeats from ${node} are signed with a different cluster key and are ignored`,
+        'Compare the key files of both nodes',
+      ),
   },
   'key-old': {
     title: 'Another node lacks the new key',
@@ -116,6 +142,8 @@ export const NODE_ALARMS = {
     effect: 'Clients are not affected.',
     action: 'Copy the key file from this node to NODE.',
     page: 'docs/operating/security.md',
+    text: ({ node, key }, { cluster }) =>
+      advised(`${node} does not have the new cluster key ${key}`, `Copy ${cluster.key} from this node to ${node}`),
   },
   'key-newer': {
     title: 'Another node has a newer key',
@@ -125,6 +153,11 @@ export const NODE_ALARMS = {
     effect: 'Clients are not affected.',
     action: 'Copy the key file from NODE to this node.',
     page: 'docs/operating/security.md',
+    text: ({ node, key }, { cluster }) =>
+      advised(
+        `${node} has the cluster key ${key}, which this node lacks`,
+        `Copy ${cluster.key} from ${node} to this node`,
+      ),
   },
   'key-file': {
     title: 'Key file problem',
@@ -135,5 +168,67 @@ export const NODE_ALARMS = {
     action:
       'Restore the key file from another node, and make it readable only by root. If you replaced the key on all nodes on purpose, restart batond.',
     page: 'docs/operating/security.md',
+    text: (facts, { cluster }) =>
+      'error' in facts
+        ? facts.error
+        : advised(
+            `${cluster.key} was changed too often, so key ${facts.dropped.join()} is no longer accepted`,
+            'Wait ten seconds between two changes of the key file',
+          ),
   },
 } satisfies AlarmEntries;
+
+function describePathFailure(facts: AlarmFacts['path-down'], { cluster, self }: AlarmPlace): string | AlarmWords {
+  const { node, net } = facts;
+  const port = `UDP port ${cluster.port}`;
+  const line = `the serial line ${self.serial?.device} (${self.serial?.baud} baud)`;
+  const problem = `this node cannot exchange heartbeats with ${node} over network ${net}`;
+  switch (facts.cause) {
+    case 'serial-down':
+      return `${line} to ${node} is down: ${facts.error}`;
+    case 'serial-looped':
+      return `${line} returns this node's own heartbeats: it is looped back instead of being connected to ${node}`;
+    case 'serial-silent':
+      return `this node cannot exchange heartbeats with ${node} over ${line}`;
+    case 'no-address':
+      return `${problem}: no interface of this node has the address ${facts.from}`;
+    case 'nic-down':
+      return `${problem}: interface ${facts.on} of this node is down`;
+    case 'one-way':
+      return advised(
+        `${problem}: heartbeats from ${node} arrive, but ${node} receives none from this node`,
+        `Check that its firewall allows ${port}`,
+      );
+    case 'not-routed':
+      return advised(
+        `${problem}: no heartbeats arrive from ${facts.to}`,
+        `Check the routes between the nodes, and that every firewall on the way allows ${port}`,
+      );
+    case 'blocked':
+      return advised(
+        `${problem}: poll frames from ${node} do arrive, so the link works`,
+        `Check that the firewalls of both nodes allow ${port}`,
+      );
+    case 'no-frames':
+      return advised(
+        `${problem}: no poll frames arrive from ${node} either`,
+        'Check the cable, the switch port and the interface at both ends',
+      );
+  }
+}
+
+function describeClone(
+  { node, on, first, second, isSecond }: AlarmFacts['node-copied'],
+  { self }: AlarmPlace,
+): AlarmWords {
+  // A clone may have the same MAC as its original.
+  const where = first === second ? 'both' : `one and ${second} on the other`;
+  const senders = first === undefined || second === '' ? '' : ` (${on} has the MAC address ${first} on ${where})`;
+  const outcome = isSecond ? 'first, so this one takes no part in the cluster' : 'later, so the cluster ignores it';
+  return advised(
+    node === undefined
+      ? `another machine is also running as ${self.name}${senders}. The other machine started ${outcome}`
+      : `two machines are running as ${node}${senders}. The cluster ignores the one that started later`,
+    `Shut down the copy of ${node ?? self.name}, or give it its own name, its own addresses and an empty state directory`,
+  );
+}

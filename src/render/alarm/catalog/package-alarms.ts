@@ -1,5 +1,8 @@
 /** The catalog entries of the alarms about packages and their programs. */
-import type { AlarmEntries } from '../entry.js';
+import { type AlarmEntries, advised } from '../entry.js';
+import type { AlarmFacts, StrayProgram, AlarmPlace } from '../../../core/alarm.js';
+import { packageLabelByName } from '../../../core/placement/wording.js';
+import type { AlarmWords } from '../../../core/status.js';
 
 export const PACKAGE_ALARMS = {
   'package-down': {
@@ -75,6 +78,8 @@ export const PACKAGE_ALARMS = {
       'Read the output of the program with `baton events --package PACKAGE`, or in the journal if it is a systemd unit. Fix the program, and then lift the ban with `baton package reset-failed PACKAGE`.',
     page: 'docs/configuring/services.md',
     isAboutPackage: true,
+    text: ({ package: name, isStop, error }, { cluster, self }) =>
+      `${packageLabelByName(cluster, name)} ${isStop ? 'may not have stopped completely on this node' : `has failed on ${self.name}`}: ${error}`,
   },
   'program-degraded': {
     title: 'Program degraded',
@@ -85,6 +90,8 @@ export const PACKAGE_ALARMS = {
     action: "Check the program's own log. The alarm ends when the program reports that it is healthy.",
     page: 'docs/configuring/services.md',
     isAboutPackage: true,
+    text: ({ package: name, reports }, { cluster }) =>
+      `${packageLabelByName(cluster, name)} is degraded: ${reports.join('; ')}`,
   },
   'provider-unconfirmed': {
     title: 'Waiting for the provider',
@@ -96,6 +103,8 @@ export const PACKAGE_ALARMS = {
       "Read the provider's latest answer with `baton why PACKAGE` on this node, and check the provider's status page. If the API is down, assign the address to this node in the provider's web interface.",
     page: 'docs/configuring/cloud-providers.md',
     isAboutPackage: true,
+    text: ({ package: name, target }, { self }) =>
+      `package ${name} is waiting for the provider to direct ${target} to ${self.name}`,
   },
   'provider-failing': {
     title: 'Provider API fails',
@@ -108,6 +117,10 @@ export const PACKAGE_ALARMS = {
       "Check the credentials, their permissions and the provider's rate limit. To test the commands on a node, run `baton check --host` there.",
     page: 'docs/configuring/cloud-providers.md',
     isAboutPackage: true,
+    text: ({ package: name, target, error }) =>
+      name === undefined
+        ? `provider requests from this standby node are failing, so it could not claim an address: ${error}`
+        : `provider requests for ${target} of package ${name} are failing: ${error}`,
   },
   unclean: {
     title: 'Package not stopped completely',
@@ -121,6 +134,7 @@ export const PACKAGE_ALARMS = {
     page: 'docs/configuring/storage.md',
     isAboutPackage: true,
     danger: 'A part of the package may still be running outside the control of baton.',
+    text: describeUnclean,
   },
   'stale-storage': {
     title: 'Storage in use on the wrong node',
@@ -133,6 +147,16 @@ export const PACKAGE_ALARMS = {
     page: 'docs/configuring/storage.md',
     isAboutPackage: true,
     danger: 'Two nodes may write to the same storage, which corrupts it.',
+    text: (facts, env) =>
+      'error' in facts
+        ? advised(
+            `${packageLabelByName(env.cluster, facts.package)} has moved to ${facts.owner}, but ${env.self.name} may still have its storage: ${facts.error}`,
+            `Do not unmount the storage, because unmounting writes to it. Reset ${env.self.name} without a shutdown`,
+          )
+        : advised(
+            describeStray(facts, env),
+            `If another node has had the storage mounted at the same time, do not unmount it, because unmounting writes to it. Instead, reset ${env.self.name} without a shutdown, and check the file system. If no other node has had it mounted, release the storage by hand.`,
+          ),
   },
   'adoptive-not-ready': {
     title: 'Node not ready to run a package',
@@ -154,5 +178,40 @@ export const PACKAGE_ALARMS = {
     action:
       'Load the watchdog driver, and make sure that no other program, such as systemd, has the device open. Then run `baton check --host`.',
     page: 'docs/configuring/storage.md',
+    text: ({ error }) =>
+      `the watchdog is not available, so packages with "onLeaseLoss: reboot" cannot start on this node: ${error}`,
   },
 } satisfies AlarmEntries;
+
+function describeUnclean(facts: AlarmFacts['unclean'], env: AlarmPlace): AlarmWords {
+  const self = env.self.name;
+  const clear = `baton package clear ${facts.package}`;
+  if ('error' in facts)
+    return advised(
+      `${packageLabelByName(env.cluster, facts.package)} did not stop completely on ${self} and cannot start on any node: ${facts.error}`,
+      `Stop it manually, or reboot ${self}. If you are certain that it has stopped, run`,
+      clear,
+    );
+  const found = describeStray(facts, env);
+  if (facts.keptBecause !== null)
+    return advised(`${found}. baton does not stop it, because ${facts.keptBecause}`, 'Stop it when your work is done.');
+  if (facts.isUnit)
+    return advised(
+      `${found}. baton is stopping it`,
+      `To find out what starts it, run on ${self}`,
+      'baton check --host',
+    );
+  return advised(
+    found,
+    `Stop it on ${self}. If the program is not really running there, change its monitor command to test the local host only, and run`,
+    `${clear} --force`,
+  );
+}
+
+function describeStray({ package: name, programName, active }: StrayProgram, { cluster, self }: AlarmPlace): string {
+  const impact =
+    active === null
+      ? `${name} is down and cannot start`
+      : `Clients still use ${active}, but two writers can corrupt the data, and ${name} cannot fail over`;
+  return `${programName} of the exclusive package ${packageLabelByName(cluster, name)} is active on ${self.name}, but baton did not start it. ${impact} until this instance is gone`;
+}

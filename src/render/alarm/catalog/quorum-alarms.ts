@@ -1,5 +1,7 @@
 /** The catalog entries of the alarms about quorum, the arbiter and fencing. */
-import type { AlarmEntries } from '../entry.js';
+import { type AlarmEntries, advised } from '../entry.js';
+import type { AlarmFacts } from '../../../core/alarm.js';
+import type { AlarmWords } from '../../../core/status.js';
 
 export const QUORUM_ALARMS = {
   'no-quorum': {
@@ -24,6 +26,7 @@ export const QUORUM_ALARMS = {
     action: 'Check the data of your services on both nodes. To prevent split brain, add an arbiter or a third node.',
     page: 'docs/configuring/quorum.md',
     danger: 'Both nodes may have served the same virtual IPs and run the same programs at the same time.',
+    text: () => 'split brain occurred: both nodes acted as coordinator at the same time',
   },
   'ran-twice': {
     title: 'An exclusive package may have run twice',
@@ -35,6 +38,12 @@ export const QUORUM_ALARMS = {
     action: 'Check the file systems and the data of the package. Then run `baton package reset-failed PACKAGE`.',
     page: 'docs/configuring/quorum.md',
     danger: 'Two nodes may have written to the same storage at the same time.',
+    text: ({ package: name, nodes }) =>
+      advised(
+        `${name} may have run on ${nodes.join(' and ')} at the same time`,
+        'Check its data, and then run',
+        `baton package reset-failed ${name}`,
+      ),
   },
   'arbiter-unreachable': {
     title: 'Arbiter unreachable',
@@ -48,6 +57,10 @@ export const QUORUM_ALARMS = {
       'Check the service baton-tie-breaker on the tie-breaker, the etcd server and its certificates, or the arbiter disk, and the connection to it from this node.',
     page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
+    text: ({ isReadable, error }) => {
+      if (isReadable) return `the arbiter can be read but not written, so it cannot vote: ${error}`;
+      return error === null ? 'the arbiter does not answer' : `the arbiter is unreachable: ${error}`;
+    },
   },
   'arbiter-foreign': {
     title: 'Arbiter belongs to another cluster',
@@ -60,6 +73,14 @@ export const QUORUM_ALARMS = {
       'Check that the configuration names the right arbiter. If the earlier cluster no longer exists, run `baton arbiter clear`. Initialize an arbiter disk with `baton arbiter init`. To give a tie-breaker the current key, run `baton join NODE --tie-breaker --force` on it.',
     page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
+    text: (facts) =>
+      'error' in facts
+        ? `the configured arbiter cannot be used by this cluster: ${facts.error}`
+        : advised(
+            `the arbiter still holds the data of an earlier cluster with the same name (nodes ${facts.nodes.join(', ')})`,
+            'If that cluster no longer exists, run',
+            facts.command,
+          ),
   },
   'arbiter-lost': {
     title: 'Arbiter lost its data',
@@ -72,6 +93,7 @@ export const QUORUM_ALARMS = {
       'Bring all nodes online, and the coordinator adds the arbiter again automatically. Then find out why the data was lost.',
     page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
+    text: () => 'the arbiter has lost its data, and cannot vote until the coordinator has added it again',
   },
   'arbiter-restored': {
     title: 'Arbiter restored from a backup',
@@ -84,6 +106,8 @@ export const QUORUM_ALARMS = {
       "Delete the cluster's record from the arbiter with the command that the alarm shows. The coordinator then adds the arbiter again.",
     page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
+    text: ({ error, command }) =>
+      advised(`the arbiter was restored from an older backup and cannot vote (${error})`, 'Run', command),
   },
   'state-lost': {
     title: 'Node lost its saved state',
@@ -95,6 +119,8 @@ export const QUORUM_ALARMS = {
       'No action is normally needed. If the alarm stays, run `baton status` to check that the cluster has a quorum.',
     page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
+    text: () =>
+      'this node has lost its saved state. It can run packages, but cannot vote until the coordinator has added it again',
   },
   'state-not-stored': {
     title: 'Cluster state cannot be saved',
@@ -107,6 +133,8 @@ export const QUORUM_ALARMS = {
       'Free some space in the state directory (by default `/var/lib/baton`), or repair its file system. batond retries automatically.',
     page: 'docs/operating/troubleshooting.md',
     explains: ['quorum'],
+    text: ({ error }) =>
+      `the cluster state cannot be written to the state directory (${error}), so this node cannot vote or accept packages`,
   },
   'disk-test-failed': {
     title: 'State directory fails its test',
@@ -117,6 +145,8 @@ export const QUORUM_ALARMS = {
     action:
       'Repair the disk or file system of the state directory (by default `/var/lib/baton`). Look for I/O errors in `dmesg`.',
     page: 'docs/operating/troubleshooting.md',
+    text: ({ error }) =>
+      `a test write to the state directory failed (${error}), so this node could not take part in a failover`,
   },
   'fencing-failed': {
     title: 'Fencing failed',
@@ -129,6 +159,7 @@ export const QUORUM_ALARMS = {
       'Check the fence device and its credentials. Only if you are certain that NODE is powered off, run `baton node fenced NODE`.',
     page: 'docs/configuring/fencing.md',
     explains: ['node'],
+    text: describeFailedFencing,
   },
   'unfencing-failed': {
     title: 'Unfencing failed',
@@ -138,5 +169,26 @@ export const QUORUM_ALARMS = {
     effect: 'Clients are not affected, but the node may be unable to run packages.',
     action: 'Check the fence device, then run `baton node unfence NODE`.',
     page: 'docs/configuring/fencing.md',
+    text: ({ failures }) => failures.map(({ node, error }) => `${node} could not be unfenced: ${error}`).join('; '),
   },
 } satisfies AlarmEntries;
+
+function describeFailedFencing(facts: AlarmFacts['fencing-failed']): AlarmWords {
+  if ('nodes' in facts)
+    return advised(
+      `fencing of ${facts.nodes.join(', ')} has not succeeded yet`,
+      `To see why, run baton status on the coordinator (${facts.coordinator ?? 'none at present'})`,
+    );
+  const parts = facts.failures.map(({ node, error, waiting }): AlarmWords => {
+    const text = `${node} could not be fenced: ${error}`;
+    if (waiting.length === 0) return { text };
+    return advised(
+      `${text}. Until it is fenced, ${waiting.join(', ')} cannot fail over`,
+      `If you are certain that ${node} is powered off, run`,
+      `baton node fenced ${node}`,
+    );
+  });
+  const text = parts.map((it) => it.text).join('; ');
+  const statement = parts.map((it) => it.statement ?? it.text).join('; ');
+  return { ...parts.at(-1), text, ...(statement !== text && { statement }) };
+}
