@@ -2,7 +2,7 @@
  * Derives the structured fields that versions up to 0.4.0 lack from the sentences that they send. This is the only code that may read
  * baton's own sentences. Its results can be coarser than the real data.
  */
-import type { JournalEntry, NodeStatus, Alarm, AlarmSubject } from '../core/status.js';
+import type { Alarm, AlarmSubject, JournalEntry, MembershipStatus, NodeStatus } from '../core/status.js';
 
 const ADDRESS = /^(?:\d+(?:\.\d+){3}|[\da-f]*:[\da-f:]+)$/;
 const ADVICE = /\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Stop (?:it|what)|Check) .*$/s;
@@ -10,7 +10,15 @@ const FINAL_COMMAND = /: ((?:baton|etcdctl|systemctl) [^:;]*)$/;
 
 /** Returns the status with the fields of this version. What a daemon has reported itself is kept. */
 export function upgradeStatus(status: NodeStatus): NodeStatus {
-  return { ...status, alarms: status.alarms.map((alarm) => upgradeAlarm(alarm, status)) };
+  const membership = status.membership && { ...quorumWaitOf(status.membership.waiting ?? ''), ...status.membership };
+  return { ...status, membership, alarms: status.alarms.map((alarm) => upgradeAlarm(alarm, status)) };
+}
+
+/** Recognizes the waits that need their own advice. */
+function quorumWaitOf(text: string): Pick<MembershipStatus, 'waitingFor' | 'awaited'> {
+  if (/^wait\w+ for the arbiter$/.test(text)) return { awaited: ['@arbiter'] };
+  if (/^wait\w+ for the election/.test(text)) return { waitingFor: 'election' };
+  return /^wait\w+ (?:up to )?\d+ s /.test(text) ? { waitingFor: 'start-wait' } : {};
 }
 
 /** The names that can occur in a sentence. */

@@ -1,6 +1,6 @@
 /** Defines the alarms as data. The catalog in `render/alarm` has the words and the traits of each code. */
 import type { Ms } from './input.js';
-
+import type { QuorumWait, ReachabilityEvidence, StandbyFault } from './status-details.js';
 import type { LinkFaultStatus } from './link-status.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import type { AlarmSubject } from './status.js';
@@ -59,7 +59,7 @@ export interface AlarmFacts {
     | { kind: 'duplicate'; address: string; net: string; on: string; addresses: string[] };
   'address-missing': { net: string; nic: string; addresses: MissingAddress[] };
   locked: { net: string; from: string; why: string[] };
-  'standby-unfit': AlarmFacts['locked'];
+  'standby-unfit': AlarmFacts['locked'] | { net: string; nic: string; faults: StandbyFault[] };
   unsuitable:
     { net: string; why: string[] } | { package: string; address: string; on: string; cause: UnanswerableCause };
   'rival-manager': AlarmSubject & { on: string; does: 'adding' | 'removing' | 'changing'; items: string[] };
@@ -82,6 +82,7 @@ export interface AlarmFacts {
   'node-slow': { times: number; windowMs: Ms; renewalMs: Ms | null };
 
   // Quorum, arbiter and fencing
+  'no-quorum': QuorumWait;
   'state-not-stored': Failure;
   'disk-test-failed': Failure;
   'fencing-failed':
@@ -97,6 +98,7 @@ export interface AlarmFacts {
   'ran-twice': { package: string; nodes: readonly string[] };
 
   // Packages and programs
+  unreachable: ReachabilityEvidence & { package: string };
   'provider-unconfirmed': { package: string; target: string };
   'provider-failing': Failure & { package?: string; target?: string };
   'program-failed': Failure & { package: string; program: string; isStop: boolean };

@@ -17,6 +17,8 @@ export type NicUpCaveat = 'split' | 'one-way' | 'isolated' | 'unproven' | 'small
 export type SuspectReason = 'missed' | 'waiting';
 export type HealthReason = DownReason | NicUpCaveat | SuspectReason;
 
+export type NicHealth = 'up' | 'suspect' | 'down';
+
 export type PlacementAlarm = 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves';
 
 /**

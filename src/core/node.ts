@@ -146,7 +146,7 @@ export class Node {
     const result = health.checkResultOnNode(env, state.health, node, pkg.name);
     const hasFailure = result !== null && (result.passes === false || Boolean(result.failingWeighted));
     const failures = hasFailure
-      ? { nodes: { [node]: { health: 'alive' as const, checks: { [pkg.name]: result } } } }
+      ? { nodes: { [node]: { health: 'alive' as const, checks: { [pkg.name]: result } } }, wording: env.wording }
       : undefined;
     return {
       node,

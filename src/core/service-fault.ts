@@ -20,29 +20,29 @@ export interface ServiceFacts {
   local: { isGateBlocked: boolean; cannotAnswer: boolean; programs: PackageStatus['programs'] } | null;
 }
 
-export interface ServiceFault {
-  cause: 'network' | 'check' | 'address' | 'program' | 'provider' | 'unreachable';
-  /** A clause without a capital or a period. */
-  reason: string;
-}
+export type ServiceFault = { node: string } & (
+  | { cause: 'network'; nets: readonly string[] }
+  | { cause: 'check'; check: string | undefined }
+  | { cause: 'address'; isGateBlocked: boolean }
+  | { cause: 'program'; program: string }
+  | { cause: 'provider' }
+  | { cause: 'unreachable'; reachability: ReachabilityStatus }
+);
 
 /** Returns why no client can use the package, or null. The probes come last, because they do not name a cause. */
 export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
   const { node, netsDown, local, reachability, hasAlarm } = facts;
-  if (netsDown.length > 0) return { cause: 'network', reason: `network ${netsDown.join(', ')} is down on ${node}` };
-  if (hasAlarm('net-down-nowhere-to-go')) return { cause: 'network', reason: `its network is down on ${node}` };
-  const check = facts.checks?.[node];
-  const failing = check?.fails ?? facts.priorities?.[node]?.serviceFails;
-  if (failing !== undefined) return { cause: 'check', reason: `its health check (${failing}) fails on ${node}` };
-  if (check?.passes === false || hasAlarm('check-failed-nowhere-to-go'))
-    return { cause: 'check', reason: `its health check fails on ${node}` };
-  if (local?.isGateBlocked) return { cause: 'address', reason: `the gate on ${node} blocks its virtual IPs` };
-  if (local?.cannotAnswer) return { cause: 'address', reason: `${node} cannot answer on its virtual IP` };
+  if (netsDown.length > 0 || hasAlarm('net-down-nowhere-to-go')) return { cause: 'network', node, nets: netsDown };
+  const result = facts.checks?.[node];
+  const check = result?.fails ?? facts.priorities?.[node]?.serviceFails;
+  if (check !== undefined || result?.passes === false || hasAlarm('check-failed-nowhere-to-go'))
+    return { cause: 'check', node, check };
+  if (local?.isGateBlocked || local?.cannotAnswer)
+    return { cause: 'address', node, isGateBlocked: local.isGateBlocked };
   const broken = findBrokenProgram(local?.programs ?? []);
-  if (broken) return { cause: 'program', reason: `its program ${broken.name} is not running on ${node}` };
-  if (facts.provider === 'waiting')
-    return { cause: 'provider', reason: `it is waiting for the provider to direct its address to ${node}` };
-  return reachability?.state === 'unreachable' ? { cause: 'unreachable', reason: reachability.text } : null;
+  if (broken) return { cause: 'program', node, program: broken.name };
+  if (facts.provider === 'waiting') return { cause: 'provider', node };
+  return reachability?.state === 'unreachable' ? { cause: 'unreachable', node, reachability } : null;
 }
 
 /** A program that starts without having failed was added by a new configuration, which interrupts nothing. */

@@ -1,17 +1,16 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
 import type { DrainOutcome } from './relay.js';
 import type { ReadinessTest } from './wire/health-flags.js';
-import type { HealthReason } from './cause.js';
+import type { HealthReason, NicHealth } from './cause.js';
 import type { JournalEvent } from './event-catalog.js';
 
-export type { DownReason, HealthReason, SuspectReason, NicUpCaveat } from './cause.js';
+export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './cause.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
 import type { Reason } from './reason.js';
 import type { ClusterRequest } from './request.js';
 import type { LinkDetails, LinkQualityStatus } from './link-status.js';
 import type { Revision, RevisionOrigin } from './revision.js';
-
-export type NicHealth = 'up' | 'suspect' | 'down';
+import type { QuorumWaitCode, ReachabilityEvidence, StandbyFault } from './status-details.js';
 
 /**
  * One event log entry, which records a transition with its old and new value, cause and evidence. `at` is in
@@ -107,7 +106,7 @@ export interface NicStatus {
    */
   targets: Record<string, { answers: boolean; agoMs?: Ms; roundTripMs?: Ms; note?: 'probe-blocked' }>;
   /** Whether the NIC is ready to take over now and, if not, the reasons. It is present only for standbys. */
-  ready?: { ok: boolean; why: string[] };
+  ready?: { ok: boolean; why: string[]; faults?: StandbyFault[] };
   locked?: { owner: string; reason: string; until?: Ms };
   /**
    * The MAC addresses that the NIC uses besides its own, for floating addresses or for a network whose MAC moves with
@@ -216,16 +215,9 @@ export interface ProviderStatus {
 }
 
 /** What the reachability probes have found out about a package. */
-export interface ReachabilityStatus {
-  /**
-   * - `reachable`: a probe succeeds, and none that used to succeed fails.
-   * - `unverified`: no probe gives any evidence, for example because the network filters them all.
-   * - `doubtful`: one node cannot use the service, but the fault may be that node's own.
-   * - `partial`: some of the virtual IPs are unreachable, and others are reachable.
-   * - `unreachable`: a probe that used to succeed fails. This outlasts a move, until the probe succeeds on the new node.
-   */
-  state: 'reachable' | 'unverified' | 'doubtful' | 'partial' | 'unreachable';
-  /** The evidence, as a clause without a capital or a period. */
+export interface ReachabilityStatus extends Partial<ReachabilityEvidence> {
+  state: ReachabilityEvidence['state'];
+  /** The evidence, as a clause without a capital or a period. Versions up to 0.4.0 report only this text. */
   text: string;
   /** The estimated time at which clients began to experience this state, which precedes its detection. */
   since: Ms;
@@ -348,23 +340,6 @@ export interface PackageStatus {
  * This node's view of cluster membership. It is null in `NodeStatus` if no packages are configured, because no cluster
  * is formed then.
  */
-export type QuorumWaitCode =
-  | 'state-directory'
-  | 'ping-target'
-  | 'quorum-switch'
-  | 'operator'
-  | 'start-wait'
-  | 'boot'
-  | 'election'
-  | 'lost-state'
-  | 'voters'
-  | 'latest-state'
-  | 'founders'
-  | 'coordinator'
-  | 'arbiter'
-  | 'arbiter-clearing'
-  | 'formation';
-
 export interface MembershipStatus {
   coordinator: string | null;
   role: 'follower' | 'pre-candidate' | 'candidate' | 'coordinator';
@@ -375,6 +350,8 @@ export interface MembershipStatus {
   waiting?: string;
   /** The stable code for `waiting`. */
   waitingFor?: QuorumWaitCode;
+  /** The voters that `waiting` names. */
+  awaited?: string[];
   version: string;
   committed: string | null;
   /** The names of the voters. The arbiter is listed as `@arbiter`. */

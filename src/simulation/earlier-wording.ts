@@ -10,7 +10,7 @@ const REWORDED: readonly [earlier: RegExp, current: string][] = [
   [/^waits until the arbiter is cleared.*/, 'waiting until the data of an earlier cluster is removed'],
   [/^waits for room.*/, 'waiting for the state directory'],
   [/^waits for an operator.*/, 'waiting for an operator'],
-  [/^waits until .* is heard.*/, 'waiting until a ping target answers'],
+  [/^(?:waits until .* is heard|waiting until a ping target).*/, 'waiting until '],
   [/^waits (\d+) s for (.*?)(?: to appear)?$/, 'waiting up to $1 s for $2'],
   [/^waits (for .*), back without.*/, 'waiting $1, which came back'],
   [/^waits (for .*): only (.*?)(?: the newest document)?$/, 'waiting $1, because only $2'],

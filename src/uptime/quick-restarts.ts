@@ -1,6 +1,6 @@
 /** Finds the restarts of a checked service that are too short to fail its check. They cause no failover, but refuse clients. */
 import type { Action } from '../core/action.js';
-import { describeCheck } from '../core/health/check-text.js';
+import { describeCheck } from '../render/wording/checks.js';
 import type { Input, Ms } from '../core/input.js';
 import { findPackage } from '../core/lookup.js';
 import type { Node } from '../core/node.js';

@@ -22,6 +22,7 @@ import {
   type AvailabilityChangeEvidence,
 } from './service.js';
 import * as sight from './package-view.js';
+import { describeServiceFault } from '../render/wording/status-details.js';
 
 /** An election finishes within this many node timeouts. A node that has no coordinator for longer may itself be cut off. */
 const ELECTION_TIMEOUTS = 5;
@@ -345,7 +346,8 @@ export class PackageAvailabilityLogger {
     const { name } = track.pkg;
     const alarm = sight.findPackageDownAlarm(this.#node, name);
     if (alarm !== undefined) return { cause: alarm.what, text: alarm.text };
-    if (track.fault !== null) return { cause: LOGGED_CAUSES[track.fault.cause], text: track.fault.reason };
+    if (track.fault !== null)
+      return { cause: LOGGED_CAUSES[track.fault.cause], text: describeServiceFault(track.fault) };
     const placement = sight.currentPlacement(this.#node, name);
     const isDecided = placement?.state === 'halt' || !sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (isDecided) return this.#reason(track, false);

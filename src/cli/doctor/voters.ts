@@ -8,6 +8,7 @@ import type { MembershipStatus, NodeStatus } from '../../core/status.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
 import { describeSignsOfSilentPeer } from './peers.js';
+import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
 
 /** Returns whether another node is running although this node accepts no heartbeats from it. */
 export function hasRunningButSilentPeer({ alarms }: NodeStatus): boolean {
@@ -22,7 +23,8 @@ export function quorumAdvice(facts: HostFacts): string {
   const { alarms, membership } = facts.daemon!.status;
   const arbiter = alarms.find(
     ({ what }) =>
-      what === 'arbiter-foreign' || (what === 'arbiter-unreachable' && membership?.waitingFor === 'arbiter'),
+      what === 'arbiter-foreign' ||
+      (what === 'arbiter-unreachable' && membership?.awaited?.join() === ARBITER_VOTER_NAME),
   );
   return arbiter === undefined
     ? 'Bring the missing nodes back online (see docs/operating/troubleshooting.md). Only if you are certain that they are powered off, run: baton cluster run --force'

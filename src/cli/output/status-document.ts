@@ -101,7 +101,7 @@ export interface NicJson extends Omit<NicStatus, 'since' | 'reason' | 'ready' | 
   heldUntil?: string;
   reason: string | null;
   since: string;
-  ready: { ok: boolean; why: string[] } | null;
+  ready: NonNullable<NicStatus['ready']> | null;
   locked: { owner: string; reason: string; until: string | null } | null;
 }
 

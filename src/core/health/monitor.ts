@@ -86,7 +86,6 @@ export {
   type ClientReachability,
 } from './reach.js';
 export { acceptedKeys } from './keys.js';
-export { describeCheck } from './check-text.js';
 export { packagesWithChecks, checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
 export { effectivePriority, weightedChecks } from './priority.js';
 export type { PackageCheckResult } from '../wire/check-report.js';

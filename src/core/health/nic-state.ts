@@ -2,6 +2,7 @@
 import type { ConnectivityEntry, PollFrame, PingTargetState } from '../wire/poll-content.js';
 import type { LagPort, Ms } from '../input.js';
 import type { NicHealth, HealthReason } from '../status.js';
+import type { StandbyFault } from '../status-details.js';
 
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */
 export type NicKey = string;
@@ -154,7 +155,7 @@ export interface NicState {
   downs: Ms[];
   flapHoldMs: Ms;
   verdict: NicHealthVerdict;
-  readiness: string[];
+  readiness: StandbyFault[];
   /** The time at which the carrier last came up. */
   linkAt?: Ms;
   /** The last observed ports of a bond or team. It is null for other NICs and before the first observation. */

@@ -134,7 +134,15 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     ...(nic.ports === null ? {} : { ports: nic.ports }),
     ...(link && { link: describeLink(link, true) }),
     targets: targetsStatus(context, nic),
-    ...(nic.role === 'standby' ? { ready: { ok: nic.readiness.length === 0, why: nic.readiness } } : {}),
+    ...(nic.role === 'standby'
+      ? {
+          ready: {
+            ok: nic.readiness.length === 0,
+            why: nic.readiness.map(env.wording.standbyFault),
+            faults: nic.readiness,
+          },
+        }
+      : {}),
   };
 }
 

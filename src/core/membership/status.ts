@@ -1,7 +1,7 @@
 /** Produces the membership stage's status, event log entries and alarms. */
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
-import type { MembershipStatus, QuorumWaitCode } from '../status.js';
+import type { MembershipStatus } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
 import { hasTieBreaker } from './arbiter.js';
 import { nodesForcedWithoutThisNode, votersAwaitedAfterBoot } from './boot.js';
@@ -26,10 +26,9 @@ import {
   type MembershipContextWithoutActions,
 } from './state.js';
 import type { AlarmFacts } from '../alarm.js';
+import { hasPingTargets } from '../health/bridged.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
-
-const RAN_ALONE_TEXT =
-  'waiting for an operator, because this node last ran alone with "quorum: none". On the node that served last, run: baton cluster run --force';
+import type { QuorumWait } from '../status-details.js';
 
 /**
  * Returns the node that this node currently regards as coordinator, or null if no coordinator has been in contact
@@ -50,68 +49,31 @@ export function hasQuorum(context: MembershipContextWithoutActions): boolean {
   return currentCoordinator(context) !== null && isInContact;
 }
 
-interface QuorumWait {
-  code: QuorumWaitCode;
-  text: string;
-}
-
-const waitingFor = (code: QuorumWaitCode, text: string): QuorumWait => ({ code, text });
-
-/** Describes what this node is waiting for to reach a quorum. Returns undefined if it is not waiting. */
-export function describeQuorumWait(context: MembershipContextWithoutActions): QuorumWait | undefined {
+/** Returns what this node is waiting for to reach a quorum, or undefined if it is not waiting. */
+function findQuorumWait(context: MembershipContextWithoutActions): QuorumWait | undefined {
   const { env, state, now } = context;
   if (state.kind === 'off' || hasQuorum(context)) return undefined;
   const { document } = state.record;
-  if (state.alarms['state-not-stored'] !== undefined)
-    return waitingFor('state-directory', 'waiting for the state directory to become writable');
+  if (state.alarms['state-not-stored'] !== undefined) return { code: 'state-directory', voters: [] };
   if (state.kind === 'solo')
-    return waitingFor(
-      'ping-target',
-      `waiting until a ping target answers and ${otherNodeNames(env).join(', ')} either comes online or is known to be offline`,
-    );
+    return { code: 'ping-target', voters: [...otherNodeNames(env)], hasTargets: hasPingTargets(env) };
   if (document === null) return waitingToForm(context);
-  if (document.toQuorum?.leader !== undefined)
-    return waitingFor(
-      'quorum-switch',
-      `waiting for ${document.toQuorum.leader}, which was switching the cluster to a quorum. If that node is off, run: baton cluster run --force`,
-    );
-  if (document.alone === true) return waitingFor('operator', RAN_ALONE_TEXT);
-  const missing = absentVoters(env, state, document);
-  const nodes = missing.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');
-  const names =
-    nodes !== '' && missing.includes(ARBITER_VOTER_NAME)
-      ? `${nodes} and ${voterDisplayName(ARBITER_VOTER_NAME)}`
-      : missing.map(voterDisplayName).join(', ');
-  if (isWaitingForPeersAfterBoot(context, document)) {
-    const seconds = Math.ceil((state.patientUntil - now) / 1000);
-    return waitingFor('start-wait', `waiting up to ${seconds} s for ${nodes} to come online`);
-  }
-  if (isQuorum(document.voters, allBut(missing)))
-    return waitingAfterBoot(context, document) ?? waitingFor('election', 'waiting for the election of a coordinator');
-  const areBack = missing.every((name) => name === env.self.name || state.peers[name]?.health === 'alive');
-  if (areBack)
-    return waitingFor(
-      'lost-state',
-      `waiting for ${names}, which came back with an empty state directory. If the old state cannot be restored, run: baton cluster run --force`,
-    );
-  // A voter just names the nodes that it waits for. A node that is not a voter also says why it waits: it cannot know
-  // what the voters have decided since it lost its vote.
-  if (isVoter(document.voters, selfVoter(context))) return waitingFor('voters', `waiting for ${names}`);
-  return waitingFor(
-    'latest-state',
-    `waiting for ${names}, because only ${names} ${missing.length > 1 ? 'have' : 'has'} the latest cluster state`,
-  );
+  if (document.toQuorum?.leader !== undefined) return { code: 'quorum-switch', voters: [document.toQuorum.leader] };
+  if (document.alone === true) return { code: 'operator', voters: [] };
+  const voters = absentVoters(env, state, document);
+  if (isWaitingForPeersAfterBoot(context, document))
+    return { code: 'start-wait', voters, seconds: Math.ceil((state.patientUntil - now) / 1000) };
+  if (isQuorum(document.voters, allBut(voters))) return waitingForElection(context, document);
+  const areBack = voters.every((name) => name === env.self.name || state.peers[name]?.health === 'alive');
+  if (areBack) return { code: 'lost-state', voters };
+  // A node that is not a voter cannot know what the voters have decided since it lost its vote.
+  return { code: isVoter(document.voters, selfVoter(context)) ? 'voters' : 'latest-state', voters };
 }
 
-function waitingAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): QuorumWait | undefined {
-  const names = votersAwaitedAfterBoot(context, document).map(voterDisplayName).join(', ');
-  if (names === '') return undefined;
-  if (nodesForcedWithoutThisNode(context, document).length > 0)
-    return waitingFor(
-      'coordinator',
-      `waiting for a coordinator, because ${names} ran without this node after a forced start`,
-    );
-  return waitingFor('boot', `waiting for a majority after its boot, and has not heard from ${names}`);
+function waitingForElection(context: MembershipContextWithoutActions, document: ClusterState): QuorumWait {
+  const voters = votersAwaitedAfterBoot(context, document);
+  if (voters.length === 0) return { code: 'election', voters };
+  return { code: nodesForcedWithoutThisNode(context, document).length > 0 ? 'coordinator' : 'boot', voters };
 }
 
 /**
@@ -143,17 +105,14 @@ function waitingToForm(context: MembershipContextWithoutActions): QuorumWait {
     const { health, standing } = state.peers[name] ?? {};
     return health !== 'alive' || !standing;
   });
-  if (absent.length > 0) return waitingFor('founders', `waiting for ${absent.join(', ')}`);
-  if (nodesBlockingFormation(context).length > 0) return waitingFor('coordinator', 'waiting for a coordinator');
+  if (absent.length > 0) return { code: 'founders', voters: absent };
+  if (nodesBlockingFormation(context).length > 0) return { code: 'coordinator', voters: [] };
   if (arbiter !== null && !arbiter.missing && arbiter.seen === null)
-    return waitingFor('arbiter', 'waiting for the arbiter');
+    return { code: 'arbiter', voters: [ARBITER_VOTER_NAME] };
   const former = findOldClusterOnArbiter(context);
-  if (former !== null)
-    return waitingFor(
-      'arbiter-clearing',
-      `waiting until the data of an earlier cluster is removed from the arbiter. Run: ${former.command}`,
-    );
-  return waitingFor('formation', 'waiting for the cluster to be formed');
+  return former === null
+    ? { code: 'formation', voters: [] }
+    : { code: 'arbiter-clearing', voters: [], command: former.command };
 }
 
 /** Logs the changes of role, coordinator, lease and voters since the last step, and updates the alarms. */
@@ -234,10 +193,10 @@ function votersText({ next, previous }: ClusterState['voters']): string {
 function reviewAlarms(context: MembershipContext): void {
   const { env, state, now } = context;
   const { arbiter, record } = state;
-  const waiting = describeQuorumWait(context);
+  const waiting = findQuorumWait(context);
   if (waiting === undefined) clearAlarm(context, 'no-quorum');
   else if (now >= state.quorumMissedAt + env.cluster.timing.nodeTimeoutMs)
-    raiseAlarm(context, 'no-quorum', 'no-quorum', `the cluster has no quorum: this node is ${waiting.text}`);
+    raiseAlarm(context, 'no-quorum', 'no-quorum', waiting);
   if (waiting === undefined) state.quorumMissedAt = now;
   if (arbiter !== null) {
     reviewArbiterAlarms(context, arbiter);
@@ -304,13 +263,17 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
   const { election, record, arbiter } = state;
   const end = currentLeaseEnd(context);
   const failedTests = failedTestsByNode(context.env, state);
-  const waiting = describeQuorumWait(context);
+  const waiting = findQuorumWait(context);
   return {
     coordinator: currentCoordinator(context),
     role: election.role,
     term: record.term,
     quorum: hasQuorum(context),
-    ...(waiting !== undefined && { waiting: waiting.text, waitingFor: waiting.code }),
+    ...(waiting !== undefined && {
+      waiting: context.env.wording.quorumWait(waiting),
+      waitingFor: waiting.code,
+      awaited: waiting.voters,
+    }),
     version: formatStateVersion(clusterStateVersionInRecord(record)),
     committed: committedText(state),
     voters: voterNames(record.document?.voters.next ?? []),

@@ -1,11 +1,12 @@
 /** Interprets a package's health check results on the nodes that may run it. */
 import type { Package } from '../../config/cluster.js';
-import { describeCheck, passesRequiredChecks, type PackageCheckResult } from '../health/monitor.js';
+import { passesRequiredChecks, type PackageCheckResult } from '../health/monitor.js';
 import type { PackageStatus } from '../status.js';
 import type { Reason } from '../reason.js';
 import type { NodeSnapshot } from './state.js';
+import type { Wording } from '../wording.js';
 
-type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>> };
+type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>>; wording: Wording };
 
 const verdictOf = ({ nodes }: Nodes, { name }: Package, node: string): PackageCheckResult | undefined =>
   nodes[node]?.checks[name];
@@ -15,7 +16,7 @@ export function findCheckFailure(snapshot: Nodes, candidate: Package, node: stri
   const failing = verdictOf(snapshot, candidate, node)?.failing ?? null;
   if (failing === null) return null;
   const { target, required, leader } = candidate.checks![failing]!;
-  const check = describeCheck(target);
+  const check = snapshot.wording.check(target);
   return leader
     ? { code: 'not-leader', node, check }
     : { code: 'check-failed', node, check, isRequired: required === true };
@@ -54,16 +55,16 @@ export function passedChecksSinceFailure(snapshot: Nodes, candidate: Package, no
   return there?.passes === true && there.failure >= (verdictOf(snapshot, candidate, failedOn)?.failure ?? Infinity);
 }
 
-export function packageChecksStatus({ nodes }: Nodes, candidate: Package): PackageStatus['checks'] {
+export function packageChecksStatus(snapshot: Nodes, candidate: Package): PackageStatus['checks'] {
   const { checks } = candidate;
   if (!checks?.some(({ weight }) => weight === undefined)) return undefined;
   const status: NonNullable<PackageStatus['checks']> = {};
   for (const node of candidate.nodes) {
-    const { passes, failing } = verdictOf({ nodes }, candidate, node) ?? { passes: null, failing: null };
+    const { passes, failing } = verdictOf(snapshot, candidate, node) ?? { passes: null, failing: null };
     const failed = failing === null ? undefined : checks[failing]!;
     status[node] = {
       passes,
-      ...(failed && { fails: describeCheck(failed.target) }),
+      ...(failed && { fails: snapshot.wording.check(failed.target) }),
       ...(failed?.required && { isRequired: true }),
       ...(failed?.leader && { isReplica: true }),
     };

@@ -1,11 +1,12 @@
 /** Ranks a package's nodes by effective priority, which is `nodePriorities` plus the weights of the health checks. */
 import type { HealthCheck, Package } from '../../config/cluster.js';
-import { describeCheck, effectivePriority, weightedChecks } from '../health/monitor.js';
+import { effectivePriority, weightedChecks } from '../health/monitor.js';
 import type { PackageStatus } from '../status.js';
 import type { Outranked } from '../reason.js';
 import type { NodeSnapshot } from './state.js';
+import type { Wording } from '../wording.js';
 
-type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>> };
+type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>>; wording: Wording };
 
 /** Returns the weighted checks that fail on the node, or null if the node has not reported a result for each. */
 export function failingWeightedChecks({ nodes }: Nodes, pkg: Package, node: string): HealthCheck[] | null {
@@ -59,7 +60,7 @@ export function isMoreDegraded(snapshot: Nodes, pkg: Package, node: string, othe
 }
 
 export function priorityLead(snapshot: Nodes, pkg: Package, by: string, node: string): Outranked {
-  const checks = (failingWeightedChecks(snapshot, pkg, node) ?? []).map(({ target }) => describeCheck(target));
+  const checks = (failingWeightedChecks(snapshot, pkg, node) ?? []).map(({ target }) => snapshot.wording.check(target));
   const priority = assumedPriority(snapshot, pkg, node);
   return { code: 'outranked', node, priority, by, byPriority: assumedPriority(snapshot, pkg, by), checks };
 }
@@ -94,12 +95,12 @@ export function packagePrioritiesStatus(snapshot: Nodes, pkg: Package): PackageS
       base: nodePriorities[node]!,
       effective: isOnline ? knownPriority(snapshot, pkg, node) : null,
       failing: failing.map((it) => ({
-        check: describeCheck(it.target),
+        check: snapshot.wording.check(it.target),
         number: checks.indexOf(it) + 1,
         weight: it.weight!,
         ...(it.preference && { isPreference: true as const }),
       })),
-      ...(proof && { serviceFails: describeCheck(proof.target) }),
+      ...(proof && { serviceFails: snapshot.wording.check(proof.target) }),
       ...(allFail && !proof && { isServiceUnverified: true as const }),
     };
   }

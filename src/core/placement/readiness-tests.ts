@@ -1,7 +1,6 @@
 /** Interprets the results of the tests with which each node exercises what a takeover would need. */
 import type { Package } from '../../config/cluster.js';
 import type { ReadinessTest } from '../wire/health-flags.js';
-import { describeCheck } from '../health/monitor.js';
 import type { NamedMissingRoute } from '../membership/node-view.js';
 import type { Reason } from '../reason.js';
 import { failingWeightedChecks } from './priorities.js';
@@ -46,7 +45,7 @@ export function findWeightedFault(snapshot: ClusterSnapshot, pkg: Package, node:
   const fault = failingWeightedChecks(snapshot, pkg, node)?.find(
     (check) => !check.preference && !failingWeightedChecks(snapshot, pkg, other)?.includes(check),
   );
-  return fault ? { code: 'weighted-check-failed', node, check: describeCheck(fault.target) } : null;
+  return fault ? { code: 'weighted-check-failed', node, check: snapshot.wording.check(fault.target) } : null;
 }
 
 function matters({ nodes, document }: ClusterSnapshot, pkg: Package, test: ReadinessTest): boolean {

@@ -1,4 +1,5 @@
 /** Combines the results of all nodes into one finding for each package. */
+import type { NodeEnvironment } from '../environment.js';
 import type { Ms } from '../input.js';
 import type { ReachabilityStatus } from '../status.js';
 import { observersOf } from './active-placement.js';
@@ -10,6 +11,8 @@ import type { ActivePlacement, ProbeOutcome, ReachabilityContext } from './state
 const FAILURE_KEPT_MS: Ms = 10_000;
 /** After a move, the former node needs up to this long to release the addresses and become an observer. */
 const OBSERVER_WAIT_MS: Ms = 2000;
+
+export type Finding = Required<Omit<ReachabilityStatus, 'text'>>;
 
 export interface JudgedProbe extends ProbeOutcome {
   probe: Probe;
@@ -66,10 +69,10 @@ function outcomeOf(
 }
 
 export function findingOf(
-  { state, now }: ReachabilityContext,
+  { env, state, now }: ReachabilityContext,
   { pkg, probes }: ProbedPackage,
   judged: readonly JudgedProbe[],
-): ReachabilityStatus {
+): Finding {
   const failures: JudgedProbe[] = [];
   for (const probe of probes) {
     const { failure } = state.probes[probe.index]!;
@@ -80,13 +83,25 @@ export function findingOf(
   const worst = confirmed[0] ?? failures[0];
   if (worst !== undefined) {
     const extent = isPartial(confirmed, passing) ? 'partial' : 'unreachable';
-    return { state: confirmed.length === 0 ? 'doubtful' : extent, text: describeOutcome(worst), since: worst.since };
+    return {
+      state: confirmed.length === 0 ? 'doubtful' : extent,
+      code: 'probed',
+      probes: [evidenceOf(env, worst)],
+      since: worst.since,
+    };
   }
   const examples = ['check', 'ping'].flatMap((kind) => passing.find(({ probe }) => probe.kind === kind) ?? []);
   if (examples.length > 0)
-    return { state: 'reachable', text: examples.map(describeOutcome).join(', and '), since: now };
-  return { state: 'unverified', text: whyUnverified(probes, state.packages[pkg.name]!.active, judged), since: now };
+    return { state: 'reachable', code: 'probed', probes: examples.map((it) => evidenceOf(env, it)), since: now };
+  return unverified(whyUnverified(probes, state.packages[pkg.name]!.active, judged), now);
 }
+
+export const unverified = (code: Finding['code'], since: Ms): Finding => ({
+  state: 'unverified',
+  code,
+  probes: [],
+  since,
+});
 
 /** Returns whether only pings fail, and another virtual IP is reachable. */
 function isPartial(failing: readonly JudgedProbe[], passing: readonly JudgedProbe[]): boolean {
@@ -94,25 +109,19 @@ function isPartial(failing: readonly JudgedProbe[], passing: readonly JudgedProb
   return !addresses.has(null) && passing.some(({ probe }) => probe.kind === 'ping' && !addresses.has(probe.address));
 }
 
-function describeOutcome({ probe, result, active, by }: JudgedProbe): string {
-  if (probe.kind === 'ping')
-    return result === 'passes'
-      ? `${probe.targets[active]} answers pings from ${probe.address}`
-      : `${probe.targets[active]} answers pings from ${active}, but not from the virtual IP ${probe.address}`;
-  const observers = by.join(' and ');
-  if (result === 'passes') return `the check ${probe.label} passes from ${observers}`;
-  const failure = `the check ${probe.label} fails from ${observers}`;
-  if (result === 'doubtful') return `${failure}, but no second node can confirm that`;
-  return probe.control ? `${failure}, although it passes locally on ${active}` : failure;
+function evidenceOf({ wording }: NodeEnvironment, { probe, active: node, by }: JudgedProbe): Finding['probes'][number] {
+  return probe.kind === 'ping'
+    ? { kind: 'ping', node, address: probe.address, target: probe.targets[node] }
+    : { kind: 'check', node, check: wording.check(probe.shown), observers: by, repeatsLocalCheck: !!probe.control };
 }
 
 function whyUnverified(
   probes: readonly Probe[],
   active: ActivePlacement | null,
   judged: readonly JudgedProbe[],
-): string {
-  if (probes.length === 0) return 'it has no ping target and no outside check';
-  if (active === null) return 'no node is serving it';
-  if (judged.length === 0) return 'no probe has succeeded yet, so the network may be filtering them';
-  return judged.some(isUndecided) ? 'the probes are in progress' : 'the probes are inconclusive at present';
+): Finding['code'] {
+  if (probes.length === 0) return 'no-probes';
+  if (active === null) return 'not-served';
+  if (judged.length === 0) return 'never-passed';
+  return judged.some(isUndecided) ? 'in-progress' : 'inconclusive';
 }

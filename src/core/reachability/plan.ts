@@ -2,7 +2,6 @@
 import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } from '../../config/cluster.js';
 import { clientNetsByPackage } from '../client-nets.js';
 import { memoizeByObject } from '../computed-once.js';
-import { describeCheck } from '../health/check-text.js';
 import type { Ms } from '../input.js';
 import { pingTargetsOf } from '../routed.js';
 import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../secret.js';
@@ -20,7 +19,8 @@ export interface PingProbe {
 /** A check of the service that other nodes run. */
 export interface CheckProbe extends OutsideCheck {
   kind: 'check';
-  label: string;
+  /** The check as messages name it. */
+  shown: CheckTarget;
   /** The interval after a failed attempt. */
   retryMs: Ms;
   /** The local health check that this one repeats. While that fails too, the failure is not one of reachability. */
@@ -72,8 +72,13 @@ function pingProbes(cluster: Cluster, { nodes }: Package, { net, address: ip }: 
 function configuredCheck(check: OutsideCheck, ips: readonly VirtualIp[]): CheckProbe {
   const listener = endpointOf(check.target);
   const isOwn = ips.some(({ address }) => address.address === listener?.address);
-  const label = describeCheck(check.target);
-  return { kind: 'check', ...check, label, retryMs: check.everyMs, ...(listener && isOwn && { listener }) };
+  return {
+    kind: 'check',
+    ...check,
+    shown: check.target,
+    retryMs: check.everyMs,
+    ...(listener && isOwn && { listener }),
+  };
 }
 
 /** Returns the IP address and port to which a check connects, or null if it names no address. */
@@ -107,7 +112,9 @@ function repeatedLocalCheck({ checks = [] }: Package, ips: readonly VirtualIp[])
       timeoutMs: Math.max(timeoutMs, REPEATED.timeoutMs),
       fall: Math.max(fall, REPEATED.fall),
     };
-    return [{ ...configuredCheck(check, ips), label: url, retryMs: REPEATED.retryMs, control: target }];
+    return [
+      { ...configuredCheck(check, ips), shown: { kind: 'http', url }, retryMs: REPEATED.retryMs, control: target },
+    ];
   }
   return [];
 }

@@ -15,14 +15,13 @@ import type { NodeEnvironment } from '../environment.js';
 import { trackActivePlacement } from './active-placement.js';
 import { freshAttempts, requestRound } from './attempts.js';
 import { nextFacts, NO_FACTS } from './facts.js';
-import { findingOf, judgeProbes } from './finding.js';
+import { findingOf, judgeProbes, unverified, type Finding } from './finding.js';
 import { handleOutsideResult, runDueOutsideChecks } from './outside-check.js';
 import { probedPackages, type Probe, type ProbedPackage } from './plan.js';
 import { publishResults, readReports } from './reports.js';
 import { handlePingReply, RETRY_MS, sendDuePings } from './return-path.js';
 import { pingSilentNodes, recordReplyOfSilentNode } from './silent-node.js';
 import type { PackageReachability, ReachabilityContext, ReachabilityState } from './state.js';
-import { REACHABILITY_PHRASES } from './wording.js';
 
 export type { ReachabilityState } from './state.js';
 
@@ -36,13 +35,14 @@ const MOVE_MS: Ms = 5000;
 
 const isFailure = (state: ReachabilityStatus['state']): boolean => state !== 'reachable' && state !== 'unverified';
 
-export function initialState({ cluster }: NodeEnvironment, now: Ms): ReachabilityState {
+export function initialState({ cluster, wording }: NodeEnvironment, now: Ms): ReachabilityState {
   const probed = probedPackages(cluster);
+  const finding = unverified('not-served', now);
   const blank = (): PackageReachability => ({
     active: null,
     changedAt: now,
     forwardedUntil: NEVER,
-    finding: { state: 'unverified', text: 'no node is serving it', since: now },
+    finding: { ...finding, text: wording.reachability(finding) },
     facts: NO_FACTS,
     avoidance: {},
     resets: 0,
@@ -94,7 +94,7 @@ export function applyConfig(context: ReachabilityContext, before: Cluster): void
     }
   }
   for (const name in state.packages)
-    if (!(name in packages)) setFinding(context, name, { state: 'unverified', text: 'it has no probes', since: now });
+    if (!(name in packages)) setFinding(context, name, unverified('probes-removed', now));
   Object.assign(state, { packages, probes, controlAnsweredAt: {} });
   // The indexes in the old report would name other probes now.
   publishResults(context);
@@ -156,22 +156,24 @@ function conclude(context: ReachabilityContext, probed: ProbedPackage): void {
   state.changes++;
 }
 
-function setFinding(context: ReachabilityContext, name: string, finding: ReachabilityStatus): void {
-  const known = context.state.packages[name]!;
-  const { state: from, text: oldText, since } = known.finding;
-  const { state: to, text } = finding;
-  if (to === from && text === oldText) return;
-  known.finding = to === from ? { ...finding, since } : finding;
-  context.state.changes++;
-  const sentence = `${name} ${REACHABILITY_PHRASES[to]}: ${text}`;
+function setFinding(context: ReachabilityContext, name: string, finding: Finding): void {
+  const { env, state } = context;
+  const known = state.packages[name]!;
+  const { state: from, since } = known.finding;
+  const { state: to, code, probes } = finding;
+  if (to === from && code === known.finding.code && isDeepEqual(probes, known.finding.probes)) return;
+  const text = env.wording.reachability(finding);
+  known.finding = { ...finding, text, ...(to === from && { since }) };
+  state.changes++;
+  const facts = { package: name, state: to, code, probes };
   // Every move makes a package unverified for a moment, so only failures and their ends are logged.
   if (to !== from && (isFailure(to) || isFailure(from))) {
     const cause = isFailure(to) ? 'probe-failed' : 'observed';
     logEvent(context, { event: 'reachability', package: name, from, to, cause, evidence: { text } });
-    recordDecision(context, name, sentence, cause, {});
+    recordDecision(context, name, env.wording.alarm('unreachable', facts, env).text, cause, {});
   }
   if (!isFailure(to)) clearAlarm(context, `unreachable ${name}`);
-  else raiseAlarm(context, `unreachable ${name}`, 'unreachable', sentence, { package: name });
+  else raiseAlarm(context, `unreachable ${name}`, 'unreachable', facts);
 }
 
 export function deadline({ probes, dueAt, isUrgent }: ReachabilityState): Ms {

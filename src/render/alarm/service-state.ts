@@ -6,6 +6,7 @@ import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
 import { findServiceFault } from '../../core/service-fault.js';
 import { packageNamedInAlarm } from './subject.js';
 import { formatPackageLabel } from '../../core/placement/wording.js';
+import { describeServiceFault } from '../wording/status-details.js';
 
 /**
  * `critical` means that clients are affected or that split brain is possible. `warning` means a fault that does not
@@ -227,7 +228,7 @@ function assessRunningPackage(status: NodeStatus, pkg: PackageStatus, alarm: Ala
     hasAlarm: (what) => alarm(what) !== undefined,
     local: isHere ? { isGateBlocked, cannotAnswer: hasAddresses && alarm('unsuitable') !== undefined, programs } : null,
   });
-  if (fault !== null) return down(fault.cause, fault.reason);
+  if (fault !== null) return down(fault.cause, describeServiceFault(fault));
   if (alarm('address-conflict')) {
     const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
     return { state: 'degraded', severity: 'critical', cause: 'address', reason };

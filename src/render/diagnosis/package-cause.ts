@@ -89,7 +89,9 @@ function explainLostQuorum(context: PackageContext): PackageCause {
   if (alarm) return { ...alarm, why: [noQuorum, ...alarm.why], covers: [...covers, ...(alarm.covers ?? [])] };
   const waiting = membership?.waiting ?? 'waiting for other voters';
   const isArbiterLost = membership?.arbiter?.reachable === false;
-  const isBrief = /election|up to \d+ s/.test(waiting) || missing.some(({ isRestarting }) => isRestarting);
+  const isBrief =
+    ['election', 'start-wait'].includes(membership?.waitingFor ?? '') ||
+    missing.some(({ isRestarting }) => isRestarting);
   if (isBrief || missing.length === 0) {
     const action = isArbiterLost ? catalogEntry('arbiter-unreachable').action : 'If this lasts, run `baton doctor`.';
     return { why: [`${noQuorum} and is ${waiting}`], action, covers };

@@ -1,7 +1,7 @@
 /** Renders an entry of the event log as one sentence, for `baton events` and for the daemon's text log. */
 import { IN_PLACE_REPAIR_CAUSES } from '../../core/cause.js';
 import type { JournalEvent } from '../../core/event-catalog.js';
-import { REACHABILITY_PHRASES } from '../../core/reachability/wording.js';
+import { REACHABILITY_PHRASES } from '../wording/status-details.js';
 import type { JournalEntry } from '../../core/status.js';
 import { drainOutcomeText } from '../text/relay-text.js';
 import { explainCause } from './causes.js';

@@ -1,7 +1,29 @@
 /** Describes checks, their failures and the ends of commands. */
+import type { CheckTarget } from '../../config/cluster.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/journal.js';
 import { OCF_EXIT_CODE_TEXTS } from '../../core/placement/ocf.js';
+import { redactUrlQuery } from '../../core/secret.js';
+
+/** Names a check. The arguments of a command and the query of a URL are omitted, because they may contain a password. */
+export function describeCheck(check: CheckTarget): string {
+  switch (check.kind) {
+    case 'tcp': {
+      const { host, port } = check;
+      return host === '127.0.0.1' ? `tcp ${port}` : `tcp ${host.includes(':') ? `[${host}]` : host}:${port}`;
+    }
+    case 'http':
+      return `${redactUrlQuery(check.url)}${check.host === undefined ? '' : ` for ${check.host}`}`;
+    case 'interface':
+      return `interface ${check.name}`;
+    case 'command':
+      return `command ${check.command[0]!}`;
+    case 'process':
+      return `process ${check.name}`;
+    case 'file':
+      return `${check.isThere ? 'file' : 'noFile'} ${check.path}`;
+  }
+}
 
 const FAILURES: { [Code in CheckFailure['code']]: string | ((failure: CheckFailure & { code: Code }) => string) } = {
   refused: 'ECONNREFUSED',

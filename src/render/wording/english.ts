@@ -1,15 +1,19 @@
 /** Collects the sentences that the state machine puts into its status, its event log and its answers. */
+import { memoizeByObject } from '../../core/computed-once.js';
 import type { Wording } from '../../core/wording.js';
 import { alarmWords } from '../alarm/catalog.js';
 import { describeReasonWithAdvice } from './reasons.js';
-import { describeCheck } from '../../core/health/check-text.js';
-import { describeAgentOutcome, describeCheckFailure, describeRunEnd } from './checks.js';
+import { describeAgentOutcome, describeCheck, describeCheckFailure, describeRunEnd } from './checks.js';
+import { describeReachability, describeStandbyFault, quorumWaitWords } from './status-details.js';
 
 export const ENGLISH: Wording = {
   alarm: alarmWords,
   agentOutcome: describeAgentOutcome,
   reason: describeReasonWithAdvice,
   runEnd: describeRunEnd,
-  check: describeCheck,
+  check: memoizeByObject(describeCheck),
   checkFailure: describeCheckFailure,
+  quorumWait: (wait) => quorumWaitWords(wait).text,
+  reachability: describeReachability,
+  standbyFault: describeStandbyFault,
 };

@@ -4,6 +4,7 @@
  */
 import { parseKeeperRefusal } from '../../../drivers/agent/user.js';
 import type { CheckFailure, Input, ProgramRun } from '../../core/input.js';
+import { findStandbyFaults } from '../../core/health/readiness.js';
 import { newSession } from '../../core/health/session.js';
 import { initialMembershipPeer } from '../../core/membership/heartbeat-header.js';
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
@@ -23,6 +24,13 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
   if (state.membership.election.role === 'coordinator')
     fillMissing(state.membership.election, { prepared: [], given: [], withheld: [] });
+  const host = {
+    cluster: options.cluster,
+    self: options.cluster.nodes.find(({ name }) => name === options.node)!,
+    host: state.host,
+  };
+  for (const nic of Object.values(state.health.nics))
+    if (typeof nic.readiness[0] === 'string') nic.readiness = findStandbyFaults(host, nic);
   for (const check of Object.values(state.health.checks.own).flat())
     if ('text' in check) check.failedWith ??= failureOfText(String(check.text)).code;
   for (const { runs } of Object.values(state.takeover.programs)) runs.forEach(migrateRun);

@@ -531,16 +531,18 @@ describe('readiness of a standby NIC', () => {
     const global = { family: 6 as const, local: 'fd77::1', prefixLength: 64, scope: 0, flags: 0 };
     host.host['eth0']!.addresses.push(global);
     host.handleInput({ kind: 'host-observed', nics: [host.host['eth0']!], missing: [] });
-    expect(why()).toEqual(['it has no IPv6 link-local address']);
+    expect(why()).toEqual([{ code: 'no-link-local' }]);
     host.host['eth1']!.settings = { 'ipv6/conf/eth1/disable_ipv6': '1' };
     host.handleInput({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
-    expect(why()).toEqual(['disable_ipv6 is set']);
+    expect(why()).toEqual([{ code: 'ipv6-disabled' }]);
   });
 
   it('a standby NIC is not ready while it is down, and is ready again after it recovers', () => {
     const fabric = settled();
     fabric.cut('alpha/eth1');
-    expect(alpha(fabric).state.nics['eth1']!.readiness).toEqual(['down carrier']);
+    expect(alpha(fabric).state.nics['eth1']!.readiness).toEqual([
+      { code: 'health', health: 'down', reason: 'carrier' },
+    ]);
     fabric.reconnect('alpha/eth1');
     fabric.run(7000);
     expect(alpha(fabric).state.nics['eth1']!.readiness).toEqual([]);

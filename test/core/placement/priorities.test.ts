@@ -10,6 +10,7 @@ import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 import { failbackText, prioritiesText } from '../../../src/render/text/priority-text.js';
 import { describeReason } from '../../../src/render/wording/reasons.js';
 import { decidePlacementFor, makePackage, makeSnapshot, TCP_CHECK, type SnapshotSetup } from './snapshots.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 
 const weighted = (...weights: number[]) => weights.map((weight) => ({ ...TCP_CHECK, weight }));
 
@@ -112,7 +113,10 @@ describe('placement by priority', () => {
   ])('the failure of %s shows an outage or not', (_, target, neverPassed, isOutage) => {
     const pkg = makePackage('web', { nodePriorities: { alpha: 100 }, checks: [{ ...TCP_CHECK, target, weight: 2 }] });
     const web = { passes: true, failing: null, failure: 0, failingWeighted: 1, neverPassed };
-    const { alpha } = packagePrioritiesStatus({ nodes: { alpha: { health: 'alive', checks: { web } } } }, pkg)!;
+    const { alpha } = packagePrioritiesStatus(
+      { nodes: { alpha: { health: 'alive', checks: { web } } }, wording: ENGLISH },
+      pkg,
+    )!;
     expect([alpha!.serviceFails !== undefined, alpha!.isServiceUnverified ?? false]).toEqual([isOutage, !isOutage]);
   });
 

@@ -9,6 +9,7 @@ import {
 } from '../../wording/link-alarms.js';
 import type { AlarmFacts, MissingAddress, AlarmPlace } from '../../../core/alarm.js';
 import type { AlarmWords } from '../../../core/status.js';
+import { describeUnfitStandby } from '../../wording/status-details.js';
 
 export const NETWORK_ALARMS = {
   'standby-unfit': {
@@ -22,7 +23,8 @@ export const NETWORK_ALARMS = {
       'Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run `baton links`.',
     page: 'docs/configuring/networks.md',
     explains: ['network'],
-    text: describeRefusedFailover,
+    text: (facts) =>
+      'faults' in facts ? describeUnfitStandby(facts.nic, facts.faults) : describeRefusedFailover(facts),
   },
   locked: {
     title: 'Interface failover blocked by a lock',

@@ -3,6 +3,7 @@ import { type AlarmEntries, advised } from '../entry.js';
 import type { AlarmFacts, StrayProgram, AlarmPlace } from '../../../core/alarm.js';
 import { packageLabelByName } from '../../../core/placement/wording.js';
 import type { AlarmWords } from '../../../core/status.js';
+import { describeReachability, REACHABILITY_PHRASES } from '../../wording/status-details.js';
 
 export const PACKAGE_ALARMS = {
   'package-down': {
@@ -54,6 +55,7 @@ export const PACKAGE_ALARMS = {
       "Check the firewall of the active node, and the router's route and neighbor entry for the virtual IP. To try another node, run `baton package move PACKAGE`. If the probe was blocked on purpose, set `reachability: false` for the package.",
     page: 'docs/configuring/reachability.md',
     isAboutPackage: true,
+    text: (facts) => `${facts.package} ${REACHABILITY_PHRASES[facts.state]}: ${describeReachability(facts)}`,
   },
   'too-many-moves': {
     title: 'Failover delayed',

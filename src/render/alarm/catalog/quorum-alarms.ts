@@ -2,6 +2,7 @@
 import { type AlarmEntries, advised } from '../entry.js';
 import type { AlarmFacts } from '../../../core/alarm.js';
 import type { AlarmWords } from '../../../core/status.js';
+import { quorumWaitWords } from '../../wording/status-details.js';
 
 export const QUORUM_ALARMS = {
   'no-quorum': {
@@ -16,6 +17,7 @@ export const QUORUM_ALARMS = {
       'Bring the missing nodes or the arbiter back online; `baton doctor` helps to find the cause. Only if you are certain that the missing nodes are powered off, run `baton cluster run --force`.',
     page: 'docs/configuring/quorum.md',
     explains: ['quorum'],
+    text: (wait) => quorumWaitWords(wait, 'the cluster has no quorum: this node is '),
   },
   dual: {
     title: 'Split brain',

@@ -1,0 +1,142 @@
+/** Describes quorum waits, reachability, the faults of standby NICs and those of running packages. */
+import { describeNicHealth, verdictLabel } from '../../core/health/verdict.js';
+import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
+import { voterDisplayName } from '../../core/membership/status.js';
+import type { ServiceFault } from '../../core/service-fault.js';
+import type { QuorumWait, ReachabilityEvidence, StandbyFault } from '../../core/status-details.js';
+import type { AlarmWords } from '../../core/status.js';
+import { advised } from '../alarm/entry.js';
+
+const FORCE = 'baton cluster run --force';
+
+/** Words what a node is waiting for. `lead` precedes the word "waiting". */
+export function quorumWaitWords({ code, voters, seconds, hasTargets, command }: QuorumWait, lead = ''): AlarmWords {
+  const waiting = (what: string, ...advice: [] | [string, string | undefined]): AlarmWords =>
+    advice.length === 0 ? { text: `${lead}waiting ${what}` } : advised(`${lead}waiting ${what}`, ...advice);
+  const nodes = voters.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');
+  const list = voters.map(voterDisplayName).join(', ');
+  const names = nodes !== '' && voters.includes(ARBITER_VOTER_NAME) ? `${nodes} and the arbiter` : list;
+  switch (code) {
+    case 'state-directory':
+      return waiting('for the state directory to become writable');
+    case 'ping-target':
+      return waiting(
+        `until ${hasTargets ? 'a ping target answers and ' : ''}${names} either comes online or is known to be offline`,
+      );
+    case 'quorum-switch':
+      return waiting(`for ${names}, which was switching the cluster to a quorum`, 'If that node is off, run', FORCE);
+    case 'operator':
+      return waiting(
+        'for an operator, because this node last ran alone with "quorum: none"',
+        'On the node that served last, run',
+        FORCE,
+      );
+    case 'start-wait':
+      return waiting(`up to ${seconds} s for ${nodes} to come online`);
+    case 'boot':
+      return waiting(`for a majority after its boot, and has not heard from ${list}`);
+    case 'election':
+      return waiting('for the election of a coordinator');
+    case 'lost-state':
+      return waiting(
+        `for ${names}, which came back with an empty state directory`,
+        'If the old state cannot be restored, run',
+        FORCE,
+      );
+    case 'voters':
+    case 'founders':
+    case 'arbiter':
+      return waiting(`for ${names}`);
+    case 'latest-state':
+      return waiting(
+        `for ${names}, because only ${names} ${voters.length > 1 ? 'have' : 'has'} the latest cluster state`,
+      );
+    case 'coordinator':
+      return waiting(`for a coordinator${list && `, because ${list} ran without this node after a forced start`}`);
+    case 'arbiter-clearing':
+      return waiting('until the data of an earlier cluster is removed from the arbiter', 'Run', command);
+    case 'formation':
+      return waiting('for the cluster to be formed');
+  }
+}
+
+export const REACHABILITY_PHRASES: Readonly<Record<ReachabilityEvidence['state'], string>> = {
+  reachable: 'is reachable',
+  unverified: 'is not verified',
+  doubtful: 'may be unreachable',
+  partial: 'is partly unreachable',
+  unreachable: 'is unreachable',
+};
+
+const WHY_UNVERIFIED: Readonly<Record<Exclude<ReachabilityEvidence['code'], 'probed'>, string>> = {
+  'no-probes': 'it has no ping target and no outside check',
+  'probes-removed': 'it has no probes',
+  'not-served': 'no node is serving it',
+  'never-passed': 'no probe has succeeded yet, so the network may be filtering them',
+  'in-progress': 'the probes are in progress',
+  inconclusive: 'the probes are inconclusive at present',
+};
+
+export function describeReachability({ state, code, probes }: ReachabilityEvidence): string {
+  if (code !== 'probed') return WHY_UNVERIFIED[code];
+  const clauses = probes.map((probe) => {
+    if (probe.kind === 'ping')
+      return state === 'reachable'
+        ? `${probe.target} answers pings from ${probe.address}`
+        : `${probe.target} answers pings from ${probe.node}, but not from the virtual IP ${probe.address}`;
+    const result = `the check ${probe.check} ${state === 'reachable' ? 'passes' : 'fails'} from ${probe.observers.join(' and ')}`;
+    if (state === 'doubtful') return `${result}, but no second node can confirm that`;
+    return state !== 'reachable' && probe.repeatsLocalCheck
+      ? `${result}, although it passes locally on ${probe.node}`
+      : result;
+  });
+  return clauses.join(', and ');
+}
+
+export function describeStandbyFault(fault: StandbyFault): string {
+  switch (fault.code) {
+    case 'health':
+      return verdictLabel(fault);
+    case 'mtu':
+    case 'link-type':
+      return `its ${fault.code === 'mtu' ? 'MTU' : 'link type'} is ${fault.found} instead of ${fault.expected}`;
+    case 'not-member':
+      return `it is not a member of ${fault.master}`;
+    case 'member':
+      return `it is a member of ${fault.master}`;
+    case 'ipv6-disabled':
+      return 'disable_ipv6 is set';
+    case 'no-link-local':
+      return 'it has no IPv6 link-local address';
+    case 'unexpected-address':
+      return `it has an unexpected address (${fault.addresses.join(', ')})`;
+  }
+}
+
+export function describeUnfitStandby(nic: string, faults: readonly StandbyFault[]): string {
+  const clauses = faults.map((it) =>
+    it.code === 'health' ? `it is ${describeNicHealth(it)}` : describeStandbyFault(it),
+  );
+  return `standby interface ${nic} is not ready: ${clauses.join('; ')}`;
+}
+
+/** Returns a clause without a capital or a period. */
+export function describeServiceFault(fault: ServiceFault): string {
+  const { node } = fault;
+  switch (fault.cause) {
+    case 'network':
+      return `${fault.nets.length > 0 ? `network ${fault.nets.join(', ')}` : 'its network'} is down on ${node}`;
+    case 'check':
+      return `its health check${fault.check === undefined ? '' : ` (${fault.check})`} fails on ${node}`;
+    case 'address':
+      return fault.isGateBlocked
+        ? `the gate on ${node} blocks its virtual IPs`
+        : `${node} cannot answer on its virtual IP`;
+    case 'program':
+      return `its program ${fault.program} is not running on ${node}`;
+    case 'provider':
+      return `it is waiting for the provider to direct its address to ${node}`;
+    case 'unreachable':
+      return fault.reachability.text;
+  }
+}
