@@ -1,5 +1,4 @@
 /** The filters of `baton events`. */
-import { packageNamedInAlarm } from '../render/alarm/subject.js';
 import type { JournalLine } from '../client/document.js';
 import { parseDuration } from '../config/values/duration.js';
 import type { NodeStatus } from '../core/status.js';
@@ -45,11 +44,7 @@ export function matchesFilter(line: JournalLine, filter: EventFilter, status: No
   return filter.package === undefined || packageOfEvent(line, status) === filter.package;
 }
 
-/**
- * Returns the package that an event concerns. Some alarms and announcements name it only in their text, or by one of
- * its virtual IPs.
- */
-function packageOfEvent(line: JournalLine, status: NodeStatus): string | undefined {
-  const text = line.event.startsWith('alarm-') ? line.evidence?.['text'] : line.address;
-  return line.package ?? (typeof text === 'string' ? packageNamedInAlarm({ text }, status) : undefined);
+/** Returns the package that an event concerns. Some events name only one of its virtual IPs. */
+function packageOfEvent({ package: name, address = '' }: JournalLine, { packages }: NodeStatus): string | undefined {
+  return name ?? packages.find(({ addresses }) => addresses.includes(address.split('/')[0]!))?.name;
 }

@@ -2,7 +2,6 @@
  * Computes what applying a configuration file would do. `baton plan` shows the result, and so does `baton apply` before
  * it starts.
  */
-import { alarmSubject } from '../render/alarm/subject.js';
 import type { Control } from '../client/control.js';
 import { computeConfigChange, haveProgramsChanged } from '../config/change.js';
 import type { Cluster } from '../config/cluster.js';
@@ -132,7 +131,7 @@ export async function planConfigChange(
 }
 
 function differingNodes(status: NodeStatus): string[] {
-  return status.alarms.filter(({ what }) => what === 'other-file').map((alarm) => alarmSubject(alarm, status));
+  return status.alarms.flatMap(({ what, about }) => (what === 'other-file' ? (about.node ?? []) : []));
 }
 
 /** Loads a revision from the state directory. Returns null if the directory does not have that revision. */

@@ -26,21 +26,30 @@ interface Names {
   packages: readonly { name: string; addresses: readonly string[] }[];
   peers: readonly { node: string }[];
   nics: readonly { name: string }[];
+  nets: readonly { name: string }[];
 }
 
-export function upgradeAlarm(alarm: Omit<Alarm, 'about'> & Partial<Alarm>, { packages, peers, nics }: Names): Alarm {
+export function upgradeAlarm(
+  alarm: Omit<Alarm, 'about'> & Partial<Alarm>,
+  { packages, peers, nics, nets }: Names,
+): Alarm {
   if (alarm.about !== undefined) return alarm as Alarm;
   const { text } = alarm;
   const words = text.split(/[\s,;()/]+/).map((word) => word.replace(/(?<!:)[:.]$/, ''));
   const packageOf = (word: string): string | undefined =>
     packages.find(({ name, addresses }) => name === word || addresses.includes(word))?.name;
-  const first = words.find(packageOf);
+  const isNic = (word: string): boolean => nics.some(({ name }) => name === word);
+  const isNet = (word: string): boolean => nets.some(({ name }) => name === word);
+  const node = words.find((word) => peers.some((peer) => peer.node === word));
+  // Names after the first are often incidental, such as the interface that a network cannot leave.
+  const first =
+    words.find((word) => word === node || isNic(word) || isNet(word) || packageOf(word) || ADDRESS.test(word)) ?? '';
   const about: AlarmSubject = withoutUndefined({
-    package: first && packageOf(first),
-    address: first && ADDRESS.test(first) ? first : undefined,
-    node: words.find((word) => peers.some(({ node }) => node === word)),
-    net: /\bnet(?:work)? ([^\s,:)]+)/.exec(text)?.[1],
-    nic: words.find((word) => nics.some(({ name }) => name === word)),
+    package: words.map(packageOf).find(Boolean),
+    address: ADDRESS.test(first) ? first : undefined,
+    nic: isNic(first) ? first : undefined,
+    net: alarm.what === 'path-down' ? / net(?:work)? (\S+):/.exec(text)?.[1] : isNet(first) ? first : undefined,
+    node,
   });
   const family = alarm.what === 'no-way-out' ? /the IPv([46]) default route/.exec(text)?.[1] : undefined;
   const derived = withoutUndefined({

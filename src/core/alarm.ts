@@ -6,9 +6,7 @@ import type { Cluster, ClusterNode } from '../config/cluster.js';
 import type { AlarmSubject } from './status.js';
 
 /** The facts that each alarm states. Those with a name from `AlarmSubject` become its `about`, and the others its `details`. */
-export interface AlarmFacts {
-  'node-lost': { node: string };
-
+export interface AlarmFacts extends DaemonAlarmFacts {
   // Interfaces and addresses
   'link-degraded': {
     net: string;
@@ -68,6 +66,7 @@ export interface AlarmFacts {
   'address-in-use': { package: string; address: string; mac?: string };
 
   // Nodes and heartbeats
+  'node-lost': { node: string };
   'other-cluster': NoFacts;
   'other-key': { node: string };
   'other-file': { node: string };
@@ -186,3 +185,24 @@ export type CablingFinding =
    * segment has the opposite mix.
    */
   | { kind: 'undecided'; sides: [SegmentNic[], SegmentNic[]]; crossed: boolean };
+
+/** The alarms that batond raises outside the state machine: about its files and ports, the keeper and the companion process. */
+interface DaemonAlarmFacts {
+  'state-directory': Failure & { path: string };
+  log: Failure & { path: string | undefined };
+  recording: Failure;
+  keeper: Failure;
+  'port-taken': { port: number; error: string | undefined; fix: string | undefined };
+  group: { errors: string[] };
+  'file-not-written': Failure;
+  'file-not-applied': { path: string; problem: 'unusable' | 'edited' };
+  companion: Failure & { services: readonly string[] };
+  'probe-port': Failure;
+  'file-unsafe': Failure;
+  console: Failure;
+  notify: Failure;
+  drill: Failure;
+  copy: Failure;
+}
+
+export type DaemonAlarm = keyof DaemonAlarmFacts;

@@ -5,6 +5,7 @@
  */
 import type { PlacementCause } from './placement-causes.js';
 import type { OperatorRequest } from './request.js';
+import type { AlarmFacts } from './alarm.js';
 
 /** The reasons why a NIC is down. `NicUpCaveat` lists the caveats for a NIC that is up. */
 export type DownReason = 'missing' | 'admin' | 'carrier' | 'silent' | 'deaf' | 'mute' | 'unreachable';
@@ -166,79 +167,6 @@ export type Cause =
   | OperatorRequest['ask']
   | ErrorCode;
 
-/** The alarms that a node raises about NICs, nodes and keys. */
-type NodeAlarm =
-  | 'cabling'
-  | 'clock-rate'
-  | 'flapping'
-  | 'heartbeats-blocked'
-  | 'key-file'
-  | 'key-newer'
-  | 'key-old'
-  | 'link-slow'
-  | 'link-degraded'
-  | 'no-way-out'
-  | 'node-copied'
-  | 'node-lost'
-  | 'other-cluster'
-  | 'other-file'
-  | 'other-key'
-  | 'path-degraded'
-  | 'path-down'
-  | 'path-slow'
-  | 'rerouted'
-  | 'standby-unfit';
-
-/** The alarms about the cluster and its quorum. */
-type ClusterAlarm =
-  | 'arbiter-foreign'
-  | 'arbiter-lost'
-  | 'arbiter-restored'
-  | 'arbiter-unreachable'
-  | 'dual'
-  | 'ran-twice'
-  | 'fencing-failed'
-  | 'file-not-taken'
-  | 'file-outdated'
-  | 'file-rejected'
-  | 'file-stays'
-  | 'no-quorum'
-  | 'node-removed'
-  | 'node-slow'
-  | 'state-lost'
-  | 'state-not-stored'
-  | 'disk-test-failed'
-  | 'unfencing-failed';
-
-/**
- * The alarms about addresses and about the gate, which is the set of nftables rules that blocks virtual IPs while the
- * node has no lease.
- */
-type AddressAlarm =
-  | 'address-conflict'
-  | 'address-in-use'
-  | 'address-missing'
-  | 'announce-unconfirmed'
-  | 'unreachable'
-  | 'gate-flushed'
-  | 'gate-refused'
-  | 'locked'
-  | 'mac-refused'
-  | 'provider-failing'
-  | 'provider-unconfirmed'
-  | 'rival-manager'
-  | 'switch-failed'
-  | 'unsuitable';
-
-export type ProgramAlarm =
-  | 'program-failed'
-  | 'program-degraded'
-  | 'unclean'
-  /** This node still has storage of a package that was assigned to another node. */
-  | 'stale-storage'
-  | 'watchdog'
-  | 'adoptive-not-ready';
-
 /**
  * The optional services that run in the companion process, a separate process beside batond. Each has an alarm and an
  * event type of the same name.
@@ -246,26 +174,8 @@ export type ProgramAlarm =
 export const COMPANION_SERVICES = ['console', 'notify', 'drill', 'copy'] as const;
 export type CompanionServiceName = (typeof COMPANION_SERVICES)[number];
 
-/**
- * The alarms about the daemon's own files and port, and about its two auxiliary processes: the program supervisor
- * (keeper) and the companion process, which runs optional services such as the web console.
- */
-export type DaemonAlarm =
-  | 'state-directory'
-  | 'log'
-  | 'recording'
-  | 'port-taken'
-  | 'probe-port'
-  | 'group'
-  | 'keeper'
-  | 'file-not-written'
-  | 'file-unsafe'
-  | 'file-not-applied'
-  | 'companion'
-  | CompanionServiceName;
-
 export type AlarmName =
-  NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | ProgramAlarm | DaemonAlarm;
+  keyof AlarmFacts | PlacementAlarm | 'package-down' | 'adoptive-not-ready' | 'no-quorum' | 'unreachable';
 
 /** The reasons why the health stage drops incoming data. Drops are counted per reason. */
 export type HealthInputDropReason =

@@ -76,7 +76,11 @@ export function raiseAlarm(
       ? buildAlarm(what, known?.since ?? now, { ...about, node: peer }, { text: facts })
       : buildAlarm(what, known?.since ?? now, facts, env!.wording.alarm(what as never, facts as never, env!));
   state.alarms[key] = alarm;
-  if (known === undefined) logAlarm(context, 'alarm-raised', alarm, typeof facts === 'string' ? more : evidence);
+  if (known === undefined)
+    context.out.push({
+      kind: 'journal',
+      entry: alarmEvent('alarm-raised', now, alarm, typeof facts === 'string' ? more : evidence),
+    });
 }
 
 export function clearAlarm(context: Context, key: string, evidence?: object): void {
@@ -85,7 +89,10 @@ export function clearAlarm(context: Context, key: string, evidence?: object): vo
   const known = hasAlarms(state) ? state.alarms[key] : undefined;
   if (known === undefined) return;
   delete state.alarms[key];
-  logAlarm(context, 'alarm-cleared', known, { ...evidence, forMs: now - known.since });
+  context.out.push({
+    kind: 'journal',
+    entry: alarmEvent('alarm-cleared', now, known, { ...evidence, forMs: now - known.since }),
+  });
 }
 
 const SUBJECT_FIELDS = new Set(['package', 'node', 'net', 'nic', 'address', 'program']);
@@ -98,15 +105,22 @@ export function buildAlarm(what: string, since: Ms, facts: object, words: AlarmW
   return { since, what, ...words, about, details };
 }
 
-function logAlarm(context: Context, event: JournalEvent, { what, about, text }: Alarm, evidence?: object): void {
+/** Returns the event that logs the start or the end of an alarm. */
+export function alarmEvent(
+  event: JournalEvent,
+  at: Ms,
+  { what, about, text, statement }: Alarm,
+  evidence?: object,
+): JournalEntry & { cause: AlarmName } {
   const { node: peer, program: _program, ...names } = about;
-  logEvent(context, {
+  return {
+    at,
     event,
     ...names,
     ...(peer && { peer }),
     cause: what as AlarmName,
-    evidence: { ...evidence, text },
-  });
+    evidence: { ...evidence, text, ...(statement && { statement }) },
+  };
 }
 
 export function hasAlarms({ alarms }: Context['state']): boolean {

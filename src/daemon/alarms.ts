@@ -3,8 +3,11 @@
  * like the state machine's alarms.
  */
 import { monotonicMs } from '../../drivers/linux/wake-timer.js';
-import type { DaemonAlarm } from '../core/cause.js';
+
 import type { Alarm, JournalEntry } from '../core/status.js';
+import type { AlarmFacts, DaemonAlarm } from '../core/alarm.js';
+import { alarmEvent, buildAlarm } from '../core/journal.js';
+import { alarmWords } from '../render/alarm/catalog.js';
 
 export class DaemonAlarms {
   readonly #raised = new Map<DaemonAlarm, Alarm>();
@@ -15,12 +18,12 @@ export class DaemonAlarms {
     this.#logEvent = logEvent;
   }
 
-  /** Raises an alarm. If it is already raised, only its text is updated. */
-  raise(what: DaemonAlarm, text: string): void {
+  /** Raises an alarm. If it is already raised, it is only updated. */
+  raise<Code extends DaemonAlarm>(what: Code, facts: AlarmFacts[Code]): void {
     const known = this.#raised.get(what);
-    const now = monotonicMs();
-    this.#raised.set(what, { since: known?.since ?? now, what, text, about: {} });
-    if (known === undefined) this.#logEvent({ at: now, event: 'alarm-raised', cause: what, evidence: { text } });
+    const alarm = buildAlarm(what, known?.since ?? monotonicMs(), facts, alarmWords(what, facts));
+    this.#raised.set(what, alarm);
+    if (known === undefined) this.#logEvent(alarmEvent('alarm-raised', alarm.since, alarm));
   }
 
   clear(what: DaemonAlarm): void {
@@ -28,8 +31,18 @@ export class DaemonAlarms {
     if (known === undefined) return;
     this.#raised.delete(what);
     const now = monotonicMs();
-    const evidence = { text: known.text, forMs: now - known.since };
-    this.#logEvent({ at: now, event: 'alarm-cleared', cause: what, evidence });
+    this.#logEvent(alarmEvent('alarm-cleared', now, known, { forMs: now - known.since }));
+  }
+
+  /** Returns a function that raises the alarm with an error, or clears it if given null. */
+  reporter<Code extends DaemonAlarm>(
+    what: Code,
+    facts: Omit<AlarmFacts[Code], 'error'>,
+  ): (error: Error | string | null) => void {
+    return (error) =>
+      error === null
+        ? this.clear(what)
+        : this.raise(what, { ...facts, error: typeof error === 'string' ? error : error.message } as AlarmFacts[Code]);
   }
 
   /** Returns these alarms together with the state machine's (`others`), with the oldest first. */

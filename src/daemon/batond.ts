@@ -20,7 +20,6 @@ import { keepCodeInMemory } from '../../drivers/linux/resident-code.js';
 import { replaceProcess } from '../../drivers/linux/spawn.js';
 import { makeMallocReleaseFreedMemory } from '../../drivers/linux/syscalls.js';
 import { monotonicMs } from '../../drivers/linux/wake-timer.js';
-import type { DaemonAlarm } from '../core/cause.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';
@@ -137,8 +136,8 @@ class Daemon {
     this.#keys = ready.keys;
     this.#logging = this.#openLog(cluster);
     for (const warning of ready.warnings) this.#log.warn(warning);
-    const unwritten = `batond cannot write the event log to ${stateDir}, and is keeping new events in memory`;
-    this.#journal = new Journal(stateDir, node, this.#alarmReporter('state-directory', unwritten));
+
+    this.#journal = new Journal(stateDir, node, this.#alarms.reporter('state-directory', { path: stateDir }));
     this.#journal.follow((line) => logEvent(this.#log, line));
     // The event log is flushed even if this thread crashes.
     process.once('exit', () => this.#journal.flush());
@@ -147,10 +146,7 @@ class Daemon {
       watchdog: cluster.watchdog,
       take: (input) => this.#engine.send({ ask: 'take', input }),
       tell: (entry) => this.#journal.add(entry),
-      onError: this.#alarmReporter(
-        'keeper',
-        'batond cannot start or stop programs, because the keeper process is not available',
-      ),
+      onError: this.#alarms.reporter('keeper', {}),
     });
     const runs = shadow ? [] : this.#runners.keeper.runs;
     const hookRecords = new HookRecords(runDir, [cluster.name, node, readBootId().boot].join(' '), ({ message }) =>
@@ -179,7 +175,7 @@ class Daemon {
     this.#recorder = new FlightRecorder(
       stateDir,
       () => this.#engine.send({ ask: 'snapshot' }),
-      this.#alarmReporter('recording', 'batond cannot write its diagnostic recording, and will keep retrying'),
+      this.#alarms.reporter('recording', {}),
     );
     this.#linkHistory = new LinkHistoryLog(stateDir, async () => (await this.#engine.status(shadow)).status);
     const context = { ...options, node, engine: this.#engine, runners: this.#runners, alarms: this.#alarms };
@@ -279,12 +275,11 @@ class Daemon {
     engine.onPortTaken = (addresses) => {
       const { port } = this.#cluster;
       const [found] = checkUdpPort(port, addresses, (pid) => pid === process.pid);
-      const text = found ? `${found.text}; ${found.fix}` : `UDP port ${port} is in use by another program`;
-      if (addresses.length > 0) this.#alarms.raise('port-taken', text);
+
+      if (addresses.length > 0) this.#alarms.raise('port-taken', { port, error: found?.text, fix: found?.fix });
       else this.#alarms.clear('port-taken');
     };
-    engine.onProbePortProblem = (text) =>
-      text === null ? this.#alarms.clear('probe-port') : this.#alarms.raise('probe-port', text);
+    engine.onProbePortProblem = this.#alarms.reporter('probe-port', {});
   }
 
   /**
@@ -302,8 +297,6 @@ class Daemon {
 
   #createFileKeeper(ready: PreflightResult): ConfigFileCoordinator {
     const { config, runDir, stateDir } = this.#options;
-    const unwritten =
-      'batond cannot write the active configuration to its file (fix the cause, then run: baton apply --reload)';
     return new ConfigFileCoordinator({
       config,
       runDir,
@@ -318,11 +311,10 @@ class Daemon {
         this.#logging = this.#openLog(cluster);
       },
       restart: () => void this.#stop('restart', 're-exec'),
-      onError: this.#alarmReporter('file-not-written', unwritten),
-      unsafeFiles: (text) =>
-        text === null ? this.#alarms.clear('file-unsafe') : this.#alarms.raise('file-unsafe', text),
-      unapplied: (text) =>
-        text === null ? this.#alarms.clear('file-not-applied') : this.#alarms.raise('file-not-applied', text),
+      onError: this.#alarms.reporter('file-not-written', {}),
+      unsafeFiles: this.#alarms.reporter('file-unsafe', {}),
+      unapplied: (facts) =>
+        facts === null ? this.#alarms.clear('file-not-applied') : this.#alarms.raise('file-not-applied', facts),
     });
   }
 
@@ -387,16 +379,8 @@ class Daemon {
   }
 
   #openLog({ log: settings }: Cluster): ReturnType<typeof openLog> & { settings: Cluster['log'] } {
-    const onError = this.#alarmReporter(
-      'log',
-      `batond cannot write the log file ${settings.file}, and is keeping new lines in memory`,
-    );
+    const onError = this.#alarms.reporter('log', { path: settings.file });
     return { ...openLog(settings, this.#node, onError), settings };
-  }
-
-  #alarmReporter(what: DaemonAlarm, text: string): (error: Error | null) => void {
-    return (error) =>
-      error === null ? this.#alarms.clear(what) : this.#alarms.raise(what, `${text}: ${error.message}`);
   }
 }
 

@@ -78,18 +78,13 @@ export class CompanionSupervisor {
       this.#child = null;
       clearTimeout(this.#timer);
       if (this.#assignment !== assignment) return this.#start();
-      this.#alarms.raise(
-        'companion',
-        `the companion process (${enabledCompanionServices(assignment).join(', ')}) ${how}; batond's log may have the reason`,
-      );
+      this.#alarms.raise('companion', { services: enabledCompanionServices(assignment), error: how });
       this.#timer = setTimeout(() => this.#start(), RESTART_DELAY_MS);
     };
     child.on('exit', (code, signal) => ended(signal ? `was killed by ${signal}` : `exited with code ${code}`));
     child.on('error', (error) => child.pid === undefined && ended(`cannot be started: ${error.message}`));
     if (child.pid === undefined) return;
-    child.on('message', ({ duty: service, text }: CompanionAlarmMessage) =>
-      text === null ? this.#alarms.clear(service) : this.#alarms.raise(service, text),
-    );
+    child.on('message', ({ duty: service, text }: CompanionAlarmMessage) => this.#alarms.reporter(service, {})(text));
     child.send(assignment);
     this.#timer = setTimeout(() => this.#alarms.clear('companion'), HEALTHY_AFTER_MS);
   }

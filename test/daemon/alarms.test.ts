@@ -5,12 +5,15 @@ import type { JournalEntry } from '../../src/core/status.js';
 it('daemon alarms are logged once when raised and cleared, and merge with state machine alarms in order of age', () => {
   const logged: JournalEntry[] = [];
   const alarms = new DaemonAlarms((entry) => logged.push(entry));
-  alarms.clear('log');
-  for (const text of ['full', 'full, still']) alarms.raise('log', text);
+  alarms.clear('console');
+  for (const text of ['full', 'full, still']) alarms.raise('console', { error: text });
   const older = { since: 0, what: 'cabling', about: {}, text: 'swapped' };
   const newer = { since: Infinity, what: 'clash', about: {}, text: 'twice' };
   expect(alarms.mergedWith([newer, older]).map(({ text }) => text)).toEqual(['swapped', 'full, still', 'twice']);
-  alarms.clear('log');
+  alarms.clear('console');
   expect(alarms.mergedWith([])).toEqual([]);
-  expect(logged.map(({ event, cause }) => `${event} ${cause}`)).toEqual(['alarm-raised log', 'alarm-cleared log']);
+  expect(logged.map(({ event, cause }) => `${event} ${cause}`)).toEqual([
+    'alarm-raised console',
+    'alarm-cleared console',
+  ]);
 });

@@ -2,7 +2,6 @@
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
 import type { Alarm, NodeStatus } from '../../core/status.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
-import { alarmMentionsNode } from '../../render/text/subject.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
 
@@ -33,7 +32,7 @@ export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis
   const { status } = evidence.daemon!;
   const found = (text: string, fix: string): Diagnosis => ({ what: 'unheard', severity: 'warning', text, fix });
   const about = (what: string): Alarm | undefined =>
-    status.alarms.find((alarm) => alarm.what === what && alarmMentionsNode(alarm, node));
+    status.alarms.find((alarm) => alarm.what === what && alarm.about.node === node);
   const key = about('other-key');
   if (key !== undefined && foreignFrameCounts(status.dropped).some(({ who }) => who === 'other-key')) return null;
   if (key !== undefined)

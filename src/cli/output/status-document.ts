@@ -18,6 +18,7 @@ import type {
   PackageStatus,
   ReachabilityStatus,
   HeartbeatPathStatus,
+  Alarm,
 } from '../../core/status.js';
 import { nodeStates } from '../../render/text/cluster-text.js';
 import { adviceLines, diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
@@ -36,7 +37,7 @@ export interface StatusDocument {
   term: number | null;
   quorum: boolean | null;
   /** The active alarms. For alarms and NICs, `since` is an ISO 8601 time according to this host's wall clock. */
-  alarms: ({ since: string; what: string; text: string } & Pick<AlarmDescription, 'severity' | 'effect' | 'action'>)[];
+  alarms: (Omit<Alarm, 'since'> & { since: string } & Pick<AlarmDescription, 'severity' | 'effect' | 'action'>)[];
   lease: { leftMs: number | null };
   gate: 'open' | 'closed' | 'off';
   lateness: WakeUpLatency;
@@ -181,9 +182,9 @@ export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): Statu
     coordinator: status.membership?.coordinator ?? null,
     term: status.membership?.term ?? null,
     quorum: status.membership?.quorum ?? null,
-    alarms: status.alarms.map(({ since, what, text }) => {
-      const { severity, effect, action } = describeAlarm({ what, text }, status, services);
-      return { since: toIsoTime(since), what, text, severity, effect, action };
+    alarms: status.alarms.map((alarm) => {
+      const { severity, effect, action } = describeAlarm(alarm, status, services);
+      return { ...alarm, since: toIsoTime(alarm.since), severity, effect, action };
     }),
     lease: { leftMs: leaseLeftMs(status) },
     gate: status.gate,

@@ -53,6 +53,6 @@ export class RoleGroups {
     if (problem === null) this.#problems.delete(role);
     else this.#problems.set(role, problem);
     if (this.#problems.size === 0) this.#alarms.clear('group');
-    else this.#alarms.raise('group', [...this.#problems.values()].join('. '));
+    else this.#alarms.raise('group', { errors: [...this.#problems.values()] });
   }
 }

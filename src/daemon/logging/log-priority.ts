@@ -1,7 +1,7 @@
 /** Decides the syslog priority of an event, so that `journalctl -p warning` shows faults and `-p err` shows outages. */
 import { hasTrait } from '../../core/event-catalog.js';
-import { catalogEntry } from '../../render/alarm/catalog.js';
-import { IN_PLACE_REPAIR_CAUSES, type AlarmName } from '../../core/cause.js';
+import { isCriticalAlarmCode } from '../../render/alarm/catalog.js';
+import { IN_PLACE_REPAIR_CAUSES } from '../../core/cause.js';
 import type { JournalEntry } from '../../core/status.js';
 
 /** The syslog severity numbers from RFC 5424, section 6.2.1. */
@@ -10,14 +10,6 @@ export type SyslogPriority = keyof typeof SYSLOG_PRIORITY;
 
 export type LoggedEvent = Omit<JournalEntry, 'at'>;
 
-/** These alarms always mean that clients cannot reach a package, or that this node may not serve any. */
-const OUTAGE_ALARMS: readonly string[] = [
-  'package-down',
-  'net-down-nowhere-to-go',
-  'check-failed-nowhere-to-go',
-  'no-quorum',
-] satisfies AlarmName[];
-
 export function eventPriority(entry: LoggedEvent): SyslogPriority {
   if (isOutage(entry)) return 'err';
   if (hasTrait(entry, 'fault')) return 'warning';
@@ -25,7 +17,7 @@ export function eventPriority(entry: LoggedEvent): SyslogPriority {
 }
 
 function isOutage({ event, cause, to, evidence }: LoggedEvent): boolean {
-  if (event === 'alarm-raised') return OUTAGE_ALARMS.includes(cause) || catalogEntry(cause).danger !== undefined;
+  if (event === 'alarm-raised') return isCriticalAlarmCode(cause);
   // A node that is merely unreachable may still be serving, and an in-place repair is logged only after it has
   // succeeded, so neither is an outage.
   return (

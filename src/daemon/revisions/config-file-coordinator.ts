@@ -28,7 +28,7 @@ import { newPrivilegedSettings } from '../../config/privileged-settings.js';
 import { checkConfigFilePermissions, whyNewSettingsAreRefused } from '../../host/trust/unsafe-files.js';
 import { writeAcceptedConfig } from './accepted-config.js';
 import { watchFilePermissions } from './permission-watch.js';
-import { watchUnappliedFile } from './unapplied-file.js';
+import { watchUnappliedFile, type UnappliedFileWatch } from './unapplied-file.js';
 import { listCredentials } from '../../config/redaction/secrets.js';
 import { readRegularFile } from '../../config/reading/bounded-file.js';
 
@@ -56,7 +56,7 @@ export interface ConfigFileCoordinatorOptions {
   /** Receives a description of the files that other users can change, or null if there are none. */
   unsafeFiles: (text: string | null) => void;
   /** Receives the reason why the file on disk was not used at startup, or null once it matches again. */
-  unapplied: (text: string | null) => void;
+  unapplied: UnappliedFileWatch['report'];
 }
 
 export class ConfigFileCoordinator {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { configTextId, type RevisionRecord } from '../../core/revision-record.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
 import type { PreflightResult } from '../startup/startup-config.js';
-import { shellWord } from '../../config/shell-quote.js';
+import type { AlarmFacts } from '../../core/alarm.js';
 
 const CHECK_INTERVAL_MS = 500;
 
@@ -13,8 +13,8 @@ export interface UnappliedFileWatch {
   ready: PreflightResult;
   diskText: () => Promise<string | null>;
   active: () => { record: RevisionRecord; digest: string };
-  /** Receives the text of the alarm, or null. */
-  report: (text: string | null) => void;
+  /** Receives null once the file is applied. */
+  report: (facts: AlarmFacts['file-not-applied'] | null) => void;
   withdrawDraft: () => void;
 }
 
@@ -22,7 +22,7 @@ export interface UnappliedFileWatch {
 export async function watchUnappliedFile(watch: UnappliedFileWatch, signal: AbortSignal): Promise<void> {
   const { path, ready, report } = watch;
   if (ready.unapplied === undefined) return;
-  report(alarmText(path, ready.unapplied));
+  report({ path, problem: ready.unapplied });
   let { draft } = ready;
   let seen: { text: string | null; digest: string | null } | null = null;
   let problem = ready.unapplied;
@@ -45,17 +45,10 @@ export async function watchUnappliedFile(watch: UnappliedFileWatch, signal: Abor
     }
     const { record, digest } = watch.active();
     const isApplied = seen.digest !== null && (seen.digest === digest || configTextId(text!) === record.onDisk);
-    if (!isApplied || !wasApplied) report(isApplied ? null : alarmText(path, problem));
+    if (!isApplied || !wasApplied) report(isApplied ? null : { path, problem });
     wasApplied = isApplied;
     // A revision on probation may still be rolled back, which leaves the file unapplied again.
     if (isApplied && record.running.fallback === undefined) return;
     await sleep(CHECK_INTERVAL_MS, null, { ref: false });
   }
-}
-
-function alarmText(path: string, problem: NonNullable<PreflightResult['unapplied']>): string {
-  const restore = `To restore the file, run: baton file show > ${shellWord(path)}`;
-  return problem === 'unusable'
-    ? `the configuration file ${path} is missing or invalid, so this node runs the active configuration from its state directory. To see the error, run: baton check --host. ${restore}`
-    : `the configuration file ${path} has edits that were never applied, so this node runs the active configuration from its state directory. To activate the edits, run: baton apply. ${restore}`;
 }

@@ -45,8 +45,14 @@ export function catalogEntry(code: string): AlarmEntry {
 export function alarmWords<Code extends keyof AlarmFacts>(
   what: Code,
   facts: AlarmFacts[Code],
-  env: AlarmPlace,
+  env?: AlarmPlace,
 ): AlarmWords {
-  const words = (CATALOG[what] as Required<AlarmText<'node-lost'>>).text(facts as never, env);
+  const words = (CATALOG[what] as Required<AlarmText<'node-lost'>>).text(facts as never, env!);
   return typeof words === 'string' ? { text: words } : words;
+}
+
+/** Returns whether an alarm is critical whatever the state of the cluster, which is not known for a past event. */
+export function isCriticalAlarmCode(code: string): boolean {
+  const { isOutage, danger } = catalogEntry(code);
+  return isOutage ?? danger !== undefined;
 }

@@ -1,11 +1,10 @@
 /** Decides how severe an alarm is and what it means for clients at this moment. Status, console, metrics and notifications all use it. */
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
-import type { Alarm, NodeStatus } from '../../core/status.js';
+import type { Alarm, NodeStatus, AlarmSubject } from '../../core/status.js';
 import { catalogEntry } from './catalog.js';
 import type { AlarmEntry } from './entry.js';
 import { fixSentence, placementFix } from './fix.js';
 import { networksDown, serviceStates, servicesSummary, type ServiceState, type Severity } from './service-state.js';
-import { packageNamedInAlarm, alarmSubject, splitWords } from './subject.js';
 
 export interface AlarmDescription {
   code: string;
@@ -14,11 +13,14 @@ export interface AlarmDescription {
   title: string;
   /** The description of the problem, which is the alarm's own text ending with a period. */
   problem: string;
+  /** The same without the alarm's own advice, which may not fit the state as a whole. */
+  statement: string;
   /** Full sentences that say what clients experience now, and which node serves them. It is empty if there is nothing to say. */
   effect: string;
   /** Full sentences that say what to do. Commands are in backquotes. */
   action: string;
-  /** The interface, network, package, other node or address that the alarm is about, or ''. */
+  about: AlarmSubject;
+  /** The most specific name in `about`, or ''. */
   subject: string;
   /** The packages that `effect` refers to. */
   services: ServiceState[];
@@ -29,13 +31,13 @@ export interface AlarmDescription {
  * the package states are computed only once.
  */
 export function describeAlarm(
-  alarm: Pick<Alarm, 'what' | 'text'>,
+  alarm: Alarm,
   status: NodeStatus,
   all: readonly ServiceState[] = serviceStates(status),
 ): AlarmDescription {
   const entry = catalogEntry(alarm.what);
-  const subject = alarmSubject(alarm, status);
-  const name = entry.isAboutPackage ? packageNamedInAlarm(alarm, status) : undefined;
+  const { about, text, statement = text } = alarm;
+  const name = entry.isAboutPackage ? about.package : undefined;
   const own = all.filter((one) => one.name === name);
   const harmed = (own.length > 0 ? own : all).filter(
     (one) => one.severity === 'critical' && (own.length > 0 || isExplainedBy(entry, one)),
@@ -49,19 +51,22 @@ export function describeAlarm(
     ...(danger === undefined ? [] : [danger]),
     ...cutOff.map((net) => `Clients cannot reach ${status.node} on network ${net}.`),
     servicesSummary(services),
-  ].filter((text) => text !== '');
+  ].filter((it) => it !== '');
   return {
     code: alarm.what,
     severity: danger !== undefined || harmed.length > 0 || cutOff.length > 0 ? 'critical' : 'warning',
     title: entry.title,
-    problem: /[.?!]$/.test(alarm.text) || endsWithCommand(alarm.text) ? alarm.text : `${alarm.text}.`,
+    // No period follows a command, because users would copy it with the command.
+    problem: alarm.command === undefined ? withPeriod(text) : text,
+    statement: withPeriod(statement),
     effect: sentences.length > 0 ? sentences.join(' ') : effectWithoutPackages(status),
     action:
-      actionForCause(alarm.what, subject, status) ??
-      actionForPlacement(alarm.what, name, status) ??
+      actionForCause(alarm, status) ??
+      (entry.isOutage && actionForPlacement(name, status)) ??
       actionForArbiter(alarm.what, status) ??
-      withRealNames(entry.action, alarm.text, name, status),
-    subject,
+      withRealNames(entry.action, about, status),
+    about,
+    subject: about.address ?? about.package ?? about.nic ?? about.net ?? about.node ?? '',
     services,
   };
 }
@@ -70,15 +75,15 @@ export function describeAlarm(
  * Returns replacement advice for an alarm about a silent node if another alarm shows that the node is running, because
  * the usual advice is then wrong. Returns undefined otherwise.
  */
-function actionForCause(code: string, subject: string, { alarms }: NodeStatus): string | undefined {
+function actionForCause({ what: code, about }: Alarm, { alarms }: NodeStatus): string | undefined {
   if (code !== 'no-quorum' && code !== 'node-lost') return undefined;
   const cause = findPeerKeyOrConfigMismatchAlarm(
-    alarms.filter(({ text }) => code === 'no-quorum' || splitWords(text).includes(subject)),
+    alarms.filter((it) => code === 'no-quorum' || it.about.node === about.node),
   );
   if (cause === undefined) return undefined;
   const first = `Fix the cause of the alarm \`${cause.what}\` first.`;
   return code === 'node-lost'
-    ? `${first} That alarm shows that ${subject} is running.`
+    ? `${first} That alarm shows that ${about.node} is running.`
     : `${first} Do not force a quorum: another node is running, so that could cause split brain.`;
 }
 
@@ -98,17 +103,10 @@ function isExplainedBy({ explains = [] }: AlarmEntry, { cause }: ServiceState): 
   return cause !== null && explains.includes(cause);
 }
 
-/**
- * Returns whether the text ends with a shell command. No period is added there, because users would copy it with the
- * command.
- */
-function endsWithCommand(text: string): boolean {
-  return /: (?:baton|etcdctl|systemctl) [^:;]*$/.test(text);
-}
+const withPeriod = (text: string): string => (/[.?!]$/.test(text) ? text : `${text}.`);
 
 /** Returns the commands that end an alarm about the placement of a package, if the current state offers any. */
-function actionForPlacement(code: string, name: string | undefined, status: NodeStatus): string | undefined {
-  if (code !== 'package-down' && !code.endsWith('-nowhere-to-go')) return undefined;
+function actionForPlacement(name: string | undefined, status: NodeStatus): string | undefined {
   if (findPeerKeyOrConfigMismatchAlarm(status.alarms) !== undefined) return undefined;
   const pkg = status.packages.find((it) => it.name === name);
   const fix = pkg && placementFix(status, pkg);
@@ -127,13 +125,12 @@ function actionForArbiter(code: string, { membership }: NodeStatus): string | un
   return code === 'arbiter-unreachable' && kind !== undefined ? UNREACHABLE_ARBITER_ACTIONS[kind] : undefined;
 }
 
-/** Replaces the placeholders of the catalog with the names that the alarm's text mentions. */
-function withRealNames(action: string, text: string, name: string | undefined, status: NodeStatus): string {
-  const words = splitWords(text);
+/** Replaces the placeholders of the catalog with the names that the alarm is about. */
+function withRealNames(action: string, about: AlarmSubject, status: NodeStatus): string {
   const names: Record<string, string | undefined> = {
-    PACKAGE: name,
-    NODE: words.find((word) => status.peers.some(({ node }) => node === word)),
-    NIC: status.nics.find((nic) => nic.locked !== undefined && words.includes(nic.name))?.name,
+    PACKAGE: about.package,
+    NODE: about.node,
+    NIC: status.nics.find(({ locked, net, nets = [net] }) => locked && nets.includes(about.net ?? ''))?.name,
   };
   // A tie-breaker can join through any node, including this one.
   return action

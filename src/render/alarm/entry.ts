@@ -37,7 +37,13 @@ export interface AlarmEntry extends ProblemTraits {
   action: string;
   /** The page of the manual that explains the background, as a path from the root of the repository. */
   page: string;
-  /** The alarm's text may name a package or a virtual IP. If it does, the alarm is critical while that package is down. */
+  /** The alarm always means that clients cannot reach a package, or that this node may not serve any. */
+  isOutage?: true;
+  /** The alarm is about loss or latency. */
+  isAboutQuality?: true;
+  /** The alarm names the cause of these verdicts on a package more exactly than they do. The lowest number is preferred. */
+  rootCause?: Partial<Record<PackageNotUpReason, number>>;
+  /** If the alarm is about a package, it is critical while that package is down. */
   isAboutPackage?: true;
   /** The alarm is critical while any package is down for one of these causes. */
   explains?: readonly PackageNotUpReason[];

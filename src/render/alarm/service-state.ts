@@ -4,7 +4,6 @@ import type { AlarmName } from '../../core/cause.js';
 import { isNodeOnline } from './heard.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
 import { findServiceFault } from '../../core/service-fault.js';
-import { packageNamedInAlarm } from './subject.js';
 import { formatPackageLabel } from '../../core/placement/wording.js';
 import { describeServiceFault } from '../wording/status-details.js';
 
@@ -80,7 +79,7 @@ const NAMED_MAX = 3;
 export function serviceStates(status: NodeStatus): ServiceState[] {
   const alarms = new Map<string | undefined, Alarm[]>();
   for (const alarm of status.alarms) {
-    const name = packageNamedInAlarm(alarm, status);
+    const name = alarm.about.package;
     alarms.set(name, [...(alarms.get(name) ?? []), alarm]);
   }
   return status.packages.map((pkg) => {
@@ -278,8 +277,8 @@ export function hasNodeAlarm({ alarms }: NodeStatus, code: AlarmName): boolean {
 
 /** Only the default route of an address family that the package uses matters. */
 function lacksDefaultRoute({ alarms }: NodeStatus, { addresses }: PackageStatus): boolean {
-  const routes = addresses.map((address) => `IPv${address.includes(':') ? 6 : 4} default route`);
-  return alarms.some(({ what, text }) => what === 'no-way-out' && routes.some((route) => text.includes(route)));
+  const families = addresses.map((address) => (address.includes(':') ? 6 : 4));
+  return alarms.some(({ what, details }) => what === 'no-way-out' && families.some((it) => it === details?.['family']));
 }
 
 /** Returns the name with the virtual IPs and programs: "web (10.0.0.100, haproxy.service)". */

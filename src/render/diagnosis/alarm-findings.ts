@@ -1,9 +1,7 @@
 /** Turns alarms into findings, and knows which faults raise which other alarms. */
 import { catalogEntry } from '../alarm/catalog.js';
 import { describeAlarms, type AlarmDescription } from '../alarm/describe.js';
-import type { About } from '../alarm/entry.js';
 import { networksDown } from '../alarm/service-state.js';
-import { splitWords } from '../alarm/subject.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
 import type { NodeStatus } from '../../core/status.js';
 import { createFact, type ProblemKind } from './fact.js';
@@ -15,19 +13,20 @@ export function isClusterWideAlarm(alarm: string): boolean {
 }
 
 export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
-  const found = new Map<string, Finding>();
+  const found: Finding[] = [];
   for (const status of reports)
     for (const alarm of describeAlarms(status)) {
-      const { code, subject, severity, title, problem, effect, action, since } = alarm;
+      const { code, subject, severity, title, problem, statement, effect, action, since } = alarm;
       const isShared = isClusterWideAlarm(code);
-      const key = isShared ? `${code} ${subject}` : `${status.node} ${problem}`;
-      if (found.has(key)) continue;
+      if (isShared && found.some((it) => it.kind === code && (it.about.package ?? it.about.node) === subject)) continue;
       const isLost = code === 'node-lost';
+      const { node: peer, program: _program, ...names } = alarm.about;
       const about = isLost
         ? { node: subject }
-        : { ...(!isShared && { node: status.node }), ...namesOf(status, subject) };
-      found.set(key, {
+        : { ...(!isShared && { node: status.node }), ...(peer && { peer }), ...names };
+      found.push({
         ...createFact(status.node, code as ProblemKind, about, problem),
+        statement,
         since,
         isOrdered: isLost && status.halted.includes(subject),
         severity,
@@ -39,15 +38,7 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
         causedBy: causesOfAlarm(status, alarm),
       });
     }
-  return [...found.values()];
-}
-
-function namesOf({ packages, nics, nets, peers }: NodeStatus, subject: string): About {
-  if (packages.some(({ name }) => name === subject)) return { package: subject };
-  if (nics.some(({ name }) => name === subject)) return { nic: subject };
-  if (nets.some(({ name }) => name === subject)) return { net: subject };
-  if (peers.some(({ node }) => node === subject)) return { peer: subject };
-  return subject === '' ? {} : { address: subject };
+  return found;
 }
 
 /** Returns whether all networks of the node are down, in which case the silence of other nodes says nothing about them. */
@@ -58,9 +49,7 @@ export function isCutOff(status: NodeStatus): boolean {
 /** Returns what can make a running peer seem offline. */
 export function causesOfSilence(status: NodeStatus, peer: string): Topic[] {
   if (isCutOff(status)) return [`nics ${status.node}`];
-  const mismatch = findPeerKeyOrConfigMismatchAlarm(
-    status.alarms.filter(({ text }) => splitWords(text).includes(peer)),
-  );
+  const mismatch = findPeerKeyOrConfigMismatchAlarm(status.alarms.filter(({ about }) => about.node === peer));
   return [mismatch ? `alarm ${mismatch.what}` : 'alarm port-taken'];
 }
 
@@ -73,16 +62,17 @@ export function causesOfPathFailure(status: NodeStatus, peer: string, net: strin
   return isTheirs ? [`node ${peer}`, `nics ${peer}`] : [`node ${peer}`];
 }
 
-function causesOfAlarm(status: NodeStatus, { code, subject, problem, services }: AlarmDescription): Topic[] {
-  const words = splitWords(problem);
+function causesOfAlarm(status: NodeStatus, { code, about, subject, services }: AlarmDescription): Topic[] {
   const ownNics: Topic[] = [`nics ${status.node}`];
-  const peer = status.peers.find(({ node }) => words.includes(node))?.node ?? '';
+  const peer = about.node ?? '';
   const down = networksDown(status);
   switch (code) {
     case 'standby-unfit':
     case 'locked':
     case 'flapping':
-      return status.nics.some(({ name, net, health }) => health === 'down' && [name, net].includes(subject))
+      return status.nics.some(
+        ({ name, net, health }) => health === 'down' && (about.nic === undefined ? net : name) === subject,
+      )
         ? ownNics
         : [];
     case 'no-way-out':

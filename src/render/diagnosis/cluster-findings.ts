@@ -1,6 +1,5 @@
 /** Finds the problems of nodes, heartbeat paths and quorum that have no alarm, and the restrictions that operators have set. */
 import { startDaemonFix } from '../alarm/fix.js';
-import { alarmSubject } from '../alarm/subject.js';
 import type { NodeStatus } from '../../core/status.js';
 import { nodeStateLabel } from '../events/states.js';
 import { formatTimeSpan } from '../text/words.js';
@@ -8,10 +7,8 @@ import { causesOfPathFailure, causesOfSilence } from './alarm-findings.js';
 import { createFact } from './fact.js';
 import type { Finding } from './finding.js';
 
-function hasAlarm(status: NodeStatus, code: string, subject?: string): boolean {
-  return status.alarms.some(
-    (it) => it.what === code && (subject === undefined || alarmSubject(it, status) === subject),
-  );
+function hasAlarm({ alarms }: NodeStatus, code: string, name?: string): boolean {
+  return alarms.some(({ what, about }) => what === code && (name === undefined || (about.net ?? about.node) === name));
 }
 
 export function clusterFindings(status: NodeStatus): Finding[] {

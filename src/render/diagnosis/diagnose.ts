@@ -40,7 +40,12 @@ export function diagnose(status: NodeStatus, peerReports: readonly NodeStatus[] 
     ...cause,
     severity: related.some(({ severity }) => severity === 'critical') ? 'critical' : cause.severity,
     effect: cause.effect ?? summary,
-    related: related.map((it) => ({ ...it, text: `${withoutAdvice(it.text)}.`, fix: undefined, action: undefined })),
+    related: related.map((it) => ({
+      ...it,
+      text: it.statement ?? `${withoutAdvice(it.text)}.`,
+      fix: undefined,
+      action: undefined,
+    })),
   }));
   return problems.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
 }

@@ -26,6 +26,8 @@ export interface Finding extends Fact, Advice {
   /** `node` is absent if every node raises the alarm. */
   alarm?: { code: string; node?: string; ageMs: Ms };
   topic?: Topic;
+  /** The text without its advice, if it can have any. */
+  statement?: string;
   /** The possible causes, the most likely first. The finding folds under the first that exists. */
   causedBy?: Topic[];
   /** The findings that `text` already accounts for, which fold under this one. */

@@ -158,7 +158,7 @@ function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Find
       warn('nic-suspect', { nic: name, net }, `Interface ${name} on ${node} is ${nicStateLabel(stateOf(nic))}`, '', {
         action: 'baton is testing the interface. No action is needed yet.',
       });
-    const hasAlarm = alarms.some(({ what, text }) => what === 'standby-unfit' && text.includes(`interface ${name} `));
+    const hasAlarm = alarms.some(({ what, about }) => what === 'standby-unfit' && about.nic === name);
     if (health === 'up' && ready?.ok === false && !hasAlarm)
       warn(
         'standby-unfit',

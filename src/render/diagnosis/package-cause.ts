@@ -5,7 +5,6 @@ import { hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix }
 import { isNodeOnline } from '../alarm/heard.js';
 import type { PackageNotUpReason, ServiceState } from '../alarm/service-state.js';
 import { splitWords } from '../alarm/subject.js';
-import type { AlarmName } from '../../core/cause.js';
 import { describeReason } from '../wording/reasons.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
 import { isCutOff } from './alarm-findings.js';
@@ -28,26 +27,6 @@ export interface PackageCause extends Advice {
   covers?: Topic[];
 }
 
-/** These alarms show that a silent node may be running, so that nobody must be told to go on without it. */
-const HIDES_PEERS: AlarmName[] = ['other-key', 'other-file', 'heartbeats-blocked', 'port-taken', 'file-not-taken'];
-
-/** For each kind of verdict, the alarms that name its cause more exactly than the verdict does. */
-const CAUSAL_ALARMS: Readonly<Record<PackageNotUpReason, readonly string[]>> = {
-  quorum: ['node-removed', ...HIDES_PEERS, 'state-not-stored', 'arbiter-foreign', 'arbiter-restored'],
-  node: HIDES_PEERS,
-  maintenance: HIDES_PEERS,
-  network: ['cabling', 'switch-failed'],
-  route: ['no-way-out'],
-  address: ['gate-refused', 'address-in-use', 'unsuitable', 'address-conflict', 'announce-unconfirmed'],
-  provider: ['provider-failing', 'provider-unconfirmed'],
-  unreachable: ['address-conflict', 'no-way-out'],
-  program: ['stale-storage', 'keeper', 'program-degraded'],
-  other: ['stale-storage', 'keeper', 'watchdog', 'switch-failed'],
-  check: [],
-  changing: [],
-  operator: [],
-};
-
 export function findPackageCause(context: PackageContext): PackageCause {
   const { status, pkg, service } = context;
   if (status.membership?.quorum === false && pkg.state !== 'running' && service.cause !== 'address')
@@ -62,9 +41,11 @@ function explainByAlarm(
   { alarms, service }: PackageContext,
   kind: PackageNotUpReason | null,
 ): PackageCause | undefined {
-  const codes = kind === null ? [] : CAUSAL_ALARMS[kind];
-  const applies = ({ text }: Alarm): boolean => codes !== HIDES_PEERS || splitWords(text).includes(service.node ?? '');
-  const alarm = codes.flatMap((code) => alarms.filter(({ what }) => what === code)).find(applies);
+  const rank = ({ what }: Alarm): number => (kind && catalogEntry(what).rootCause?.[kind]) ?? 0;
+  // An alarm that shows that a silent node is running applies only to the package's own node.
+  const applies = ({ about }: Alarm): boolean =>
+    (kind !== 'node' && kind !== 'maintenance') || about.node === service.node;
+  const [alarm] = alarms.filter((it) => rank(it) > 0 && applies(it)).sort((a, b) => rank(a) - rank(b));
   if (alarm === undefined) return undefined;
   const why = [
     ...(kind === 'node' || kind === 'quorum' ? [] : [withoutAdvice(service.reason)]),

@@ -18,7 +18,6 @@ import { failbackText, prioritiesText, priorityNotes } from './priority-text.js'
 import { drainNotes, drainText, lastDrainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
 import { unverifiedNotes } from '../diagnosis/package-findings.js';
 import { standbyFindings } from '../diagnosis/standby-findings.js';
-import { alarmMentionsNode } from './subject.js';
 import { providerAddressText } from './provider-text.js';
 import { formatTable } from './table.js';
 import { pluralize, formatTimeSpan } from './words.js';
@@ -246,7 +245,7 @@ export function peerDetailText(
     health === 'unheard'
       ? paint.warn('unknown (no heartbeat since batond started)')
       : `${paintState(health, paint)} for ${formatTimeSpan(now - since)}`;
-  const about = alarms.filter((alarm) => alarmMentionsNode(alarm, node));
+  const about = alarms.filter((alarm) => alarm.about.node === node);
   return [`${paint.bold(node)}  ${state}`, ...about.map(({ text }) => `  ${paint.bad(text)}`)];
 }
 

@@ -1,7 +1,7 @@
 /** Selects the events and alarms that concern a given package, node, NIC or network. */
 import type { JournalLine } from '../../client/document.js';
 import { eventTraits } from '../../core/event-catalog.js';
-import type { Alarm, NodeStatus } from '../../core/status.js';
+import type { NodeStatus } from '../../core/status.js';
 
 /** Returns the events that concern `subject`. `status` must come from the node that wrote the event log. */
 export function eventsAboutSubject(
@@ -22,11 +22,6 @@ export function eventsAboutSubject(
       (subject === 'arbiter' && line.cause.startsWith('arbiter')) ||
       (subject === 'key' && line.event === 'keys'),
   );
-}
-
-/** Returns whether the alarm's text names the node. */
-export function alarmMentionsNode({ text }: Alarm, node: string): boolean {
-  return text.split(/[\s:;,()]+/).some((token) => token.replace(/\.$/, '') === node);
 }
 
 /** Returns the name of the package that has this virtual IP, or the word itself if it is not a virtual IP. */

@@ -46,6 +46,7 @@ function upgradeAlarms(state: NodeState, { cluster, node }: NodeOptions): void {
     })),
     peers: cluster.nodes.flatMap(({ name }) => (name === node ? [] : { node: name })),
     nics: Object.keys(state.health.nics).map((name) => ({ name })),
+    nets: cluster.nets,
   };
   for (const { alarms } of [
     state.health,

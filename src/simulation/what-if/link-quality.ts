@@ -3,6 +3,7 @@ import { cableFaultDurationMs, parseFault, type Fault, type Scenario } from '../
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/input.js';
 import type { JournalEntry } from '../../core/status.js';
+import { catalogEntry } from '../../render/alarm/catalog.js';
 
 /** Random loss takes longer to prove than any failure. This is enough for 1% in most runs. */
 const OBSERVE_MS: Partial<Record<Fault['fault'], Ms>> = {
@@ -11,7 +12,7 @@ const OBSERVE_MS: Partial<Record<Fault['fault'], Ms>> = {
   saturate: 15_000,
   delay: 15_000,
 };
-const QUALITY_ALARMS: readonly string[] = ['link-degraded', 'path-degraded', 'path-slow'];
+
 /** A move can follow its alarm, while baton still tests the alternatives. */
 const MOVE_FOLLOWS_WITHIN_MS: Ms = 15_000;
 
@@ -26,7 +27,7 @@ export function qualityObservationMs(steps: Scenario['steps']): Ms {
 }
 
 export function isQualityAlarm({ event, cause }: JournalEntry): boolean {
-  return event === 'alarm-raised' && QUALITY_ALARMS.includes(cause);
+  return event === 'alarm-raised' && catalogEntry(cause).isAboutQuality === true;
 }
 
 /** Returns whether the only fault is a bad link, which baton has reported long enough ago to have acted on it. */

@@ -1,6 +1,6 @@
 /** Turns an event into a sentence and a color for the web console. */
 import { hasTrait, isEventUsedFor } from '../../../core/event-catalog.js';
-import { catalogEntry } from '../../../render/alarm/catalog.js';
+import { isCriticalAlarmCode } from '../../../render/alarm/catalog.js';
 import type { NodeLogEntry } from '../../../simulation/pages/absence.js';
 import { eventSentence } from '../../../render/events/sentence.js';
 import { nicStateLabel } from '../../../render/events/states.js';
@@ -79,7 +79,10 @@ export function summarizeEvent(line: NodeLogEntry): EventSummary {
     case 'alarm-raised':
       return summary(isCriticalAlarmCode(line.cause) ? 'bad' : 'warn', `Alarm${where}: ${text ?? line.cause}`);
     case 'alarm-cleared':
-      return summary('good', `Alarm${where} resolved. It was: ${text?.split('. ')[0] ?? line.cause}`);
+      return summary(
+        'good',
+        `Alarm${where} resolved. It was: ${(line.evidence?.['statement'] as string | undefined) ?? text ?? line.cause}`,
+      );
     case 'operator': {
       // The coordinator logs the node on which each admin command was issued. For a lock or unlock command that entry
       // is minor, because every node also shows a separate event for the lock.
@@ -92,14 +95,6 @@ export function summarizeEvent(line: NodeLogEntry): EventSummary {
     default:
       return summary(isSevere ? 'bad' : 'quiet', withNode(plain, node), !isSevere && !isEventUsedFor(event, 'console'));
   }
-}
-
-/**
- * Returns whether an alarm code counts as critical. The cluster's state at the time of a past alarm is not known, so
- * only the code can be used.
- */
-export function isCriticalAlarmCode(cause: string): boolean {
-  return catalogEntry(cause).danger !== undefined || /^(?:package-down|no-quorum|.*-nowhere-to-go)$/.test(cause);
 }
 
 /** The list mixes the events of all nodes, so each sentence has to say which node it is from. */

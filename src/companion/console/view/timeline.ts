@@ -1,5 +1,5 @@
 /** Renders the same timeline lanes as the HTML reports, for a time range within the last hour. */
-import { catalogEntry } from '../../../render/alarm/catalog.js';
+import { catalogEntry, isCriticalAlarmCode } from '../../../render/alarm/catalog.js';
 import { pluralize } from '../../../render/text/words.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from '../../../simulation/pages/absence.js';
 import { renderChart } from '../../../simulation/pages/chart.js';
@@ -18,7 +18,6 @@ import type { Ms } from '../../../core/input.js';
 import { healthDisplayState, UNKNOWN_STATE, stateLabel, type ConsoleSnapshot } from '../snapshot.js';
 import type { TimelineRequest } from '../protocol.js';
 import { nodeDisplayColor } from './widgets.js';
-import { isCriticalAlarmCode } from './event-summary.js';
 import { buildTopologyModel } from './topology-model.js';
 
 /** If there are more lanes than this, only lanes with activity are shown. */

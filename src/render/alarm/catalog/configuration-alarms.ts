@@ -1,6 +1,7 @@
 /** The catalog entries of the alarms about the configuration. */
 import { type AlarmEntries, advised } from '../entry.js';
 import type { AlarmFacts } from '../../../core/alarm.js';
+import { shellWord } from '../../../config/shell-quote.js';
 
 export const CONFIGURATION_ALARMS = {
   'other-file': {
@@ -13,6 +14,7 @@ export const CONFIGURATION_ALARMS = {
     action:
       'Compare the digests that `baton check` prints on both nodes. Copy the correct file to the node that differs, and restart batond there.',
     page: 'docs/operating/changing-configuration.md',
+    rootCause: { quorum: 3, node: 2, maintenance: 2 },
     explains: ['node', 'quorum'],
     text: ({ node }) =>
       `${node} has a different configuration file, so this node ignores it until both have the same configuration`,
@@ -25,6 +27,7 @@ export const CONFIGURATION_ALARMS = {
     action:
       'Fix the problem that the alarm names on this node, or apply a configuration that works on every node with `baton apply`.',
     page: 'docs/operating/changing-configuration.md',
+    rootCause: { quorum: 6 },
     explains: ['node', 'quorum'],
     text: (facts) => `this node ${describeUnloadable(facts)}`,
   },
@@ -81,6 +84,8 @@ export const CONFIGURATION_ALARMS = {
     action:
       'Make the file and its directory writable, or free some disk space. `baton file show` prints the active configuration.',
     page: 'docs/operating/changing-configuration.md',
+    text: ({ error }) =>
+      `batond cannot write the active configuration to its file (fix the cause, then run: baton apply --reload): ${error}`,
   },
   'file-unsafe': {
     title: 'Unsafe file permissions',
@@ -90,6 +95,7 @@ export const CONFIGURATION_ALARMS = {
     action:
       'Review the file for unauthorized changes, and correct its owner or mode. `baton doctor` lists every such file with its fix.',
     page: 'docs/operating/security.md',
+    text: ({ error }) => error,
   },
   'file-not-applied': {
     title: 'Configuration file not in use',
@@ -100,6 +106,12 @@ export const CONFIGURATION_ALARMS = {
     action:
       'Correct the file, and run `baton apply` if you want its edits. `baton file diff` shows the edits, and `baton file show` prints the active configuration.',
     page: 'docs/operating/changing-configuration.md',
+    text: ({ path, problem }) =>
+      advised(
+        `the configuration file ${path} ${problem === 'unusable' ? 'is missing or invalid' : 'has edits that were never applied'}, so this node runs the active configuration from its state directory`,
+        `${problem === 'unusable' ? 'To see the error, run: baton check --host' : 'To activate the edits, run: baton apply'}. To restore the file, run`,
+        `baton file show > ${shellWord(path)}`,
+      ),
   },
   'node-removed': {
     title: 'Node removed from the cluster',
@@ -108,6 +120,7 @@ export const CONFIGURATION_ALARMS = {
     effect: 'This node serves no packages. The remaining nodes are not affected.',
     action: 'Stop and disable batond on this node with `systemctl disable --now batond`.',
     page: 'docs/operating/changing-configuration.md',
+    rootCause: { quorum: 1 },
     text: ({ revision }) =>
       advised(
         `revision ${revision} of the configuration removed this node from the cluster`,

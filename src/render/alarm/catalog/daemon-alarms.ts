@@ -10,7 +10,12 @@ export const DAEMON_ALARMS = {
       'This node cannot exchange heartbeats on the affected addresses. Packages are down if that leaves the cluster without a quorum.',
     action: 'Find the program with `ss -ulpn` and stop it, or set a different `port` on all nodes.',
     page: 'docs/operating/troubleshooting.md',
+    rootCause: { quorum: 5 },
     explains: ['node', 'quorum'],
+    text: ({ port, error, fix }) =>
+      error === undefined
+        ? `UDP port ${port} is in use by another program`
+        : { text: `${error}; ${fix}`, statement: error },
   },
   'probe-port': {
     title: 'Probe port unavailable',
@@ -19,6 +24,7 @@ export const DAEMON_ALARMS = {
     effect: 'The load balancer may regard this node as unhealthy, and then sends it no clients.',
     action: 'Find the program with `ss -tapn` and stop it, or set a different `probePort`.',
     page: 'docs/configuring/load-balancer-probes.md',
+    text: ({ error }) => error,
   },
   keeper: {
     title: 'Keeper process unavailable',
@@ -28,7 +34,9 @@ export const DAEMON_ALARMS = {
     action:
       'Look for the cause with `journalctl -u batond`, and check that the node has free memory and can start processes.',
     page: 'docs/configuring/services.md',
+    rootCause: { program: 2, other: 2 },
     explains: ['program'],
+    text: ({ error }) => `batond cannot start or stop programs, because the keeper process is not available: ${error}`,
   },
   'state-directory': {
     title: 'Event log not writable',
@@ -37,6 +45,8 @@ export const DAEMON_ALARMS = {
     effect: 'Clients are not affected, but those events are lost if batond restarts.',
     action: 'Free some space in the state directory (by default `/var/lib/baton`), or repair its file system.',
     page: 'docs/operating/troubleshooting.md',
+    text: ({ path, error }) =>
+      `batond cannot write the event log to ${path}, and is keeping new events in memory: ${error}`,
   },
   log: {
     title: 'Log file not writable',
@@ -45,6 +55,7 @@ export const DAEMON_ALARMS = {
     effect: 'Clients are not affected.',
     action: 'Check that the directory exists, is writable by batond and has free space.',
     page: 'docs/operating/monitoring.md',
+    text: ({ path, error }) => `batond cannot write the log file ${path}, and is keeping new lines in memory: ${error}`,
   },
   recording: {
     title: 'Recording not writable',
@@ -54,6 +65,7 @@ export const DAEMON_ALARMS = {
     effect: 'Clients are not affected.',
     action: 'Free some space in the state directory (by default `/var/lib/baton`), or repair its file system.',
     page: 'docs/operating/troubleshooting.md',
+    text: ({ error }) => `batond cannot write its diagnostic recording, and will keep retrying: ${error}`,
   },
   group: {
     title: 'Control socket group not set',
@@ -63,6 +75,7 @@ export const DAEMON_ALARMS = {
     effect: 'Clients are not affected, unless a program needs the socket to send its reports.',
     action: 'Create the group with `groupadd`, or correct its name in the configuration file.',
     page: 'docs/operating/security.md',
+    text: ({ errors }) => errors.join('. '),
   },
   companion: {
     title: 'Companion process failed',
@@ -72,6 +85,8 @@ export const DAEMON_ALARMS = {
     effect: 'Clients and failover are not affected, but notifications from this node may be delayed.',
     action: 'Look for the cause with `journalctl -u batond`.',
     page: 'docs/operating/troubleshooting.md',
+    text: ({ services, error }) =>
+      `the companion process (${services.join(', ')}) ${error}; batond's log may have the reason`,
   },
   console: {
     title: 'Web console unavailable',
@@ -81,6 +96,7 @@ export const DAEMON_ALARMS = {
     effect: 'Clients and failover are not affected.',
     action: 'Free the port or fix the certificate, as the alarm describes.',
     page: 'docs/operating/web-console.md',
+    text: ({ error }) => error,
   },
   notify: {
     title: 'Notifications not delivered',
@@ -90,6 +106,7 @@ export const DAEMON_ALARMS = {
     effect: 'Clients are not affected, but you may not be notified of other problems.',
     action: 'Check the receiver and its settings, then run `baton notify test`.',
     page: 'docs/operating/notifications.md',
+    text: ({ error }) => error,
   },
   drill: {
     title: 'Scheduled drills not running',
@@ -98,6 +115,7 @@ export const DAEMON_ALARMS = {
     effect: 'Clients are not affected, but failover is not being tested.',
     action: 'Fix the cause that the alarm names. `baton events` shows the results of earlier drills.',
     page: 'docs/operating/drills.md',
+    text: ({ error }) => error,
   },
   copy: {
     title: 'File replication failed',
@@ -106,5 +124,6 @@ export const DAEMON_ALARMS = {
     effect: 'Clients are not affected now, but a standby node may serve outdated files after a failover.',
     action: 'Run `baton copy status` for details. When you have fixed the cause, repeat the job with `baton copy run`.',
     page: 'docs/configuring/replication.md',
+    text: ({ error }) => error,
   },
 } satisfies AlarmEntries;

@@ -59,6 +59,7 @@ export const NETWORK_ALARMS = {
     action:
       'Check the cable, the transceiver and the switch port. If only full-size frames are lost, also check the MTU of that port. To see the loss on every path, run `baton links --matrix`.',
     page: 'docs/configuring/link-quality.md',
+    isAboutQuality: true,
     explains: ['network'],
     text: describeLossyNic,
   },
@@ -72,6 +73,7 @@ export const NETWORK_ALARMS = {
     effect: 'Clients whose traffic takes that path have slow transfers.',
     action: 'Run `baton links --matrix`, and check the cables and switch ports that the lossy paths share.',
     page: 'docs/configuring/link-quality.md',
+    isAboutQuality: true,
     text: describeLossyPath,
   },
   'path-slow': {
@@ -84,6 +86,7 @@ export const NETWORK_ALARMS = {
     action:
       'Look for a saturated link or a changed route. If the delay is normal, raise `quality.latency` for the network.',
     page: 'docs/configuring/link-quality.md',
+    isAboutQuality: true,
     text: describeSlowPath,
   },
   cabling: {
@@ -97,6 +100,7 @@ export const NETWORK_ALARMS = {
       'Clients cannot reach an interface that is plugged into the wrong network, and a failover to it would not work.',
     action: 'Correct the cables or the VLANs of the interfaces that the alarm names, then run `baton links`.',
     page: 'docs/configuring/networks.md',
+    rootCause: { network: 1 },
     explains: ['network'],
     text: describeCablingError,
   },
@@ -121,6 +125,7 @@ export const NETWORK_ALARMS = {
     action:
       'Check `ip route` and the router. To move the packages to other nodes in the meantime, run `baton surrender`. If you removed the route on purpose, restart batond.',
     page: 'docs/configuring/host-network.md',
+    rootCause: { route: 1, unreachable: 2 },
     explains: ['route'],
     withoutPackages: 'Clients in other subnets cannot reach this node.',
     text: ({ family, table, via, isLost }) => {
@@ -135,12 +140,14 @@ export const NETWORK_ALARMS = {
   'switch-failed': {
     title: 'Network change failed',
     news: ['A network change failed on {node}', 'Network changes succeed on {node} again'],
+    per: ['net', 'nic', 'address'],
     meaning:
       "The kernel refused to add or remove an address, a route or a macvlan interface, or has not answered. The alarm text includes the kernel's error.",
     effect:
       'Clients cannot reach an address that could not be added, and a missing route cuts off the clients behind it.',
     action: "Fix the cause of the kernel's error; `baton doctor` and `dmesg` may show it. baton retries automatically.",
     page: 'docs/configuring/host-network.md',
+    rootCause: { network: 2, other: 4 },
     isAboutPackage: true,
     explains: ['network'],
     text: describeFailedChange,
@@ -148,12 +155,14 @@ export const NETWORK_ALARMS = {
   unsuitable: {
     title: 'Interface or address cannot be used',
     news: ['{node} cannot use an interface or address', '{node} can use the interface or address again'],
+    per: ['net', 'address'],
     meaning:
       'baton cannot manage a network, for example because its address comes from DHCP or its interface is a port of a bond or bridge. The alarm is also raised if a virtual IP could not answer clients from this node.',
     effect:
       'That network has no interface failover, or the virtual IP is unreachable while its package runs on this node.',
     action: 'Fix the cause that the alarm names, then run `baton check --host`.',
     page: 'docs/configuring/networks.md',
+    rootCause: { address: 3 },
     isAboutPackage: true,
     explains: ['network'],
     text: describeUnsuitable,
@@ -161,11 +170,13 @@ export const NETWORK_ALARMS = {
   'address-conflict': {
     title: 'Address conflict',
     news: ['Another host uses an address of {node}', 'The address conflict on {node} has ended'],
+    per: ['address'],
     meaning: "A host outside the cluster uses one of this node's addresses or one of its virtual IPs.",
     effect: 'Some clients reach the other host instead of this node.',
     action:
       'Find the other host by its MAC address, and remove the address there. A keepalived that is still running is a common cause.',
     page: 'docs/operating/troubleshooting.md',
+    rootCause: { address: 4, unreachable: 1 },
     isAboutPackage: true,
     danger: 'Traffic for the address may go to the wrong host.',
     text: describeConflict,
@@ -191,6 +202,7 @@ export const NETWORK_ALARMS = {
     action:
       'To take the address over from keepalived, run `baton cutover` on each node. If a node answers without its batond, restart batond there or power that node off. If a router answers for the address with proxy ARP, set `probeBeforeClaim: false` for the network.',
     page: 'docs/getting-started/migrating.md',
+    rootCause: { address: 2 },
     isAboutPackage: true,
     text: ({ package: name, address, mac }, { cluster }) =>
       mac === undefined
@@ -207,12 +219,14 @@ export const NETWORK_ALARMS = {
   'announce-unconfirmed': {
     title: 'Virtual IP not confirmed by other nodes',
     news: ['A virtual IP on {node} is not confirmed', 'A virtual IP on {node} is no longer unconfirmed'],
+    per: ['address'],
     meaning:
       'This node announced a virtual IP, but the other nodes could not confirm by ARP or neighbor discovery that the address now leads here. baton keeps announcing it.',
     effect: 'Clients may be unable to reach the virtual IP, or may still be sending to the previous node.',
     action:
       'If there is also an alarm about heartbeats or an offline node, fix that first, because the other nodes may be unable to send their confirmation. Test the virtual IP from a client. If it does not answer, check the switch or hypervisor for ARP inspection, address filters and rate limits.',
     page: 'docs/operating/troubleshooting.md',
+    rootCause: { address: 5 },
     isAboutPackage: true,
     text: ({ address, on, others, isAnswered }) => {
       // If no peer reported, the address may still be reachable, because only the requests or results may have been lost.
@@ -244,6 +258,7 @@ export const NETWORK_ALARMS = {
   'rival-manager': {
     title: 'Another program changes the addresses',
     news: ['Another program changes addresses on {node}', 'No other program changes addresses on {node}'],
+    per: ['net', 'address'],
     meaning:
       'Another program repeatedly removes or adds addresses or routes that baton manages, and baton keeps correcting them.',
     effect: 'Clients may see a short interruption each time.',
@@ -275,6 +290,7 @@ export const NETWORK_ALARMS = {
     action:
       'Run `baton doctor` to check that nftables works on this node. To move the packages to other nodes in the meantime, run `baton surrender`.',
     page: 'docs/configuring/gate.md',
+    rootCause: { address: 1 },
     explains: ['address'],
     text: ({ error }) => `the nftables rules that guard the virtual IPs (the gate) cannot be updated: ${error}`,
   },

@@ -98,6 +98,7 @@ export const NODE_ALARMS = {
     action:
       'Allow the UDP port that the alarm names in the firewalls of both nodes, and check that both configuration files have the same `port`.',
     page: 'docs/operating/troubleshooting.md',
+    rootCause: { quorum: 4, node: 3, maintenance: 3 },
     explains: ['node', 'quorum'],
     text: ({ node }, { cluster }) =>
       `${node} is running, because its poll frames arrive, but its heartbeats do not. Either a firewall on one of the nodes blocks UDP port ${cluster.port}, or ${node} is configured with a different port`,
@@ -126,6 +127,7 @@ export const NODE_ALARMS = {
     action:
       'Compare the key files of both nodes with `sha256sum`. Copy the correct one to the node that differs, and restart batond there.',
     page: 'docs/operating/security.md',
+    rootCause: { quorum: 2, node: 1, maintenance: 1 },
     explains: ['node', 'quorum'],
     text: ({ node }) =>
       advised(

@@ -17,6 +17,7 @@ export const PACKAGE_ALARMS = {
     action:
       'Run `baton status`, which begins with the cause and what to do about it. For the history, run `baton why PACKAGE`.',
     page: 'docs/configuring/failover.md',
+    isOutage: true,
     isAboutPackage: true,
   },
   'check-failed-nowhere-to-go': {
@@ -30,6 +31,7 @@ export const PACKAGE_ALARMS = {
     action:
       "Repair the service on any of the package's nodes, or correct the check. To see the result on each node, run `baton why PACKAGE`.",
     page: 'docs/configuring/health-checks.md',
+    isOutage: true,
     isAboutPackage: true,
   },
   'net-down-nowhere-to-go': {
@@ -42,6 +44,7 @@ export const PACKAGE_ALARMS = {
     action:
       'Check the switch, the cables and the ping targets of that network. To see which links work, run `baton links`.',
     page: 'docs/configuring/networks.md',
+    isOutage: true,
     isAboutPackage: true,
   },
   unreachable: {
@@ -91,6 +94,7 @@ export const PACKAGE_ALARMS = {
     effect: 'The package is still served, possibly more slowly or with less redundancy.',
     action: "Check the program's own log. The alarm ends when the program reports that it is healthy.",
     page: 'docs/configuring/services.md',
+    rootCause: { program: 3 },
     isAboutPackage: true,
     text: ({ package: name, reports }, { cluster }) =>
       `${packageLabelByName(cluster, name)} is degraded: ${reports.join('; ')}`,
@@ -104,6 +108,7 @@ export const PACKAGE_ALARMS = {
     action:
       "Read the provider's latest answer with `baton why PACKAGE` on this node, and check the provider's status page. If the API is down, assign the address to this node in the provider's web interface.",
     page: 'docs/configuring/cloud-providers.md',
+    rootCause: { provider: 2 },
     isAboutPackage: true,
     text: ({ package: name, target }, { self }) =>
       `package ${name} is waiting for the provider to direct ${target} to ${self.name}`,
@@ -118,6 +123,7 @@ export const PACKAGE_ALARMS = {
     action:
       "Check the credentials, their permissions and the provider's rate limit. To test the commands on a node, run `baton check --host` there.",
     page: 'docs/configuring/cloud-providers.md',
+    rootCause: { provider: 1 },
     isAboutPackage: true,
     text: ({ package: name, target, error }) =>
       name === undefined
@@ -147,6 +153,7 @@ export const PACKAGE_ALARMS = {
     action:
       'If another node has had the storage mounted at the same time, do not unmount it, because unmounting writes to it. Reset this node without a shutdown, and check the file system.',
     page: 'docs/configuring/storage.md',
+    rootCause: { program: 1, other: 1 },
     isAboutPackage: true,
     danger: 'Two nodes may write to the same storage, which corrupts it.',
     text: (facts, env) =>
@@ -180,6 +187,7 @@ export const PACKAGE_ALARMS = {
     action:
       'Load the watchdog driver, and make sure that no other program, such as systemd, has the device open. Then run `baton check --host`.',
     page: 'docs/configuring/storage.md',
+    rootCause: { other: 3 },
     text: ({ error }) =>
       `the watchdog is not available, so packages with "onLeaseLoss: reboot" cannot start on this node: ${error}`,
   },

@@ -16,6 +16,7 @@ export const QUORUM_ALARMS = {
     action:
       'Bring the missing nodes or the arbiter back online; `baton doctor` helps to find the cause. Only if you are certain that the missing nodes are powered off, run `baton cluster run --force`.',
     page: 'docs/configuring/quorum.md',
+    isOutage: true,
     explains: ['quorum'],
     text: (wait) => quorumWaitWords(wait, 'the cluster has no quorum: this node is '),
   },
@@ -74,6 +75,7 @@ export const QUORUM_ALARMS = {
     action:
       'Check that the configuration names the right arbiter. If the earlier cluster no longer exists, run `baton arbiter clear`. Initialize an arbiter disk with `baton arbiter init`. To give a tie-breaker the current key, run `baton join NODE --tie-breaker --force` on it.',
     page: 'docs/configuring/quorum.md',
+    rootCause: { quorum: 8 },
     explains: ['quorum'],
     text: (facts) =>
       'error' in facts
@@ -107,6 +109,7 @@ export const QUORUM_ALARMS = {
     action:
       "Delete the cluster's record from the arbiter with the command that the alarm shows. The coordinator then adds the arbiter again.",
     page: 'docs/configuring/quorum.md',
+    rootCause: { quorum: 9 },
     explains: ['quorum'],
     text: ({ error, command }) =>
       advised(`the arbiter was restored from an older backup and cannot vote (${error})`, 'Run', command),
@@ -134,6 +137,7 @@ export const QUORUM_ALARMS = {
     action:
       'Free some space in the state directory (by default `/var/lib/baton`), or repair its file system. batond retries automatically.',
     page: 'docs/operating/troubleshooting.md',
+    rootCause: { quorum: 7 },
     explains: ['quorum'],
     text: ({ error }) =>
       `the cluster state cannot be written to the state directory (${error}), so this node cannot vote or accept packages`,
