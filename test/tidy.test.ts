@@ -143,7 +143,10 @@ describe('layers', () => {
       ],
     ],
     ['src/core/membership/lease-duration.ts', ['input.ts', 'wire/clock.ts']],
-    ['src/client/', ['input.ts', 'status.ts', 'request.ts', 'cause.ts', 'event-catalog.ts', 'alarm/heard.ts']],
+    [
+      'src/client/',
+      ['input.ts', 'status.ts', 'request.ts', 'reason.ts', 'cause.ts', 'event-catalog.ts', 'alarm/heard.ts'],
+    ],
   ])('%s imports only a few self-contained files from core', (folder, allowed) => {
     // Redaction also hides secrets in the node's state, so it needs to know more of core.
     const files = product.filter((path) => path.startsWith(folder) && !path.startsWith('src/config/redaction/'));

@@ -2,16 +2,19 @@
  * Derives the structured fields that versions up to 0.4.0 lack from the sentences that they send. This is the only code that may read
  * baton's own sentences. Its results can be coarser than the real data.
  */
-import type { Alarm, AlarmSubject, JournalEntry, MembershipStatus, NodeStatus } from '../core/status.js';
+import type { Reason } from '../core/reason.js';
+import type { ClusterRequest } from '../core/request.js';
+import type { Alarm, AlarmSubject, JournalEntry, MembershipStatus, NodeStatus, PackageStatus } from '../core/status.js';
 
 const ADDRESS = /^(?:\d+(?:\.\d+){3}|[\da-f]*:[\da-f:]+)$/;
-const ADVICE = /\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Stop (?:it|what)|Check) .*$/s;
+const ADVICE = /\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Once that|Stop (?:it|what)|Check) .*$/s;
 const FINAL_COMMAND = /: ((?:baton|etcdctl|systemctl) [^:;]*)$/;
 
 /** Returns the status with the fields of this version. What a daemon has reported itself is kept. */
 export function upgradeStatus(status: NodeStatus): NodeStatus {
   const membership = status.membership && { ...quorumWaitOf(status.membership.waiting ?? ''), ...status.membership };
-  return { ...status, membership, alarms: status.alarms.map((alarm) => upgradeAlarm(alarm, status)) };
+  const packages = status.packages.map((pkg) => upgradePackage(pkg, status));
+  return { ...status, membership, packages, alarms: status.alarms.map((alarm) => upgradeAlarm(alarm, status)) };
 }
 
 /** Recognizes the waits that need their own advice. */
@@ -51,13 +54,78 @@ export function upgradeAlarm(
     net: alarm.what === 'path-down' ? / net(?:work)? (\S+):/.exec(text)?.[1] : isNet(first) ? first : undefined,
     node,
   });
-  const family = alarm.what === 'no-way-out' ? /the IPv([46]) default route/.exec(text)?.[1] : undefined;
   const derived = withoutUndefined({
     statement: ADVICE.test(text) ? text.replace(ADVICE, '') : undefined,
     command: FINAL_COMMAND.exec(text)?.[1],
-    details: family && { family: Number(family) },
+    details: alarmDetails(alarm, peers),
   });
   return { ...alarm, ...derived, about };
+}
+
+function alarmDetails({ what, text }: Pick<Alarm, 'what' | 'text'>, peers: Names['peers']): object | undefined {
+  const after = (start: RegExp): string | undefined => start.exec(text)?.[1];
+  if (what === 'package-down')
+    return {
+      reasons: after(/ is down: (.*?)\.?$/s)
+        ?.split('; ')
+        .map((it) => parseReason(it, peers)),
+    };
+  if (what === 'program-failed') return { error: after(/ on [^:]*: (.*)/s) };
+  if (what === 'unclean')
+    return {
+      error: after(/ on any node: (.*)/s)?.replace(ADVICE, ''),
+      isVisible: / is (?:still active|active|stuck)/.test(text),
+    };
+  const family = what === 'no-way-out' ? after(/the IPv([46]) default route/) : undefined;
+  return family === undefined ? undefined : { family: Number(family) };
+}
+
+function upgradePackage({ ready, obstacle, ...pkg }: PackageStatus, status: NodeStatus): PackageStatus {
+  const parse = (why: string[]): Reason[] => why.map((text) => parseReason(text, [status, ...status.peers]));
+  const requests = obstacle?.requests ?? obstacle?.commands?.map(parseCommand) ?? null;
+  return {
+    ...pkg,
+    ...(ready && { ready: { ...ready, blockers: ready.blockers ?? parse(ready.why) } }),
+    ...(obstacle && { obstacle: { ...obstacle, blockers: obstacle.blockers ?? parse(obstacle.why), requests } }),
+  };
+}
+
+/** The reasons on which advice depends. The named groups are their fields. */
+const REASONS: [Reason['code'], RegExp][] = [
+  ['node-halted', /^an operator took (?<node>\S+) out of service$/],
+  ['node-removed', /^(?<node>\S+) was removed from the cluster$/],
+  ['node-restarting', /^batond on (?<node>\S+) is restarting$/],
+  ['needed-for-quorum', /^the cluster would have no quorum without (?<node>\S+)$/],
+  ['maintenance', /^the cluster is in maintenance mode$/],
+  ['locked', /^(?<name>\S+) is locked by (?<owner>.*?) \((?<reason>.*)\)$/],
+  ['net-down', /^network (?<nets>.*) is down on (?<node>\S+)$/],
+  ['check-failed', /^the (?<required>required )?health check (?<check>.*) fails on (?<node>\S+)$/],
+  ['program-failed', /^a program of (?<package>\S+) has failed on (?<node>\S+)$/],
+  ['was-unreachable', /^clients could not reach (?<package>\S+) on (?<node>\S+)\. /],
+  ['failover-limit', /\(stopAfterMoves: (?<limit>\d+)\)$/],
+];
+
+function parseReason(text: string, nodes: Names['peers']): Reason {
+  const isNode = (word: string | undefined): boolean => nodes.some(({ node }) => node === word);
+  for (const [code, pattern] of REASONS) {
+    const match = pattern.exec(text);
+    if (match === null) continue;
+    const { nets, limit, required, ...names } = match.groups ?? {};
+    const converted = withoutUndefined({
+      nets: nets?.split(', '),
+      limit: limit && Number(limit),
+      isRequired: code === 'check-failed' ? required !== undefined : undefined,
+      what: names['name'] && (isNode(names['name']) ? 'node' : 'package'),
+    });
+    return { code, ...names, ...converted } as Reason;
+  }
+  const node = text.split(/[\s,]+/).find(isNode);
+  return { code: 'quoted', text: text.replace(ADVICE, ''), ...(node && { node }) };
+}
+
+function parseCommand(command: string): ClusterRequest {
+  const [, noun, verb, name, , to] = command.split(' ');
+  return { ask: `${noun}-${verb}`, ...(name && { [noun!]: name }), ...(to && { to }) } as ClusterRequest;
 }
 
 /** Returns the event with its subject, which the alarms of the takeover stage had only at the end of their key. */

@@ -1,12 +1,22 @@
 /** Defines the alarms as data. The catalog in `render/alarm` has the words and the traits of each code. */
+import type { PlacementAlarm } from './cause.js';
 import type { Ms } from './input.js';
 import type { QuorumWait, ReachabilityEvidence, StandbyFault } from './status-details.js';
+import type { Reason } from './reason.js';
 import type { LinkFaultStatus } from './link-status.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import type { AlarmSubject } from './status.js';
 
+export interface PlacementFacts {
+  package: string;
+  reasons: Reason[];
+  /** The node on which the package stays, if it cannot leave and is not stopped. */
+  staysOn?: string;
+}
+
 /** The facts that each alarm states. Those with a name from `AlarmSubject` become its `about`, and the others its `details`. */
-export interface AlarmFacts extends DaemonAlarmFacts {
+export interface AlarmFacts
+  extends DaemonAlarmFacts, Record<PlacementAlarm | 'package-down' | 'adoptive-not-ready', PlacementFacts> {
   // Interfaces and addresses
   'link-degraded': {
     net: string;

@@ -3,9 +3,7 @@
  * sentences. The status publishes these objects, so a released code or field keeps its meaning.
  */
 import type { Ms } from './input.js';
-import type { PeerStatus } from './status.js';
 import type { ReadinessTest } from './wire/health-flags.js';
-import type { Wording } from './wording.js';
 
 /** One union member for each of the codes, so that a test of `code` narrows the type. */
 type Coded<Code extends string, Fields = unknown> = Code extends string ? { code: Code } & Fields : never;
@@ -27,7 +25,7 @@ export type Reason =
   | FenceWait
   | Outranked
   // The state of a node.
-  | OnNode<'node-health', { health: PeerStatus['health'] }>
+  | OnNode<'node-health', { health: 'unheard' | 'alive' | 'suspect' | 'lost' | 'left' }>
   | OnNode<'no-answer', { isOnline: boolean }>
   | OnNode<'node-restarting' | 'node-stopping' | 'being-fenced' | 'storage-fenced' | 'cannot-store' | 'state-behind'>
   | OnNode<'loses-lease' | 'needed-for-quorum' | 'preferred-node-healthy'>
@@ -54,6 +52,7 @@ export type Reason =
   | Coded<'locked', { what: 'package' | 'node'; name: string; owner: string; reason: string }>
   | Coded<'no-failover', { failover: string; startsOn?: string }>
   | Coded<'awaits-preferred', { nodes: string[] }>
+  | Coded<'not-running-yet', { on: string | null }>
   // Other packages.
   | OnNode<'excluded' | 'gives-way' | 'dependency-starting', { package: string }>
   | OnNode<'no-capacity', { package: string; capacity: number; used: number; weight: number }>
@@ -68,8 +67,3 @@ export type Reason =
   | Coded<'would-move-back', { package: string; lead: Outranked }>
   // A reason that is known only as text, from the cluster state or from a released daemon.
   | Coded<'quoted', { text: string; node?: string }>;
-
-/** Returns the reasons as one text, for an output of the core. */
-export function describeReasons({ wording }: { wording: Wording }, reasons: readonly Reason[]): string {
-  return reasons.map(wording.reason).join('; ');
-}

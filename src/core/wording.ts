@@ -23,3 +23,8 @@ export interface Wording {
   reachability(finding: ReachabilityEvidence): string;
   standbyFault: (fault: StandbyFault) => string;
 }
+
+/** Returns the reasons as one text, for an output of the core. */
+export function describeReasons({ wording }: { wording: Wording }, reasons: readonly Reason[]): string {
+  return reasons.map(wording.reason).join('; ');
+}

@@ -15,6 +15,7 @@ import type {
   MembershipStatus,
   NicStatus,
   NodeStatus,
+  PackageObstacle,
   PackageStatus,
   ReachabilityStatus,
   HeartbeatPathStatus,
@@ -117,7 +118,8 @@ export interface PackageJson extends Omit<PackageStatus, 'since' | 'ready' | 'ch
    * Whether a standby node is ready to take over. It is null if the package is not running, or has no other node
    * configured.
    */
-  ready: { ok: boolean; why: string[] } | null;
+  ready: NonNullable<PackageStatus['ready']> | null;
+  obstacle?: Pick<PackageObstacle, 'cause' | 'blockers' | 'requests' | 'unconfirmed'>;
   /** The result of the package's health checks on each node. It is null if the package has no health checks. */
   checks: PackageStatus['checks'] | null;
 }
@@ -235,12 +237,10 @@ function diagnosisToJson(problem: Problem): DiagnosisJson {
 }
 
 function packageToJson(
-  { reachability, ...pkg }: PackageStatus,
+  { reachability, obstacle, ...pkg }: PackageStatus,
   { state, evidence }: ServiceState,
   toIsoTime: (at: number) => string,
 ): PackageJson {
-  // The obstacle's commands lack their conditions, so they are published only through `diagnosis`.
-  delete pkg.obstacle;
   return {
     ...pkg,
     availability: state,
@@ -248,6 +248,15 @@ function packageToJson(
     since: toIsoTime(pkg.since),
     ready: pkg.ready ?? null,
     checks: pkg.checks ?? null,
+    // Command lines are published only in `diagnosis`, where they have their conditions.
+    ...(obstacle && {
+      obstacle: {
+        cause: obstacle.cause,
+        blockers: obstacle.blockers,
+        requests: obstacle.requests,
+        unconfirmed: obstacle.unconfirmed,
+      },
+    }),
     ...(reachability && { reachability: { ...reachability, since: toIsoTime(reachability.since) } }),
   };
 }

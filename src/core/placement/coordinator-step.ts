@@ -20,7 +20,7 @@ import type { PlacementVerdict } from './verdict.js';
 import { holdMovesForListeners } from './warning.js';
 import { explainPlacementCause } from './wording.js';
 import { findPackage } from '../lookup.js';
-import { describeReasons } from '../reason.js';
+import { describeReasons } from '../wording.js';
 
 /** Runs the coordinator's placement step. Returns null if the cluster state cannot be changed now. */
 export function coordinatePlacements(

@@ -1,6 +1,7 @@
 /** Keeps `baton node halt` from giving up a working package while its standby nodes are not ready. */
 import type { Package } from '../../config/cluster.js';
-import { describeReasons, type Reason } from '../reason.js';
+import type { Reason } from '../reason.js';
+import { describeReasons } from '../wording.js';
 import { isNodeOutOfService, servingNode, findBlocker } from './eligibility.js';
 import { dependencyGroup, mayMoveAutomatically } from './group.js';
 import type { ClusterSnapshot } from './state.js';

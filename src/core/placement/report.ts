@@ -1,6 +1,7 @@
 /** Derives each package's state for the status output and the alarms. */
-import type { AlarmName } from '../cause.js';
-import { raiseAlarm, recordDecision, clearAlarmsWhere } from '../journal.js';
+import type { PlacementFacts } from '../alarm.js';
+import type { PlacementAlarm } from '../cause.js';
+import { clearAlarmsWhere, raiseAlarm, recordDecision } from '../journal.js';
 import { compareVersions, formatStateVersion } from '../membership/cluster-state.js';
 import { needsManualFencing } from '../membership/exclusive.js';
 import { countMove } from './damping.js';
@@ -8,7 +9,6 @@ import * as membership from '../membership/member.js';
 import { isRelayed } from '../membership/relayed-move.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
 import type { LocalPackageState } from '../environment.js';
-import { describeReasons } from '../reason.js';
 import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
 import { packageChecksStatus } from './check-results.js';
 import { prerequisiteProblems } from './prerequisites.js';
@@ -25,7 +25,7 @@ import { predictFailoverReadiness } from './failover-readiness.js';
 import { decidePlacements, type PlacementDecision } from './placement.js';
 import { outrankingNodes, packagePrioritiesStatus, preferredNode } from './priorities.js';
 import type { ClusterSnapshot, ObservedPackage, PlacementStageContext } from './state.js';
-import { explainPlacementCause, packageLabel } from './wording.js';
+import { explainPlacementCause } from './wording.js';
 
 function stateOf(job: LocalPackageState['state']): PackageStatus['state'] {
   return job === 'suspended' ? 'halted' : job;
@@ -122,10 +122,8 @@ export function trackPackageChanges(context: PlacementStageContext, snapshot: Cl
   }
 }
 
-interface DueAlarm {
-  what: AlarmName;
-  package: string;
-  text: string;
+interface DueAlarm extends PlacementFacts {
+  what: PlacementAlarm | 'package-down' | 'adoptive-not-ready';
 }
 
 /** Raises the package alarms that have become due, and clears the ones that no longer apply. */
@@ -135,13 +133,13 @@ export function updatePackageAlarms(
   decided: PlacementDecision,
 ): void {
   const keys = new Set<string>();
-  for (const { what, package: name, text } of [
+  for (const { what, ...facts } of [
     ...dueAlarms(context, snapshot, decided),
     ...prerequisiteAlarms(context, snapshot),
   ]) {
-    const key = `${what} ${name}`;
+    const key = `${what} ${facts.package}`;
     keys.add(key);
-    raiseAlarm(context, key, what, text, { package: name });
+    raiseAlarm(context, key, what, facts);
   }
   clearAlarmsWhere(context, (_, key) => !keys.has(key));
 }
@@ -167,14 +165,8 @@ function dueAlarms(
     const { alarm, delay } = verdict;
     const why = delay === undefined ? verdict.why : [...verdict.why, delay];
     const node = snapshot.document.placements[name]?.node ?? null;
-    const situation = verdict.to === 'node' ? `stays on ${node}` : 'is down';
-    // The `package-down` alarm already says why a package is down, so the `too-many-moves` alarm then describes only
-    // the delay before the next start.
-    const isOnlyDelay = alarm === 'too-many-moves' && verdict.to !== 'node' && delay !== undefined;
-    const problem = isOnlyDelay
-      ? `is waiting for its next start: ${snapshot.wording.reason(delay)}`
-      : `${situation}: ${describeReasons(snapshot, why)}`;
-    if (alarm !== undefined) due.push({ what: alarm, package: name, text: `${packageLabel(pkg)} ${problem}` });
+    if (alarm !== undefined)
+      due.push({ what: alarm, package: name, reasons: why, ...(verdict.to === 'node' && { staysOn: node! }) });
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
     const { state } = observedPackageState(snapshot, name);
     const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
@@ -187,9 +179,11 @@ function dueAlarms(
     if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
       const awaited = snapshot.awaited?.[name] ?? null;
       const reasons = awaited === null ? why : [...why, awaited];
-      const reason =
-        reasons.length > 0 ? describeReasons(snapshot, reasons) : `it is not running on ${node ?? 'any node'} yet`;
-      due.push({ what: 'package-down', package: name, text: `${packageLabel(pkg)} is down: ${reason}` });
+      due.push({
+        what: 'package-down',
+        package: name,
+        reasons: reasons.length > 0 ? reasons : [{ code: 'not-running-yet', on: node }],
+      });
     }
     return due;
   });
@@ -198,8 +192,7 @@ function dueAlarms(
 function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot): DueAlarm[] {
   return packagesWithPrograms(context.env.cluster).flatMap((pkg): DueAlarm[] => {
     const lacks = Object.values(prerequisiteProblems(context, snapshot, pkg) ?? {}).flatMap((reasons) => reasons ?? []);
-    const text = `not every node is ready for ${packageLabel(pkg)}: ${describeReasons(snapshot, lacks)}`;
-    return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: pkg.name, text }];
+    return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: pkg.name, reasons: lacks }];
   });
 }
 

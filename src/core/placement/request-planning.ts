@@ -16,7 +16,7 @@ import { planMaintenance, planLock, lockOrMaintenanceRefusal, planUnlock } from 
 import { decidePlacements } from './placement.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from './state.js';
 import { findPackage } from '../lookup.js';
-import { describeReasons } from '../reason.js';
+import { describeReasons } from '../wording.js';
 
 /**
  * Plans the request against the current cluster snapshot. The result is a plan, a refusal, or a message that there is

@@ -1,9 +1,12 @@
 /** Words the command that ends a problem, together with the condition under which it may be run. */
+import { commandLine, type ClusterRequest } from '../../core/request.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 
 export interface Fix {
   /** A shell command line without placeholders. */
   command: string;
+  /** The requests that `command` makes of the cluster, if it consists of them. */
+  requests?: readonly ClusterRequest[];
   /** The node on which to run the command. If it is absent, any node that has a quorum will do. */
   node?: string;
   /** What must be true first, as the beginning of a sentence. The command is never shown without it. */
@@ -35,27 +38,23 @@ export function hasFailingPrograms({ state, node, barred = [], obstacle }: Packa
 }
 
 /**
- * Adds a condition to a fix that returns a node to service. A node may have been halted because its replica is stale, as
- * DRBD's fence handler does. baton cannot see that, and any program may be the one that promotes a replica.
+ * Returns the fix that makes these requests. One that returns a node to service gets a further condition: the node may
+ * have been halted because its replica is stale, as DRBD's fence handler does. baton cannot see that, and any program
+ * may be the one that promotes a replica.
  */
-export function withReplicaCondition({ packages }: NodeStatus, fix: Fix): Fix {
-  const nodes = [...fix.command.matchAll(/baton node run (\S+)/g)].map(([, node]) => node);
-  if (nodes.length === 0 || packages.every(({ programs = [] }) => programs.length === 0)) return fix;
-  const isCurrent = `any replicated data (such as DRBD) on ${nodes.join(' and ')} is up to date`;
-  return { ...fix, condition: fix.condition === undefined ? `If ${isCurrent}` : `${fix.condition} and ${isCurrent}` };
+export function fixByRequests({ packages }: NodeStatus, requests: readonly ClusterRequest[], condition?: string): Fix {
+  const nodes = requests.flatMap((request) => (request.ask === 'node-run' ? request.node : []));
+  if (nodes.length > 0 && packages.some(({ programs = [] }) => programs.length > 0))
+    condition = `${condition ? `${condition} and` : 'If'} any replicated data (such as DRBD) on ${nodes.join(' and ')} is up to date`;
+  return { command: requests.map(commandLine).join(' && '), requests, ...(condition && { condition }) };
 }
 
 /** Returns the commands that let the cluster place the package again, if there are any. */
 export function placementFix(status: NodeStatus, pkg: PackageStatus): Fix | undefined {
-  const fix = obstacleFix(status, pkg);
-  return fix && withReplicaCondition(status, fix);
-}
-
-function obstacleFix(status: NodeStatus, pkg: PackageStatus): Fix | undefined {
   const { obstacle } = pkg;
   if (obstacle === undefined || status.membership?.quorum === false || pkg.state === 'unclean') return undefined;
-  const { commands, nodes } = obstacle;
-  if (commands === null)
+  const { requests, nodes } = obstacle;
+  if (requests === null)
     return startDaemonFix(
       status,
       nodes.filter((node) => !status.halted.includes(node)),
@@ -66,16 +65,18 @@ function obstacleFix(status: NodeStatus, pkg: PackageStatus): Fix | undefined {
   const unconfirmed = [...new Set([...obstacle.unconfirmed, ...failedFences.map(({ node }) => node)])];
   if (unconfirmed.length > 0) {
     if (status.peers.some(({ node, isRestarting }) => isRestarting && unconfirmed.includes(node))) return undefined;
-    const command = [...unconfirmed.map((node) => `baton node fenced ${node}`), ...commands].join(' && ');
-    return startDaemonFix(status, unconfirmed) ?? { command, condition: poweredOffCondition(unconfirmed) };
+    const confirmations = unconfirmed.map((node) => ({ ask: 'node-fenced', node }) as const);
+    const fix = fixByRequests(status, [...confirmations, ...requests], poweredOffCondition(unconfirmed));
+    return startDaemonFix(status, unconfirmed) ?? fix;
   }
-  const command = commands.join(' && ');
-  if (hasFailingPrograms(pkg) && !pkg.isStopped)
-    return {
-      command: command || `baton package reset-failed ${pkg.name}`,
-      condition: 'When you have fixed the program',
-    };
-  if (commands.length === 0) return undefined;
-  const undoesOrder = command.includes(' unlock ') || (/ run\b/.test(command) && !pkg.isStopped);
-  return { command, ...(undoesOrder && { condition: 'If the maintenance work allows it' }) };
+  if (hasFailingPrograms(pkg) && !pkg.isStopped) {
+    const retry = requests.length > 0 ? requests : [{ ask: 'package-reset-failed', package: pkg.name } as const];
+    return fixByRequests(status, retry, 'When you have fixed the program');
+  }
+  if (requests.length === 0) return undefined;
+  const undoesOrder = ({ ask }: ClusterRequest): boolean =>
+    ask === 'node-unlock' ||
+    ask === 'package-unlock' ||
+    ((ask === 'node-run' || ask === 'cluster-run') && !pkg.isStopped);
+  return fixByRequests(status, requests, requests.some(undoesOrder) ? 'If the maintenance work allows it' : undefined);
 }

@@ -3,6 +3,8 @@ import { causeTraits } from '../../core/placement-causes.js';
 import type { AlarmName } from '../../core/cause.js';
 import { isNodeOnline } from './heard.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
+import type { Reason } from '../../core/reason.js';
+import { describeReason } from '../wording/reasons.js';
 import { findServiceFault } from '../../core/service-fault.js';
 import { formatPackageLabel } from '../../core/placement/wording.js';
 import { describeServiceFault } from '../wording/status-details.js';
@@ -51,11 +53,13 @@ export interface ServiceState {
    * if the package is up.
    */
   reason: string;
+  /** The reasons that `reason` states, if they come from the alarm `package-down`. */
+  blockers?: Reason[];
   /** What the state rests on, as one or more clauses without a capital or a period. It is never empty. */
   evidence: string;
 }
 
-type Finding = Pick<ServiceState, 'state' | 'severity' | 'cause' | 'reason'>;
+type Finding = Pick<ServiceState, 'state' | 'severity' | 'cause' | 'reason' | 'blockers'>;
 
 const down = (cause: PackageNotUpReason, reason: string): Finding => ({
   state: 'down',
@@ -154,9 +158,10 @@ function assessPackage(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLooku
   if (status.membership?.quorum === false) return assessWithoutQuorum(status);
   if (state === 'unclean') return down('program', `it could not be stopped completely on ${node}`);
   if (state === 'failed') return down('program', `one of its programs failed on ${node}`);
-  const detail = /^.*? is down: (.*?)\.?$/s.exec(alarm('package-down')?.text ?? '')?.[1];
-  if (node !== null && !isOnline) return down('node', detail ?? `its node ${node} is not online`);
-  if (detail !== undefined) return down('other', detail);
+  const isNodeAway = node !== null && !isOnline;
+  const blockers = alarm('package-down')?.details?.['reasons'] as Reason[] | undefined;
+  if (blockers) return { ...down(isNodeAway ? 'node' : 'other', blockers.map(describeReason).join('; ')), blockers };
+  if (isNodeAway) return down('node', `its node ${node} is not online`);
   if (state === 'starting') return down('changing', `it is starting on ${node}`);
   if (state === 'halting') return down('changing', `it is stopping on ${node}`);
   if (node !== null) return down('changing', `it is not running on ${node}`);

@@ -4,11 +4,12 @@ import { describeAlarm } from '../alarm/describe.js';
 import { hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../alarm/fix.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import type { PackageNotUpReason, ServiceState } from '../alarm/service-state.js';
-import { splitWords } from '../alarm/subject.js';
-import { describeReason } from '../wording/reasons.js';
+import type { ClusterRequest } from '../../core/request.js';
+import type { Reason } from '../../core/reason.js';
+import { describeReason, isReasonAbout } from '../wording/reasons.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
 import { isCutOff } from './alarm-findings.js';
-import { withoutAdvice, type Advice, type Topic } from './finding.js';
+import type { Advice, Topic } from './finding.js';
 import { adviseOnNics, describeDownNics, type KnownNic } from './interface-findings.js';
 import { shellWord } from '../../config/shell-quote.js';
 
@@ -24,7 +25,23 @@ export interface PackageContext {
 export interface PackageCause extends Advice {
   /** Clauses without a capital or a period, beginning with the first cause. */
   why: string[];
+  /** The data that `why` states. Packages for which it is equal have the same cause. */
+  facts?: unknown;
   covers?: Topic[];
+}
+
+/** Returns the data that `service.reason` states. */
+export function verdictFacts(pkg: PackageStatus, { state, cause, blockers }: ServiceState): unknown {
+  if (blockers !== undefined || cause === 'quorum') return [state, cause, blockers];
+  if (cause === 'operator') return [cause, pkg.enabled];
+  const { node, netsDown, netsLossy, checks, priorities, programs, reachability } = pkg;
+  const details: Partial<Record<PackageNotUpReason, unknown>> = {
+    network: netsDown ?? netsLossy,
+    check: [checks?.[node ?? '']?.fails, Object.values(priorities ?? {}).map(({ failing }) => failing)],
+    program: pkg.state === 'running' && programs?.map(({ name }) => name),
+    unreachable: [reachability?.code, reachability?.probes ?? reachability?.text],
+  };
+  return [state, cause, node, pkg.state, cause && details[cause]];
 }
 
 export function findPackageCause(context: PackageContext): PackageCause {
@@ -38,7 +55,7 @@ export function findPackageCause(context: PackageContext): PackageCause {
 }
 
 function explainByAlarm(
-  { alarms, service }: PackageContext,
+  { alarms, pkg, service }: PackageContext,
   kind: PackageNotUpReason | null,
 ): PackageCause | undefined {
   const rank = ({ what }: Alarm): number => (kind && catalogEntry(what).rootCause?.[kind]) ?? 0;
@@ -47,11 +64,13 @@ function explainByAlarm(
     (kind !== 'node' && kind !== 'maintenance') || about.node === service.node;
   const [alarm] = alarms.filter((it) => rank(it) > 0 && applies(it)).sort((a, b) => rank(a) - rank(b));
   if (alarm === undefined) return undefined;
-  const why = [
-    ...(kind === 'node' || kind === 'quorum' ? [] : [withoutAdvice(service.reason)]),
-    alarm.text.replace(/\.$/, ''),
-  ];
-  return { why, action: describeAlarm(alarm, alarm.report, [service]).action, covers: [`alarm ${alarm.what}`] };
+  const statesVerdict = kind !== 'node' && kind !== 'quorum';
+  return {
+    why: [...(statesVerdict ? [service.reason] : []), alarm.text.replace(/\.$/, '')],
+    facts: [statesVerdict && verdictFacts(pkg, service), alarm.what, alarm.about, alarm.report.node],
+    action: describeAlarm(alarm, alarm.report, [service]).action,
+    covers: [`alarm ${alarm.what}`],
+  };
 }
 
 function explainLostQuorum(context: PackageContext): PackageCause {
@@ -100,11 +119,13 @@ function explainUncleanStop({ pkg, service, alarms }: PackageContext): PackageCa
   const { name, state, node, enabled } = pkg;
   if (state !== 'unclean' || node === null) return undefined;
   const alarm = alarms.find(({ what, report }) => what === 'unclean' && report.node === node);
-  const why = [alarm ? withoutLabel(alarm) : service.reason];
+  const { error, isVisible } = (alarm?.details ?? {}) as { error?: string; isVisible?: boolean };
+  const leftover = error && `it did not stop completely on ${node} and cannot start on any node: ${error}`;
+  const why = [leftover ?? alarm?.statement ?? alarm?.text ?? service.reason];
   const covers: Topic[] = alarm ? ['alarm unclean'] : [];
   const stop = `what is left of ${name} on ${node}, or reboot ${node}.`;
   // The command is refused while baton can see the program, and is not needed once baton sees that it has gone.
-  if (/ is (?:still active|active|stuck)/.test(alarm?.text ?? '')) return { why, covers, action: `Stop ${stop}` };
+  if (isVisible) return { why, covers, facts: name, action: `Stop ${stop}` };
   const command = `baton package clear ${name}${enabled ? '' : ` && baton package reset-failed ${name}`}`;
   const condition = `Only if you are certain that the programs of ${name} have stopped and its storage is released`;
   return { why, covers, fix: { command, node, condition }, action: `Otherwise, stop ${stop}` };
@@ -113,7 +134,8 @@ function explainUncleanStop({ pkg, service, alarms }: PackageContext): PackageCa
 function explainUnreachable({ status, pkg, service }: PackageContext): PackageCause {
   return {
     why: [service.reason],
-    fix: service.severity === 'critical' && pkg.obstacle?.commands ? placementFix(status, pkg) : undefined,
+    facts: verdictFacts(pkg, service),
+    fix: service.severity === 'critical' && pkg.obstacle?.requests ? placementFix(status, pkg) : undefined,
     action: `Check the firewall of ${pkg.node}, and the router's route and neighbor entry for the virtual IP. If the probe was blocked on purpose, set "reachability: false" for the package.`,
   };
 }
@@ -124,47 +146,80 @@ function explainPlacement(context: PackageContext): PackageCause {
   const nics = context.nics.filter(({ node, nic }) =>
     pkg.obstacle?.nics.some((it) => it.node === node && it.nic === nic),
   );
-  const why = placementReasons(context, nics);
-  const words = splitWords(why.join(' '));
+  const reasons = placementReasons(context);
+  const failure = hasFailingPrograms(pkg) ? context.alarms.find(({ what }) => what === 'program-failed') : undefined;
   const offline = status.peers
     .map(({ node }) => node)
-    .filter((node) => words.includes(node) && !isNodeOnline(status, node));
+    .filter((node) => reasons.some((it) => 'node' in it && it.node === node) && !isNodeOnline(status, node));
   // A package that is still served is not worth a move.
   const fix = service.state === 'degraded' ? undefined : placementFix(status, pkg);
   const repair = adviseOnRepair(context, nics, offline);
-  const locks = (status.locks ?? []).filter(({ what, name }) => fix?.command.includes(`${what} unlock ${name}`));
   const covers: Topic[] = [
     ...offline.map((node): Topic => `node ${node}`),
     ...nics.flatMap(({ node, nic }): Topic[] => [`nics ${node}`, `nic-lock ${node} ${nic}`]),
-    ...locks.map(({ what, name }): Topic => `lock ${what} ${name}`),
-    ...(words.includes('maintenance') ? (['maintenance'] as const) : []),
-    ...(words.includes('fenced') ? (['alarm fencing-failed'] as const) : []),
+    ...(fix?.requests ?? []).flatMap(lockLiftedBy),
+    ...(service.cause === 'maintenance' || reasons.some((it) => isReasonAbout('maintenance', it))
+      ? (['maintenance'] as const)
+      : []),
+    ...(reasons.some((it) => isReasonAbout('fencing', it)) ? (['alarm fencing-failed'] as const) : []),
   ];
-  const hasBetterFix = repair?.fix !== undefined && pkg.obstacle?.commands === null;
-  if (fix !== undefined && !hasBetterFix) return { why, covers, fix, action: repair?.action };
+  const statesVerdict = reasons.some((it) => !pkg.obstacle?.blockers.includes(it));
+  const facts = [
+    statesVerdict && verdictFacts(pkg, service),
+    pkg.obstacle?.blockers,
+    pkg.obstacle?.nics,
+    hasFailingPrograms(pkg) && pkg.barred,
+    failure?.about,
+  ];
+  const found = { why: describePlacement(pkg, reasons, nics, failure), facts, covers };
+  const hasBetterFix = repair?.fix !== undefined && pkg.obstacle?.requests === null;
+  if (fix !== undefined && !hasBetterFix) return { ...found, fix, action: repair?.action };
   const details = `run \`baton why ${pkg.name}\`.`;
-  const isRecovering = service.state === 'down' && pkg.obstacle?.commands?.length === 0;
-  if (isRecovering) return { why, covers, action: `baton is restoring the package. If this lasts, ${details}` };
-  return { why, covers, ...(repair ?? { action: `For details, ${details}` }) };
+  const isRecovering = service.state === 'down' && pkg.obstacle?.requests?.length === 0;
+  if (isRecovering) return { ...found, action: `baton is restoring the package. If this lasts, ${details}` };
+  return { ...found, ...(repair ?? { action: `For details, ${details}` }) };
 }
 
-function placementReasons({ pkg, service, alarms }: PackageContext, nics: readonly KnownNic[]): string[] {
-  const { obstacle, barred = [] } = pkg;
-  if (obstacle === undefined || (service.state !== 'down' && service.state !== 'stopped'))
-    return [withoutAdvice(service.reason)];
-  let why = obstacle.why.map(withoutAdvice);
+function lockLiftedBy(request: ClusterRequest): Topic[] {
+  if (request.ask === 'node-unlock') return [`lock node ${request.node}`];
+  return request.ask === 'package-unlock' ? [`lock package ${request.package}`] : [];
+}
+
+function placementReasons({ pkg, service }: PackageContext): Reason[] {
+  const { obstacle, node, netsDown } = pkg;
+  const verdict: Reason[] = service.blockers ?? [
+    node !== null && netsDown !== undefined
+      ? { code: 'net-down', node, nets: netsDown }
+      : { code: 'quoted', text: service.reason, ...(node !== null && service.cause !== 'operator' && { node }) },
+  ];
+  if (obstacle === undefined || (service.state !== 'down' && service.state !== 'stopped')) return verdict;
   // These decisions say why the package stays, but not what is wrong with it.
-  const isHeld = pkg.state === 'running' && ['locked', 'kept', 'operator'].includes(obstacle.cause);
-  if (why.length === 0 || isHeld || obstacle.cause === 'operator') why = [withoutAdvice(service.reason), ...why];
-  if (hasFailingPrograms(pkg) && barred.length > 0)
-    why = [`its program has failed on ${barred.join(' and ')}`, ...why.filter((it) => !it.startsWith('a program of '))];
-  const failure = hasFailingPrograms(pkg) ? alarms.find(({ what }) => what === 'program-failed') : undefined;
-  if (failure) why[0] += ` (${failure.text.replace(/^.*? on [^:]*: /, '')})`;
+  const isHeld =
+    obstacle.cause === 'operator' || (pkg.state === 'running' && ['locked', 'kept'].includes(obstacle.cause));
+  const reasons = obstacle.blockers.length === 0 || isHeld ? [...verdict, ...obstacle.blockers] : obstacle.blockers;
+  return [...new Map(reasons.map((reason) => [JSON.stringify(reason), reason])).values()];
+}
+
+/** Words the reasons. The bans are summarized, and the interfaces that are down take the place of their networks. */
+function describePlacement(
+  pkg: PackageStatus,
+  reasons: readonly Reason[],
+  nics: readonly KnownNic[],
+  failure: Alarm | undefined,
+): string[] {
+  const barred = hasFailingPrograms(pkg) ? (pkg.barred ?? []) : [];
   const down = describeDownNics(nics);
-  if (down.length === 0) return [...new Set(why)];
-  const locked = nics.filter(({ isLocked }) => isLocked).map(({ node, nic }) => `${nic} on ${node} is locked`);
-  const faults = [...down, ...locked];
-  return [...new Set([...why.flatMap((it) => (/^network .* is down on /.test(it) ? faults : it)), ...faults])];
+  const shown = reasons.filter((it) => barred.length === 0 || !isReasonAbout('program', it));
+  const why = shown.flatMap((it) => (down.length > 0 && it.code === 'net-down' ? [] : describeReason(it)));
+  if (down.length > 0) {
+    const locked = nics.filter(({ isLocked }) => isLocked).map(({ node, nic }) => `${nic} on ${node} is locked`);
+    const first = shown.findIndex(({ code }) => code === 'net-down');
+    why.splice(first === -1 ? why.length : first, 0, ...down, ...locked);
+  }
+  if (barred.length > 0) why.unshift(`its program has failed on ${barred.join(' and ')}`);
+  const error = failure?.details?.['error'] as string | undefined;
+  if (error !== undefined) why[0] += ` (${error})`;
+  return why;
 }
 
 /** Says how to repair the fault itself, as opposed to placing the package elsewhere. */
@@ -184,7 +239,7 @@ function adviseOnRepair(
     const node = pkg.barred?.includes(status.node) ? status.node : (pkg.barred?.[0] ?? pkg.node ?? status.node);
     return { action: `To see why the program fails, run \`${log}\` on ${node}.` };
   }
-  const failsCheck = service.cause === 'check' || obstacle?.why.some((it) => it.includes('health check')) === true;
+  const failsCheck = service.cause === 'check' || obstacle?.blockers.some((it) => isReasonAbout('check', it)) === true;
   if (nics.length > 0 && service.cause !== 'check') return adviseOnNics(nics);
   if (failsCheck) {
     const details = `To see the result of the check on each node, run \`baton why ${name}\`.`;
@@ -203,9 +258,4 @@ function adviseOnRepair(
   return lost.length === 0
     ? undefined
     : { action: `Check the power, the network and batond on ${lost.join(' and ')}.` };
-}
-
-/** Replaces the label of the package at the beginning of an alarm with "it". */
-function withoutLabel({ text }: Alarm): string {
-  return withoutAdvice(text).replace(/^\S+ \(.*?\) (?=did not stop)/, 'it ');
 }

@@ -7,13 +7,12 @@ import {
   type Availability,
   type ServiceState,
 } from '../alarm/service-state.js';
-import { splitWords } from '../alarm/subject.js';
 import type { NodeStatus } from '../../core/status.js';
 import { abbreviateList } from '../text/words.js';
 import { createFact, type Fact } from './fact.js';
 import type { Finding, Topic } from './finding.js';
 import { knownNics } from './interface-findings.js';
-import { findPackageCause, type PackageCause } from './package-cause.js';
+import { findPackageCause, verdictFacts, type PackageCause } from './package-cause.js';
 
 /** Returns the verdicts. Only the active node knows a package's programs, so its report is used if it shows a fault. */
 export function bestKnownServiceStates(status: NodeStatus, peerReports: readonly NodeStatus[]): ServiceState[] {
@@ -49,11 +48,17 @@ export function packageFindings(
     const alarms = allAlarms.filter(({ name }) => name === undefined || name === pkg.name);
     const cause = findPackageCause({ status, pkg, service, nics, alarms });
     const dependsOn = pkg.obstacle?.dependsOn ?? [];
-    const verdict = [service.state, service.severity, ...cause.why].join('; ');
-    // The daemon examines only the first few packages. The others join the one that has the same cause.
+    const verdict = JSON.stringify(verdictFacts(pkg, service));
+    // The daemon examines only the first few packages. The others join the one that has the same verdict.
     const key =
-      (pkg.obstacle ? undefined : examined.get(service.reason)) ?? JSON.stringify([verdict, cause.fix, dependsOn]);
-    if (pkg.obstacle && !splitWords(cause.fix?.command ?? '').includes(pkg.name)) examined.set(service.reason, key);
+      (pkg.obstacle ? undefined : examined.get(verdict)) ??
+      JSON.stringify([service.state, service.severity, cause.facts, cause.fix, dependsOn]);
+    if (
+      pkg.obstacle &&
+      !cause.fix?.requests?.some((it) => 'package' in it && it.package === pkg.name) &&
+      pkg.state !== 'unclean'
+    )
+      examined.set(verdict, key);
     if (!groups.has(key)) groups.set(key, { cause, members: [], dependsOn });
     groups.get(key)!.members.push(service);
   }
@@ -61,7 +66,7 @@ export function packageFindings(
   const ordered = [...groups.values()].sort(
     (a, b) => Number(b.members[0]!.state === 'down') - Number(a.members[0]!.state === 'down'),
   );
-  return ordered.map(({ cause: { why, ...advice }, members, dependsOn }) => ({
+  return ordered.map(({ cause: { why, facts: _facts, ...advice }, members, dependsOn }) => ({
     ...describeGroup(status, members, why.join('; ')),
     ...advice,
     causedBy: dependsOn.filter((name) => !running.has(name)).map((name): Topic => `package ${name}`),

@@ -1,8 +1,9 @@
 /** Finds the packages that would not survive the failure of one more node. */
-import { withReplicaCondition } from '../alarm/fix.js';
+import { fixByRequests } from '../alarm/fix.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import { isPackagePossiblyDown, type ServiceState } from '../alarm/service-state.js';
-import { splitWords } from '../alarm/subject.js';
+import { describeReason, isReasonAbout } from '../wording/reasons.js';
+import type { Reason } from '../../core/reason.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { createFact } from './fact.js';
 import type { Advice, Finding, Topic } from './finding.js';
@@ -19,41 +20,43 @@ export function standbyFindings(status: NodeStatus, services: readonly ServiceSt
       pkg.ready?.ok === false || (pkg.ready && hasArbiter) ? needed.filter((node) => node !== pkg.node) : [];
     const also = pkg.ready?.ok === false ? 'also ' : '';
     const stop = `${pkg.name} would ${also}stop if ${others.join(' or ')} failed now, because the cluster would lose its quorum`;
-    return [...noHealthyStandbyWarnings(pkg), ...(others.length > 0 ? [stop] : [])].map((text): Finding => ({
-      ...createFact(status.node, text === stop ? 'no-spare-vote' : 'no-standby', { package: pkg.name }, text),
-      isOrdered: !pkg.enabled || status.halted.length > 0,
+    const finding = (kind: 'no-standby' | 'no-spare-vote', text: string, blockers: Reason[]): Finding => ({
+      ...createFact(status.node, kind, { package: pkg.name }, text),
+      isOrdered: !pkg.enabled || blockers.every((blocker) => followsFromOrder(status, blocker)),
       title: `Package ${pkg.name} has no healthy standby`,
       ...advise(status, pkg),
-      causedBy: (text === stop ? [stop] : (pkg.ready?.why ?? [])).flatMap((why) => causesOf(status, why)),
-    }));
+      causedBy: blockers.flatMap((blocker) => causesOf(status, blocker)),
+    });
+    const findings = noHealthyStandbyWarnings(pkg).map((text) => finding('no-standby', text, pkg.ready!.blockers));
+    if (others.length === 0) return findings;
+    return [...findings, finding('no-spare-vote', stop, [{ code: 'needed-for-quorum', node: others[0]! }])];
   });
 }
 
+function followsFromOrder(status: NodeStatus, { code }: Reason): boolean {
+  if (code !== 'needed-for-quorum') return ['node-halted', 'node-removed', 'node-restarting', 'locked'].includes(code);
+  const absent = status.peers.filter(({ node }) => !isNodeOnline(status, node));
+  return absent.length > 0 && absent.every(({ node, isRestarting }) => isRestarting || status.halted.includes(node));
+}
+
 function advise(status: NodeStatus, { name, enabled, ready, barred }: PackageStatus): Advice {
-  const words = splitWords(ready?.why.join(' ') ?? '');
-  const halted = status.halted.find((node) => words.includes(node));
-  const reset = `baton package reset-failed ${name}`;
-  if (!enabled) return { fix: { command: `baton package enable ${name}` } };
-  if (halted !== undefined) {
-    const fix = { command: `baton node run ${halted}`, condition: `When ${halted} is ready for service` };
-    return { fix: withReplicaCondition(status, fix) };
-  }
-  if (barred || words.includes('stopAfterMoves'))
-    return { fix: { command: reset, condition: 'When you have fixed the cause of the failures' } };
+  if (!enabled) return { fix: fixByRequests(status, [{ ask: 'package-enable', package: name }]) };
+  const blockers = ready?.blockers ?? [];
+  const { node } = blockers.find((it) => it.code === 'node-halted' || it.code === 'node-removed') ?? {};
+  if (node) return { fix: fixByRequests(status, [{ ask: 'node-run', node }], `When ${node} is ready for service`) };
+  const reset = { ask: 'package-reset-failed', package: name } as const;
+  if (barred || blockers.some(({ code }) => code === 'failover-limit' || code === 'was-unreachable'))
+    return { fix: fixByRequests(status, [reset], 'When you have fixed the cause of the failures') };
   return { action: `For details, run \`baton why ${name}\`.` };
 }
 
-function causesOf({ node: self, peers }: NodeStatus, why: string): Topic[] {
-  const nodes = [self, ...peers.map(({ node }) => node)];
-  const words = splitWords(why);
-  if (words.includes('quorum')) return [...nodes.map((node): Topic => `node ${node}`), 'alarm arbiter-unreachable'];
-  return nodes
-    .filter((node) => words.includes(node))
-    .map((node): Topic => {
-      if (words.includes('network')) return `nics ${node}`;
-      if (words.includes('locked')) return `lock node ${node}`;
-      return words.includes('program') ? 'alarm program-failed' : `node ${node}`;
-    });
+function causesOf({ node: self, peers }: NodeStatus, blocker: Reason): Topic[] {
+  if (blocker.code === 'needed-for-quorum')
+    return [`node ${self}`, ...peers.map(({ node }): Topic => `node ${node}`), 'alarm arbiter-unreachable'];
+  if (blocker.code === 'locked') return [`lock ${blocker.what} ${blocker.name}`];
+  if (isReasonAbout('program', blocker)) return ['alarm program-failed'];
+  if (!('node' in blocker)) return [];
+  return [isReasonAbout('network', blocker) ? `nics ${blocker.node}` : `node ${blocker.node}`];
 }
 
 /**
@@ -71,7 +74,7 @@ function nodesNeededForQuorum(status: NodeStatus): string[] {
 
 /** Returns a warning if the package has no healthy standby. It says what a failure of the active node would lead to. */
 export function noHealthyStandbyWarnings({ name, node, ready }: PackageStatus): string[] {
-  if (ready === undefined || (ready.ok && ready.why.length === 0)) return [];
+  if (ready === undefined || (ready.ok && ready.blockers.length === 0)) return [];
   const outcome = ready.ok ? 'fail over to an unhealthy node' : 'stay down';
-  return [`${name} would ${outcome} if ${node} failed now: ${ready.why.join(', ')}`];
+  return [`${name} would ${outcome} if ${node} failed now: ${ready.blockers.map(describeReason).join(', ')}`];
 }

@@ -4,7 +4,7 @@ import type { Reason } from '../../core/reason.js';
 import type { PeerStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
 
-type Sentences = { [Code in Reason['code']]: (reason: Extract<Reason, { code: Code }>) => string };
+type Sentences<Words = string> = { [Code in Reason['code']]: (reason: Extract<Reason, { code: Code }>) => Words };
 
 const NODE_HEALTH: Record<PeerStatus['health'], (node: string) => string> = {
   alive: (node) => `${node} is online`,
@@ -105,6 +105,7 @@ const STATEMENTS: Sentences = {
   'provider-waiting': ({ node, package: name }) => `the provider has not directed the addresses of ${name} to ${node}`,
   'not-started': ({ node }) => `the package did not start on ${node}`,
   'start-failed-before': ({ node, package: name }) => `${name} did not start on ${node}`,
+  'not-running-yet': ({ on }) => `it is not running on ${on ?? 'any node'} yet`,
   'cluster-halted': () => 'an operator stopped the cluster',
   'package-halted': () => 'an operator stopped the package',
   disabled: () => 'the package is disabled',
@@ -145,38 +146,57 @@ const STATEMENTS: Sentences = {
   quoted: ({ text }) => text,
 };
 
-export function manualFenceHint({ node }: { node: string }): string {
-  return `If you are certain that ${node} is powered off, run: baton node fenced ${node}`;
+/** `advice` introduces the command. */
+interface Advice {
+  advice: string;
+  command: string;
 }
 
-const ADVICE: Partial<Sentences> = {
+function manualFenceHint({ node }: { node: string }): Advice {
+  return { advice: `If you are certain that ${node} is powered off, run`, command: `baton node fenced ${node}` };
+}
+
+const onPackage =
+  (advice: string, verb: string) =>
+  ({ package: name }: { package: string }): Advice => ({ advice, command: `baton package ${verb} ${name}` });
+
+const ADVICE: Partial<Sentences<Advice | undefined>> = {
   'served-without-lease': manualFenceHint,
   'never-seen': manualFenceHint,
   'may-still-run': manualFenceHint,
   'storage-in-use': manualFenceHint,
-  'maintenance-node-offline': (reason) => `Start batond on ${reason.node} first. ${manualFenceHint(reason)}`,
-  unclean: ({ node, package: name }) =>
-    `Stop what baton status lists there, or reboot ${node}. If nothing is left, run on ${node}: baton package clear ${name}`,
-  'was-unreachable': ({ package: name }) => `Once that is fixed, run: baton package reset-failed ${name}`,
-  'program-failed-everywhere': ({ package: name }) => `Fix the program, then run: baton package enable ${name}`,
-  'failover-delayed': ({ package: name }) => `To retry now, run: baton package reset-failed ${name}`,
-  'would-move-back': ({ package: name }) =>
-    `To move it anyway, first turn off automatic moves with: baton package disable ${name}`,
+  'maintenance-node-offline': (reason) => {
+    const { advice, command } = manualFenceHint(reason);
+    return { advice: `Start batond on ${reason.node} first. ${advice}`, command };
+  },
+  unclean: ({ node, package: name }) => ({
+    advice: `Stop what baton status lists there, or reboot ${node}. If nothing is left, run on ${node}`,
+    command: `baton package clear ${name}`,
+  }),
+  'was-unreachable': onPackage('Once that is fixed, run', 'reset-failed'),
+  'program-failed-everywhere': onPackage('Fix the program, then run', 'enable'),
+  'failover-delayed': onPackage('To retry now, run', 'reset-failed'),
+  'would-move-back': onPackage('To move it anyway, first turn off automatic moves with', 'disable'),
+  'member-blocked': ({ blocker }) => adviceFor(blocker),
 };
 
-function lookUp(table: Partial<Sentences>, reason: Reason): string | undefined {
-  return (table[reason.code] as ((reason: Reason) => string) | undefined)?.(reason);
+function lookUp<Words>(table: Partial<Sentences<Words>>, reason: Reason): Words | undefined {
+  return (table[reason.code] as ((reason: Reason) => Words) | undefined)?.(reason);
+}
+
+export function adviceFor(reason: Reason): Advice | undefined {
+  return lookUp(ADVICE, reason);
 }
 
 /** States the reason without advice. A code that only a newer daemon knows is shown as it is. */
 export function describeReason(reason: Reason): string {
-  return lookUp(STATEMENTS, reason) ?? reason.code;
+  return lookUp<string>(STATEMENTS, reason) ?? reason.code;
 }
 
 /** States the reason, followed by its advice if it has any. The released text fields have this form. */
 export function describeReasonWithAdvice(reason: Reason): string {
-  const advice = lookUp(ADVICE, reason.code === 'member-blocked' ? reason.blocker : reason);
-  return advice === undefined ? describeReason(reason) : `${describeReason(reason)}. ${advice}`;
+  const hint = adviceFor(reason);
+  return hint ? `${describeReason(reason)}. ${hint.advice}: ${hint.command}` : describeReason(reason);
 }
 
 const SUBJECTS = { network: NETWORKS, check: CHECKS, fencing: FENCING, maintenance: MAINTENANCE, program: PROGRAMS };

@@ -4,6 +4,7 @@ import type { RecentFailoverSeries } from '../../../src/core/membership/cluster-
 import { withUpdatedFailoverCounts } from '../../../src/core/placement/damping.js';
 import { decidePlacements } from '../../../src/core/placement/placement.js';
 import { updatePackageAlarms } from '../../../src/core/placement/report.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 import type { PlacementStageContext, NodeSnapshot } from '../../../src/core/placement/state.js';
 import {
   TCP_CHECK,
@@ -114,7 +115,7 @@ describe('failover damping', () => {
   test('a delayed failover raises one alarm about the delay and another about the failure', () => {
     const setup = { ...failedOn('alpha'), ...after(2500) };
     const context = {
-      env: { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {} },
+      env: { cluster: makeSnapshot(setup), self: { name: 'alpha' }, jobs: {}, wording: ENGLISH },
       state: { alarms: {} },
       now: NOW,
       out: [],

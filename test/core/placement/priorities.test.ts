@@ -8,9 +8,9 @@ import type { PlacementStageContext } from '../../../src/core/placement/state.js
 import { decodeCheckReport, encodeCheckReport } from '../../../src/core/wire/check-report.js';
 import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 import { failbackText, prioritiesText } from '../../../src/render/text/priority-text.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 import { describeReason } from '../../../src/render/wording/reasons.js';
 import { decidePlacementFor, makePackage, makeSnapshot, TCP_CHECK, type SnapshotSetup } from './snapshots.js';
-import { ENGLISH } from '../../../src/render/wording/english.js';
 
 const weighted = (...weights: number[]) => weights.map((weight) => ({ ...TCP_CHECK, weight }));
 
@@ -80,7 +80,7 @@ describe('placement by priority', () => {
 
   test('the wait before the first placement raises no alarm, because keepalived may be serving the addresses', () => {
     const waiting = { ...setup([1, null, 0]), young: /unknown/ };
-    const env = { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {} };
+    const env = { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {}, wording: ENGLISH };
     const context = { env, state: { alarms: {} }, now: 0, out: [] } as unknown as PlacementStageContext;
     updatePackageAlarms(context, makeSnapshot(waiting), decidePlacementFor(waiting));
     expect(context.state.alarms).toEqual({});

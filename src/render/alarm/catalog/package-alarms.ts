@@ -1,8 +1,10 @@
 /** The catalog entries of the alarms about packages and their programs. */
 import { type AlarmEntries, advised } from '../entry.js';
-import type { AlarmFacts, StrayProgram, AlarmPlace } from '../../../core/alarm.js';
+import type { AlarmFacts, PlacementFacts, StrayProgram, AlarmPlace } from '../../../core/alarm.js';
 import { packageLabelByName } from '../../../core/placement/wording.js';
 import type { AlarmWords } from '../../../core/status.js';
+import type { Reason } from '../../../core/reason.js';
+import { adviceFor, describeReason, describeReasonWithAdvice } from '../../wording/reasons.js';
 import { describeReachability, REACHABILITY_PHRASES } from '../../wording/status-details.js';
 
 export const PACKAGE_ALARMS = {
@@ -19,6 +21,7 @@ export const PACKAGE_ALARMS = {
     page: 'docs/configuring/failover.md',
     isOutage: true,
     isAboutPackage: true,
+    text: placementText,
   },
   'check-failed-nowhere-to-go': {
     title: 'Health check fails, and failover is not possible',
@@ -33,6 +36,7 @@ export const PACKAGE_ALARMS = {
     page: 'docs/configuring/health-checks.md',
     isOutage: true,
     isAboutPackage: true,
+    text: placementText,
   },
   'net-down-nowhere-to-go': {
     title: 'Network down, and failover is not possible',
@@ -46,6 +50,7 @@ export const PACKAGE_ALARMS = {
     page: 'docs/configuring/networks.md',
     isOutage: true,
     isAboutPackage: true,
+    text: placementText,
   },
   unreachable: {
     title: 'Package unreachable',
@@ -71,6 +76,14 @@ export const PACKAGE_ALARMS = {
       'Find out why the package keeps failing with `baton events --package PACKAGE`. To retry at once, run `baton package reset-failed PACKAGE`.',
     page: 'docs/configuring/failover.md',
     isAboutPackage: true,
+    text: (facts, env) =>
+      // `package-down` says why the package is down, so only the delay, which is the last reason, is stated here.
+      facts.staysOn === undefined
+        ? withReasons(
+            `${packageLabelByName(env.cluster, facts.package)} is waiting for its next start`,
+            facts.reasons.slice(-1),
+          )
+        : placementText(facts, env),
   },
   'program-failed': {
     title: 'Program failed',
@@ -177,6 +190,8 @@ export const PACKAGE_ALARMS = {
     action: 'Install or copy what the alarm names. To compare all nodes, run `baton check --cluster`.',
     page: 'docs/configuring/services.md',
     isAboutPackage: true,
+    text: ({ package: name, reasons }, { cluster }) =>
+      withReasons(`not every node is ready for ${packageLabelByName(cluster, name)}`, reasons),
   },
   watchdog: {
     title: 'Watchdog unavailable',
@@ -224,4 +239,16 @@ function describeStray({ package: name, programName, active }: StrayProgram, { c
       ? `${name} is down and cannot start`
       : `Clients still use ${active}, but two writers can corrupt the data, and ${name} cannot fail over`;
   return `${programName} of the exclusive package ${packageLabelByName(cluster, name)} is active on ${self.name}, but baton did not start it. ${impact} until this instance is gone`;
+}
+
+function placementText({ package: name, staysOn, reasons }: PlacementFacts, { cluster }: AlarmPlace): AlarmWords {
+  const situation = staysOn === undefined ? 'is down' : `stays on ${staysOn}`;
+  return withReasons(`${packageLabelByName(cluster, name)} ${situation}`, reasons);
+}
+
+function withReasons(fact: string, reasons: readonly Reason[]): AlarmWords {
+  const text = `${fact}: ${reasons.map(describeReasonWithAdvice).join('; ')}`;
+  if (!reasons.some(adviceFor)) return { text };
+  const command = adviceFor(reasons.at(-1)!)?.command;
+  return { text, statement: `${fact}: ${reasons.map(describeReason).join('; ')}`, ...(command && { command }) };
 }
