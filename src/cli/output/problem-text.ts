@@ -1,15 +1,17 @@
 /** Formats the problems for the top of `baton status`, and for the standard error of `baton status --check`. */
 import { adviceLines, type Problem } from '../../render/diagnosis/diagnose.js';
+import type { Finding } from '../../render/diagnosis/finding.js';
 import { noColors, type Colorizer } from '../../render/text/colors.js';
 import { formatTimeSpan } from '../../render/text/words.js';
 
 const RELATED_SHOWN = 3;
 
 /** Returns the codes of the related alarms on one line, and the other findings unless the cause already states them. */
-function briefRelatedLines({ text: cause, related }: Problem): string[] {
+function briefRelatedLines({ covers = [], related }: Problem): string[] {
   const codes = [...new Set(related.flatMap(({ alarm }) => alarm?.code ?? []))];
-  const isNew = (text: string): boolean => !cause.toLowerCase().includes(text.toLowerCase().slice(0, -1));
-  const others = related.flatMap(({ text, alarm }) => (alarm === undefined && isNew(text) ? text : []));
+  // A lock is shown in any case, because the cause does not say whose it is.
+  const isNew = ({ topic, isOrdered }: Finding): boolean => isOrdered || topic === undefined || !covers.includes(topic);
+  const others = related.filter((it) => it.alarm === undefined && isNew(it)).map(({ text }) => text);
   const hidden = [
     ...(codes.length > 0 ? [`${codes.length === 1 ? 'alarm' : 'alarms'} ${codes.join(', ')}`] : []),
     ...(others.length > RELATED_SHOWN ? [`${others.length - RELATED_SHOWN} more`] : []),
@@ -18,7 +20,7 @@ function briefRelatedLines({ text: cause, related }: Problem): string[] {
   return [...others.slice(0, RELATED_SHOWN), ...summary];
 }
 
-function findingText({ text, alarm }: Problem['related'][number], paint: Colorizer): string {
+function findingText({ text, alarm }: Finding, paint: Colorizer): string {
   return alarm ? `${text} ${paint.dim(`[${alarm.code}, for ${formatTimeSpan(alarm.ageMs)}]`)}` : text;
 }
 

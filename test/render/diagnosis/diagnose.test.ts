@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { problemsText } from '../../../src/cli/output/problem-text.js';
 import { describeAlarms } from '../../../src/render/alarm/describe.js';
-import { diagnose, type Problem } from '../../../src/render/diagnosis/diagnose.js';
+import { diagnose, factsOf, type Problem } from '../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { numberedPackageConfig } from '../../companion/console/network.js';
 import { startSimulatedCluster } from '../../companion/console/simulated-page.js';
@@ -61,6 +61,44 @@ test.each([
     expect(problems).toMatchObject([{ severity: 'warning', title }]);
     expect(problems[0]!.related).not.toEqual([]);
   }
+});
+
+async function kindsByKey(lab: SimulatorLab, node: string): Promise<Record<string, string>> {
+  const facts = (await problemsOn(lab, node)).flatMap(factsOf).filter(({ scope }) => scope === 'cluster');
+  return Object.fromEntries(facts.map(({ key, kind }) => [key, kind]));
+}
+
+test('every node gives a problem of the cluster the same key, which stays when the problem grows', async () => {
+  const lab = await labAfter(['cut beta.eth1']);
+  for (const node of NODES) expect(await kindsByKey(lab, node)).toEqual({ 'nic beta eth1': 'nic-down' });
+  await takeSteps(lab, ['cut beta.eth0', 'wait 6']);
+  for (const node of NODES)
+    expect(await kindsByKey(lab, node)).toEqual({
+      'nic beta eth0': 'nic-down',
+      'nic beta eth1': 'nic-down',
+      'no-standby web': 'no-standby',
+    });
+});
+
+test('a node keeps its key when its kind of problem changes', async () => {
+  const lab = await labAfter(['stop gamma']);
+  expect(await problemsOn(lab, 'alpha')).toMatchObject([{ key: 'node gamma', kind: 'node-stopped' }]);
+  await lab.startDaemon('gamma');
+  await takeSteps(lab, ['wait 4', 'power-off gamma', 'wait 4']);
+  expect(await problemsOn(lab, 'alpha')).toMatchObject([{ key: 'node gamma', kind: 'node-lost' }]);
+});
+
+test.each([
+  ['beta: node halt beta', true],
+  ['beta: node lock beta', true],
+  ['beta: package halt web', true],
+  ['beta: cluster halt --keep-packages', true],
+  ['stop beta', true],
+  ['power-off beta', false],
+])('after "%s", every problem has isOrdered: %s', async (step, isOrdered) => {
+  const facts = (await problemsOn(await labAfter([step]), 'alpha')).flatMap(factsOf);
+  expect(facts).not.toEqual([]);
+  expect(facts.filter((fact) => fact.isOrdered !== isOrdered)).toEqual([]);
 });
 
 test('independent faults are not folded', async () => {

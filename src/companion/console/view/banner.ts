@@ -45,7 +45,7 @@ function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceStat
 }
 
 export function healthBannerView({ tone, text, summary, problems }: HealthBanner): Markup {
-  const [first, ...others] = problems.map((one) => problemItem(one, summary));
+  const [first, ...others] = problems.map((it) => problemItem(it, problems[0]!));
   const list = first ? markup`<div class="list"><ul>${first}</ul>${foldedList('other problem', others)}</div>` : null;
   return markup`<div class="banner ${tone}">${statusIcon(tone)}<div><h2>${text}</h2>${summary === '' ? null : markup`<p>${summary}</p>`}</div>${list}</div>`;
 }
@@ -55,27 +55,27 @@ function foldedList(noun: string, items: Markup[]): Markup | null {
   return markup`<details><summary>${pluralize(items.length, noun)}</summary><ul>${items}</ul></details>`;
 }
 
-/** Renders one problem. Its effect on clients is omitted if the summary above the list already contains that text. */
-function problemItem({ severity, text, effect, fix, action, alarm, related }: BannerItem, summary: string): Markup {
+/** Renders one problem. Its effect on clients is omitted if the summary above the list already states it. */
+function problemItem(problem: BannerItem, first: BannerItem): Markup {
+  const { severity, effect, fix, action, alarm, related } = problem;
   const label = `${severity === 'critical' ? 'Critical' : 'Warning'}${alarm?.node ? ` on ${alarm.node}` : ''}`;
   const command = fix
     ? markup`<p class="fix">${fixSentence({ ...fix, command: '' })}<code>${fix.command}</code></p>`
     : null;
   const advice = action === undefined ? null : markup`<p>${renderBackquotesAsCode(action)}</p>`;
   const consequences = related.map(
-    (it) => markup`<li>${it.alarm?.node ? `On ${it.alarm.node}: ` : ''}${capitalized(it.text)}</li>`,
+    (it) => markup`<li>${it.alarm?.node ? `On ${it.alarm.node}: ` : ''}${capitalized(it)}</li>`,
   );
-  return markup`<li><span class="chip ${colorForSeverity(severity)}">${label}</span><div><b>${capitalized(text)}</b> ${summary.includes(effect) ? null : effect}${command}${advice}${foldedList('related finding', consequences)}</div></li>`;
+  return markup`<li><span class="chip ${colorForSeverity(severity)}">${label}</span><div><b>${capitalized(problem)}</b> ${effect === first.effect ? null : effect}${command}${advice}${foldedList('related finding', consequences)}</div></li>`;
 }
 
 /**
  * Capitalizes an alarm's text, which is a clause. Only common first words are changed, because names of nodes and
  * programs are case-sensitive.
  */
-function capitalized(text: string): string {
-  return text.replace(
-    /^(?:an?|the|this|no|standby|interface|network|node|package)(?= )/,
-    (word) => word[0]!.toUpperCase() + word.slice(1),
+function capitalized({ text, about = {} }: Pick<BannerItem, 'text' | 'about'>): string {
+  return text.replace(/^(?:an?|the|this|no|standby|interface|network|node|package)(?= )/, (word) =>
+    Object.values(about).includes(word) ? word : word[0]!.toUpperCase() + word.slice(1),
   );
 }
 
