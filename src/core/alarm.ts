@@ -1,11 +1,13 @@
 /** Defines the alarms as data. The catalog in `render/alarm` has the words and the traits of each code. */
-import type { PlacementAlarm } from './cause.js';
 import type { Ms } from './input.js';
 import type { QuorumWait, ReachabilityEvidence, StandbyFault } from './status-details.js';
 import type { Reason } from './reason.js';
 import type { LinkFaultStatus } from './link-status.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import type { AlarmSubject } from './status.js';
+
+export type PlacementAlarm =
+  'package-down' | 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves' | 'adoptive-not-ready';
 
 export interface PlacementFacts {
   package: string;
@@ -15,8 +17,7 @@ export interface PlacementFacts {
 }
 
 /** The facts that each alarm states. Those with a name from `AlarmSubject` become its `about`, and the others its `details`. */
-export interface AlarmFacts
-  extends DaemonAlarmFacts, Record<PlacementAlarm | 'package-down' | 'adoptive-not-ready', PlacementFacts> {
+export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, PlacementFacts> {
   // Interfaces and addresses
   'link-degraded': {
     net: string;

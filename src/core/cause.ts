@@ -20,8 +20,6 @@ export type HealthReason = DownReason | NicUpCaveat | SuspectReason;
 
 export type NicHealth = 'up' | 'suspect' | 'down';
 
-export type PlacementAlarm = 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves';
-
 /**
  * The causes of events about NICs, heartbeat paths, nodes and keys, as detected from the NICs' test frames and from
  * heartbeats.
@@ -174,8 +172,7 @@ export type Cause =
 export const COMPANION_SERVICES = ['console', 'notify', 'drill', 'copy'] as const;
 export type CompanionServiceName = (typeof COMPANION_SERVICES)[number];
 
-export type AlarmName =
-  keyof AlarmFacts | PlacementAlarm | 'package-down' | 'adoptive-not-ready' | 'no-quorum' | 'unreachable';
+export type AlarmName = keyof AlarmFacts | 'no-quorum' | 'unreachable';
 
 /** The reasons why the health stage drops incoming data. Drops are counted per reason. */
 export type HealthInputDropReason =

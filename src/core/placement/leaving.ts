@@ -1,5 +1,5 @@
 /** Decides where a package goes when it should not stay on its node, and whether it may go there now. */
-import type { PlacementAlarm } from '../cause.js';
+import type { PlacementAlarm } from '../alarm.js';
 import type { Reason } from '../reason.js';
 import { findBlocker, packageNets, packageNetsDownOrUnknown } from './eligibility.js';
 import {

@@ -1,6 +1,5 @@
 /** Derives each package's state for the status output and the alarms. */
-import type { PlacementFacts } from '../alarm.js';
-import type { PlacementAlarm } from '../cause.js';
+import type { PlacementAlarm, PlacementFacts } from '../alarm.js';
 import { clearAlarmsWhere, raiseAlarm, recordDecision } from '../journal.js';
 import { compareVersions, formatStateVersion } from '../membership/cluster-state.js';
 import { needsManualFencing } from '../membership/exclusive.js';
@@ -123,7 +122,7 @@ export function trackPackageChanges(context: PlacementStageContext, snapshot: Cl
 }
 
 interface DueAlarm extends PlacementFacts {
-  what: PlacementAlarm | 'package-down' | 'adoptive-not-ready';
+  what: PlacementAlarm;
 }
 
 /** Raises the package alarms that have become due, and clears the ones that no longer apply. */

@@ -1,5 +1,5 @@
 /** Defines the placement verdict for one package, and the inputs from which it is decided. */
-import type { PlacementAlarm } from '../cause.js';
+import type { PlacementAlarm } from '../alarm.js';
 import type { PlacementCause } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';

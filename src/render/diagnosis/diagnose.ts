@@ -9,7 +9,7 @@ import type { NodeStatus } from '../../core/status.js';
 import { alarmFindings } from './alarm-findings.js';
 import { clusterFindings } from './cluster-findings.js';
 import { traitsOf, type Fact } from './fact.js';
-import { withoutAdvice, type Advice, type Finding, type Topic } from './finding.js';
+import type { Advice, Finding, Topic } from './finding.js';
 import { interfaceFindings } from './interface-findings.js';
 import { bestKnownServiceStates, packageFindings } from './package-findings.js';
 import { standbyFindings } from './standby-findings.js';
@@ -42,7 +42,7 @@ export function diagnose(status: NodeStatus, peerReports: readonly NodeStatus[] 
     effect: cause.effect ?? summary,
     related: related.map((it) => ({
       ...it,
-      text: it.statement ?? `${withoutAdvice(it.text)}.`,
+      text: it.statement ?? it.text.replace(/\.?$/, '.'),
       fix: undefined,
       action: undefined,
     })),

@@ -33,10 +33,3 @@ export interface Finding extends Fact, Advice {
   /** The findings that `text` already accounts for, which fold under this one. */
   covers?: Topic[];
 }
-
-/** Removes the advice that ends some messages of the daemon, because it may not fit the state as a whole. */
-export function withoutAdvice(text: string): string {
-  return text
-    .replace(/\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Stop (?:it|what)|Check) .*$/s, '')
-    .replace(/\.$/, '');
-}
