@@ -145,7 +145,17 @@ describe('layers', () => {
     ['src/core/membership/lease-duration.ts', ['input.ts', 'wire/clock.ts']],
     [
       'src/client/',
-      ['input.ts', 'status.ts', 'request.ts', 'reason.ts', 'cause.ts', 'event-catalog.ts', 'alarm/heard.ts'],
+      [
+        'input.ts',
+        'status.ts',
+        'request.ts',
+        'reason.ts',
+        'cause.ts',
+        'placement-causes.ts',
+        'event-catalog.ts',
+        'avoidance.ts',
+        'back-off.ts',
+      ],
     ],
   ])('%s imports only a few self-contained files from core', (folder, allowed) => {
     // Redaction also hides secrets in the node's state, so it needs to know more of core.

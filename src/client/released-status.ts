@@ -2,6 +2,7 @@
  * Derives the structured fields that versions up to 0.4.0 lack from the sentences that they send. This is the only code that may read
  * baton's own sentences. Its results can be coarser than the real data.
  */
+import type { Avoidance } from '../core/avoidance.js';
 import type { Reason } from '../core/reason.js';
 import type { ClusterRequest } from '../core/request.js';
 import type { Alarm, AlarmSubject, JournalEntry, MembershipStatus, NodeStatus, PackageStatus } from '../core/status.js';
@@ -14,7 +15,22 @@ const FINAL_COMMAND = /: ((?:baton|etcdctl|systemctl) [^:;]*)$/;
 export function upgradeStatus(status: NodeStatus): NodeStatus {
   const membership = status.membership && { ...quorumWaitOf(status.membership.waiting ?? ''), ...status.membership };
   const packages = status.packages.map((pkg) => upgradePackage(pkg, status));
-  return { ...status, membership, packages, alarms: status.alarms.map((alarm) => upgradeAlarm(alarm, status)) };
+  const alarms = status.alarms.map((alarm) => upgradeAlarm(alarm, status));
+  const avoided = status.avoided ?? deriveAvoided({ ...status, alarms });
+  return { ...status, membership, packages, alarms, ...(avoided.length > 0 && { avoided }) };
+}
+
+function deriveAvoided({ packages, nics, alarms, node, now }: NodeStatus): Avoidance[] {
+  const bans = packages.flatMap(({ name, barred = [] }) =>
+    barred.map((from): Avoidance => ({ cause: 'program-failed', package: name, node: from, ends: 'node' })),
+  );
+  const holds = nics.flatMap(({ name: nic, heldUntil = now }): Avoidance[] => {
+    const cause = alarms.some(({ what, about }) => what === 'flapping' && about.nic === nic)
+      ? 'flapping'
+      : 'nic-recently-lossy';
+    return heldUntil > now ? [{ cause, node, nic, ends: 'time', remainingMs: Math.ceil(heldUntil - now) }] : [];
+  });
+  return [...bans, ...holds];
 }
 
 /** Recognizes the waits that need their own advice. */

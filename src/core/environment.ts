@@ -2,6 +2,7 @@
  * Defines what every stage may read besides its own state: the active configuration, the host's NICs and the received
  * heartbeats.
  */
+import type { Hold } from './avoidance.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import type { HeartbeatPart } from './wire/part.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
@@ -83,6 +84,8 @@ export interface LocalPackageState {
    * `everywhere`, the package must be disabled.
    */
   failure?: 'here' | 'everywhere';
+  /** The hold that keeps the package off this node while `failure` is `here`. Heartbeats do not carry it. */
+  ban?: Hold;
 }
 
 export interface NodeEnvironment {

@@ -327,6 +327,7 @@ export class Node {
     const run = packages.status(this.#context(state.packages, now, []));
     const moved = takeover.status(this.#env, state.takeover, now, membership.clusterState(state.membership));
     const changed = change.status(this.#env, state.change, state.membership);
+    const avoided = [...run.avoided, ...healthStatus.avoided, ...moved.avoided];
     const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];
     return {
       cluster: this.#env.cluster.name,
@@ -357,6 +358,7 @@ export class Node {
       }),
       roles: run.roles,
       halted: run.halted,
+      ...(avoided.length > 0 && { avoided }),
       ...run.ordered,
       ...(changed.file && { file: changed.file }),
       decisions: stages.flatMap((stage) => stage.decisions).sort((a, b) => a.at - b.at),

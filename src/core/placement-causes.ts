@@ -23,6 +23,13 @@ export interface CauseTraits {
   isCommand?: true;
   /** The package is stopped if it cannot go elsewhere. */
   mustLeave?: true;
+  /**
+   * The worst destination that is better than staying, if it is not any usable node: a `healthy` one, or one that is healthy but
+   * `banned`.
+   */
+  accepts?: 'healthy' | 'banned';
+  /** If no node is healthy, they are retried in turn. By preference, two that always fail would keep a third from being tried. */
+  isRetriedInTurn?: true;
   /** The move leaves a working node, and can therefore take its time. */
   isRelayed?: true;
   /** The move is undone if clients cannot reach the package afterwards. */
@@ -72,15 +79,15 @@ export const PLACEMENT_CAUSES = {
   /** The node sends heartbeats, but cannot write to its disk, which ends its lease. */
   'cannot-store': { kind: 'failure', isMove: true, damping: 'node' },
   'net-down': { kind: 'failure', isMove: true, damping: 'node' },
-  /** The package's node keeps losing its lease, while other nodes keep theirs. */
-  'loses-lease': { kind: 'failure', isMove: true, damping: 'service' },
+  /** The package's node keeps losing its lease. That is still better than a node on which the package has failed. */
+  'loses-lease': { kind: 'failure', isMove: true, damping: 'service', accepts: 'healthy' },
   /** One of the package's health checks fails on its node and passes on another. */
-  'check-failed': { kind: 'failure', isMove: true, damping: 'service' },
+  'check-failed': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned' },
   /** One of the package's programs failed to start, stop or keep running on its node. */
-  'program-failed': { kind: 'failure', isMove: true, damping: 'service', mustLeave: true },
-  'not-started': { kind: 'failure', isMove: true, damping: 'service' },
+  'program-failed': { kind: 'failure', isMove: true, damping: 'service', mustLeave: true, isRetriedInTurn: true },
+  'not-started': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned', isRetriedInTurn: true },
   /** A reachability probe fails: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
-  'probe-failed': { kind: 'failure', isMove: true, damping: 'service' },
+  'probe-failed': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned' },
   'moved-back': { kind: 'failure', isMove: true },
 
   'first-placement': { kind: 'planned', isMove: false },

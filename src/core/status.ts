@@ -1,4 +1,5 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
+import type { Avoidance } from './avoidance.js';
 import type { DrainOutcome } from './relay.js';
 import type { ReadinessTest } from './wire/health-flags.js';
 import type { HealthReason, NicHealth } from './cause.js';
@@ -400,6 +401,8 @@ export interface NodeStatus {
   roles: Record<string, 'idle' | 'primary' | 'takeover' | 'dual'>;
   /** The nodes that an operator has stopped or removed. */
   halted: string[];
+  /** What baton avoids at present, as far as this node knows. It is absent if there is nothing. */
+  avoided?: Avoidance[];
   /** The locks on packages and nodes. It is absent if there are none. */
   locks?: LockStatus[];
   /** Whether the cluster is in maintenance, in which packages stay as they are whether or not the daemons are running. */

@@ -2,6 +2,7 @@
  * Defines how the state machine obtains sentences. It decides on data alone, but its outputs have text fields that
  * released programs and peers read. `render/wording` fills them, and nothing in the core looks at the result.
  */
+import type { Avoidance } from './avoidance.js';
 import type { CheckTarget } from '../config/cluster.js';
 import type { AlarmFacts, AlarmPlace } from './alarm.js';
 import type { Reason } from './reason.js';
@@ -11,6 +12,7 @@ import type { QuorumWait, ReachabilityEvidence, StandbyFault } from './status-de
 
 export interface Wording {
   alarm<Code extends keyof AlarmFacts>(what: Code, facts: AlarmFacts[Code], env: AlarmPlace): AlarmWords;
+  avoidance: (avoidance: Avoidance) => string;
   /** Describes how a command ended, as a phrase that follows the command's name. */
   agentOutcome(outcome: AgentOutcome): string;
   /** States a reason as a clause, followed by its advice if it has any. */

@@ -160,8 +160,8 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/placement/eligibility.ts',
-        find: ' && !there.isPardoned && isBannedOnNode',
-        replace: ' && isBannedOnNode',
+        find: 'byOperator || there.isPardoned ? undefined',
+        replace: "byOperator || (there.isPardoned && there.jobs[candidate.name]?.failure !== 'here') ? undefined",
       },
     ],
     caughtBy: ['L1'],

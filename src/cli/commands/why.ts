@@ -1,4 +1,6 @@
 import { Args, Flags } from '@oclif/core';
+import type { Avoidance } from '../../core/avoidance.js';
+import { avoidancesOf, avoidanceText } from '../../render/text/avoided-text.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { JournalLine } from '../../client/document.js';
 import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
@@ -19,6 +21,7 @@ const MAX_LINES_SHOWN = 10;
 
 interface Explanation extends Pick<PackageStatus, 'priorities' | 'failback'> {
   subject: string;
+  avoided: Avoidance[];
   /**
    * The cluster-wide reasons why the package runs where it does, newest first. It is present only if the subject is a
    * package.
@@ -88,6 +91,9 @@ export default class Why extends BatonCommand {
     if (subject === 'arbiter') for (const line of arbiterText(status, paint)) this.log(line);
     if (subject === status.node)
       this.log(`${paint.bold(subject)}  this node; batond has been running for ${formatTimeSpan(daemon.uptimeMs)}`);
+    const avoided = avoidancesOf(subject, status);
+    // The details of a NIC include its avoidances.
+    if (nic === undefined) for (const it of avoided) this.log(`  avoided   ${paint.warn(avoidanceText(it))}`);
     if (nic !== undefined || pkg !== undefined) this.log();
     if (decisions.length === 0 && !hasNoDecisions)
       this.log(`No decisions about ${subject} have been recorded since batond started on ${status.node}.`);
@@ -107,6 +113,7 @@ export default class Why extends BatonCommand {
       ...(pkg?.reasons !== undefined && { reasons: pkg.reasons }),
       ...(pkg?.priorities && { priorities: pkg.priorities }),
       ...(pkg?.failback && { failback: pkg.failback }),
+      avoided,
       decisions: decisions.map((it) => ({ ...it, at: moment(it.at) })),
       earlier,
     };

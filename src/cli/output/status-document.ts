@@ -1,4 +1,5 @@
 /** Builds the stable JSON output of `baton status --json`. Fields may be added, but never renamed or removed. */
+import type { Avoidance } from '../../core/avoidance.js';
 import { describeAlarm, type AlarmDescription } from '../../render/alarm/describe.js';
 import {
   serviceStates,
@@ -46,6 +47,8 @@ export interface StatusDocument {
   packages: PackageJson[];
   /** The locks on packages and nodes. It is absent if there are none. */
   locks?: (Omit<LockStatus, 'until'> & { until: string | null })[];
+  /** What baton avoids at present, as far as this node knows. */
+  avoided: Avoidance[];
   maintenance?: true;
   /** The active configuration revision. It is absent if no configuration has ever been applied. */
   file?: Omit<ConfigRevisionStatus, 'backAt'> & { backAt?: string };
@@ -196,6 +199,7 @@ export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): Statu
     ...(status.locks && {
       locks: status.locks.map((it) => ({ ...it, until: it.until === undefined ? null : toIsoTime(it.until) })),
     }),
+    avoided: status.avoided ?? [],
     ...(status.maintenance && { maintenance: true }),
     ...(status.file && { file: revisionToJson(status.file, toIsoTime) }),
     ...(daemon.diskFile && { diskFile: daemon.diskFile }),

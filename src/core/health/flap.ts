@@ -3,7 +3,7 @@
  * doubles that time. The first hold lasts at least until `flapWindow` has passed since the NIC's second failure, so
  * that no window contains more than `flapMax` failbacks.
  */
-import { nextBackOffMs } from '../back-off.js';
+import { isHeld, nextHold } from '../avoidance.js';
 import type { Net } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
@@ -11,24 +11,21 @@ import type { NicState } from './nic-state.js';
 import type { HealthContext } from './state.js';
 
 /** The time for which failback to a flapping NIC is first held off, as a fraction of `flapWindow`. */
-const FIRST_HOLD_FRACTION = 1 / 10;
+export const FIRST_HOLD_FRACTION = 1 / 10;
 const LONGEST_WINDOWS = 6;
 
 /** Records that the NIC has just gone down and, if it is flapping, holds off failback to it. */
 export function recordNicFailure(context: HealthContext, net: Net, nic: NicState): void {
   const { now } = context;
+  const { verdict } = nic;
   nic.downs = nic.downs.filter((at) => at > now - net.flapWindowMs);
-  if (nic.downs.length === 0) nic.flapHoldMs = 0;
+  if (nic.downs.length === 0 && verdict.flap) verdict.flap.times = 0;
   nic.downs.push(now);
   if (nic.downs.length <= net.flapMax) return;
-  nic.flapHoldMs = nextBackOffMs(
-    nic.flapHoldMs,
-    net.flapWindowMs * FIRST_HOLD_FRACTION,
-    net.flapWindowMs * LONGEST_WINDOWS,
-  );
+  const hold = nextHold(verdict.flap, now, net.flapWindowMs * FIRST_HOLD_FRACTION, net.flapWindowMs * LONGEST_WINDOWS);
   const second = nic.downs[Math.max(0, nic.downs.length - net.flapMax)] ?? now;
-  nic.verdict.holdUntil = Math.max(now + nic.flapHoldMs, second + net.flapWindowMs);
-  const facts = { times: nic.downs.length, windowMs: net.flapWindowMs, holdMs: nic.verdict.holdUntil - now };
+  verdict.flap = { ...hold, until: Math.max(hold.until, second + net.flapWindowMs) };
+  const facts = { times: nic.downs.length, windowMs: net.flapWindowMs, holdMs: verdict.flap.until - now };
   raiseAlarm(context, `flapping ${nic.nic}`, 'flapping', { net: nic.net, nic: nic.nic, ...facts });
 }
 
@@ -38,7 +35,7 @@ export function recordNicFailure(context: HealthContext, net: Net, nic: NicState
  */
 export function expireNicFlapHoldDown(context: HealthContext, nic: NicState): Ms | null {
   const { now } = context;
-  if (nic.verdict.holdUntil > now) return nic.verdict.holdUntil;
+  if (isHeld(nic.verdict.flap, now)) return nic.verdict.flap!.until;
   clearAlarm(context, `flapping ${nic.nic}`);
   return null;
 }

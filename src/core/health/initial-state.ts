@@ -117,9 +117,8 @@ function initialNic(env: NodeEnvironment, net: string, nic: string, primary: boo
     rxLinkLocal: 0,
     movedAt: NEVER,
     downs: [],
-    flapHoldMs: 0,
     // Start as suspect, so that nothing is acted on before the NIC has been observed.
-    verdict: { health: 'suspect', reason: 'waiting', since: now, rank: 3, holdUntil: NEVER },
+    verdict: { health: 'suspect', reason: 'waiting', since: now, rank: 3 },
     readiness: [],
     ports: null,
   };

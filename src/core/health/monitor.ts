@@ -64,7 +64,6 @@ import { admitPollFrame } from './session.js';
 import {
   countDroppedInput,
   FAR_FUTURE,
-  NEVER,
   nicKey,
   type HealthState,
   type HealthContext,
@@ -121,7 +120,7 @@ export function deadline(_env: NodeEnvironment, state: HealthState): Ms {
 
 /** Returns the health verdict of a local NIC. A NIC that is not in the configuration counts as missing. */
 export function nicVerdict(state: HealthState, nic: string): NicHealthVerdict {
-  return state.nics[nic]?.verdict ?? { health: 'down', reason: 'missing', since: 0, rank: 4, holdUntil: NEVER };
+  return state.nics[nic]?.verdict ?? { health: 'down', reason: 'missing', since: 0, rank: 4 };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Defines the health stage's state for this node's NICs and networks, as plain data. */
+import type { Hold } from '../avoidance.js';
 import type { ConnectivityEntry, PollFrame, PingTargetState } from '../wire/poll-content.js';
 import type { LagPort, Ms } from '../input.js';
 import type { NicHealth, HealthReason } from '../status.js';
@@ -19,13 +20,13 @@ export interface NicHealthVerdict {
    * down.
    */
   rank: number;
-  /** The time until which failback to this NIC is held off because it is flapping. */
-  holdUntil: Ms;
+  /** The hold on failback to this NIC because it is flapping. */
+  flap?: Hold;
   /**
-   * Set once the NIC has been left for its loss. `cleaner` lists the local NICs to which its addresses should move now,
-   * and `heldUntil` is the time before which they do not fail back to it.
+   * Set once the NIC has been left for its loss. Addresses do not fail back to it while it is `lossy`, nor during the
+   * hold that follows. `cleaner` lists the local NICs to which they should move now.
    */
-  loss?: { cleaner: string[]; heldUntil: Ms };
+  loss?: { state: 'lossy'; cleaner: string[] } | { state: 'held'; hold: Hold };
 }
 
 /** An estimate of random frame loss: the rate over recent frames, and the worst rate, which decays slowly. */
@@ -153,7 +154,6 @@ export interface NicState {
   uncountedSince?: Ms;
   /** The times at which the NIC went down within `flapWindow`. */
   downs: Ms[];
-  flapHoldMs: Ms;
   verdict: NicHealthVerdict;
   readiness: StandbyFault[];
   /** The time at which the carrier last came up. */

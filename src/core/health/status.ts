@@ -1,4 +1,6 @@
 /** Builds the health stage's part of the node status. */
+import { failbackHeldUntil } from './verdict.js';
+import { heldNic, type Avoidance } from '../avoidance.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
 import type { Ms } from '../input.js';
 import type {
@@ -18,7 +20,7 @@ import { describeLink } from './link-details/readings.js';
 import { configuredNicNames } from './nic-index.js';
 import { linkQualityStatus } from './quality/quality.js';
 import { usesPublicHeartbeatFallback } from './reroute.js';
-import { FAR_FUTURE, NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
+import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import type { NetState, NicState } from './nic-state.js';
 import { isTargetAnswering, areArpOrNdpProbesFiltered } from './target.js';
@@ -29,6 +31,7 @@ export type HealthNetStatus = Pick<NetStatus, 'name' | 'routed' | 'polling' | 'h
 
 export interface HealthStatus {
   alarms: Alarm[];
+  avoided: Avoidance[];
   decisions: DecisionExplanation[];
   nics: HealthNicStatus[];
   nets: HealthNetStatus[];
@@ -43,6 +46,7 @@ export function status(env: NodeEnvironment, state: HealthState, now: Ms): Healt
   const context = { env, state, now };
   return {
     alarms: Object.values(state.alarms),
+    avoided: Object.values(state.nics).flatMap((nic) => nicAvoidances(context, nic)),
     decisions: state.decisions,
     nics: nets.flatMap((net) => net.nics.map((name) => nicStatus(context, net, state.nics[name]!))),
     nets: env.self.nets.map(({ net }) => netStatus(context, net)),
@@ -106,11 +110,19 @@ function shownMs(context: HealthContextWithoutActions, net: NetState): Ms {
   return missedFramesThreshold(env, worstNetFrameLossRate(context, net)) * fullPollIntervalMs(env) + pollGraceMs(env);
 }
 
+function nicAvoidances({ env, now }: HealthContextWithoutActions, { nic, verdict }: NicState): Avoidance[] {
+  const where = { node: env.self.name, nic };
+  const { flap, loss } = verdict;
+  const flapping = heldNic('flapping', where, flap, now);
+  if (loss?.state === 'lossy') return [...flapping, { cause: 'nic-lossy', ...where, ends: 'recovery' }];
+  return [...flapping, ...heldNic('nic-recently-lossy', where, loss?.hold, now)];
+}
+
 function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: NicState): HealthNicStatus {
   const { env } = context;
   const hearing = matrix(context, net);
-  const { health, reason, since, holdUntil, loss } = nic.verdict;
-  const heldUntil = Math.max(holdUntil, loss?.heldUntil ?? NEVER);
+  const { health, reason, since } = nic.verdict;
+  const heldUntil = failbackHeldUntil(nic.verdict);
   const hears = hearing.filter((pair) => pair.to === nic.key).map((pair) => [pair.from, pair.agoMs]);
   const heardBy = hearing.filter((pair) => pair.from === nic.key).map((pair) => [pair.to, pair.agoMs]);
   const nets = env.self.nets.filter(({ primary, standby }) => [primary, ...standby].includes(nic.nic));
@@ -124,7 +136,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     health,
     ...(reason === undefined ? {} : { reason }),
     since,
-    ...(heldUntil > context.now && heldUntil < FAR_FUTURE && { heldUntil }),
+    ...(heldUntil > context.now && heldUntil < Infinity && { heldUntil }),
     poller: nic.nic === net.poller && !bridgedNetConfig(env, net.name).routed,
     rxPackets: Math.max(0, nic.rxPackets),
     txPackets: Math.max(0, nic.txPackets),

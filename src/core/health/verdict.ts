@@ -1,11 +1,12 @@
 /** Changes a NIC's health verdict. All changes go through `setNicVerdict`, which writes them to the event log. */
+import type { Ms } from '../input.js';
 import type { Cause } from '../cause.js';
 import type { Net } from '../../config/cluster.js';
 import type { HealthReason, NicHealth } from '../status.js';
 import { recordDecision } from '../journal.js';
 import { recordNicFailure } from './flap.js';
 import type { NicState, NicHealthVerdict } from './nic-state.js';
-import type { HealthContext } from './state.js';
+import { NEVER, type HealthContext } from './state.js';
 
 const RANK_SUSPECT = 3;
 const RANK_DOWN = 4;
@@ -35,9 +36,10 @@ export function setNicVerdict(
   const { now, out } = context;
   const old = nic.verdict;
   if (old.health === health && old.reason === reason) return false;
-  const { holdUntil, loss } = old;
+  const { flap, loss } = old;
   const since = old.health === health ? old.since : now;
-  nic.verdict = { health, ...(reason === undefined ? {} : { reason }), since, rank: rankOf(health, reason), holdUntil };
+  nic.verdict = { health, ...(reason === undefined ? {} : { reason }), since, rank: rankOf(health, reason) };
+  if (flap !== undefined) nic.verdict.flap = flap;
   if (loss !== undefined) nic.verdict.loss = loss;
   const from = verdictLabel(old);
   const to = verdictLabel(nic.verdict);
@@ -55,6 +57,11 @@ export function setNicVerdict(
   const isRelapse = old.reason === 'waiting' && reason !== 'carrier';
   if (health === 'down' && old.health !== 'down' && !isRelapse) recordNicFailure(context, net, nic);
   return true;
+}
+
+/** Returns the time from which addresses may fail back to the NIC, which is Infinity while it loses frames. */
+export function failbackHeldUntil({ flap, loss }: NicHealthVerdict): Ms {
+  return loss?.state === 'lossy' ? Infinity : Math.max(flap?.until ?? NEVER, loss?.hold.until ?? NEVER);
 }
 
 const REASON_TEXTS: Readonly<Record<HealthReason, string>> = {

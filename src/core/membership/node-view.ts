@@ -1,4 +1,5 @@
 /** Provides the later stages with the membership stage's view of each node. */
+import type { Hold } from '../avoidance.js';
 import type { Package } from '../../config/cluster.js';
 import { NO_HEALTH_FLAGS, type MissingRoute, type ReadinessTest } from '../wire/health-flags.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
@@ -49,8 +50,8 @@ export interface CoordinatorViewOfNode {
    * coordinator knows this. It is absent if the node's packages must not be placed elsewhere ahead of time.
    */
   leaseEndsAt?: Ms;
-  /** The state that the node reports for each package. */
-  jobs: Record<string, ReportedPackageState>;
+  /** The state that the node reports for each package. `ban` is known only for this node. */
+  jobs: Record<string, ReportedPackageState & { ban?: Hold }>;
 }
 
 export function buildCoordinatorViewOfNode(

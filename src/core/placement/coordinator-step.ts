@@ -2,6 +2,7 @@
  * Implements the coordinator's placement step, which compares the desired placements with the cluster state and
  * proposes at most one change.
  */
+import { nextHold } from '../avoidance.js';
 import { logEvent, recordDecision } from '../journal.js';
 import * as health from '../health/monitor.js';
 import { formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
@@ -130,7 +131,8 @@ function recordProposal(
     }
     if (verdict.cause === 'not-started' && before?.node != null) {
       const { movesWindowMs } = findPackage(snapshot, name)!;
-      context.state.failed[`${name}@${before.node}`] = context.now + movesWindowMs;
+      const place = `${name}@${before.node}`;
+      context.state.failed[place] = nextHold(context.state.failed[place], context.now, movesWindowMs);
     }
   }
 }

@@ -79,26 +79,38 @@ export function whyMoveLimitForbidsFailover(
   return { code: 'failover-limit', limit: stopAfterMoves };
 }
 
+/** Returns for how long a failover for this cause has to wait, and why, or null if it may happen now. */
+export function failoverWait(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  candidate: Package,
+  cause: PlacementCause,
+): { cause: 'failover-delayed' | 'failover-limit'; leftMs: Ms; times: number } | null {
+  const recent = recentFailovers(snapshot, orders, candidate);
+  if (recent === null) return null;
+  const isStopped = whyMoveLimitForbidsFailover(snapshot, orders, candidate, cause) !== null;
+  const backOffMs = dampedKind(candidate, cause) === recent.kind ? recent.backOffMs : 0;
+  const leftMs = Math.min(isStopped ? Infinity : backOffMs, candidate.movesWindowMs) - recent.agoMs;
+  return leftMs > 0 ? { cause: isStopped ? 'failover-limit' : 'failover-delayed', leftMs, times: recent.count } : null;
+}
+
 /** Returns the fields of a verdict that explain why the failover has to wait, or null if it may happen now. */
 export function explainFailoverDelay(
-  inputs: Omit<PackagePlacementInputs, 'allowed'>,
+  { snapshot, orders, candidate }: Omit<PackagePlacementInputs, 'allowed'>,
   cause: PlacementCause,
   to: string,
 ): Pick<PlacementVerdict, 'alarm' | 'delay'> | null {
-  const { snapshot, orders, candidate } = inputs;
-  const { name, movesWindowMs } = candidate;
-  const recent = recentFailovers(snapshot, orders, candidate);
-  if (recent === null) return null;
-  const stopped = whyMoveLimitForbidsFailover(snapshot, orders, candidate, cause);
-  const backOffMs = dampedKind(candidate, cause) === recent.kind ? recent.backOffMs : 0;
-  const leftMs = (stopped === null ? Math.min(backOffMs, movesWindowMs) : movesWindowMs) - recent.agoMs;
-  if (leftMs <= 0) return null;
+  const wait = failoverWait(snapshot, orders, candidate, cause);
+  if (wait === null) return null;
+  const { name } = candidate;
+  const { leftMs, times } = wait;
+  const isStopped = wait.cause === 'failover-limit';
   const seconds = Math.ceil(leftMs / 1000);
   // The alarm's text shows the seconds left until the failover, so evaluate the package again at each full second.
   snapshot.wakeAt(snapshot.now + Math.max(1, leftMs - 1000 * (seconds - 1)));
-  const limit = stopped && { limit: candidate.stopAfterMoves! };
-  const delay: Reason = { code: 'failover-delayed', package: name, to, seconds, attempts: recent.count, ...limit };
-  const isAlarming = stopped !== null || snapshot.lasts(`delayed ${name}`, ALARM_AFTER_MS);
+  const limit = isStopped && { limit: candidate.stopAfterMoves! };
+  const delay: Reason = { code: 'failover-delayed', package: name, to, seconds, attempts: times, ...limit };
+  const isAlarming = isStopped || snapshot.lasts(`delayed ${name}`, ALARM_AFTER_MS);
   return { delay, ...(isAlarming && { alarm: 'too-many-moves' }) };
 }
 

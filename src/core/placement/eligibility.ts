@@ -4,8 +4,8 @@ import { memoizeByObject } from '../computed-once.js';
 import type { LossyNet } from '../health/monitor.js';
 import type { MoveSource, OperatorOverrides, PackageOverride, Placement } from '../membership/cluster-state.js';
 import type { Reason } from '../reason.js';
+import { bansOf } from './bans.js';
 import { findCheckFailure, unmetRequiredCheck } from './check-results.js';
-import { isBannedOnNode } from './failed-programs.js';
 import { findLock } from './locks.js';
 import { findFailedTest, findWeightedFault, missingRoutesOf } from './readiness-tests.js';
 import type { ClusterSnapshot } from './state.js';
@@ -192,12 +192,8 @@ export function findBlocker(
   if (failing !== null && !(byOperator && isFailing(snapshot, candidate))) return failing;
   const failedTest = there.isLastResort ? null : whyTestsForbidMove(snapshot, candidate, node, byOperator);
   if (failedTest !== null) return failedTest;
-  if (!byOperator && !there.isPardoned && isBannedOnNode(snapshot, candidate.name, node))
-    return { code: 'program-failed', node, package: candidate.name };
-  if (!byOperator && !there.isPardoned && snapshot.reachability?.[candidate.name]?.facts.avoided.includes(node))
-    return { code: 'was-unreachable', node, package: candidate.name };
-  if (!byOperator && (snapshot.memory.failed[`${candidate.name}@${node}`] ?? 0) > snapshot.now)
-    return { code: 'start-failed-before', node, package: candidate.name };
+  const ban = byOperator || there.isPardoned ? undefined : bansOf(snapshot, candidate.name, node)[0];
+  if (ban !== undefined) return { code: ban.cause, node, package: candidate.name };
   return conflictWithOtherPackages(snapshot, placements, candidate, node);
 }
 

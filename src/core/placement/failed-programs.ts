@@ -40,10 +40,6 @@ export function withFailedPackagesDisabled(snapshot: ClusterSnapshot, orders: Op
   return { ...orders, packages };
 }
 
-export function isBannedOnNode({ nodes }: Pick<ClusterSnapshot, 'nodes'>, name: string, node: string): boolean {
-  return nodes[node]?.jobs[name]?.failure === 'here';
-}
-
 export function whyDisabledByFailure({ document }: Known, name: string): Reason {
   return { code: 'program-failed-everywhere', node: document.placements[name]!.node!, package: name };
 }

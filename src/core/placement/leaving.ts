@@ -72,14 +72,11 @@ function destination(
 ): ReturnType<typeof chooseBestNode> {
   const { snapshot, orders, placements, candidate } = inputs;
   const healthy = chooseBestNode(snapshot, orders, placements, candidate, nodes);
-  // If the package is leaving because its node keeps losing its lease, accept only a healthy destination. An
-  // intermittent service is better than a node on which the package has failed.
-  if (healthy.node !== null || cause === 'loses-lease') return healthy;
-  const isNoBetterElsewhere =
-    cause === 'not-started' || cause === 'probe-failed' || (cause === 'check-failed' && !failsRequired);
+  const { accepts, isRetriedInTurn } = causeTraits(cause);
+  if (healthy.node !== null || accepts === 'healthy') return healthy;
+  const isNoBetterElsewhere = accepts === 'banned' && !failsRequired;
   const views = [...progressivelyRelaxedSnapshots(snapshot)].slice(1, isNoBetterElsewhere ? -1 : undefined);
-  if (cause === 'program-failed' || cause === 'not-started') {
-    // The nodes are retried in turn. By preference alone, two nodes that always fail would keep a third from being tried.
+  if (isRetriedInTurn) {
     const at = candidate.nodes.indexOf(node) + 1;
     const inTurn = [...candidate.nodes.slice(at), ...candidate.nodes.slice(0, at)].filter(
       (it) => nodes.includes(it) || (it === node && cause === 'program-failed'),

@@ -7,6 +7,8 @@
  *   health, membership ─▶ snapshot ─▶ eligibility ─▶ placement ─▶ coordinator ──one change──▶ membership
  *                                            └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
  */
+import { listAvoided } from './avoided.js';
+import { isHeld, type Avoidance } from '../avoidance.js';
 import type { Cluster } from '../../config/cluster.js';
 import { isDeepEqual } from '../equality.js';
 import { findPackage } from '../lookup.js';
@@ -52,6 +54,7 @@ export type { PackagesState } from './state.js';
 export interface PackageStageStatus {
   packages: PackageStatus[];
   roles: NodeStatus['roles'];
+  avoided: Avoidance[];
   halted: string[];
   ordered?: Pick<NodeStatus, 'locks' | 'maintenance'>;
   alarms: Alarm[];
@@ -189,7 +192,7 @@ export function coordinatorWork(env: NodeEnvironment, state: PackagesState, now:
   const isWarning = Object.keys(state.warnings ?? {}).length > 0;
   if (state.wantsChange || isWarning || tasks.some(({ answer }) => answer === null)) return 'pending';
   const hasJustAnswered = tasks.some(({ answeredAt }) => now - answeredAt < env.cluster.timing.nodeTimeoutMs);
-  return hasJustAnswered || Object.values(state.failed).some((until) => until > now) ? 'recent' : 'none';
+  return hasJustAnswered || Object.values(state.failed).some((hold) => isHeld(hold, now)) ? 'recent' : 'none';
 }
 
 export function deadline(_env: NodeEnvironment, state: PackagesState): Ms {
@@ -203,7 +206,7 @@ export function status(context: PlacementStageContext): PackageStageStatus {
   const document = membership.clusterState(membershipState);
   if (env.cluster.packages.length === 0) {
     const roles = Object.fromEntries(env.cluster.nodes.map(({ name }) => [name, 'idle' as const]));
-    return { packages: [], roles, halted: [], alarms, decisions, dropped };
+    return { packages: [], roles, avoided: [], halted: [], alarms, decisions, dropped };
   }
   const blank = {
     version: { term: -1, revision: 0 },
@@ -228,6 +231,7 @@ export function status(context: PlacementStageContext): PackageStageStatus {
   return {
     packages: withObstacles(env.cluster, snapshot, buildPackageStatuses(context, snapshot)),
     roles: nodeRoles(snapshot),
+    avoided: listAvoided(snapshot),
     halted,
     ordered,
     alarms,

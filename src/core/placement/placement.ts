@@ -7,6 +7,7 @@
  * A move takes two changes: `halt` on the current node and, once the package is released there, the placement on the
  * new node (rules C6, C7). A prepared or relayed move takes one change, which names the old node as the source.
  */
+import { isHeld } from '../avoidance.js';
 import type { Package } from '../../config/cluster.js';
 import type { OperatorOverrides } from '../membership/cluster-state.js';
 import { isPlacementFrozen } from '../membership/maintenance.js';
@@ -387,7 +388,7 @@ function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boo
   if (isServedByOtherSoftware(snapshot, name)) return false;
   // For a stopped package, rely on the recorded start failure. Once the package is placed on this node again, it gets
   // the full start timeout again.
-  if (placement.state === 'halt') return (snapshot.memory.failed[`${name}@${node}`] ?? 0) > snapshot.now;
+  if (placement.state === 'halt') return isHeld(snapshot.memory.failed[`${name}@${node}`], snapshot.now);
   // In a relayed move, the destination node is at fault only while the source node is serving and waiting for it.
   if (placement.giver?.relay !== undefined) {
     const source = snapshot.nodes[placement.giver.node];

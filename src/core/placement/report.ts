@@ -3,6 +3,7 @@ import type { PlacementAlarm, PlacementFacts } from '../alarm.js';
 import { clearAlarmsWhere, raiseAlarm, recordDecision } from '../journal.js';
 import { compareVersions, formatStateVersion } from '../membership/cluster-state.js';
 import { needsManualFencing } from '../membership/exclusive.js';
+import { bansOf } from './bans.js';
 import { countMove } from './damping.js';
 import * as membership from '../membership/member.js';
 import { isRelayed } from '../membership/relayed-move.js';
@@ -11,12 +12,7 @@ import type { LocalPackageState } from '../environment.js';
 import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
 import { packageChecksStatus } from './check-results.js';
 import { prerequisiteProblems } from './prerequisites.js';
-import {
-  failureInCurrentPlacement,
-  isBannedOnNode,
-  isDisabledByFailure,
-  findIncompleteStop,
-} from './failed-programs.js';
+import { failureInCurrentPlacement, isDisabledByFailure, findIncompleteStop } from './failed-programs.js';
 import { findLock } from './locks.js';
 import { isLeftToOtherSoftware } from './other-software.js';
 import { packagesWithPrograms, maxMoveDelayFromProgramsMs } from './programs.js';
@@ -250,7 +246,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const lacks = Object.entries(prerequisiteProblems(context, snapshot, pkg) ?? {}).map(
       ([where, reasons]) => [where, reasons?.map(snapshot.wording.reason) ?? null] as const,
     );
-    const barred = pkg.nodes.filter((other) => isBannedOnNode(snapshot, name, other));
+    const barred = pkg.nodes.filter((other) => bansOf(snapshot, name, other)[0]?.cause === 'program-failed');
     const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
     const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, pkg, node!, false) : [];

@@ -1,4 +1,5 @@
 /** Translates an operator's request into orders that persist in the cluster state, and moves that are carried out once. */
+import { avoidedForPackage } from './avoided.js';
 import type { Package } from '../../config/cluster.js';
 import { compareVersions, type OperatorOverrides } from '../membership/cluster-state.js';
 import { packageNamesPlacedOn, withPackageOverride, type Placements } from './eligibility.js';
@@ -265,7 +266,9 @@ function resetFailed(snapshot: ClusterSnapshot, name: string): PlanningResult {
     ...(isDisabledByFailure(snapshot, name) && { enabled: true }),
   };
   const alarm = orders.packages[name]?.ranTwice ? ', and so is the alarm that it may have run twice' : '';
-  const text = `the failures, bans and back-off of ${name} are cleared${alarm}`;
+  const avoided = avoidedForPackage(snapshot, packageOf(snapshot, name)).map(snapshot.wording.avoidance);
+  const ended = avoided.length === 0 ? '' : ` (avoided so far: ${avoided.join('; ')})`;
+  const text = `the failures, bans and back-off of ${name} are cleared${ended}${alarm}`;
   return { plan: { orders: withPackageOverride(orders, name, cleared), targets: {}, text } };
 }
 

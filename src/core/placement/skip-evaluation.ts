@@ -3,6 +3,7 @@
  * on every input gives the same decisions, but takes a third more CPU (measured with `scenario explore` over 12 seeds).
  * The explorer checks that no input is missing from the lists here (invariant S23).
  */
+import { isHeld } from '../avoidance.js';
 import { isDeepEqual, type DecisionInputs } from '../equality.js';
 import { PART_KIND } from '../wire/part.js';
 import { packagesWithChecks, checkResultOnNode, isNetUp, lossOnNet } from '../health/monitor.js';
@@ -76,7 +77,7 @@ export function capturePlacementInputs(context: PlacementStageContext): LastPlac
   const { env, state, now } = context;
   if (!hasNoPendingWork(state)) return null;
   let until = nextStoredTaskAnswerExpiry(state);
-  for (const key in state.failed) if (state.failed[key]! > now) until = Math.min(until, state.failed[key]!);
+  for (const key in state.failed) if (isHeld(state.failed[key], now)) until = Math.min(until, state.failed[key]!.until);
   for (const { name, movesWindowMs } of env.cluster.packages)
     for (const at of state.moves[name] ?? []) if (at + movesWindowMs > now) until = Math.min(until, at + movesWindowMs);
   const steadyUntil = membership.membershipUnchangedUntil(env, context.membership, now);

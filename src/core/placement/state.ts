@@ -1,4 +1,5 @@
 /** Defines the state of the placement stage, as plain data, and the snapshot on which it bases its decisions. */
+import type { Hold } from '../avoidance.js';
 import type { LossyNet } from '../health/monitor.js';
 import type { Action } from '../action.js';
 import type { Package } from '../../config/cluster.js';
@@ -169,11 +170,8 @@ export interface PackagesState {
   moves: Record<string, Ms[]>;
   /** For each package, the failover count and the number of resets in the cluster state, and when this node first saw them. */
   failovers?: Record<string, { count: number; resets: number; at: Ms }>;
-  /**
-   * For each `package@node` on which a start failed, the time until which it is not tried there again. Entries are kept
-   * as long as the node stays up.
-   */
-  failed: Record<string, Ms>;
+  /** The hold on each `package@node` on which a start failed. After its end, an entry still prevents a failback. */
+  failed: Record<string, Hold>;
   /** Whether the last evaluation found a placement that should change. */
   wantsChange?: boolean;
   /** The time since which each timed condition has held without interruption. */

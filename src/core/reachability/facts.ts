@@ -1,5 +1,5 @@
 /** Follows a package's reachability across its moves, for the placement stage. */
-import { backOffDelayMs } from '../back-off.js';
+import { isHeld, nextHold } from '../avoidance.js';
 import type { Ms } from '../input.js';
 import { clusterState, placementReasons, type MembershipState } from '../membership/member.js';
 import { isUndecided, type JudgedProbe } from './finding.js';
@@ -37,7 +37,7 @@ export function nextFacts(
   let { servedOn, failedOn } = known.facts;
   const resets = clusterState(membership)?.orders.packages[pkg.name]?.resets ?? 0;
   if (resets !== known.resets) {
-    Object.assign(known, { resets, avoidance: {} });
+    Object.assign(known, { resets, holds: {} });
     failedOn = [];
   }
   const failingOn = isStoppedForDependency(membership, pkg.name)
@@ -50,12 +50,9 @@ export function nextFacts(
     servedOn = active.node;
     if (known.finding.state === 'reachable') {
       // A fault that followed the package to this node says nothing against the other nodes.
-      for (const node of failedOn.includes(servedOn) ? [] : new Set(failedOn)) {
-        const count = known.avoidance[node]?.count ?? 0;
-        const forMs = backOffDelayMs(count, pkg.movesWindowMs, LONGEST_WINDOWS * pkg.movesWindowMs);
-        known.avoidance[node] = { count: count + 1, until: now + forMs };
-      }
-      delete known.avoidance[servedOn];
+      for (const node of failedOn.includes(servedOn) ? [] : new Set(failedOn))
+        known.holds[node] = nextHold(known.holds[node], now, pkg.movesWindowMs, LONGEST_WINDOWS * pkg.movesWindowMs);
+      delete known.holds[servedOn];
       failedOn = [];
     }
   }
@@ -70,6 +67,6 @@ export function nextFacts(
     active === null || isRelayEnding
       ? probes.some(({ index }) => state.probes[index]!.isVerified)
       : judged.some(isAwaited);
-  const avoided = pkg.nodes.filter((node) => now < (known.avoidance[node]?.until ?? now));
+  const avoided = pkg.nodes.filter((node) => isHeld(known.holds[node], now));
   return { failingOn, servedOn, isVerifying, failedOn, avoided };
 }

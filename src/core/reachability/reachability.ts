@@ -44,7 +44,7 @@ export function initialState({ cluster, wording }: NodeEnvironment, now: Ms): Re
     forwardedUntil: NEVER,
     finding: { ...finding, text: wording.reachability(finding) },
     facts: NO_FACTS,
-    avoidance: {},
+    holds: {},
     resets: 0,
     announcedAt: NEVER,
   });

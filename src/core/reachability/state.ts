@@ -1,4 +1,5 @@
 /** Defines the state of the reachability stage, as plain data. */
+import type { Hold } from '../avoidance.js';
 import type { Action } from '../action.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
@@ -85,8 +86,8 @@ export interface PackageReachability {
   forwardedUntil: Ms;
   finding: ReachabilityStatus;
   facts: ReachabilityFacts;
-  /** For each node, how often it was avoided in a row, and until when. */
-  avoidance: Record<string, { count: number; until: Ms }>;
+  /** The hold on each node that is or was in `facts.avoided`. */
+  holds: Record<string, Hold>;
   /** The number of `package reset-failed` commands that have been applied. */
   resets: number;
   /** The time at which this stage last asked the takeover stage to announce the package's addresses. */

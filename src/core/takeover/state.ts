@@ -2,6 +2,7 @@
  * Defines the complete state of the takeover stage, as plain data. Each module declares the type of its own part, and
  * they are combined here.
  */
+import type { Hold } from '../avoidance.js';
 import type { TakeoverInputDropReason } from '../cause.js';
 import type { KernelNetworkChange } from '../action.js';
 import type { Ms } from '../input.js';
@@ -60,11 +61,8 @@ export interface TakeoverState {
   nets: Record<string, NetState>;
   ledger: OwnedResources;
   locks: Record<string, NicLock>;
-  /**
-   * For each NIC to which a failover has failed: when that was, until when it is not tried again, and how many times in
-   * a row it failed.
-   */
-  unfit: Record<string, { since: Ms; until: Ms; times: number }>;
+  /** The hold on each NIC to which a failover has failed. */
+  unfit: Record<string, Hold & { since: Ms }>;
   /** The requester of each pending `change-host` action, by action ID. */
   pending: Record<number, KernelChangeRequester>;
   /**

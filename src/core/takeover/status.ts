@@ -2,6 +2,7 @@
  * Builds the takeover stage's part of the node status: each network's active NIC, the addresses on each NIC, and the
  * state of the gate.
  */
+import { heldNic, type Avoidance } from '../avoidance.js';
 import { configuredNicNames } from '../health/nic-index.js';
 import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/cluster-state.js';
@@ -29,6 +30,7 @@ type MovedNic = Pick<NicStatus, 'carrying' | 'locked' | 'macs'>;
 
 export interface TakeoverStatus {
   alarms: Alarm[];
+  avoided: Avoidance[];
   decisions: DecisionExplanation[];
   nics: Record<string, MovedNic>;
   nets: Record<string, Pick<NetStatus, 'carrier' | 'switching' | 'switches'>>;
@@ -47,6 +49,9 @@ export function status(
 ): TakeoverStatus {
   return {
     alarms: Object.values(state.alarms),
+    avoided: Object.entries(state.unfit).flatMap(([nic, hold]) =>
+      heldNic('switch-failed', { node: env.self.name, nic }, hold, now),
+    ),
     decisions: state.decisions,
     nics: Object.fromEntries(configuredNicNames(env.self).map((nic) => [nic, nicStatus(env, state, nic)])),
     nets: Object.fromEntries(

@@ -274,11 +274,6 @@ export function packageDetailText(
     ...(pkg.priorities === undefined ? [] : [`  priority  ${prioritiesText(pkg.priorities)}`]),
     ...(pkg.failback === undefined ? [] : [`  failback  ${failbackText(pkg.failback)}`]),
     ...(pkg.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(pkg.programs, paint)}`]),
-    ...(pkg.barred === undefined
-      ? []
-      : [
-          `  banned    from ${paint.warn(pkg.barred.join(', '))} after a failure. To see what failed, run there: baton why ${pkg.name}`,
-        ]),
     ...(pkg.reasons ?? []).map(
       (reason, i) => `  ${i === 0 ? 'reason    at the time of the decision:' : 'earlier  '} ${reasonText(reason)}`,
     ),

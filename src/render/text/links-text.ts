@@ -1,4 +1,5 @@
 /** Formats the output of `baton links`: each NIC with its link, the evidence for its health, and its paths. */
+import { avoidancesOf, avoidanceText } from './avoided-text.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { measuredPaths } from '../measured-paths.js';
 import { nicStateLabel } from '../events/states.js';
@@ -122,8 +123,7 @@ export function nicDetailText(nic: NicStatus, status: NodeStatus, paint: Coloriz
     );
   }
   if (nic.ready) lines.push(`  ready          ${nic.ready.ok ? 'yes' : paint.bad(`no: ${nic.ready.why.join(', ')}`)}`);
-  if (nic.heldUntil !== undefined && nic.heldUntil > now)
-    lines.push(`  held back      ${paint.warn(`addresses do not return for ${formatTimeSpan(nic.heldUntil - now)}`)}`);
+  lines.push(...labeled('avoided', avoidancesOf(nic.name, status).map(avoidanceText).map(paint.warn)));
   if (nic.locked) lines.push(`  locked         ${paint.warn(`by ${nic.locked.owner}: ${nic.locked.reason}`)}`);
   return lines;
 }

@@ -2,12 +2,14 @@
 import { memoizeByObject } from '../../core/computed-once.js';
 import type { Wording } from '../../core/wording.js';
 import { alarmWords } from '../alarm/catalog.js';
+import { describeAvoidance } from './avoidances.js';
 import { describeReasonWithAdvice } from './reasons.js';
 import { describeAgentOutcome, describeCheck, describeCheckFailure, describeRunEnd } from './checks.js';
 import { describeReachability, describeStandbyFault, quorumWaitWords } from './status-details.js';
 
 export const ENGLISH: Wording = {
   alarm: alarmWords,
+  avoidance: describeAvoidance,
   agentOutcome: describeAgentOutcome,
   reason: describeReasonWithAdvice,
   runEnd: describeRunEnd,

@@ -2,9 +2,14 @@
  * Migrates the state snapshot of a recording that begins mid-run and was written by an earlier version. Fields that
  * were added since get their initial values, and fields whose form has changed are converted.
  */
+import { bridgedNetConfig } from '../../core/health/bridged.js';
 import { parseKeeperRefusal } from '../../../drivers/agent/user.js';
 import type { CheckFailure, Input, ProgramRun } from '../../core/input.js';
 import { findStandbyFaults } from '../../core/health/readiness.js';
+import type { Hold } from '../../core/avoidance.js';
+import { FIRST_HOLD_FRACTION } from '../../core/health/flap.js';
+import { FIRST_HOLD_MS } from '../../core/health/quality/judge.js';
+import type { Ms } from '../../core/time.js';
 import { newSession } from '../../core/health/session.js';
 import { initialMembershipPeer } from '../../core/membership/heartbeat-header.js';
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
@@ -19,6 +24,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
     renameFields(state);
     gatherPending(state.takeover);
   }
+  convertHolds(state, options);
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
   for (const session of Object.values(state.health.sessions)) fillMissing(session, newSession());
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
@@ -123,6 +129,47 @@ function renameFields({ takeover, packages, membership }: NodeState): void {
   if (packages.leaving) move(packages.leaving, 'departed', 'mayGo');
   move(membership.election, 'beatAt', 'roundAt');
   move(membership.election, 'beatWanted', 'roundWanted');
+}
+
+/** Converts the times that versions up to 0.4.0 recorded for each avoided node and NIC into holds. */
+function convertHolds({ health, reachability, packages, takeover, jobs }: NodeState, { cluster }: NodeOptions): void {
+  for (const [place, until] of Object.entries<Hold | Ms>(packages.failed))
+    if (typeof until === 'number') packages.failed[place] = { until, times: 1 };
+  for (const [name, programs] of Object.entries(takeover.programs ?? {})) {
+    const until = take(programs, 'barredUntil');
+    if (until && jobs[name]) jobs[name].ban = { until, times: 1 };
+  }
+  for (const known of Object.values(reachability?.packages ?? {})) {
+    move(known, 'avoidance', 'holds');
+    for (const hold of Object.values(known.holds)) move(hold, 'count', 'times');
+  }
+  for (const { nic, net, verdict } of Object.values(health.nics)) {
+    const until = take(verdict, 'holdUntil');
+    if (until === undefined) continue;
+    const firstMs = bridgedNetConfig({ cluster }, net).flapWindowMs * FIRST_HOLD_FRACTION;
+    verdict.flap = { until, times: countHolds(take(health.nics[nic]!, 'flapHoldMs')!, firstMs) };
+  }
+  for (const [nic, quality] of Object.values(health.quality?.nets ?? {}).flatMap(({ nics }) => Object.entries(nics))) {
+    const until = take(quality, 'heldUntil');
+    if (until === undefined) continue;
+    quality.hold = { until, times: countHolds(take(quality, 'holdMs')!, FIRST_HOLD_MS) };
+    const verdict = health.nics[nic]?.verdict;
+    if (verdict?.loss === undefined) continue;
+    const { cleaner } = verdict.loss as { cleaner: string[] };
+    verdict.loss = quality.avoided ? { state: 'lossy', cleaner } : { state: 'held', hold: quality.hold };
+  }
+}
+
+/** Returns the number of holds after which a doubling hold has reached this length. */
+function countHolds(holdMs: Ms, firstMs: Ms): number {
+  return holdMs === 0 ? 0 : 1 + Math.max(0, Math.ceil(Math.log2(holdMs / firstMs)));
+}
+
+function take(record: object, key: string): number | undefined {
+  const known = record as Record<string, number>;
+  const value = known[key];
+  delete known[key];
+  return value;
 }
 
 function move(record: object, from: string, to: string): void {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { failbackHeldUntil } from '../../../src/core/health/verdict.js';
 import * as health from '../../../src/core/health/monitor.js';
 import { lightPollIntervalMs } from '../../../src/core/health/poll-schedule.js';
 import { makePackage } from '../placement/snapshots.js';
@@ -444,13 +445,15 @@ describe('NIC flapping', () => {
       fabric.reconnect('alpha/eth0');
       fabric.run(1500);
       expect(host.verdict('eth0')).toBe('up');
-      return health.nicVerdict(host.state, 'eth0').holdUntil - fabric.now;
+      return failbackHeldUntil(health.nicVerdict(host.state, 'eth0')) - fabric.now;
     };
     expect([flap(), flap(), flap()].every((holdMs) => holdMs < 0)).toBe(true);
     expect(flap()).toBeGreaterThan(50_000);
-    const { flapHoldMs } = host.state.nics['eth0']!;
     flap();
-    expect(host.state.nics['eth0']!.flapHoldMs).toBe(2 * flapHoldMs);
+    expect(host.state.nics['eth0']!.verdict.flap!.times).toBe(2);
+    expect(health.status(host.env, host.state, fabric.now).avoided).toMatchObject([
+      { cause: 'flapping', nic: 'eth0', ends: 'time', times: 2 },
+    ]);
     expect(Object.values(host.state.alarms)).toMatchObject([{ what: 'flapping' }]);
     fabric.run(130_000);
     expect(Object.values(host.state.alarms)).toEqual([]);
@@ -490,7 +493,7 @@ describe('readiness of a standby NIC', () => {
     eth0.addresses = [];
     host.handleInput({ kind: 'host-observed', nics: [eth0, eth1], missing: [] });
     const shown = health.status(host.env, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
-    expect(shown!.ready).toEqual({ ok: true, blockers: [], why: [] });
+    expect(shown!.ready).toEqual({ ok: true, faults: [], why: [] });
   });
 
   it('a standby NIC stays ready while a virtual IP is still on it during a failback', () => {

@@ -129,7 +129,9 @@ export function makeSnapshot(setup: SnapshotSetup = {}): ClusterSnapshot {
     memory: {
       requestedNodes: setup.requestedNodes ?? {},
       moves: setup.moves ?? {},
-      failed: setup.failed ?? {},
+      failed: Object.fromEntries(
+        Object.entries(setup.failed ?? {}).map(([place, until]) => [place, { until, times: 1 }]),
+      ),
       failovers: setup.failovers ?? {},
     },
     wording: ENGLISH,

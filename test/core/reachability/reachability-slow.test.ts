@@ -95,15 +95,19 @@ describe('a probe that used to succeed fails', () => {
   });
 
   test('the package does not fail back to the old node until an operator resets it', async () => {
-    const { inject, heal, wait, moves, run, web } = await start(network({ failback: 'automatic' }));
+    const { lab, inject, heal, wait, moves, run, web } = await start(network({ failback: 'automatic' }));
     await inject('block-service alpha');
     await wait(60);
+    expect((await lab.status('beta'))!.avoided).toMatchObject([
+      { cause: 'was-unreachable', package: 'web', node: 'alpha', ends: 'time', times: 1 },
+    ]);
     expect(moves()).toEqual(['probe-failed beta']);
     expect((await web()).ready?.why.join()).toContain('clients could not reach web on alpha');
     await heal('block-service alpha');
     await run('package reset-failed web');
     await wait(10);
     expect(moves()).toEqual(['probe-failed beta', 'failback alpha']);
+    expect((await lab.status('beta'))!.avoided).toBeUndefined();
   });
 
   test.each([

@@ -191,12 +191,12 @@ export class TakeoverBench {
     this.state = initialTakeoverState(this.env, this.now);
   }
 
-  health(nic: string, health: NicHealth, reason?: HealthReason, holdUntil: Ms = -1e15): void {
+  health(nic: string, health: NicHealth, reason?: HealthReason, holdUntil?: Ms): void {
     this.verdicts[nic] = {
       health,
       since: this.now,
       rank: RANK[health] + (reason === 'unproven' ? 1 : 0),
-      holdUntil,
+      ...(holdUntil !== undefined && { flap: { until: holdUntil, times: 1 } }),
       ...(reason && { reason }),
     };
   }

@@ -26,7 +26,7 @@ test('baton links shows the link, the bond ports and the paths of each interface
                      alpha/eth1          5%            0%     0.21 ms  0.03 ms
                      beta/eth0           5%            0%     0.21 ms  0.03 ms
                      beta/eth1           5%            0%     0.21 ms  0.03 ms
-      held back      addresses do not return for 5 min
+      avoided        interface eth0, which has recently lost frames; ends in 5 min
 
     eth1  standby interface of network public, up for 0 ms
       addresses      none

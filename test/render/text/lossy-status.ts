@@ -56,6 +56,9 @@ export function daemonWithQuality(quality: LinkQualityStatus): DaemonStatus {
         { ...nic('eth0', 'primary', { ...pluggedInto('sw-a', 'Gi1/0/7'), errors }), heldUntil: 300_000 },
         nic('eth1', 'standby', { ports: { ens1: slow, ens2: pluggedInto('sw-c', '1') } }),
       ],
+      avoided: [
+        { cause: 'nic-recently-lossy', node: 'alpha', nic: 'eth0', ends: 'time', remainingMs: 300_000, times: 1 },
+      ],
       nets: [{ name: 'public', polling: 'full', carrier: 'eth1', switching: false, switches: 1, hearing, quality }],
       peers: [{ node: 'beta', health: 'alive', since: 0, links }],
     },

@@ -97,3 +97,33 @@ it.each([
   migrateRecordedInput({ kind: 'program-changed', run });
   expect(interpretProgramProbe(run)).toBe(result);
 });
+
+it('the recorded times of avoided nodes and NICs become holds', async () => {
+  const path = unpacked('following-mac');
+  const [first, ...rest] = readFileSync(path, 'utf8').split('\n');
+  type Nic = { net: string; verdict: object };
+  const header = JSON.parse(first!) as { state: Record<string, object> & { health: { nics: Record<string, Nic> } } };
+  const { health, packages, takeover } = header.state;
+  const [name, nic] = Object.entries(health.nics)[0]!;
+  // The first hold of a flapping NIC lasts 60 s, and that of a lossy one 300 s.
+  Object.assign(nic, { flapHoldMs: 240_000 });
+  Object.assign(nic.verdict, { holdUntil: 11, loss: { cleaner: [], heldUntil: 12 } });
+  const quality = { avoided: null, holdMs: 600_000, heldUntil: 12 };
+  Object.assign(health, { quality: { nets: { [nic.net]: { nics: { [name]: quality } } } } });
+  Object.assign(packages!, { failed: { 'web@beta': 13 } });
+  Object.assign(takeover!, { programs: { web: { barredUntil: 14, runs: [] } } });
+  header.state['jobs'] = { web: { failure: 'here' } };
+  header.state['reachability'] = { packages: { web: { avoidance: { beta: { count: 2, until: 15 } } } } };
+  writeFileSync(path, [JSON.stringify(header), ...rest].join('\n'));
+
+  const { state } = new RecordingPlayer(await openRecording(path)).machine;
+  const hold = { until: 12, times: 2 };
+  expect(state.health.nics[name]!.verdict).toMatchObject({
+    flap: { until: 11, times: 3 },
+    loss: { state: 'held', hold },
+  });
+  expect(state.health.quality!.nets[nic.net]!.nics[name]).toEqual({ avoided: null, hold });
+  expect(state.packages.failed).toEqual({ 'web@beta': { until: 13, times: 1 } });
+  expect(state.jobs['web']!.ban).toEqual({ until: 14, times: 1 });
+  expect(state.reachability.packages['web']!.holds).toEqual({ beta: { until: 15, times: 2 } });
+});

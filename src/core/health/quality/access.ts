@@ -38,8 +38,7 @@ export function nicQualityOf(net: NetQuality, nic: string): NicQuality {
     detour: null,
     avoided: null,
     isMtuFault: false,
-    holdMs: 0,
-    heldUntil: NEVER,
+    hold: { until: NEVER, times: 0 },
   });
 }
 

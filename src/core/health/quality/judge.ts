@@ -2,11 +2,11 @@
  * Turns the loss matrix into findings about the local NICs: which are blamed, which should give up their traffic and
  * to whom, and until when traffic must not return. Each node judges only its own NICs.
  */
-import { nextBackOffMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../back-off.js';
 import type { Ms } from '../../input.js';
 import { bridgedNetConfig } from '../bridged.js';
 import type { NetState, NicState } from '../nic-state.js';
-import { FAR_FUTURE, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { setNicVerdict } from '../verdict.js';
 import { netQualityOf, nicQualityOf } from './access.js';
 import { caveatForLoss } from './caveat.js';
@@ -26,7 +26,7 @@ import { paceOf } from './pace.js';
 import { lossRatio, sumTallies } from './reception.js';
 import type { Blame, NetQuality, NicQuality } from './state.js';
 
-const FIRST_HOLD_MS: Ms = 300_000;
+export const FIRST_HOLD_MS: Ms = 300_000;
 const LONGEST_HOLD_MS: Ms = 64 * FIRST_HOLD_MS;
 /** Loss counts as a relapse if it returns within this time after a hold, or within another hold's length. */
 const RELAPSE_WITHIN_MS: Ms = 3_600_000;
@@ -125,14 +125,16 @@ function updateAvoidance(context: HealthContextWithoutActions, nic: NicState, qu
   const own = quality.nics[nic.nic]!;
   const isBad = own.blame.sends !== undefined || own.blame.receives !== undefined || own.detour !== null;
   if (isBad === (own.avoided !== null)) return;
+  const { until, times } = own.hold;
+  const holdMs = backOffDelayMs(times - 1, FIRST_HOLD_MS, LONGEST_HOLD_MS);
   if (!isBad) {
     own.avoided = null;
-    if (!own.isMtuFault) own.heldUntil = now + own.holdMs;
+    if (!own.isMtuFault) own.hold = { until: now + holdMs, times };
     own.isMtuFault = false;
     return;
   }
-  const isRelapse = now < own.heldUntil + Math.max(RELAPSE_WITHIN_MS, own.holdMs);
-  own.holdMs = nextBackOffMs(isRelapse ? own.holdMs : 0, FIRST_HOLD_MS, LONGEST_HOLD_MS);
+  const isRelapse = now < until + Math.max(RELAPSE_WITHIN_MS, holdMs);
+  own.hold = { until, times: isRelapse ? times + 1 : 1 };
   own.avoided = { since: now, follows: findNicThatLossFollowed(context, nic, quality), cleaner: [] };
   if (hasAddresses(env, nic.nic)) quality.lastLeft = { nic: nic.key, at: now };
 }
@@ -190,8 +192,8 @@ function updateVerdict(context: HealthContext, nic: NicState, own: NicQuality): 
   const config = bridgedNetConfig(env, nic.net);
   const { verdict } = nic;
   const local = state.nets[nic.net]!.nics.filter((name) => own.avoided?.cleaner.includes(state.nics[name]!.key));
-  if (own.holdMs > 0 && !config.quality?.reportOnly)
-    verdict.loss = { cleaner: local, heldUntil: own.avoided ? FAR_FUTURE : own.heldUntil };
+  if (own.hold.times > 0 && !config.quality?.reportOnly)
+    verdict.loss = own.avoided ? { state: 'lossy', cleaner: local } : { state: 'held', hold: own.hold };
   else delete verdict.loss;
   const caveat = caveatForLoss(state, nic);
   const { health, reason } = verdict;

@@ -1,4 +1,5 @@
 /** Tells the placement stage on which networks a node has no clean NIC. Each node reports its own in its heartbeats. */
+import { isHeld } from '../../avoidance.js';
 import { isDeepEqual } from '../../equality.js';
 import { decodeLossyNets, encodeLossyNets } from '../../wire/lossy-nets.js';
 import type { HeartbeatPart } from '../../wire/part.js';
@@ -21,9 +22,12 @@ export function updateOwnLossyNet(
 ): void {
   const { name: self } = env.self;
   const usable = net.nics.filter((name) => state.nics[name]!.verdict.health !== 'down');
-  const isHeld = (name: string): boolean => now < (state.nics[name]!.verdict.loss?.heldUntil ?? now);
+  const isAvoided = (name: string): boolean => {
+    const { loss } = state.nics[name]!.verdict;
+    return loss?.state === 'lossy' || isHeld(loss?.hold, now);
+  };
   const { lossyNets } = qualityOf(state);
-  if (usable.length === 0 || !usable.every(isHeld)) return void delete lossyNets[self]?.[net.name];
+  if (usable.length === 0 || !usable.every(isAvoided)) return void delete lossyNets[self]?.[net.name];
   const avoided = usable.flatMap((name) => quality.nics[name]!.avoided ?? []);
   const isLossy = avoided.length === usable.length;
   const isCleaner = (node: string): boolean =>

@@ -1,4 +1,5 @@
 /** Defines the state of the loss and latency measurements, as plain data. NICs are named like `alpha/eth0`. */
+import type { Hold } from '../../avoidance.js';
 import type { Ms } from '../../input.js';
 import type { LinkFaultStatus } from '../../link-status.js';
 import type { PathMeasurement, ProbeRate, QualityReport, Tally } from '../../wire/link-probe.js';
@@ -73,9 +74,8 @@ export interface NicQuality {
   /** Set while the NIC's traffic should move. `follows` names the NIC that had just been left when this began. */
   avoided: { since: Ms; follows: string | null; cleaner: string[] } | null;
   isMtuFault: boolean;
-  /** The length of the latest hold, which doubles with each relapse, and its end. */
-  holdMs: Ms;
-  heldUntil: Ms;
+  /** The hold that follows a loss. A relapse is counted when it begins, and sets the end of the hold when it is over. */
+  hold: Hold;
 }
 
 export interface RemoteRow extends Omit<QualityReport, 'digest' | 'entries'> {

@@ -250,7 +250,7 @@ export function nextProgramDeadline(context: TakeoverContext): Ms | null {
     const programState = programs[name]!;
     wait(watchdog.feedAt);
     wait(programState.startAt);
-    wait(programState.barredUntil);
+    wait(context.env.jobs[name]?.ban?.until ?? 0);
     wait(programState.monitorsWaitUntil ?? 0);
     wait(programState.probeAt ?? 0);
     if (programState.runs.length > 0) wait(programStopDeferredUntil(context, name));

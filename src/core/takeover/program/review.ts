@@ -2,6 +2,7 @@
  * Evaluates the commands that have ended. A failed program is restarted on this node, or the node gives up its package
  * (rule R6).
  */
+import { isHeld, nextHold } from '../../avoidance.js';
 import type { Ms } from '../../input.js';
 import { compareVersions, formatStateVersion } from '../../membership/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
@@ -130,7 +131,7 @@ function giveUp(
   job.failure = failure;
   programState.cause = 'program-failed';
   programState.lastFailure = text;
-  programState.barredUntil = now + findPackage(env.cluster, name)!.movesWindowMs;
+  job.ban = nextHold(job.ban, now, findPackage(env.cluster, name)!.movesWindowMs);
   programState.resetsAtFailure = servingPermission.document?.orders.packages[name]?.resets ?? 0;
   recordDecision(context, name, text, 'program-failed', {});
   raiseTakeoverAlarm(context, `program ${name}`, 'program-failed', {
@@ -154,7 +155,7 @@ function endFailure(context: TakeoverContext, name: string, programState: Packag
   const isBackHere = hasNewPlacement && placement.node === env.self.name;
   const isReset =
     (servingPermission.document?.orders.packages[name]?.resets ?? 0) !== (programState.resetsAtFailure ?? 0);
-  if (job.failure === 'here' ? !isBackHere && !isReset && now < programState.barredUntil : !hasNewPlacement) return;
+  if (job.failure === 'here' ? !isBackHere && !isReset && isHeld(job.ban, now) : !hasNewPlacement) return;
   delete job.failure;
   programState.restarts = {};
   clearTakeoverAlarm(context, `program ${name}`);

@@ -112,8 +112,6 @@ export interface PackageProgramState {
   cause: Cause | null;
   /** A description of the last program failure. It is empty if there has been none since the daemon started. */
   lastFailure: string;
-  /** The time until which a failure bans the package from this node. */
-  barredUntil: Ms;
   /**
    * The value that the package's reset counter (`resets` in the cluster state) had when the package last failed on this
    * node.
@@ -162,7 +160,6 @@ export function ensureProgramState(programStates: ProgramStatesByPackage, name: 
     startAt: 0,
     cause: null,
     lastFailure: '',
-    barredUntil: 0,
     unseen: [],
     looks: {},
   });

@@ -11,6 +11,7 @@
  * observed state. The most urgent action comes first, and each action ends the evaluation: complete a move that a crash
  * interrupted, leave a failed interface, repair, learn.
  */
+import { failbackHeldUntil } from '../../health/verdict.js';
 import type { Cause } from '../../cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/nic-state.js';
@@ -32,11 +33,9 @@ import {
   type ActiveNicDecision,
   chooseActiveNic,
   earliestFailbackAt,
-  failbackHeldUntil,
   FAILED_NIC_RETRY_DELAY_MS,
   startupGraceMs,
   healthWithReason,
-  isAvoidedForLoss,
 } from './nic-selection.js';
 import { hostScriptsWaitUntil, detectIfdownOnPrimaryNic } from './host-scripts.js';
 import { hostConfigurationEndsAt } from './late-config.js';
@@ -70,7 +69,8 @@ export function canSkipNetEvaluation(
   if (net.dirty || net.change !== null || net.following !== null || net.unseen.length > 0) return false;
   if (net.lookAt !== null && net.lookAt <= now) return false;
   if (health === 'down' || health !== net.health || (reason ?? '') !== net.reason) return false;
-  const dependsOnOtherVerdicts = net.active !== own.primary || net.manual || (loss?.cleaner.length ?? 0) > 0;
+  const dependsOnOtherVerdicts =
+    net.active !== own.primary || net.manual || (loss?.state === 'lossy' && loss.cleaner.length > 0);
   // A loss test brings a thousand probes a second, and none changes a verdict. Evaluating each would delay the heartbeats.
   return !dependsOnOtherVerdicts || (input.kind === 'frame-received' && isLinkProbeFrame(input.bytes));
 }
@@ -99,7 +99,7 @@ export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeN
 function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { env, state, now } = context;
   const verdict = context.verdict(net.active);
-  if (net.active === own.primary && !isAvoidedForLoss(verdict)) net.manual = false;
+  if (net.active === own.primary && verdict.loss?.state !== 'lossy') net.manual = false;
   detectIfdownOnPrimaryNic(context, own, net);
   // The retry delay after a failed repair must not keep the network on an interface that has failed since then.
   const hasDied = verdict.health === 'down' && net.health !== 'down';

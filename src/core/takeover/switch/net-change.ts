@@ -6,6 +6,7 @@
  * Nothing else is decided for the network while the change is in progress, or until the affected interfaces have been
  * observed again.
  */
+import { nextHold } from '../../avoidance.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { Ms, NicObservation, KernelStepFailure } from '../../input.js';
@@ -29,7 +30,6 @@ import { nicConfigApplicableToTarget } from './applicable-config.js';
 import { existingAddressesAndRoutesOnStandby } from './learning.js';
 import { addressesOfNet, withoutUnavailableAddresses } from './leased-addresses.js';
 import { startStandbyMacTestIfNeeded, prependMacSteps } from './mac-follow.js';
-import { isAvoidedForLoss } from './nic-selection.js';
 import type { KernelChangePlan } from './plan-draft.js';
 import { planAddressMove } from './plan.js';
 import { pruneRefusedRoutes, recordRefusedRoute, withoutRefusedRoutes } from './refused-routes.js';
@@ -218,7 +218,7 @@ function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: 
     delete net.strippedAt;
     delete net.restored;
     net.switches++;
-    net.manual = cause === 'operator' && (to !== own.primary || isAvoidedForLoss(context.verdict(to)));
+    net.manual = cause === 'operator' && (to !== own.primary || context.verdict(to).loss?.state === 'lossy');
     net.refused = null;
     logEvent(context, { event: 'switch-done', net: net.net, from, to, cause, evidence });
   } else {
@@ -282,8 +282,7 @@ function fail(
     // interfaces have been read again.
     if (state.stopping) state.stopping.asked = state.stopping.asked.filter((name) => name !== net.net);
   } else if (kind === 'switch' && step && nicOfStep(step) === to) {
-    const times = (state.unfit[to]?.times ?? 0) + 1;
-    state.unfit[to] = { since: now, until: now + backOffDelayMs(times - 1, UNFIT_INITIAL_MS, UNFIT_MAX_MS), times };
+    state.unfit[to] = { since: now, ...nextHold(state.unfit[to], now, UNFIT_INITIAL_MS, UNFIT_MAX_MS) };
   } else {
     net.retryAt = now + backOffDelayMs(net.retries, RETRY_INITIAL_MS, RETRY_MAX_MS);
     net.retries++;

@@ -5,10 +5,9 @@
  * unproven and suspect never cause a move.
  */
 import type { Cause } from '../../cause.js';
-import { describeNicHealth } from '../../health/verdict.js';
+import { describeNicHealth, failbackHeldUntil } from '../../health/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/nic-state.js';
-import { FAR_FUTURE } from '../../health/state.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { TakeoverContext } from '../context.js';
@@ -76,7 +75,7 @@ function leaveLossyNic(
   net: NetState,
   current: NicHealthVerdict,
 ): ActiveNicDecision | null {
-  const { cleaner = [] } = current.loss ?? {};
+  const cleaner = current.loss?.state === 'lossy' ? current.loss.cleaner : [];
   if (cleaner.length === 0 || net.manual || context.state.locks[net.active]) return null;
   const isBetter = ({ rank }: NicHealthVerdict, nic: string): boolean => rank === 0 && cleaner.includes(nic);
   const { best } = bestAlternativeNic(context, own, net.active, Infinity, isBetter);
@@ -186,14 +185,6 @@ function considerFailback(
     return { do: 'stay' };
   const evidence = { [own.primary]: healthWithReason(primary), [net.active]: healthWithReason(current) };
   return { do: 'switch', to: own.primary, cause: 'switch-back', evidence };
-}
-
-/** Returns whether traffic should avoid the interface because of a loss that has not ended. */
-export const isAvoidedForLoss = ({ loss }: NicHealthVerdict): boolean => loss?.heldUntil === FAR_FUTURE;
-
-/** Returns the end of the hold that follows flapping or loss. */
-export function failbackHeldUntil({ holdUntil, loss }: NicHealthVerdict): Ms {
-  return Math.max(holdUntil, loss?.heldUntil ?? holdUntil);
 }
 
 /**

@@ -121,7 +121,7 @@ export class FloatingBench {
 
   health(nic: string, health: NicHealth, reason?: HealthReason): void {
     const rank = { up: 0, suspect: 3, down: 4 }[health];
-    this.verdicts[nic] = { health, since: this.now, rank, holdUntil: -1e15, ...(reason && { reason }) };
+    this.verdicts[nic] = { health, since: this.now, rank, ...(reason && { reason }) };
   }
 
   /** Starts a new run of the daemon. The gate and the kernel keep their state. */
