@@ -64,7 +64,7 @@ export function upgradeAlarm(
   const first =
     words.find((word) => word === node || isNic(word) || isNet(word) || packageOf(word) || ADDRESS.test(word)) ?? '';
   const about: AlarmSubject = withoutUndefined({
-    package: words.map(packageOf).find(Boolean),
+    package: ADDRESS.test(first) ? words.map(packageOf).find(Boolean) : packageOf(first),
     address: ADDRESS.test(first) ? first : undefined,
     nic: isNic(first) ? first : undefined,
     net: alarm.what === 'path-down' ? / net(?:work)? (\S+):/.exec(text)?.[1] : isNet(first) ? first : undefined,

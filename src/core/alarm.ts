@@ -4,7 +4,6 @@ import type { QuorumWait, ReachabilityEvidence, StandbyFault } from './status-de
 import type { Reason } from './reason.js';
 import type { LinkFaultStatus } from './link-status.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
-import type { AlarmSubject } from './status.js';
 
 export type PlacementAlarm =
   'package-down' | 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves' | 'adoptive-not-ready';
@@ -71,7 +70,14 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
   'standby-unfit': AlarmFacts['locked'] | { net: string; nic: string; faults: StandbyFault[] };
   unsuitable:
     { net: string; why: string[] } | { package: string; address: string; on: string; cause: UnanswerableCause };
-  'rival-manager': AlarmSubject & { on: string; does: 'adding' | 'removing' | 'changing'; items: string[] };
+  'rival-manager': {
+    net?: string;
+    package?: string;
+    address?: string;
+    on: string;
+    does: 'adding' | 'removing' | 'changing';
+    items: string[];
+  };
   'gate-refused': Failure;
   'gate-flushed': Failure;
   'address-in-use': { package: string; address: string; mac?: string };

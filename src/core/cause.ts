@@ -172,7 +172,7 @@ export type Cause =
 export const COMPANION_SERVICES = ['console', 'notify', 'drill', 'copy'] as const;
 export type CompanionServiceName = (typeof COMPANION_SERVICES)[number];
 
-export type AlarmName = keyof AlarmFacts | 'no-quorum' | 'unreachable';
+export type AlarmName = keyof AlarmFacts;
 
 /** The reasons why the health stage drops incoming data. Drops are counted per reason. */
 export type HealthInputDropReason =

@@ -20,8 +20,6 @@ interface Context {
   out: Action[];
 }
 
-type WordedSubject = Pick<JournalEntry, 'net' | 'nic' | 'peer' | 'package' | 'address' | 'evidence'>;
-
 export function logEvent({ now, out }: Context, entry: Omit<JournalEntry, 'at' | 'cause'> & { cause: Cause }): void {
   out.push({ kind: 'journal', entry: { at: now, ...entry } });
 }
@@ -53,34 +51,19 @@ export function recordDecision(
 }
 
 /** Raises the alarm with that key. If it is already raised, it is only updated and no event is logged. */
-export function raiseAlarm<Code extends keyof AlarmFacts>(
+export function raiseAlarm<Code extends AlarmName>(
   context: Context & { env: NodeEnvironment },
   key: string,
   what: Code,
   facts: AlarmFacts[Code],
   evidence?: object,
-): void;
-export function raiseAlarm(context: Context, key: string, what: AlarmName, text: string, about?: WordedSubject): void;
-export function raiseAlarm(
-  context: Context & { env?: NodeEnvironment },
-  key: string,
-  what: AlarmName,
-  facts: object | string,
-  evidence: object = {},
 ): void {
   const { env, state, now } = context;
   const known = state.alarms[key];
-  const { peer, evidence: more, ...about } = evidence as WordedSubject;
-  const alarm =
-    typeof facts === 'string'
-      ? buildAlarm(what, known?.since ?? now, { ...about, node: peer }, { text: facts })
-      : buildAlarm(what, known?.since ?? now, facts, env!.wording.alarm(what as never, facts as never, env!));
+  // The words are fixed here, because they can name things that are gone from the configuration when the alarm ends.
+  const alarm = buildAlarm(what, known?.since ?? now, facts, env.wording.alarm(what, facts, env));
   state.alarms[key] = alarm;
-  if (known === undefined)
-    context.out.push({
-      kind: 'journal',
-      entry: alarmEvent('alarm-raised', now, alarm, typeof facts === 'string' ? more : evidence),
-    });
+  if (known === undefined) logEvent(context, alarmEvent('alarm-raised', now, alarm, evidence));
 }
 
 export function clearAlarm(context: Context, key: string, evidence?: object): void {
@@ -89,10 +72,7 @@ export function clearAlarm(context: Context, key: string, evidence?: object): vo
   const known = hasAlarms(state) ? state.alarms[key] : undefined;
   if (known === undefined) return;
   delete state.alarms[key];
-  context.out.push({
-    kind: 'journal',
-    entry: alarmEvent('alarm-cleared', now, known, { ...evidence, forMs: now - known.since }),
-  });
+  logEvent(context, alarmEvent('alarm-cleared', now, known, { ...evidence, forMs: now - known.since }));
 }
 
 const SUBJECT_FIELDS = new Set(['package', 'node', 'net', 'nic', 'address', 'program']);
@@ -113,14 +93,8 @@ export function alarmEvent(
   evidence?: object,
 ): JournalEntry & { cause: AlarmName } {
   const { node: peer, program: _program, ...names } = about;
-  return {
-    at,
-    event,
-    ...names,
-    ...(peer && { peer }),
-    cause: what as AlarmName,
-    evidence: { ...evidence, text, ...(statement && { statement }) },
-  };
+  const words = { text, ...(statement && { statement }) };
+  return { at, event, ...names, ...(peer && { peer }), cause: what as AlarmName, evidence: { ...evidence, ...words } };
 }
 
 export function hasAlarms({ alarms }: Context['state']): boolean {

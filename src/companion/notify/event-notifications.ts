@@ -3,7 +3,6 @@
  * that must send the notification.
  */
 import { serviceStates } from '../../render/alarm/service-state.js';
-import { packageNamedInAlarm } from '../../render/alarm/subject.js';
 import { causeTraits } from '../../core/placement-causes.js';
 import type { JournalLine } from '../../client/document.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
@@ -142,11 +141,7 @@ function describeProgramFailure(line: JournalLine, status: NodeStatus): Notifica
   const { alarms } = status;
   const { node, package: name } = line;
   const text = evidenceField(line, 'text') ?? '';
-  if (
-    alarms.some(
-      (it) => it.what === 'program-failed' && packageNamedInAlarm(it, status) === name && it.text.includes(text),
-    )
-  )
+  if (alarms.some((it) => it.what === 'program-failed' && it.about.package === name && it.text.includes(text)))
     return null;
   const program = evidenceField(line, 'program');
   const which = program === undefined || text.startsWith(program) ? 'A program' : `The program ${program}`;

@@ -7,6 +7,7 @@ import type { Alarm } from '../status.js';
 import { clearAlarm, hasAlarms, raiseAlarm } from '../journal.js';
 import { NEVER, type HealthContext } from './state.js';
 import type { PeerState } from './peer-state.js';
+import type { AlarmName } from '../cause.js';
 
 /** The number of consecutive authentication failures that raises an alarm. Isolated failures are noise. */
 const AUTH_FAILURES_MIN = 5;
@@ -45,7 +46,8 @@ function reviewFile(context: HealthContext, peer: PeerState, recent: boolean): v
   else clearAlarm(context, `other-file ${node}`);
 }
 
-const IGNORED_PEER_ALARMS: readonly string[] = ['other-key', 'other-file', 'heartbeats-blocked'];
+/** This trait is not in the alarm catalog, because the state machine refuses requests by it. */
+const IGNORED_PEER_ALARMS: readonly string[] = ['other-key', 'other-file', 'heartbeats-blocked'] satisfies AlarmName[];
 
 /**
  * Returns an alarm that shows that a cluster node is running although this node treats it as silent, because it has

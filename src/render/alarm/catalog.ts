@@ -6,7 +6,7 @@ import { NETWORK_ALARMS } from './catalog/network-alarms.js';
 import { NODE_ALARMS } from './catalog/node-alarms.js';
 import { PACKAGE_ALARMS } from './catalog/package-alarms.js';
 import { QUORUM_ALARMS } from './catalog/quorum-alarms.js';
-import type { AlarmEntries, AlarmEntry, AlarmText } from './entry.js';
+import type { AlarmEntries, AlarmEntry, WordedAlarmEntry } from './entry.js';
 import type { AlarmFacts, AlarmPlace } from '../../core/alarm.js';
 import type { AlarmWords } from '../../core/status.js';
 
@@ -20,7 +20,7 @@ export const ALARM_GROUPS: Readonly<Record<string, AlarmEntries>> = {
   'The daemon and its auxiliary processes': DAEMON_ALARMS,
 };
 
-export const CATALOG: { readonly [Code in AlarmName]: AlarmEntry & AlarmText<Code> } = {
+export const CATALOG: { readonly [Code in AlarmName]: WordedAlarmEntry<Code> } = {
   ...PACKAGE_ALARMS,
   ...NODE_ALARMS,
   ...QUORUM_ALARMS,
@@ -42,12 +42,12 @@ export function catalogEntry(code: string): AlarmEntry {
   };
 }
 
-export function alarmWords<Code extends keyof AlarmFacts>(
+export function alarmWords<Code extends AlarmName>(
   what: Code,
   facts: AlarmFacts[Code],
-  env?: AlarmPlace,
+  place?: AlarmPlace,
 ): AlarmWords {
-  const words = (CATALOG[what] as Required<AlarmText<'node-lost'>>).text(facts as never, env!);
+  const words = CATALOG[what].text(facts, place!);
   return typeof words === 'string' ? { text: words } : words;
 }
 

@@ -53,12 +53,12 @@ export interface AlarmEntry extends ProblemTraits {
   withoutPackages?: string;
 }
 
-export interface AlarmText<Code extends AlarmName> {
-  /** Words the facts of one raised alarm, without a final period. */
-  text?: (facts: Code extends keyof AlarmFacts ? AlarmFacts[Code] : never, env: AlarmPlace) => string | AlarmWords;
+export interface WordedAlarmEntry<Code extends AlarmName> extends AlarmEntry {
+  /** Words the facts of one raised alarm, without a final period. The daemon's own alarms have no `place`. */
+  text: (facts: AlarmFacts[Code], place: AlarmPlace) => string | AlarmWords;
 }
 
-export type AlarmEntries = { readonly [Code in AlarmName]?: AlarmEntry & AlarmText<Code> };
+export type AlarmEntries = { readonly [Code in AlarmName]?: WordedAlarmEntry<Code> };
 
 /** Returns the words of an alarm that ends with advice. The advice introduces `command`, if there is one. */
 export function advised(statement: string, advice: string, command?: string): AlarmWords {

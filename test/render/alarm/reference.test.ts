@@ -19,6 +19,20 @@ An alarm stays active for as long as its cause lasts, and you do not need to ack
 node" means the node that shows the alarm. The [event log](events.md) records when each alarm began and ended. In scripts, match the
 code (\`what\` in JSON), because the text may change between releases. In the commands below, replace PACKAGE, NODE, NIC and UNIT with your own names.
 
+## Fields
+
+\`baton status --json\` and the [client API](client-api.md) report each alarm with these fields.
+
+| Field | Meaning |
+| --- | --- |
+| \`what\` | The code. |
+| \`since\` | When the alarm was raised. |
+| \`about\` | The \`package\`, \`program\`, other \`node\`, network (\`net\`), interface (\`nic\`) or \`address\` that the alarm is about, where they apply. |
+| \`details\` | The other facts that the text states. They depend on the code, and may be absent if batond is version 0.4.0 or older. |
+| \`text\` | The message, including any advice. |
+| \`statement\` | The message without its advice. It is absent if there is no advice. |
+| \`command\` | The shell command with which the message ends, if it does. |
+
 ## Severity
 
 The severity of an alarm depends on its effect at that moment, so the same alarm can be a warning at one time and critical at another.
