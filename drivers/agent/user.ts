@@ -32,6 +32,9 @@ export function whyRunAsUserWasRefused(outcome: AgentOutcome | null, output = ''
   return isRefusal ? parseKeeperRefusal(output.slice(REFUSAL_PREFIX.length)) : null;
 }
 
+/** Returns whether baton-keeper has refused a command because its user does not exist. */
+export const isUnknownUserRefusal = (text: string): boolean => /^the user \S+ does not exist/.test(text);
+
 /**
  * Converts a refusal of baton-keeper, which may be of an earlier release. Its last word is the error code `ENOENT` if the
  * program does not exist.

@@ -65,6 +65,7 @@ import { lookUpNeighborMac, readKernelState } from './kernel-state.js';
 import { AddressOwnerObserver } from './watcher.js';
 import { injectWireFault, type UndoFault, type LabNetwork } from './wire-faults.js';
 import { CLIENT_NIC, planCabling } from './wiring.js';
+import { FaultStateError } from '../scenario/scenario-error.js';
 
 export { kernelLabUnavailableReason };
 
@@ -313,7 +314,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   async injectFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
     if (this.#undo.has(key))
-      throw new Error(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
+      throw new FaultStateError(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
     const undo = await this.#inject(fault);
     if (undo) this.#undo.set(key, undo);
   }
@@ -321,7 +322,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   async clearFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
     const undo = this.#undo.get(key);
-    if (!undo) throw new Error(`the fault ${fault.fault} cannot be healed, because it is not active`);
+    if (!undo) throw new FaultStateError(`the fault ${fault.fault} cannot be healed, because it is not active`);
     this.#undo.delete(key);
     await undo();
   }

@@ -1,5 +1,5 @@
 /** Defines every fault of the scenario language, with its arguments. */
-import { unknownNameMessage } from '../../src/config/problem.js';
+import { closestMatch, unknownNameMessage } from '../../src/config/problem.js';
 import type { Ms } from '../../src/core/input.js';
 import {
   positiveIntegerParser,
@@ -15,6 +15,7 @@ import {
   parseDurationArg,
   type FaultArgument,
 } from './fault-argument.js';
+import { UnknownFaultError } from './scenario-error.js';
 
 const nic = requiredArg('at', parseNicRef);
 /** An optional NIC argument. If it is omitted, the fault affects every cable. */
@@ -399,7 +400,11 @@ export const SMALL_FRAME_MAX_BYTES = 1000;
 /** Parses a fault such as `drop in alpha.eth0`. Throws an Error that says what is wrong. */
 export function parseFault(text: string): Fault {
   const [verb = '', ...words] = text.trim().split(/\s+/);
-  if (!isVerb(verb)) throw new Error(unknownNameMessage('fault', verb, Object.keys(FAULTS)));
+  if (!isVerb(verb)) {
+    const known = Object.keys(FAULTS);
+    const message = unknownNameMessage('fault', verb, known);
+    throw closestMatch(verb, known) === null ? new UnknownFaultError(message, verb) : new Error(message);
+  }
   const wanted: readonly FaultArgument[] = FAULTS[verb];
   const fields: Record<string, unknown> = { fault: verb };
   for (const argument of wanted) {

@@ -47,6 +47,7 @@ import { connectRouter } from './routed-network.js';
 import { formatSimulationTrace, type TraceLine } from './trace.js';
 import { AddressOwnerWatcher } from './watcher.js';
 import { SimulationEnvironment } from './wire.js';
+import { FaultStateError } from '../scenario/scenario-error.js';
 
 /** The time before any daemon starts, long enough for the kernels to set up their link-local addresses. */
 const SETTLE_MS: Ms = 3000;
@@ -336,7 +337,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   async injectFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
     if (this.#healing.has(key))
-      throw new Error(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
+      throw new FaultStateError(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
     this.#note('world', `fault ${key}`);
     this.#disturb(faultDurationMs(fault), !isHarmless(fault));
     const heal = injectFault(this.#network, fault);
@@ -356,7 +357,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   async clearFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
     const injection = this.#healing.get(key);
-    if (!injection) throw new Error(`the fault ${fault.fault} cannot be healed, because it is not active`);
+    if (!injection) throw new FaultStateError(`the fault ${fault.fault} cannot be healed, because it is not active`);
     this.#note('world', `heal ${key}`);
     this.#healing.delete(key);
     this.#disturb(0, !isProviderFault(fault));

@@ -3,7 +3,7 @@
  * errors.
  */
 import { Command, Errors, Flags, ux, type Interfaces } from '@oclif/core';
-import { Control, isOnlyTieBreaker, NoDaemon, Refused, START_ADVICE } from '../client/control.js';
+import { Control, isOnlyTieBreaker, NoDaemon, NotRunning, Refused } from '../client/control.js';
 import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/reading/characters.js';
 import { KeyError } from '../config/key.js';
 import { ClusterFileError } from '../config/problem.js';
@@ -70,7 +70,7 @@ function isUsageError(error: unknown): error is Errors.CLIError {
 /** Replaces the general advice of an error if it is wrong on a tie-breaker, or beside keepalived. */
 function fitAdviceToHost(error: Error): string {
   const { message } = error;
-  if (error instanceof NoDaemon && isKeepalivedRunning()) return message.replace(START_ADVICE, CUTOVER_ADVICE);
+  if (error instanceof NotRunning && isKeepalivedRunning()) return `${error.problem}\n${CUTOVER_ADVICE}`;
   const isDefaultFile = error instanceof ClusterFileError && error.file === DEFAULT_PATHS.config.preset;
   if (isDefaultFile && isOnlyTieBreaker())
     return 'this host is a tie-breaker, which needs no configuration file. Run this command on a node.';

@@ -18,11 +18,21 @@ import {
   type ConfigFileCommand,
   type MoveNotification,
 } from './protocol.js';
-import { upgradeEvent, upgradeStatus } from './released-status.js';
+import { isUnknownRequest, upgradeEvent, upgradeStatus } from './released-status.js';
 
 /** Thrown if no daemon answers on the control socket. The message names the socket path and suggests a fix. */
 export class NoDaemon extends Error {
   override readonly name = 'NoDaemon';
+}
+
+/** Thrown if batond has to be started. `problem` is the message without that advice. */
+export class NotRunning extends NoDaemon {
+  readonly problem: string;
+
+  constructor(problem: string) {
+    super(`${problem}\nTo start batond, run: systemctl start batond`);
+    this.problem = problem;
+  }
 }
 
 /** Thrown if a daemon is listening but does not answer in time. */
@@ -94,7 +104,7 @@ export class Control {
         );
     } catch (error) {
       if (error instanceof NoDaemon) throw error;
-      throw new NoDaemon(connectFailureMessage(path, error));
+      throw connectFailure(path, error);
     }
     return new Control(await openSocket(path), sanitize);
   }
@@ -114,7 +124,7 @@ export class Control {
   /** Returns the loss and latency of the last day. Throws `Refused` if batond is too old to keep them. */
   async linkHistory(query: LinkHistoryQuery = {}): Promise<LinkHistory> {
     const answer = await this.#singleRequest({ ask: 'link-history', ...query }).catch((error: Error) => {
-      if (!error.message.startsWith('ask must be one of')) throw error;
+      if (!isUnknownRequest(error)) throw error;
       throw new Refused('this batond is an older version, which keeps no history of links; restart it to upgrade it');
     });
     if (!('linkHistory' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
@@ -258,23 +268,24 @@ async function openSocket(path: string): Promise<Socket> {
       return socket;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EAGAIN' || performance.now() >= until)
-        throw new NoDaemon(connectFailureMessage(path, error));
+        throw connectFailure(path, error);
     }
     await sleep(5);
   }
 }
 
-export const START_ADVICE = 'To start batond, run: systemctl start batond';
-
-/** Returns a two-line error message that says why the connection failed and how to fix it. */
-function connectFailureMessage(path: string, error: unknown): string {
+/** Returns an error whose two lines say why the connection failed and how to fix it. */
+function connectFailure(path: string, error: unknown): NoDaemon {
   const code = (error as NodeJS.ErrnoException).code;
   if (code === 'EACCES' || code === 'EPERM')
-    return `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups. For read-only access, set "readGroup: NAME".`;
-  const advice = isOnlyTieBreaker()
-    ? 'This host is a tie-breaker, which does not run batond. Run this command on a node, or check the service with: systemctl status baton-tie-breaker'
-    : START_ADVICE;
-  return `cannot connect to batond: the control socket ${path} ${reasonOf(error)}\n${advice}`;
+    return new NoDaemon(
+      `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups. For read-only access, set "readGroup: NAME".`,
+    );
+  const problem = `cannot connect to batond: the control socket ${path} ${reasonOf(error)}`;
+  if (!isOnlyTieBreaker()) return new NotRunning(problem);
+  return new NoDaemon(
+    `${problem}\nThis host is a tie-breaker, which does not run batond. Run this command on a node, or check the service with: systemctl status baton-tie-breaker`,
+  );
 }
 
 export function isOnlyTieBreaker(): boolean {

@@ -5,7 +5,15 @@
 import type { Avoidance } from '../core/avoidance.js';
 import type { Reason } from '../core/reason.js';
 import type { ClusterRequest } from '../core/request.js';
-import type { Alarm, AlarmSubject, JournalEntry, MembershipStatus, NodeStatus, PackageStatus } from '../core/status.js';
+import type {
+  Alarm,
+  AlarmSubject,
+  JournalEntry,
+  MembershipStatus,
+  NicCondition,
+  NodeStatus,
+  PackageStatus,
+} from '../core/status.js';
 
 const ADDRESS = /^(?:\d+(?:\.\d+){3}|[\da-f]*:[\da-f:]+)$/;
 const ADVICE = /\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Once that|Stop (?:it|what)|Check) .*$/s;
@@ -17,7 +25,12 @@ export function upgradeStatus(status: NodeStatus): NodeStatus {
   const packages = status.packages.map((pkg) => upgradePackage(pkg, status));
   const alarms = status.alarms.map((alarm) => upgradeAlarm(alarm, status));
   const avoided = status.avoided ?? deriveAvoided({ ...status, alarms });
-  return { ...status, membership, packages, alarms, ...(avoided.length > 0 && { avoided }) };
+  const peers = status.peers.map((peer) => (peer.nics ? { nicHealth: nicHealthOf(peer.nics), ...peer } : peer));
+  const decisions = status.decisions.map((it) => ({
+    ...withoutUndefined({ to: /^\w+ → (\w+)$/.exec(it.text)?.[1] }),
+    ...it,
+  }));
+  return { ...status, peers, decisions, membership, packages, alarms, ...(avoided.length > 0 && { avoided }) };
 }
 
 function deriveAvoided({ packages, nics, alarms, node, now }: NodeStatus): Avoidance[] {
@@ -31,6 +44,14 @@ function deriveAvoided({ packages, nics, alarms, node, now }: NodeStatus): Avoid
     return heldUntil > now ? [{ cause, node, nic, ends: 'time', remainingMs: Math.ceil(heldUntil - now) }] : [];
   });
   return [...bans, ...holds];
+}
+
+function nicHealthOf(labels: Record<string, string>): Record<string, NicCondition> {
+  const entries = Object.entries(labels).map(([nic, label]) => {
+    const [health, reason] = label.split(' ');
+    return [nic, withoutUndefined({ health, reason }) as NicCondition] as const;
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Recognizes the waits that need their own advice. */
@@ -152,6 +173,9 @@ export function upgradeEvent<Entry extends JournalEntry>(entry: Entry): Entry {
   if (/^(?:program|halt|unclean|degraded|in use) /.test(key)) return { package: name, ...entry };
   return ADDRESS.test(name) ? { address: name, ...entry } : entry;
 }
+
+/** Returns whether batond has refused a request because its version does not know it. */
+export const isUnknownRequest = ({ message }: Error): boolean => message.startsWith('ask must be one of');
 
 function withoutUndefined(fields: object): object {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));

@@ -16,14 +16,27 @@ export const KEY_BYTES = 32;
 /** Thrown for any problem with the key file. The message says how to fix it. */
 export class KeyError extends Error {
   override readonly name = 'KeyError';
+  readonly problem: string;
+  readonly fix: string | undefined;
+
+  constructor(problem: string, fix?: string) {
+    super(fix === undefined ? problem : `${problem}; ${fix}`);
+    this.problem = problem;
+    this.fix = fix;
+  }
 }
 
-const UNREADABLE: Record<string, (path: string) => string> = {
-  ENOENT: (path) =>
-    `the file does not exist; copy it from another node or, for a new cluster, run: baton keygen --out ${shellWord(path)}`,
-  EACCES: () => 'permission denied; run the command as root',
-  ELOOP: () => 'the path is a symbolic link; set key in the configuration file to the path of the real file',
+const UNREADABLE: Record<string, (path: string) => [problem: string, fix: string]> = {
+  ENOENT: (path) => [
+    'the file does not exist',
+    `copy it from another node or, for a new cluster, run: baton keygen --out ${shellWord(path)}`,
+  ],
+  EACCES: () => ['permission denied', 'run the command as root'],
+  ELOOP: () => ['the path is a symbolic link', 'set key in the configuration file to the path of the real file'],
 };
+
+const keyError = (path: string, problem: string, fix?: string): KeyError =>
+  new KeyError(`cluster key ${path}: ${problem}`, fix);
 
 const UNWRITABLE: Record<string, string> = {
   EACCES: 'permission denied',
@@ -45,22 +58,18 @@ export function readClusterKeys(path: string): Uint8Array[] {
     file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new KeyError(`cluster key ${path}: ${UNREADABLE[code]?.(path) ?? `cannot be read (${code})`}`);
+    const [problem, fix] = UNREADABLE[code]?.(path) ?? [`cannot be read (${code})`];
+    throw keyError(path, problem, fix);
   }
   try {
     const { mode, uid } = fstatSync(file);
-    if ((mode & constants.S_IFMT) !== constants.S_IFREG)
-      throw new KeyError(`cluster key ${path}: the path is not a regular file`);
+    if ((mode & constants.S_IFMT) !== constants.S_IFREG) throw keyError(path, 'the path is not a regular file');
     if ((mode & 0o077) !== 0) {
       const octal = (mode & 0o7777).toString(8).padStart(4, '0');
-      throw new KeyError(
-        `cluster key ${path}: other users have access to the file (mode ${octal}); run: chmod 0600 ${shellWord(path)}`,
-      );
+      throw keyError(path, `other users have access to the file (mode ${octal})`, `run: chmod 0600 ${shellWord(path)}`);
     }
     if (uid !== 0 && uid !== process.geteuid?.()) {
-      throw new KeyError(
-        `cluster key ${path}: the file is owned by user ${uid} instead of root; run: chown root: ${shellWord(path)}`,
-      );
+      throw keyError(path, `the file is owned by user ${uid} instead of root`, `run: chown root: ${shellWord(path)}`);
     }
     return keysIn(path, textIn(path, file).trim());
   } finally {
@@ -72,23 +81,23 @@ function textIn(path: string, file: number): string {
   try {
     return decodeTextFile(readOpenFile(path, file, TEXT_FILE_MAX_BYTES));
   } catch (error) {
-    throw new KeyError(`cluster key ${path}: ${readFailureReason(error)}`);
+    throw keyError(path, readFailureReason(error));
   }
 }
 
 function keysIn(path: string, text: string): Uint8Array[] {
   const lines = text.split('\n');
   const expected = 'expected one line of 64 hex digits as written by baton keygen, or two lines during a key rotation';
-  if (text === '') throw new KeyError(`cluster key ${path}: the file is empty; ${expected}`);
+  if (text === '') throw keyError(path, 'the file is empty', expected);
   const bad = lines.findIndex((line) => !/^[0-9a-fA-F]{64}$/.test(line));
   if (bad >= 0) {
     const where = lines.length === 1 ? '' : ` in line ${bad + 1}`;
     const found = findInvisibleCharacter(lines[bad]!)?.name ?? `${lines[bad]!.length} characters`;
-    throw new KeyError(`cluster key ${path}: found ${found}${where}; ${expected}`);
+    throw keyError(path, `found ${found}${where}`, expected);
   }
-  if (lines.length > 2) throw new KeyError(`cluster key ${path}: found ${lines.length} lines; ${expected}`);
+  if (lines.length > 2) throw keyError(path, `found ${lines.length} lines`, expected);
   if (new Set(lines.map((line) => line.toLowerCase())).size < lines.length)
-    throw new KeyError(`cluster key ${path}: both lines are the same key; remove one`);
+    throw keyError(path, 'both lines are the same key', 'remove one');
   return lines.map((line) => Uint8Array.from(Buffer.from(line, 'hex')));
 }
 

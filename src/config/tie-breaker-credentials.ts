@@ -42,7 +42,7 @@ export function parseCredentials(text: string, source = 'from the node'): TieBre
     return null;
   }
   const why = whyFormatIsUnknown(value);
-  if (why !== null) throw new KeyError(`tie-breaker credentials ${source}: ${why}; upgrade baton on this host`);
+  if (why !== null) throw new KeyError(`tie-breaker credentials ${source}: ${why}`, 'upgrade baton on this host');
   const { cluster, host, port, keys } = (value ?? {}) as Record<string, unknown>;
   if (typeof cluster !== 'string' || !/^[\w.-]{1,63}$/.test(cluster) || !isTieBreakerPort(port)) return null;
   if (typeof host !== 'string' || parseTieBreakerAddress(host)?.host !== host) return null;
@@ -53,19 +53,19 @@ export function parseCredentials(text: string, source = 'from the node'): TieBre
 
 /** Throws `KeyError` if the file is missing, invalid or accessible to all users. */
 export function readCredentials(path: string): TieBreakerCredentials {
-  const failure = (why: string): KeyError => new KeyError(`tie-breaker credentials ${path}: ${why}`);
+  const failure = (why: string, fix?: string): KeyError => new KeyError(`tie-breaker credentials ${path}: ${why}`, fix);
   const fetch = 'run: baton join NODE --tie-breaker';
   let text: string;
   try {
     text = readRegularFileSync(path, MIB).toString();
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
-    throw failure(isMissing ? `the file does not exist; ${fetch}` : readFailureReason(error));
+    throw isMissing ? failure('the file does not exist', fetch) : failure(readFailureReason(error));
   }
   // The group's bits are not checked, because systemd passes the file to the service with an ACL, which sets them.
   if ((statSync(path).mode & 0o007) !== 0)
-    throw failure(`other users have access to the file; run: chmod 0600 ${shellWord(path)}`);
+    throw failure('other users have access to the file', `run: chmod 0600 ${shellWord(path)}`);
   const credentials = parseCredentials(text, path);
-  if (credentials === null) throw failure(`the file is not valid; ${fetch}`);
+  if (credentials === null) throw failure('the file is not valid', fetch);
   return credentials;
 }

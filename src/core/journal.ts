@@ -45,8 +45,9 @@ export function recordDecision(
   text: string,
   cause: string,
   evidence: Record<string, unknown>,
+  to?: string,
 ): void {
-  state.decisions.push({ at: now, subject, text, cause, evidence });
+  state.decisions.push({ at: now, subject, text, cause, evidence, ...(to && { to }) });
   if (state.decisions.length > DECISIONS_KEPT) state.decisions.shift();
 }
 

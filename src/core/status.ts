@@ -143,6 +143,8 @@ export interface DecisionExplanation {
   at: Ms;
   subject: string;
   text: string;
+  /** For a change of a package's state on this node, the new state. */
+  to?: string;
   /** A cause code, or a free-text reason. */
   cause: string;
   evidence: Record<string, unknown>;
@@ -159,6 +161,8 @@ export interface HeartbeatPathStatus {
   rerouted: boolean;
 }
 
+export type NicCondition = Pick<NicStatus, 'health' | 'reason'>;
+
 export interface PeerStatus {
   node: string;
   /** The peer's health. `unheard` means that nothing was received from it since this daemon started. */
@@ -173,6 +177,8 @@ export interface PeerStatus {
    * report.
    */
   nics?: Record<string, string>;
+  /** The same as `nics`, as data. */
+  nicHealth?: Record<string, NicCondition>;
   /** The details that the peer has reported for its NICs, without error counters. `isActive` marks those with addresses. */
   links?: Record<string, LinkDetails & { isActive?: true }>;
   /**

@@ -27,7 +27,7 @@ const NOT_FOUND = 2;
 export async function lookUpGroupId(group: string, timeoutMs = LOOKUP_TIMEOUT_MS): Promise<number | UnixGroupProblem> {
   const local = parseGid(readFileSync('/etc/group', 'utf8'), group);
   if (local !== null) return local;
-  const problem = (text: string, fix: string): UnixGroupProblem => ({ severity: 'error', text: `group: ${text}`, fix });
+  const problem = (text: string, fix: string): UnixGroupProblem => ({ severity: 'error', text, fix });
   const { code, failure, stdout } = await runTool('getent', ['group', group], { timeoutMs });
   if (code === 0 || code === NOT_FOUND)
     return parseGid(stdout, group) ?? problem(`there is no group ${group} on this host`, `run: groupadd ${group}`);
@@ -50,7 +50,7 @@ export async function checkSocketGroup(cluster: Cluster): Promise<UnixGroupProbl
   const check = async (key: GroupKey): Promise<UnixGroupProblem[]> => {
     const group = cluster[key];
     const found = group === undefined ? 0 : await lookUpGroupId(group);
-    return typeof found === 'number' ? [] : [{ ...found, text: found.text.replace(/^group/, key) }];
+    return typeof found === 'number' ? [] : [{ ...found, text: `${key}: ${found.text}` }];
   };
   return (await Promise.all(GROUP_KEYS.map(check))).flat();
 }

@@ -14,11 +14,12 @@ import type { Ms } from '../core/input.js';
 import type { JournalEntry, PackageStatus } from '../core/status.js';
 import { floatingAddresses, packageAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
 import { beginsWithExpectedText } from './earlier-wording.js';
-import { formatConvergenceProblem, findConvergenceProblems } from './invariant/convergence.js';
+import { formatConvergenceProblem, findConvergenceProblems, type ConvergenceProblem } from './invariant/convergence.js';
 import { checkSplitBrainLimit } from './invariant/single-owner.js';
 import { findMacFlaps } from './invariant/one-port.js';
 import { findMisplacedAddresses } from './invariant/stationary-stays.js';
 import type { Expectation, NicRef, Scenario } from '../../drivers/scenario/scenario.js';
+import type { ScenarioFailure } from './report.js';
 
 /**
  * The time to wait after a fault before trusting the clients' ping results. They report an outage only after 5 ms, and
@@ -43,6 +44,8 @@ export interface PendingExpectation {
   dueAt: Ms;
   expected: Expectation;
   label: string;
+  /** What the last check of `peace` has found. */
+  unconverged?: ConvergenceProblem[];
 }
 
 /** The state that was recorded before the first fault. */
@@ -92,7 +95,8 @@ export async function checkExpectation(
   if (expected.peace) {
     const hasNewFile = scenario.steps.some(({ fault }) => fault?.startsWith('new-file'));
     const inForce = hasNewFile ? scenarioAfterConfigChange(scenario) : scenario;
-    wrong.push(...(await findConvergenceProblems(lab, inForce, expected.peace)).map(formatConvergenceProblem));
+    pending.unconverged = await findConvergenceProblems(lab, inForce, expected.peace);
+    wrong.push(...pending.unconverged.map(formatConvergenceProblem));
   }
   for (const address of expected.dark ?? []) wrong.push(...checkUnreachable(lab, address));
   const injectedAt = pending.until - expected.within;
@@ -326,7 +330,7 @@ function checkUnreachable(lab: ScenarioTestEnvironment, address: string): string
 }
 
 /** Checks the conditions that must hold throughout the whole run, and returns the failures. */
-export async function checkAlwaysConditions(lab: ScenarioTestEnvironment, scenario: Scenario): Promise<string[]> {
+export function checkAlwaysConditions(lab: ScenarioTestEnvironment, scenario: Scenario): string[] {
   const wrong: string[] = [];
   const floating = floatingAddresses(scenario);
   for (const [address, bound] of Object.entries(scenario.always.outage)) {
@@ -369,19 +373,28 @@ export async function checkAlwaysConditions(lab: ScenarioTestEnvironment, scenar
       if (holders.length > 1) wrong.push(`${address} moved: ${holders.join(', then ')} answered for it`);
     }
   }
-  // Skip the remaining checks for a scenario that the random fault explorer generated. It is checked only by the
-  // invariants, which account for the permitted exceptions.
-  if (scenario.world !== undefined && lab.name === 'simulator') return wrong;
-  wrong.push(...checkSplitBrainLimit(lab.overlaps(), scenario.always.twoHolders));
+  return wrong;
+}
+
+/** Checks the invariants that can be judged from what was observed on the wire and in the kernels. */
+export async function checkInvariantsAfterRun(
+  lab: ScenarioTestEnvironment,
+  scenario: Scenario,
+): Promise<ScenarioFailure[]> {
+  // A scenario that the random fault explorer generated is checked only by the simulator's invariants, which account for
+  // the permitted exceptions.
+  if (scenario.world !== undefined && lab.name === 'simulator') return [];
+  const violations = (subject: string, texts: string[]): ScenarioFailure[] =>
+    texts.map((text) => ({ code: 'invariant', subject, text }));
+  const wrong = violations('S1', checkSplitBrainLimit(lab.overlaps(), scenario.always.twoHolders));
   // The simulator already checks the following rules continuously.
   if (lab.name === 'simulator') return wrong;
   const { excused } = scenario.always;
-  if (!excused.includes('S8')) wrong.push(...findMacFlaps(lab.macLocations(), lab.journal()));
+  if (!excused.includes('S8')) wrong.push(...violations('S8', findMacFlaps(lab.macLocations(), lab.journal())));
   if (excused.includes('S3')) return wrong;
   const truths: Record<string, NodeKernelState> = {};
   for (const node of Object.keys(scenario.topology.nodes)) truths[node] = await lab.kernelState(node);
-  wrong.push(...findMisplacedAddresses(stationaryAddresses(scenario), truths));
-  return wrong;
+  return [...wrong, ...violations('S3', findMisplacedAddresses(stationaryAddresses(scenario), truths))];
 }
 
 /**

@@ -40,6 +40,19 @@ export interface ExpectationResult {
   wrong: string[];
 }
 
+export interface ScenarioFailure {
+  /** `fault-state` means that a fault was injected twice, or healed although it was not active. */
+  code: 'invariant' | 'expectation' | 'unchecked' | 'command' | 'fault-state' | 'error';
+  /** The name of the invariant, or the step's command. */
+  subject?: string;
+  text: string;
+}
+
+/** Returns the failures other than a split brain, which `twoHolders` describes. */
+export function failuresBesidesSplitBrain({ failed = [] }: ScenarioReport): string[] {
+  return failed.flatMap(({ code, subject, text }) => (code === 'invariant' && subject === 'S1' ? [] : text));
+}
+
 export interface ScenarioReport {
   scenario: string;
   title: string;
@@ -48,6 +61,8 @@ export interface ScenarioReport {
   /** The reason why the scenario was skipped. */
   reason?: string;
   failures: string[];
+  /** The same as `failures`, with a code for each. It is absent if there are none. */
+  failed?: ScenarioFailure[];
   /** The error that ended the run early. The report then covers only what happened before it. */
   broken?: string;
   timeline: TimelineLine[];

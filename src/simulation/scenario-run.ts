@@ -10,6 +10,7 @@ import type { Ms } from '../core/input.js';
 import { floatingAddresses, packageAddresses } from '../../drivers/scenario/floating.js';
 import {
   checkAlwaysConditions,
+  checkInvariantsAfterRun,
   describeEventLogEntry,
   longestOutageMs,
   withoutStartupDowntime,
@@ -21,6 +22,7 @@ import { describeSplitBrain } from './invariant/single-owner.js';
 import { SimulatedClusterView } from './invariant/scene.js';
 import {
   currentPackageOwners,
+  type ScenarioFailure,
   type ScenarioReport,
   type ExpectationResult,
   type TimelineLine,
@@ -29,6 +31,7 @@ import {
 import { parseFault, type Fault, type Scenario, type ScenarioStep } from '../../drivers/scenario/scenario.js';
 import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 import { StartupPingLossTracker } from './startup-pings.js';
+import { FaultStateError } from '../../drivers/scenario/scenario-error.js';
 
 export interface ScenarioRunOptions {
   /** The folder for the flight recordings of all daemons. If it is absent, no recordings are written. */
@@ -73,7 +76,7 @@ export async function runScenario(
     // After a cancellation, report its reason, because the error may only say that the lab's processes were terminated.
     const cause: unknown = options.signal?.aborted ? options.signal.reason : error;
     run.broken = cause instanceof Error ? cause.message : String(cause);
-    run.failures.push(run.broken);
+    run.failures.push({ code: cause instanceof FaultStateError ? 'fault-state' : 'error', text: run.broken });
   } finally {
     await lab.destroy();
   }
@@ -108,7 +111,7 @@ function parseNodeCommand(text: string): [string, string[]] {
 }
 
 class ScenarioRun {
-  readonly failures: string[] = [];
+  readonly failures: ScenarioFailure[] = [];
   broken: string | null = null;
   readonly #scenario: Scenario;
   readonly #lab: ScenarioTestEnvironment;
@@ -175,7 +178,11 @@ class ScenarioRun {
   #recordViolation(invariant: string, text: string): void {
     if (this.#scenario.always.excused.includes(invariant) || ++this.#violated > VIOLATIONS_MAX) return;
     const at = this.#lab.now();
-    this.failures.push(`${invariant}: ${text}, at ${at.toFixed(0)} ms`);
+    this.failures.push({
+      code: 'invariant',
+      subject: invariant,
+      text: `${invariant}: ${text}, at ${at.toFixed(0)} ms`,
+    });
     this.#line({ at, what: 'unmet', text: `${invariant}: ${text}` });
     this.#options.onViolated?.({ invariant, at, text });
   }
@@ -224,9 +231,11 @@ class ScenarioRun {
 
   async conclude(): Promise<void> {
     for (const pending of this.#pending)
-      this.#fail(pending, ['the scenario ended before this expectation was checked']);
+      this.#fail(pending, ['the scenario ended before this expectation was checked'], 'unchecked');
     this.#scene?.invariants.ended();
-    this.failures.push(...(await checkAlwaysConditions(this.#lab, this.#scenario)));
+    for (const text of checkAlwaysConditions(this.#lab, this.#scenario))
+      this.failures.push({ code: 'expectation', text });
+    this.failures.push(...(await checkInvariantsAfterRun(this.#lab, this.#scenario)));
     this.#reportNewEvents();
     for (const probe of this.#probes()) {
       const { client, address, answered, gaps } = probe;
@@ -271,7 +280,8 @@ class ScenarioRun {
       title: this.#scenario.title,
       lab: this.#lab.name,
       verdict: this.failures.length === 0 ? 'passed' : 'failed',
-      failures: this.failures,
+      failures: this.failures.map(({ text }) => text),
+      ...(this.failures.length > 0 && { failed: this.failures }),
       ...(this.broken !== null && { broken: this.broken }),
       timeline: this.#timeline.sort((a, b) => a.at - b.at),
       outages: this.#outages,
@@ -331,9 +341,11 @@ class ScenarioRun {
     this.#line({ at: this.#lab.now(), what: 'do', text: command });
     const result = await this.#lab.runCommand(node, words);
     if (result.code !== exit)
-      this.failures.push(
-        `${command}: the exit code was ${result.code}, expected ${exit}: ${(result.stderr || result.stdout).trim()}`,
-      );
+      this.failures.push({
+        code: 'command',
+        subject: command,
+        text: `${command}: the exit code was ${result.code}, expected ${exit}: ${(result.stderr || result.stdout).trim()}`,
+      });
   }
 
   /**
@@ -370,16 +382,15 @@ class ScenarioRun {
     return texts.length > 0 ? `; ${texts.join(', ')}` : felt.length > 0 ? '; clients noticed nothing' : '';
   }
 
-  #fail(pending: PendingExpectation, wrong: string[]): void {
+  #fail(pending: PendingExpectation, wrong: string[], code: ScenarioFailure['code'] = 'expectation'): void {
     const text = `${pending.label}: ${wrong.join('; ')}`;
     const at = this.#lab.now();
-    this.failures.push(text);
+    this.failures.push({ code, text });
     this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
     this.#line({ at, what: 'unmet', text });
-    for (const mismatch of pending.expected.peace ? wrong : []) {
-      const [, invariant, reported] = /^(L\d+): (.*)$/.exec(mismatch) ?? [];
-      if (invariant !== undefined) this.#options.onViolated?.({ invariant, at, text: reported! });
-    }
+    if (code === 'expectation')
+      for (const problem of pending.unconverged ?? [])
+        this.#options.onViolated?.({ invariant: problem.name, at, text: problem.text });
   }
 
   /**

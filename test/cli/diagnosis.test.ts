@@ -6,6 +6,7 @@ import type { DaemonStatus } from '../../src/client/document.js';
 import type { Alarm, MembershipStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from './bare-status.js';
 import { doctorCluster, healthyEvidence, healthyNic } from './healthy-host.js';
+import { KeyError } from '../../src/config/key.js';
 
 const withoutStandby = {
   ...doctorCluster.nodes[0]!,
@@ -96,7 +97,7 @@ describe('doctor', () => {
     ],
     [
       'a key file readable by other users',
-      { key: 'cluster key /k: other users have access to the file (mode 0644); run: chmod 0600 /k' },
+      { key: new KeyError('cluster key /k: other users have access to the file (mode 0644)', 'run: chmod 0600 /k') },
       ['error key: run: chmod 0600 /k'],
     ],
     [
@@ -381,14 +382,14 @@ describe('voter findings', () => {
   });
 
   test.each([
-    ['arbiter-foreign', 'arbiter-clearing', true],
-    ['arbiter-unreachable', 'arbiter', true],
-    ['arbiter-unreachable', 'voters', false],
+    ['arbiter-foreign', [], true],
+    ['arbiter-unreachable', ['@arbiter'], true],
+    ['arbiter-unreachable', ['beta', '@arbiter'], false],
   ] as const)(
-    'without a quorum, baton doctor advises fixing the arbiter first only if that would restore the quorum (alarm %s, waiting for %s)',
-    (what, waitingFor, isFirst) => {
+    'without a quorum, baton doctor advises fixing the arbiter first only if that would restore the quorum (alarm %s, waiting for %j)',
+    (what, awaited, isFirst) => {
       const alarm: Alarm = { what, about: {}, text: 'its words', since: 0 };
-      const [found] = findings({ quorum: false, waitingFor }, [], [alarm]);
+      const [found] = findings({ quorum: false, awaited: [...awaited] }, [], [alarm]);
       expect(found?.endsWith('; Fix the arbiter first: its words')).toBe(isFirst);
     },
   );

@@ -8,6 +8,7 @@ import { statusText } from '../../src/cli/output/status-text.js';
 import type { DaemonStatus } from '../../src/client/document.js';
 import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from './bare-status.js';
+import { upgradeStatus } from '../../src/client/released-status.js';
 
 const web: PackageStatus = {
   name: 'web',
@@ -22,7 +23,7 @@ const web: PackageStatus = {
 const beta: PeerStatus = { node: 'beta', health: 'alive', since: 0, nics: { eth0: 'up', eth1: 'up' } };
 
 function daemonWith(more: Partial<NodeStatus>): DaemonStatus {
-  const status = { ...emptyNodeStatus, peers: [beta], packages: [web], ...more };
+  const status = upgradeStatus({ ...emptyNodeStatus, peers: [beta], packages: [web], ...more });
   return { version: '1', pid: 1, uptimeMs: 0, lateness: { p99Ms: 0, maxMs: 0 }, shadow: false, inputs: 0, status };
 }
 

@@ -4,13 +4,14 @@ import { upgradeStatus } from '../../src/client/released-status.js';
 import type { Reason } from '../../src/core/reason.js';
 import { commandLine, type ClusterRequest } from '../../src/core/request.js';
 import type { NodeStatus } from '../../src/core/status.js';
+import { emptyNodeStatus } from '../cli/bare-status.js';
 
 function upgraded(pkg: object, alarms: object[] = []): NodeStatus {
   const packages = [{ name: 'web', addresses: [], ...pkg }];
   return upgradeStatus({
+    ...emptyNodeStatus,
     node: 'alpha',
     peers: [{ node: 'beta' }],
-    nics: [],
     packages,
     alarms,
   } as unknown as NodeStatus);

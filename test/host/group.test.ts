@@ -37,7 +37,7 @@ describe('the group of the control socket', () => {
     ['the name service hangs', 'exec sleep 30', 'the lookup of group operators timed out after 0.3 s'],
   ])('the group lookup returns a clear error when %s', async (_, script, text) => {
     getent(script);
-    expect(await lookUpGroupId('operators', 300)).toMatchObject({ text: `group: ${text}` });
+    expect(await lookUpGroupId('operators', 300)).toMatchObject({ text });
   });
 
   it("an unknown group is also reported with the host's real getent", async () => {

@@ -77,6 +77,8 @@ function diagnoseNetworkManager({ processes, networkManager, self }: HostFacts):
   ];
 }
 
+const NETWORK_MANAGER = 'it is a network manager';
+
 /**
  * The programs that conflict with baton, and why. Stopping one abruptly may take down this host's services or network,
  * so the suggested fix is cautious.
@@ -88,8 +90,8 @@ const COMPETING_PROGRAMS: Record<string, string> = {
   pacemakerd: 'it belongs to another cluster manager, which may also move virtual IPs',
   ifplugd: 'it takes down interfaces that lose carrier',
   netplugd: 'it takes down interfaces that lose carrier',
-  connmand: 'it is a network manager',
-  wickedd: 'it is a network manager',
+  connmand: NETWORK_MANAGER,
+  wickedd: NETWORK_MANAGER,
 };
 
 export function diagnoseCompetingPrograms({ processes }: HostFacts): Diagnosis[] {
@@ -99,8 +101,9 @@ export function diagnoseCompetingPrograms({ processes }: HostFacts): Diagnosis[]
       what: 'rival',
       severity: 'warning',
       text: `${name} is running (process ${pid}) and may conflict with baton, because ${COMPETING_PROGRAMS[name]!}`,
-      fix: COMPETING_PROGRAMS[name]!.startsWith('it is a network manager')
-        ? `Configure the interfaces that baton uses with ifupdown, systemd-networkd or NetworkManager instead. Stop ${name} only after that.`
-        : `Configure ${name} to leave baton's interfaces alone. If nothing on this host needs it any more, run: systemctl disable --now ${name}`,
+      fix:
+        COMPETING_PROGRAMS[name] === NETWORK_MANAGER
+          ? `Configure the interfaces that baton uses with ifupdown, systemd-networkd or NetworkManager instead. Stop ${name} only after that.`
+          : `Configure ${name} to leave baton's interfaces alone. If nothing on this host needs it any more, run: systemctl disable --now ${name}`,
     }));
 }

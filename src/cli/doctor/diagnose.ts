@@ -50,15 +50,8 @@ function tools({ missingTools, packetSockets, nftables, cluster }: HostFacts): D
 
 function key(evidence: HostFacts): Diagnosis[] {
   if (evidence.key === null) return [];
-  const [text, fix] = evidence.key.split(/(?:; |\. |\n)(.*)/s, 2);
-  return [
-    {
-      what: 'key',
-      severity: 'error',
-      text: text!,
-      fix: fix ?? 'Copy the key file from another node. For a new cluster, run: baton keygen',
-    },
-  ];
+  const { problem, fix = 'Copy the key file from another node. For a new cluster, run: baton keygen' } = evidence.key;
+  return [{ what: 'key', severity: 'error', text: problem, fix }];
 }
 
 function serialLine({ line }: HostFacts): Diagnosis[] {

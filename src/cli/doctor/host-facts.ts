@@ -65,7 +65,7 @@ export interface HostFacts {
   packetSockets: boolean;
   nftables: boolean;
   /** The problem with the cluster key, or null if there is none. */
-  key: string | null;
+  key: KeyError | null;
   /** The problems with the tie-breaker, or with the etcd arbiter or its certificates. */
   arbiter: ArbiterFinding[];
   /** The problems with the arbiter disks. */
@@ -232,12 +232,12 @@ async function diskProblems(cluster: Cluster): Promise<ArbiterDiskFinding[]> {
   }
 }
 
-function keyProblem(path: string): string | null {
+function keyProblem(path: string): KeyError | null {
   try {
     readClusterKeys(path);
     return null;
   } catch (error) {
-    if (error instanceof KeyError) return error.message;
+    if (error instanceof KeyError) return error;
     throw error;
   }
 }

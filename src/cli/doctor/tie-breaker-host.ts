@@ -11,7 +11,7 @@ export async function diagnoseTieBreakerHost(): Promise<Diagnosis[]> {
     ({ cluster } = readCredentials(DEFAULT_CREDENTIALS_PATH));
   } catch (error) {
     if (!(error instanceof KeyError)) throw error;
-    const [text = '', fix = 'Run the command as root.'] = error.message.split(/; (.*)/s);
+    const { problem: text, fix = 'Run the command as root.' } = error;
     return [{ what, severity: 'error', text, fix }];
   }
   const role: Diagnosis = {

@@ -4,6 +4,7 @@ import { timelineLineText } from './scenario-text.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { formatOutageDuration } from './outage-text.js';
+import { failuresBesidesSplitBrain } from '../../simulation/report.js';
 
 export function formatWhatIfPrediction(prediction: FaultImpactPrediction, paint: Colorizer): string[] {
   const { cluster, from, node, faults, timeline, drill } = prediction;
@@ -19,7 +20,7 @@ export function formatWhatIfPrediction(prediction: FaultImpactPrediction, paint:
     ...assumptionLines(prediction, paint),
     '',
     ...timeline.map((line) => timelineLineText(line, paint)),
-    ...drill.failures.filter((failure) => !failure.startsWith('S1')).map((failure) => paint.bad(failure)),
+    ...failuresBesidesSplitBrain(drill).map((failure) => paint.bad(failure)),
     '',
     ...packageTable(prediction, paint),
     ...electionText(prediction, paint),

@@ -8,6 +8,7 @@ import type {
   DecisionExplanation,
   ClusterKeysStatus,
   NetStatus,
+  NicCondition,
   NicStatus,
   HeartbeatPathStatus,
   PeerStatus,
@@ -24,6 +25,7 @@ import { NEVER, type HealthState, type HealthContextWithoutActions } from './sta
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import type { NetState, NicState } from './nic-state.js';
 import { isTargetAnswering, areArpOrNdpProbesFiltered } from './target.js';
+import { verdictLabel } from './verdict.js';
 import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './window.js';
 
 export type HealthNicStatus = Omit<NicStatus, 'carrying' | 'locked'>;
@@ -75,11 +77,11 @@ function peerStatus(
 ): PeerStatus {
   const self = env.cluster.nodes.find(({ name }) => name === node);
   const names = self === undefined ? [] : configuredNicNames(self);
-  const reported = names.flatMap((nic, i): [string, string][] => {
+  const reported = names.flatMap((nic, i): [string, NicCondition][] => {
     const packed = nics[i] ?? -1;
     if (packed < 0) return [];
     const reason = unpackNicHealthReason(packed);
-    return [[nic, reason === undefined ? unpackNicHealth(packed) : `${unpackNicHealth(packed)} ${reason}`]];
+    return [[nic, { health: unpackNicHealth(packed), ...(reason && { reason }) }]];
   });
   const { roundTripMs } = clock;
   const links = state.links.peers[node];
@@ -88,7 +90,10 @@ function peerStatus(
     node,
     health,
     since,
-    ...(reported.length > 0 && { nics: Object.fromEntries(reported) }),
+    ...(reported.length > 0 && {
+      nics: Object.fromEntries(reported.map(([nic, it]) => [nic, verdictLabel(it)])),
+      nicHealth: Object.fromEntries(reported),
+    }),
     ...(links && { links }),
     ...(health === 'alive' && roundTripMs !== undefined && { roundTripMs }),
     ...(longestGapMs !== undefined && { longestGapMs: Math.round(longestGapMs) }),

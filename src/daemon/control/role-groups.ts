@@ -28,7 +28,7 @@ export class RoleGroups {
       const stop = retryGroupLookupUntilFound(
         group,
         (gid) => this.#assign(role, gid),
-        (why) => this.#report(role, why.replace(/^group/, ROLE_KEYS[role])),
+        (why) => this.#report(role, `${ROLE_KEYS[role]}: ${why}`),
       );
       this.#lookups.set(role, { group, stop });
     }

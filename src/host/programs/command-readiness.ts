@@ -8,6 +8,7 @@ import { configuredChecks } from '../../config/configured-checks.js';
 import { hooksOnNode } from '../../config/model/hook.js';
 import type { Ms } from '../../core/input.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
+import { isUnknownUserRefusal } from '../../../drivers/agent/user.js';
 
 const ANSWERS_WITHIN_MS: Ms = 10_000;
 
@@ -43,7 +44,7 @@ export async function checkConfiguredCommands(cluster: Cluster, self: ClusterNod
     const refusal = user === undefined ? null : await checkUserCanRun(path, user);
     if (typeof refusal !== 'string') continue;
     const text = `${owner} cannot be run: ${refusal}`;
-    const fix = refusal.includes('does not exist')
+    const fix = isUnknownUserRefusal(refusal)
       ? 'create the user, or correct `user` in the configuration file'
       : `${path} must be a file that ${user} can execute and that only root or ${user} can change`;
     found.set(text, { severity: 'error', text, fix });

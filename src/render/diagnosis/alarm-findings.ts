@@ -56,9 +56,9 @@ export function causesOfSilence(status: NodeStatus, peer: string): Topic[] {
 export function causesOfPathFailure(status: NodeStatus, peer: string, net: string): Topic[] {
   if (networksDown(status).includes(net)) return [`nics ${status.node}`];
   // Heartbeats do not say to which network a peer's interface belongs, but nodes normally use the same names.
-  const theirs = Object.entries(status.peers.find(({ node }) => node === peer)?.nics ?? {});
+  const theirs = Object.entries(status.peers.find(({ node }) => node === peer)?.nicHealth ?? {});
   const isElsewhere = (nic: string): boolean => status.nics.some((own) => own.name === nic && own.net !== net);
-  const isTheirs = theirs.some(([nic, state]) => state.startsWith('down') && !isElsewhere(nic));
+  const isTheirs = theirs.some(([nic, { health }]) => health === 'down' && !isElsewhere(nic));
   return isTheirs ? [`node ${peer}`, `nics ${peer}`] : [`node ${peer}`];
 }
 

@@ -3,34 +3,38 @@ import type { Fix } from '../alarm/fix.js';
 import type { About } from '../alarm/entry.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { networksDown } from '../alarm/service-state.js';
-import type { NicStatus, NodeStatus } from '../../core/status.js';
+import type { NicCondition, NodeStatus } from '../../core/status.js';
 import { nicStateClause, nicStateLabel } from '../events/states.js';
 import { joinWithAnd } from '../text/words.js';
 import { createFact, type Fact, type ProblemKind } from './fact.js';
 import type { Advice, Finding } from './finding.js';
+import { verdictLabel } from '../../core/health/verdict.js';
 
-export interface KnownNic {
+export interface KnownNic extends NicCondition {
   node: string;
   nic: string;
-  /** The health and its reason, such as `down carrier`. */
-  state: string;
   /** It is undefined if only the node's heartbeats are known, which do not report locks. */
   isLocked: boolean | undefined;
 }
 
-const isDown = ({ state }: KnownNic): boolean => state.startsWith('down');
-const stateOf = ({ health, reason }: NicStatus): string => (reason === undefined ? health : `${health} ${reason}`);
+const isDown = ({ health }: KnownNic): boolean => health === 'down';
 
 /** Returns the interfaces of the online nodes, this node's first. The last report of an offline node is out of date. */
 export function knownNics(status: NodeStatus, reports: readonly NodeStatus[]): KnownNic[] {
   return onlineNodeNames(status).flatMap((node) => {
     const states =
       node === status.node
-        ? status.nics.map((nic) => [nic.name, stateOf(nic)] as const)
-        : Object.entries(status.peers.find((peer) => peer.node === node)?.nics ?? {});
+        ? status.nics.map((nic) => [nic.name, nic] as const)
+        : Object.entries(status.peers.find((peer) => peer.node === node)?.nicHealth ?? {});
     const details = reports.find((report) => report.node === node)?.nics;
-    return states.map(([nic, state]) => {
-      return { node, nic, state, isLocked: details?.some(({ name, locked }) => name === nic && locked !== undefined) };
+    return states.map(([nic, { health, reason }]) => {
+      return {
+        node,
+        nic,
+        health,
+        ...(reason && { reason }),
+        isLocked: details?.some(({ name, locked }) => name === nic && locked !== undefined),
+      };
     });
   });
 }
@@ -38,23 +42,24 @@ export function knownNics(status: NodeStatus, reports: readonly NodeStatus[]): K
 /** Returns one clause for each node and reason, such as "interfaces eth0 and eth1 on alpha are down (no carrier)". */
 export function describeDownNics(nics: readonly KnownNic[]): string[] {
   const down = nics.filter(isDown);
-  const clauses = down.map(({ node, state }) => {
-    const names = down.filter((it) => it.node === node && it.state === state).map(({ nic }) => nic);
+  const clauses = down.map((first) => {
+    const { node, reason } = first;
+    const names = down.filter((it) => it.node === node && it.reason === reason).map(({ nic }) => nic);
     const [noun, verb] = names.length === 1 ? ['interface', 'is'] : ['interfaces', 'are'];
-    return `${noun} ${joinWithAnd(names)} on ${node} ${verb} ${nicStateLabel(state)}`;
+    return `${noun} ${joinWithAnd(names)} on ${node} ${verb} ${nicStateLabel(verdictLabel(first))}`;
   });
   return [...new Set(clauses)];
 }
 
 /** Says how to repair the interfaces that are down. Any other interface in `nics` is a standby that should have taken over. */
 export function adviseOnNics(nics: readonly KnownNic[]): Advice {
-  const disabled = nics.find(({ state }) => state === 'down admin');
+  const disabled = nics.find(({ reason }) => reason === 'admin');
   if (disabled) return { fix: { command: `ip link set ${disabled.nic} up`, node: disabled.node } };
   const down = nics.filter(isDown);
   const [first] = down;
   if (first === undefined) return { action: 'To see which links work, run `baton links`.' };
   const names = joinWithAnd([...new Set(down.map(({ nic }) => nic))]);
-  const parts = first.state === 'down missing' ? 'the device and the driver' : 'the cable and the switch port';
+  const parts = first.reason === 'missing' ? 'the device and the driver' : 'the cable and the switch port';
   return {
     fix: unlockFix(nics),
     action: `Check ${parts} of ${names}. For details, run \`baton why ${first.nic}\` on ${first.node}.`,
@@ -62,7 +67,7 @@ export function adviseOnNics(nics: readonly KnownNic[]): Advice {
 }
 
 function unlockFix(nics: readonly KnownNic[]): Fix | undefined {
-  const spare = nics.find(({ state }) => state.startsWith('up'));
+  const spare = nics.find(({ health }) => health === 'up');
   if (spare === undefined) return undefined;
   const { node, nic, isLocked } = spare;
   if (isLocked === undefined) return { command: `baton link unlock ${nic}`, node, condition: `If ${nic} is locked` };
@@ -80,9 +85,9 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
   });
   // A node whose own status is known raises an alarm that says more.
   const lossy = nics.filter(
-    ({ node, state }) => /lossy|small-frames/.test(state) && !reports.some((it) => it.node === node),
+    ({ node, reason }) => (reason === 'lossy' || reason === 'small-frames') && !reports.some((it) => it.node === node),
   );
-  const impaired = nics.filter(({ state }) => state === 'up split' || state === 'up one-way');
+  const impaired = nics.filter(({ health, reason }) => health === 'up' && (reason === 'split' || reason === 'one-way'));
   return [
     ...failures,
     ...lossy.map((it) => lossFinding(status.node, it)),
@@ -91,10 +96,11 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
   ];
 }
 
-function impairmentFinding(status: NodeStatus, { node, nic, state }: KnownNic): Finding {
+function impairmentFinding(status: NodeStatus, known: KnownNic): Finding {
+  const { node, nic } = known;
   const subject = `Interface ${nic} on ${node} is`;
   return {
-    ...createFact(status.node, 'nic-impaired', { node, nic }, `${subject} ${nicStateClause(state)}.`),
+    ...createFact(status.node, 'nic-impaired', { node, nic }, `${subject} ${nicStateClause(verdictLabel(known))}.`),
     title: `${subject} impaired`,
     action: `For details, run \`baton why ${nic}\` on ${node}.`,
     topic: 'impaired',
@@ -155,9 +161,15 @@ function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Find
   for (const nic of nics) {
     const { name, net, health, ready, ports = [], locked } = nic;
     if (health === 'suspect')
-      warn('nic-suspect', { nic: name, net }, `Interface ${name} on ${node} is ${nicStateLabel(stateOf(nic))}`, '', {
-        action: 'baton is testing the interface. No action is needed yet.',
-      });
+      warn(
+        'nic-suspect',
+        { nic: name, net },
+        `Interface ${name} on ${node} is ${nicStateLabel(verdictLabel(nic))}`,
+        '',
+        {
+          action: 'baton is testing the interface. No action is needed yet.',
+        },
+      );
     const hasAlarm = alarms.some(({ what, about }) => what === 'standby-unfit' && about.nic === name);
     if (health === 'up' && ready?.ok === false && !hasAlarm)
       warn(

@@ -1,4 +1,5 @@
 /** Formats the decisions that `baton why` prints. The JSON output keeps the codes and the keys of the evidence. */
+import type { DecisionExplanation } from '../../core/status.js';
 import { explainCause } from './causes.js';
 import { runStatePhrase } from './sentence.js';
 import { lookUpCode, nodeStateLabel } from './states.js';
@@ -16,10 +17,9 @@ const EVIDENCE_LABELS: Readonly<Record<string, string>> = {
   why: 'reason',
 };
 
-/** Returns a headline that names the subject once. batond records a state change of a package as `halted → starting`. */
-export function decisionHeadline(subject: string, text: string): string {
-  const [, state] = /^[a-z]+ → ([a-z]+)$/.exec(text) ?? [];
-  if (state !== undefined) return `${subject} ${runStatePhrase(state)} on this node`;
+/** Returns a headline that names the subject once. */
+export function decisionHeadline({ subject, text, to }: DecisionExplanation): string {
+  if (to !== undefined) return `${subject} ${runStatePhrase(to)} on this node`;
   return text.startsWith(`${subject}:`) || text.startsWith(`${subject} `) ? text : `${subject}: ${text}`;
 }
 

@@ -49,7 +49,7 @@ export function decisionText(
   const evidence = Object.entries(decision.evidence)
     .map(([key, value]) => formatEvidenceItem(key, value))
     .map(([label, value]) => `    ${label}: ${valueText(value)}`);
-  const about = decisionHeadline(decision.subject, decision.text);
+  const about = decisionHeadline(decision);
   return [
     `${paint.bold(about)} ${paint.dim(`(${formatTimeSpan(now - decision.at)} ago)`)}`,
     `  cause: ${decisionCauseText(decision.cause)}`,

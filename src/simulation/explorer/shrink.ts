@@ -24,9 +24,9 @@ export async function reproduceViolation(scenario: Scenario, invariant: string):
     },
   });
   if (invariant !== 'crash' || found !== null) return found;
-  const [text] = report.failures.filter(
-    (failure) => !/^[SL]\d+:|before this expectation was checked|is already active|it is not active/.test(failure),
-  );
+  const text = report.failed?.find(
+    ({ code }) => code === 'error' || code === 'command' || code === 'expectation',
+  )?.text;
   return text === undefined ? null : { invariant, at: report.endedAt, text };
 }
 

@@ -11,7 +11,6 @@ import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 const WITHIN_MS: Ms = 10_000;
-const UNANSWERED = 'no node answers for';
 /** After this time of undisturbed service, every probe of a package has succeeded and all nodes know that. */
 const VERIFIED_AFTER_MS: Ms = 3000;
 /** The faults that send a virtual IP's packets astray, while the node's own address still works. */
@@ -25,6 +24,12 @@ const PATH_FAULTS: readonly Fault['fault'][] = [
 /** The other faults that leave the active node's control pings working. */
 const NODE_FAULTS: readonly Fault['fault'][] = ['drift', 'power-off', 'kill', 'stop', 'freeze', 'block-checks'];
 
+interface OutageCause {
+  text: string;
+  /** Whether no node answers for one of the package's addresses. */
+  isUnanswered?: true;
+}
+
 /**
  * Rule L12: once clients have been cut off from a package for 10 s by a fault that a node can observe, no node calls the
  * package served. What can be observed follows from the configuration and the simulation, not from the daemons' probes.
@@ -34,7 +39,7 @@ export class OutageNoticedInvariant implements Invariant {
   readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
   readonly #clients: ClientExperience;
-  readonly #outages = new Map<string, { cause: string; since: Ms; isNoticed?: true }>();
+  readonly #outages = new Map<string, OutageCause & { since: Ms; isNoticed?: true }>();
   /** Maps each package to the daemons that were running when its probes could last succeed. */
   readonly #witnesses = new Map<string, Node[]>();
   #faultFreeSince: Ms = 0;
@@ -53,7 +58,7 @@ export class OutageNoticedInvariant implements Invariant {
   journalled({ event, node, package: name = '', to, at }: NodeEvent): void {
     const outage = this.#outages.get(name);
     // A start on a nearly expired lease can serve the clients for less than the time between two samples.
-    if (outage?.cause.startsWith(UNANSWERED) && event === 'package' && to === 'running') {
+    if (outage?.isUnanswered && event === 'package' && to === 'running') {
       const pkg = this.#clients.packages.find((it) => it.name === name);
       if (pkg && this.#causeSeenLocally(pkg) === null) this.#outages.delete(name);
     }
@@ -73,12 +78,13 @@ export class OutageNoticedInvariant implements Invariant {
       const from = now - VERIFIED_AFTER_MS;
       if (this.#faultFreeSince < from && this.#clients.wasServedThroughout(pkg, from, now))
         this.#witnesses.set(pkg.name, this.#awakeSince(from));
-      const cause = this.#causeSeenByProbes(pkg, faults) ?? this.#causeSeenLocally(pkg);
+      const seen = this.#causeSeenByProbes(pkg, faults);
+      const cause = seen === null ? this.#causeSeenLocally(pkg) : { text: seen };
       const known = this.#outages.get(pkg.name);
       if (cause === null) this.#outages.delete(pkg.name);
-      else if (known?.cause !== cause) this.#outages.set(pkg.name, { cause, since: now });
+      else if (known?.text !== cause.text) this.#outages.set(pkg.name, { ...cause, since: now });
       else if (now - known.since >= Math.max(WITHIN_MS, maxPromptCheckDetectionMs(pkg.checks) + nodeTimeoutMs))
-        overdue.set(pkg.name, `clients have been cut off for ${(now - known.since).toFixed(0)} ms: ${cause}`);
+        overdue.set(pkg.name, `clients have been cut off for ${(now - known.since).toFixed(0)} ms: ${cause.text}`);
     }
     if (overdue.size === 0) return;
     // A daemon that has just started or resumed has yet to hear from its peers.
@@ -96,14 +102,14 @@ export class OutageNoticedInvariant implements Invariant {
     );
   }
 
-  #causeSeenLocally(pkg: Package): string | null {
+  #causeSeenLocally(pkg: Package): OutageCause | null {
     for (const address of addressesOf(pkg).filter((it) => this.#facts.floating.includes(it))) {
       const [node, second] = this.#facts.answering(address);
-      if (node === undefined) return `${UNANSWERED} ${address}`;
+      if (node === undefined) return { text: `no node answers for ${address}`, isUnanswered: true };
       if (second !== undefined) continue;
       const nics = [...this.#lab.network.hosts.get(node)!.nics.values()];
-      if (!nics.some((nic) => nic.carrier && nic.has(address))) return `${address} has no link on ${node}`;
-      if (!actualServiceState(this.#lab, node, pkg, 'serving').isOn) return `its service is dead on ${node}`;
+      if (!nics.some((nic) => nic.carrier && nic.has(address))) return { text: `${address} has no link on ${node}` };
+      if (!actualServiceState(this.#lab, node, pkg, 'serving').isOn) return { text: `its service is dead on ${node}` };
     }
     return null;
   }

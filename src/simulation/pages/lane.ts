@@ -17,6 +17,8 @@ export interface LaneSegment {
   thin?: boolean;
   /** Whether the label is drawn next to the bar if it does not fit on it. */
   loud?: boolean;
+  /** For a bar of alarms, their codes. */
+  alarms?: string[];
 }
 
 export interface TimelineLane {
@@ -26,6 +28,8 @@ export interface TimelineLane {
   segments: LaneSegment[];
   /** A summary that is shown at the end of the lane. */
   sum?: string;
+  /** Whether the lane shows one node's view of a package, of a peer or of the election. */
+  isClusterView?: boolean;
 }
 
 export interface LaneGroup {

@@ -42,6 +42,7 @@ class NodeLanes {
   readonly #toneOf: (node: string) => PaletteColorName;
   /** Maps the label of each chart row to the builder of its bars, in display order. */
   readonly #tracks = new Map<string, LaneSegmentBuilder>();
+  readonly #clusterViews: readonly string[];
   readonly #health = new Map<string, string>();
   /** Maps each address to the NIC that has it. */
   readonly #carried = new Map<string, string>();
@@ -61,6 +62,7 @@ class NodeLanes {
     for (const { name } of node.nics) this.#tracks.set(name, new LaneSegmentBuilder());
     const runs = setting.packages.map((one) => `runs ${one.name}`);
     const hears = setting.nodes.filter((other) => other.name !== node.name).map((other) => `view of ${other.name}`);
+    this.#clusterViews = ['role', ...runs, ...hears];
     for (const label of ['role', 'lease', 'gate', ...runs, ...hears, 'alarms'])
       this.#tracks.set(label, new LaneSegmentBuilder());
   }
@@ -73,6 +75,7 @@ class NodeLanes {
         label: [label, ...words.slice(1)].join(', '),
         ...(nic && { detail: [`interface ${label} of ${this.#node.name}`, ...words].join(', ') }),
         segments: track.segments(endMs),
+        ...(!nic && this.#clusterViews.includes(label) && { isClusterView: true }),
         nic: nic !== undefined,
       };
     });
@@ -228,10 +231,12 @@ class NodeLanes {
       .join(' ');
     if (entry.event === 'alarm-raised') this.#alarms.set(key, entry.cause);
     else this.#alarms.delete(key);
-    const words = [...new Set(this.#alarms.values())].join(', ');
+    const alarms = [...new Set(this.#alarms.values())];
     this.#track('alarms').set(
       entry.at,
-      words === '' ? null : { tone: 'bad', text: words, detail: [...this.#alarms.keys()].join('; ') },
+      alarms.length === 0
+        ? null
+        : { tone: 'bad', text: alarms.join(', '), alarms, detail: [...this.#alarms.keys()].join('; ') },
     );
   }
 }

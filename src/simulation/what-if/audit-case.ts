@@ -4,6 +4,7 @@ import { computeOutcome, type SimulationOutcome } from './outcome.js';
 import type { FailableComponent } from './components.js';
 import { simulateFaults } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
+import { failuresBesidesSplitBrain } from '../report.js';
 
 export interface AuditCase {
   parts: FailableComponent[];
@@ -48,7 +49,7 @@ export async function runAuditCase(
   const timedFaults = faults.map((fault) => ({ at: 0, fault }));
   const result = await simulateFaults(situation, timedFaults, { brief: true });
   const outcome = computeOutcome(situation, result);
-  const failures = result.report.failures.filter((failure) => !failure.startsWith('S1'));
+  const failures = failuresBesidesSplitBrain(result.report);
   return {
     parts: parts.map(({ kind, name, node }) => ({ kind, name, ...(node !== undefined && { node }) })),
     faults,

@@ -25,6 +25,7 @@ export interface AddressImpact {
 
 /** The real time after which the simulation is abandoned, so that it cannot hold up a change to a large cluster. */
 const TIME_LIMIT_MS: Ms = 20_000;
+const APPLY = 'apply next --cold';
 
 /**
  * Simulates the change after running the package move commands in `moves`. Throws an Error with the reason if the
@@ -52,7 +53,7 @@ export async function simulateConfigChange(
       for (const address of before.keys()) holders.set(address, lab.currentOwner(address));
     },
   });
-  const refusal = report.broken ?? report.failures.find((text) => text.includes('apply next'));
+  const refusal = report.broken ?? report.failed?.find(({ subject }) => subject?.endsWith(APPLY))?.text;
   if (refusal !== undefined) throw new Error(refusal);
   const atTheEnd = report.holds.filter(({ toMs }) => toMs >= report.endedAt);
   return [...new Set([...before.keys(), ...after.keys()])].map((address) => {
@@ -83,7 +84,7 @@ function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, 
   const file = { ...gone, ...second!.cluster };
   const newNodes = next.cluster.nodes.filter(({ name }) => !now.cluster.nodes.some((node) => node.name === name));
   const on = now.node ?? now.cluster.nodes[0]!.name;
-  const commands = [...moves.map((words) => words.join(' ')), 'apply next --cold'];
+  const commands = [...moves.map((words) => words.join(' ')), APPLY];
   return {
     ...scenario,
     topology: {

@@ -82,7 +82,7 @@ export function computeOutcome(situation: WhatIfClusterInput, { report, fromMs }
 /** Returns the time from each failure of the active node's service to the failover. Pings miss it, because the node still answers. */
 function serviceOutagesMs(report: ScenarioReport, { name, checks = [] }: Package, addresses: readonly string[]): Ms[] {
   return report.timeline.flatMap(({ at, what, text }) => {
-    const fault = what === 'fault' && text.startsWith('service-off') ? parseFault(text) : null;
+    const fault = what === 'fault' ? parseFault(text) : null;
     if (fault?.fault !== 'service-off' || fault.package !== name || ownerAt(report, addresses, at) !== fault.node)
       return [];
     if (!checks.some(({ weight }, i) => weight === undefined && (fault.nth ?? i + 1) === i + 1)) return [];

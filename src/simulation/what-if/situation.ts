@@ -7,7 +7,7 @@ import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { describeCheck } from '../../render/wording/checks.js';
 import { findSharedSwitches, type SharedSwitch } from '../../core/shared-switch.js';
-import type { NodeStatus, PackageStatus } from '../../core/status.js';
+import type { NicCondition, NodeStatus, PackageStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
 import { inferWiring, type InferredWiring } from './wiring.js';
 
@@ -159,10 +159,10 @@ function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFr
     left,
     halted: halted.filter((name) => !mute.includes(name)),
     nics: {
-      ...deadNics(node, Object.fromEntries(status.nics.map((nic) => [nic.name, `${nic.health} ${nic.reason ?? ''}`]))),
+      ...deadNics(node, Object.fromEntries(status.nics.map((nic) => [nic.name, nic]))),
       ...Object.assign(
         {},
-        ...peers.filter((peer) => !mute.includes(peer.node)).map((peer) => deadNics(peer.node, peer.nics ?? {})),
+        ...peers.filter((peer) => !mute.includes(peer.node)).map((peer) => deadNics(peer.node, peer.nicHealth ?? {})),
       ),
     } as Record<string, string>,
     locked: status.nics.filter(({ locked }) => locked !== undefined).map(({ name }) => ({ node, nic: name })),
@@ -224,11 +224,10 @@ function failingWeightedChecksOf({ name, priorities = {} }: PackageStatus): Fail
 }
 
 /** Returns the node's NICs that are down. `nics` maps each NIC to its reported health, such as `down carrier`. */
-function deadNics(node: string, nics: Record<string, string>): Record<string, string> {
+function deadNics(node: string, nics: Record<string, NicCondition>): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(nics).flatMap(([nic, reported]) => {
-      const [health, reason] = reported.trim().split(' ');
-      return health === 'down' ? [[`${node}.${nic}`, reason ?? 'silent']] : [];
-    }),
+    Object.entries(nics).flatMap(([nic, { health, reason }]) =>
+      health === 'down' ? [[`${node}.${nic}`, reason ?? 'silent']] : [],
+    ),
   );
 }

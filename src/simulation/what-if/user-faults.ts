@@ -16,6 +16,7 @@ import { simulatedFenceDeviceName } from './model.js';
 import { routingDaemonCheckFaults, runsRoutingDaemon } from './routing.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { failableSwitches, pingTargetAddresses } from './wiring.js';
+import { UnknownFaultError } from '../../../drivers/scenario/scenario-error.js';
 
 export interface TimedFault {
   at: Ms;
@@ -69,7 +70,8 @@ export function validateUserFault(situation: WhatIfClusterInput, text: string): 
   try {
     fault = parseFault(text);
   } catch (error) {
-    return refuse(error instanceof Error ? error.message.split(/\n|; known: /)[0]! : String(error));
+    if (error instanceof UnknownFaultError) return refuse(`unknown fault "${error.verb}"`);
+    return refuse(error instanceof Error ? error.message.split('\n')[0]! : String(error));
   }
   const why = findFaultProblem(situation, fault);
   return why === null ? fault : refuse(why);

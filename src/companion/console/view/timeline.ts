@@ -83,7 +83,7 @@ export function buildTimelineLaneGroups(snapshot: ConsoleSnapshot, events: reado
     );
     // Omit this node's timeline rows for the packages that it runs, its view of peers and its election role, because
     // packages, nodes and the coordinator have rows of their own.
-    const lanes = group.lanes.filter(({ label }) => !/^(?:runs |view of |role$)/.test(label)).map(withAlarmTitles);
+    const lanes = group.lanes.filter(({ isClusterView }) => !isClusterView).map(withAlarmTitles);
     if (isSelf) return { ...group, lanes };
     const health = lane('heartbeats', ({ event, peer, to }) =>
       event === 'peer-health' && peer === node.name && to !== undefined ? healthDisplayState(to) : undefined,
@@ -100,9 +100,9 @@ export function buildTimelineLaneGroups(snapshot: ConsoleSnapshot, events: reado
 
 /** Labels the bars of the alarms row with titles instead of codes. As in the list of events, only critical alarms are red. */
 function withAlarmTitles(lane: TimelineLane): TimelineLane {
-  if (lane.label !== 'alarms') return lane;
   const segments = lane.segments.map((segment): LaneSegment => {
-    const codes = segment.text.split(', ');
+    const codes = segment.alarms;
+    if (codes === undefined) return segment;
     const text = codes.map((code) => catalogEntry(code).title).join(', ');
     return { ...segment, text, tone: codes.some(isCriticalAlarmCode) ? 'bad' : 'warn' };
   });

@@ -155,7 +155,7 @@ export function setJobState(
     leftMs: context.servingPermission.leaseEnd === null ? null : context.servingPermission.leaseEnd - now,
   };
   logEvent(context, { event: 'package', package: name, from: job.state, to: state, cause, evidence });
-  recordDecision(context, name, `${job.state} → ${state}`, cause, evidence);
+  recordDecision(context, name, `${job.state} → ${state}`, cause, evidence, state);
   job.state = state;
   if (job.servedByOther) delete job.servedByOther;
   job.since = now;
