@@ -351,3 +351,26 @@ test.each([
 ])('the count %i is formatted as %s', (value, text) => {
   expect(formatCount(value)).toBe(text);
 });
+
+test('the JSON status document has the blockers and the requests of an obstacle, but no command lines', () => {
+  const facts = {
+    cause: 'node-halted',
+    blockers: [{ code: 'node-halted' as const, node: 'alpha' }],
+    requests: [{ ask: 'node-run' as const, node: 'alpha' }],
+    unconfirmed: [],
+  };
+  const rest = { why: [''], commands: ['baton node run alpha'], nodes: ['alpha'], dependsOn: [], nics: [], units: [] };
+  const web: PackageStatus = {
+    name: 'web',
+    state: 'halted',
+    since: 0,
+    node: 'alpha',
+    epoch: '1.1',
+    enabled: true,
+    locked: false,
+    addresses: [],
+    obstacle: { ...facts, ...rest },
+  };
+  const document = buildStatusDocument({ ...daemon, status: { ...emptyNodeStatus, packages: [web] } }, 0);
+  expect(document.packages[0]!.obstacle).toEqual(facts);
+});
