@@ -3,22 +3,10 @@
  * them, so a misspelled code does not compile. A recording or cluster state written by another version of baton may
  * contain codes that are not listed here.
  */
+import type { HealthReason } from './nic-health.js';
 import type { PlacementCause } from './placement-causes.js';
 import type { OperatorRequest } from './request.js';
 import type { AlarmFacts } from './alarm.js';
-
-/** The reasons why a NIC is down. `NicUpCaveat` lists the caveats for a NIC that is up. */
-export type DownReason = 'missing' | 'admin' | 'carrier' | 'silent' | 'deaf' | 'mute' | 'unreachable';
-export type NicUpCaveat = 'split' | 'one-way' | 'isolated' | 'unproven' | 'small-frames' | 'lossy';
-/**
- * The reasons why a NIC is suspect. `waiting` means that carrier is back, but frames have not yet been received for
- * `upDelay`. `missed` means that an expected test frame did not arrive, and the NIC is now being tested at a faster
- * rate.
- */
-export type SuspectReason = 'missed' | 'waiting';
-export type HealthReason = DownReason | NicUpCaveat | SuspectReason;
-
-export type NicHealth = 'up' | 'suspect' | 'down';
 
 /**
  * The causes of events about NICs, heartbeat paths, nodes and keys, as detected from the NICs' test frames and from

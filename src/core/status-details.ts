@@ -1,5 +1,5 @@
 /** Defines the data behind those texts of the status that an alarm also states. `render/wording/status-details.ts` has the words. */
-import type { HealthReason, NicHealth } from './cause.js';
+import type { HealthReason, NicHealth } from './nic-health.js';
 
 export type QuorumWaitCode =
   | 'state-directory'

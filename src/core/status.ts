@@ -2,10 +2,10 @@
 import type { Avoidance } from './avoidance.js';
 import type { DrainOutcome } from './relay.js';
 import type { ReadinessTest } from './wire/health-flags.js';
-import type { HealthReason, NicHealth } from './cause.js';
+import type { HealthReason, NicHealth } from './nic-health.js';
 import type { JournalEvent } from './event-catalog.js';
 
-export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './cause.js';
+export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './nic-health.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
 import type { Reason } from './reason.js';
 import type { ClusterRequest } from './request.js';

@@ -22,7 +22,7 @@ import {
   type AvailabilityChangeEvidence,
 } from './service.js';
 import * as sight from './package-view.js';
-import { describeServiceFault } from '../render/wording/status-details.js';
+import { describeServiceFault } from '../render/wording/service-fault.js';
 
 /** An election finishes within this many node timeouts. A node that has no coordinator for longer may itself be cut off. */
 const ELECTION_TIMEOUTS = 5;

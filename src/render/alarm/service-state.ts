@@ -7,7 +7,7 @@ import type { Reason } from '../../core/reason.js';
 import { describeReason } from '../wording/reasons.js';
 import { findServiceFault } from '../../core/service-fault.js';
 import { formatPackageLabel } from '../../core/placement/wording.js';
-import { describeServiceFault } from '../wording/status-details.js';
+import { describeServiceFault } from '../wording/service-fault.js';
 
 /**
  * `critical` means that clients are affected or that split brain is possible. `warning` means a fault that does not

@@ -1,8 +1,7 @@
-/** Describes quorum waits, reachability, the faults of standby NICs and those of running packages. */
+/** Describes quorum waits, reachability and the faults of standby NICs. */
 import { describeNicHealth, verdictLabel } from '../../core/health/verdict.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
 import { voterDisplayName } from '../../core/membership/status.js';
-import type { ServiceFault } from '../../core/service-fault.js';
 import type { QuorumWait, ReachabilityEvidence, StandbyFault } from '../../core/status-details.js';
 import type { AlarmWords } from '../../core/status.js';
 import { advised } from '../alarm/entry.js';
@@ -118,25 +117,4 @@ export function describeUnfitStandby(nic: string, faults: readonly StandbyFault[
     it.code === 'health' ? `it is ${describeNicHealth(it)}` : describeStandbyFault(it),
   );
   return `standby interface ${nic} is not ready: ${clauses.join('; ')}`;
-}
-
-/** Returns a clause without a capital or a period. */
-export function describeServiceFault(fault: ServiceFault): string {
-  const { node } = fault;
-  switch (fault.cause) {
-    case 'network':
-      return `${fault.nets.length > 0 ? `network ${fault.nets.join(', ')}` : 'its network'} is down on ${node}`;
-    case 'check':
-      return `its health check${fault.check === undefined ? '' : ` (${fault.check})`} fails on ${node}`;
-    case 'address':
-      return fault.isGateBlocked
-        ? `the gate on ${node} blocks its virtual IPs`
-        : `${node} cannot answer on its virtual IP`;
-    case 'program':
-      return `its program ${fault.program} is not running on ${node}`;
-    case 'provider':
-      return `it is waiting for the provider to direct its address to ${node}`;
-    case 'unreachable':
-      return fault.reachability.text;
-  }
 }

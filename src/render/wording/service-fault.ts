@@ -1,0 +1,23 @@
+/** Describes why clients are cut off from a package that is running. */
+import type { ServiceFault } from '../../core/service-fault.js';
+
+/** Returns a clause without a capital or a period. */
+export function describeServiceFault(fault: ServiceFault): string {
+  const { node } = fault;
+  switch (fault.cause) {
+    case 'network':
+      return `${fault.nets.length > 0 ? `network ${fault.nets.join(', ')}` : 'its network'} is down on ${node}`;
+    case 'check':
+      return `its health check${fault.check === undefined ? '' : ` (${fault.check})`} fails on ${node}`;
+    case 'address':
+      return fault.isGateBlocked
+        ? `the gate on ${node} blocks its virtual IPs`
+        : `${node} cannot answer on its virtual IP`;
+    case 'program':
+      return `its program ${fault.program} is not running on ${node}`;
+    case 'provider':
+      return `it is waiting for the provider to direct its address to ${node}`;
+    case 'unreachable':
+      return fault.reachability.text;
+  }
+}
