@@ -197,6 +197,21 @@ test('a package fails over to a node that an earlier failure had ruled out if no
   expect(it.holder()).toBe('alpha');
 });
 
+test('every node lists a ban, and reset-failed names it and ends it', async () => {
+  const it = await startProgramLab({ nodes: ['alpha', 'beta'], resources: [ADDRESS, serviceResource('a')] });
+  const avoided = (): Promise<unknown[]> =>
+    Promise.all(['alpha', 'beta'].map(async (node) => (await it.lab.status(node))!.avoided));
+  await it.strike('program-die alpha web 1');
+  await it.wait(3000);
+  const ban = { cause: 'program-failed', package: 'web', node: 'alpha' };
+  expect(await avoided()).toMatchObject([[{ ...ban, ends: 'time', times: 1 }], [{ ...ban, ends: 'node' }]]);
+  expect((await it.operate('package reset-failed web')).stdout).toContain(
+    'node alpha for web, after a program failure',
+  );
+  await it.wait(1000);
+  expect(await avoided()).toEqual([undefined, undefined]);
+});
+
 test('a systemd unit that does not stop is killed', async () => {
   const it = await startProgramLab({ resources: [ADDRESS, { systemd: { unit: 'a', timeout: '1s' } }] });
   await it.strike('program-hang alpha web halt');
