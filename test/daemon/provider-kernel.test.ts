@@ -5,7 +5,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
-import { currentProblems } from '../../src/companion/notify/problem.js';
+import { currentConditions } from '../../src/companion/notify/conditions.js';
 import type { AvailabilityReport } from '../../src/uptime/report.js';
 import { plainNetwork } from '../bench/network.js';
 import { FakeHetznerApi, HETZNER_TOKEN } from '../drivers/provider/hetzner-api.js';
@@ -80,7 +80,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
       stderr: matching(/critical: .*waiting for the provider/),
     });
     expect((await report('beta')).outages).toMatchObject([{ cause: 'provider-unconfirmed', lasts: true }]);
-    expect(currentProblems((await lab.status('beta'))!, [])).toContainEqual(
+    expect(currentConditions((await lab.status('beta'))!)).toContainEqual(
       expect.objectContaining({ event: 'package-down', countsAfterMs: 15_000 }),
     );
     api.delayMs = 0;

@@ -4,6 +4,12 @@ import type { Outage } from './judge.js';
 
 const OUTAGE: Outage = { service: 'haproxy', from: 10_000, to: 50_000, nodeBefore: 'alpha', nodeAfter: 'beta' };
 const PAGE: ReceivedNotification = {
+  format: 1,
+  cluster: 'soak',
+  sender: 'beta',
+  time: '',
+  subject: 'web is DOWN',
+  isGrouped: false,
   at: 15_000,
   id: 'a',
   event: 'package-down',
@@ -13,15 +19,20 @@ const PAGE: ReceivedNotification = {
   text: '',
 };
 const OVER: ReceivedNotification = { ...PAGE, at: 53_000, id: 'b', ends: 'a', state: 'over' };
+const MAIL: ReceivedNotification = { ...PAGE, id: 'c', isGrouped: true, packages: ['web'] };
+const RECOVERY: ReceivedNotification = { ...MAIL, at: 58_000, id: 'd', ends: 'c', state: 'over' };
 const SAMPLE = { at: 30_000, node: 'alpha', package: 'web', state: 'down' } as const;
 
-const judge = (changes: Partial<SoakStatements>): string[] =>
+const judge = (
+  { notifications = [PAGE, OVER], ...changes }: Partial<SoakStatements>,
+  mail = [MAIL, RECOVERY],
+): string[] =>
   judgeAgreement(
     [OUTAGE],
     { haproxy: 200, redis: 0, postgresql: 0 },
     {
       verdicts: [SAMPLE],
-      notifications: [PAGE, OVER],
+      notifications: [...notifications, ...mail],
       reportedMs: { alpha: { web: 36_000, cache: 1000, db: 0 } },
       ...changes,
     },
@@ -38,3 +49,15 @@ test.each<[string, Partial<SoakStatements>]>([
   ['35.9 s of downtime', { reportedMs: { alpha: { web: 35_900, cache: 0, db: 0 } } }],
   ['1.1 s of downtime', { reportedMs: { alpha: { web: 40_000, cache: 1100, db: 0 } } }],
 ])('the violation "%s" is found', (text, changes) => expect(judge(changes)).toEqual([expect.stringContaining(text)]));
+
+test.each<[string, ReceivedNotification[]]>([
+  ['no message about an incident', []],
+  ['had no open message', [{ ...MAIL, severity: 'warning' }, RECOVERY]],
+  ['had no open message', [{ ...MAIL, at: 45_000 }, RECOVERY]],
+  ['had no open message', [MAIL, { ...RECOVERY, at: 30_000 }]],
+  ['had no recovery message', [MAIL, { ...RECOVERY, at: 110_000 }]],
+  ['the client saw no outage', [MAIL, { ...MAIL, packages: ['db'] }, RECOVERY]],
+  ['does not fit', [{ ...MAIL, subject: 'web is DOWN, '.repeat(6) }, RECOVERY]],
+])('the violation "%s" is found in the messages that a person gets', (text, mail) =>
+  expect(judge({}, mail)).toEqual([expect.stringContaining(text)]),
+);

@@ -1,14 +1,13 @@
 /** Compares what baton said during a soak run with what the client experienced. */
-import type { NotificationMessage } from '../../src/companion/notify/message.js';
+import { messageHeadline, type NotificationMessage } from '../../src/companion/notify/message.js';
+import { mailSubject } from '../../src/companion/notify/transport/mail.js';
 import type { Availability } from '../../src/render/alarm/service-state.js';
 import { PROBE_EVERY_MS, seconds, SERVICES, type Outage, type Service } from './judge.js';
 
 export const SERVICE_PACKAGES: Record<Service, string> = { haproxy: 'web', redis: 'cache', postgresql: 'db' };
 
-export type ReceivedNotification = { at: number } & Pick<
-  NotificationMessage,
-  'id' | 'ends' | 'event' | 'state' | 'severity' | 'package' | 'text'
->;
+/** `isGrouped` marks the messages of the receiver that gets incidents, as a mail receiver does. */
+export type ReceivedNotification = NotificationMessage & { at: number; isGrouped: boolean };
 
 export interface SoakStatements {
   verdicts: { at: number; node: string; package: string; state: Availability }[];
@@ -25,6 +24,8 @@ const RECOVERY_NOTICED_WITHIN_MS = 6000;
 const STOP_MS = 2000;
 /** A failover may take 15 s after its detection before it counts as an outage. */
 const PAGED_WITHIN_MS = 30_000;
+/** A recovery is noticed, must then last 5 s, and waits 10 s more if its sender has just started. */
+const RESOLVED_WITHIN_MS = 25_000;
 
 /** The client sends requests at a fixed rate, so each failed one stands for one interval. */
 export const downtimeMs = (failedRequests: number): number => failedRequests * PROBE_EVERY_MS;
@@ -47,11 +48,14 @@ function verdictViolations(outages: readonly Outage[], { verdicts }: SoakStateme
 }
 
 export function unresolvedNotifications({ notifications }: SoakStatements): ReceivedNotification[] {
-  return notifications.filter(({ id, state }) => state === 'raised' && !notifications.some(({ ends }) => ends === id));
+  return notifications.filter(
+    ({ at, id, escalates = id, state }) =>
+      state === 'raised' && !notifications.some((it) => it.ends === escalates && it.at >= at),
+  );
 }
 
 function notificationViolations(outages: readonly Outage[], statements: SoakStatements): string[] {
-  const { notifications } = statements;
+  const notifications = statements.notifications.filter(({ isGrouped }) => !isGrouped);
   if (notifications.length === 0) return ['no notification arrived'];
   const pages = notifications.filter(({ severity, state }) => severity === 'critical' && state === 'raised');
   const isOpenAt = ({ id, at }: ReceivedNotification, time: number): boolean =>
@@ -68,6 +72,39 @@ function notificationViolations(outages: readonly Outage[], statements: SoakStat
     ...unresolvedNotifications(statements).map(
       ({ at, text }) => `the notification at ${seconds(at)} s was never resolved: ${text}`,
     ),
+  ];
+}
+
+/** Checks what a person gets: a message and a recovery for each long outage, no false ones, and subjects that are not cut. */
+function incidentViolations(outages: readonly Outage[], { notifications }: SoakStatements): string[] {
+  const messages = notifications.filter(({ isGrouped }) => isGrouped);
+  if (messages.length === 0) return ['no message about an incident arrived'];
+  const critical = messages.filter(({ severity }) => severity === 'critical');
+  const unreported = outages
+    .filter(({ from, to }) => to - from > PAGED_WITHIN_MS)
+    .flatMap(({ service, from, to }) => {
+      const own = critical.filter(({ packages }) => packages?.includes(SERVICE_PACKAGES[service]));
+      const outage = `the outage of ${service} from ${seconds(from)} s to ${seconds(to)} s`;
+      // An outage that follows the previous one at once continues its incident.
+      const last = own.findLast(({ at }) => at < to - STOP_MS);
+      if (last?.state !== 'raised' || !own.some(({ at, state }) => state === 'raised' && at < from + PAGED_WITHIN_MS))
+        return `${outage} had no open message`;
+      const isContinued = outages.some(
+        (it) => it.service === service && it.from > to && it.from < to + RESOLVED_WITHIN_MS,
+      );
+      const hasRecovery = own.some(({ at }) => at >= to - STOP_MS && at < to + RESOLVED_WITHIN_MS);
+      return hasRecovery || isContinued ? [] : `${outage} had no recovery message`;
+    });
+  const isTrue = ({ at, packages = [] }: ReceivedNotification): boolean =>
+    (packages.length > 0 ? packages : [undefined]).some((name) => isNearOutage(outagesOf(outages, name), at));
+  const isCut = (message: ReceivedNotification): boolean =>
+    mailSubject(message) !== messageHeadline(message, message.subject) || message.subject!.endsWith('...');
+  return [
+    ...unreported,
+    ...critical
+      .filter((message) => message.state === 'raised' && !isTrue(message))
+      .map(({ at, subject }) => `the message "${subject}" arrived at ${seconds(at)} s, but the client saw no outage`),
+    ...notifications.filter(isCut).map(({ subject }) => `the subject "${subject}" does not fit in 80 characters`),
   ];
 }
 
@@ -90,6 +127,7 @@ export function judgeAgreement(
   return [
     ...verdictViolations(outages, statements),
     ...notificationViolations(outages, statements),
+    ...incidentViolations(outages, statements),
     ...reportViolations(failedRequests, statements),
   ];
 }

@@ -9,7 +9,8 @@ createServer((request, response) => {
   // A sender that loses power leaves its request unfinished.
   void json(request)
     .then(
-      (message) => process.send!({ ...(message as object), at: monotonicMs() }),
+      (message) =>
+        process.send!({ ...(message as object), at: monotonicMs(), isGrouped: request.url === '/incidents' }),
       () => undefined,
     )
     .finally(() => response.end());

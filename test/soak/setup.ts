@@ -35,6 +35,7 @@ fenceAgents:
   - { command: [/usr/local/sbin/fence-power], action: reboot, cuts: power }
 notify:
   - { webhook: 'http://10.77.0.254:${PAGER_PORT}/', limit: { messages: 1000, per: 1m } }
+  - { webhook: 'http://10.77.0.254:${PAGER_PORT}/incidents', group: true, limit: { messages: 1000, per: 1m } }
 packages:
   web:
     nodes: [alpha, beta]

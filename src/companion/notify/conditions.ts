@@ -1,218 +1,244 @@
 /**
- * Derives the current fault conditions as one node sees them. They come from the status rather than the event log,
- * because the status is complete after a restart, whereas an alarm that ends with its daemon leaves no entry.
+ * Translates the list of problems into the terms of notifications: which problems are reported, under which event name and
+ * key, and after how long. Stored state and the alerts of Alertmanager and PagerDuty depend on the spelling of the keys.
  */
-import { describeAlarm } from '../../render/alarm/describe.js';
+import type { JournalLine } from '../../client/document.js';
+import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
+import type { Ms } from '../../core/input.js';
+import { causeTraits } from '../../core/placement-causes.js';
+import type { NodeStatus, PackageStatus } from '../../core/status.js';
+import { fixSentence } from '../../render/alarm/fix.js';
+import { onlineNodeNames } from '../../render/alarm/heard.js';
 import {
-  failingWeightedCheck,
   hasNodeAlarm,
-  networksDown,
+  isOutageOver,
   serviceStates,
+  servicesSummary,
   type ServiceState,
 } from '../../render/alarm/service-state.js';
-import type { AlarmName } from '../../core/cause.js';
-import { nicStateClause } from '../../render/events/states.js';
-import type { Alarm, NodeStatus } from '../../core/status.js';
-import { clientImpactText, severityForPackages } from './impact.js';
-import type { FaultCondition } from './fault-condition.js';
-import { FAILOVER_TAKES_MS, isAboutToBeOutranked, isCriticalFor, outageCondition } from './outage.js';
+import { diagnose } from '../../render/diagnosis/diagnose.js';
+import type { Fact } from '../../render/diagnosis/fact.js';
+import type { Advice } from '../../render/diagnosis/finding.js';
+import { toleratedFindings } from '../../render/diagnosis/tolerated-findings.js';
+import type { NotificationContent } from './message.js';
+import { impactText, outageSubject } from './wording.js';
 
-/** The alarms that several nodes raise for the same cause. */
-const SHARED: readonly AlarmName[] = [
-  'no-quorum',
-  'ran-twice',
+/** A problem that gets one message when it begins and another when it ends. */
+export interface Condition extends NotificationContent {
+  /** Identifies the problem within incidents. It is absent if another condition tells people the same. */
+  key?: string | undefined;
+  /** Identifies the problem as a single event. It is absent if only another node reports it as one. */
+  eventKey?: string | undefined;
+  /** Whether several nodes see the problem, so that only one of them may report it. */
+  isShared: boolean;
+  since: Ms;
+  /** The subject of the recovery. */
+  over: string;
+  /** How long the problem must last before it is reported, if that is longer than the default. */
+  countsAfterMs?: Ms | undefined;
+  /** The key of the condition from which this one follows. */
+  cause?: string | undefined;
+  /** Whether this is the outage of a package, as opposed to an alarm about it. */
+  isOutage?: true;
+}
+
+type Naming = Pick<Condition, 'event' | 'key' | 'eventKey'> & Partial<Condition>;
+
+/** How long a package may take to start after a failure, and to move or start on request, before that counts as an outage. */
+export const FAILOVER_TAKES_MS = 15_000;
+export const PLANNED_TAKES_MS = 120_000;
+/** Servers take different times to boot after a power cut, and their networks take time to come up. */
+const BOOT_GRACE_MS = 60_000;
+/** Work on a node that is out of service stops its services and interfaces. */
+const WORK_TAKES_MS = 3_600_000;
+
+/** Incidents leave these alarms out. The outage covers the first three, and drills and copies have their own messages. */
+const COVERED: readonly NotifyEvent[] = [
   'package-down',
-  'unreachable',
-  'net-down-nowhere-to-go',
   'check-failed-nowhere-to-go',
-  'too-many-moves',
-  'adoptive-not-ready',
-  'fencing-failed',
-  'unfencing-failed',
-  'path-down',
-  'path-degraded',
-  'path-slow',
-  'rerouted',
-  'cabling',
-  'arbiter-unreachable',
-  'arbiter-lost',
-  'arbiter-foreign',
-  'arbiter-restored',
-  'other-cluster',
-  'other-file',
-  'other-key',
-  'key-old',
-  'key-newer',
-  'clock-rate',
-  'node-copied',
+  'net-down-nowhere-to-go',
+  'drill',
+  'copy',
 ];
-/**
- * Matches the alarms that are tracked as a single fault condition per alarm code, rather than as one for each subject
- * that their texts name.
- */
+/** Each of these alarms is one problem, whatever it is about. */
 const SINGLE =
   /^(?:no-quorum|node-copied|heartbeats-blocked|rerouted|cabling|arbiter-.*|(?:un)?fencing-failed|notify|companion)$/;
 
-/**
- * A node that has never been heard from is reported only after this time, because servers take different times to boot
- * after a power cut.
- */
-const BOOT_GRACE_MS = 60_000;
-
-/** Returns the current fault conditions. `open` lists the keys of the conditions that are already being tracked. */
-export function currentFaultConditions(status: NodeStatus, open: readonly string[]): FaultCondition[] {
+export function currentConditions(status: NodeStatus): Condition[] {
   // Nothing that happens to a removed node concerns the cluster, and nobody would report its end.
   if (hasNodeAlarm(status, 'node-removed')) return [];
   const services = serviceStates(status);
-  const faults = [
-    ...absentNodeConditions(status, services, open),
-    ...downNicConditions(status, services),
-    ...failedCheckConditions(status, services, status.node),
-    ...alarmFaultConditions(status, services),
-  ];
-  // Most outages have an alarm. This reports the others, and leaves an alarm the time to appear first.
-  const outages = services
-    .filter(({ name, severity }) => severity === 'critical' && !faults.some((it) => isCriticalFor(it, name)))
-    .map((service) => ({ countsAfterMs: FAILOVER_TAKES_MS, ...outageCondition(status, service) }));
-  return [...faults, ...outages];
-}
-
-export function absentNodeConditions(
-  status: NodeStatus,
-  services: ServiceState[],
-  open: readonly string[],
-): FaultCondition[] {
-  const { now, peers, halted } = status;
-  return peers.flatMap(({ node, health, since, isRestarting }): FaultCondition[] => {
-    const key = `node ${node}`;
-    const isOverdue = health === 'unheard' && (now - since >= BOOT_GRACE_MS || open.includes(key));
-    if ((health !== 'lost' && health !== 'left' && !isOverdue) || isRestarting) return [];
-    const about = { key, isShared: true, since, node, impact: clientImpactText(status, services) };
-    if (health === 'left' || halted.includes(node)) {
-      const text = `${node} was stopped and cannot run packages`;
-      return [
-        { ...about, event: 'node-stopped', text, over: `${node} is no longer stopped`, past: `${node} was stopped` },
-      ];
-    }
-    return [
-      {
-        ...about,
-        event: 'node-lost',
-        severity: severityForPackages(services.filter(({ cause }) => cause === 'node' || cause === 'quorum')),
-        text: `${node} is offline`,
-        action: `Check that ${node} has power, that its network works, and that batond is running there.`,
-        over: `${node} is online again`,
-        past: `${node} was offline`,
-      },
-    ];
-  });
-}
-
-export function downNicConditions(status: NodeStatus, services: ServiceState[]): FaultCondition[] {
-  const { node, nics, nets } = status;
-  return nics
-    .filter(({ health }) => health === 'down')
-    .map(({ name, net, role, reason, since }) => {
-      const condition = downNicCondition(status, services, node, name, `down ${reason}`);
-      const isActive = nets.some(({ carrier }) => carrier === name);
-      const standby = isActive ? `, and no standby interface has taken over` : '';
-      // In a cluster without packages, clients use the node's own addresses, so a dead active NIC with no standby to
-      // take over is an outage.
-      const isOutage = isActive && services.length === 0 && networksDown(status).length > 0;
-      return {
-        ...condition,
-        key: `nic ${name}`,
-        since,
-        text: `${condition.text}. It is the ${role} interface for network ${net}${standby}`,
-        ...(isOutage && { severity: 'critical' as const }),
-      };
-    });
-}
-
-/** Returns the condition for a down interface on this or another node. `state` is a value such as `down carrier`. */
-export function downNicCondition(
-  status: NodeStatus,
-  services: ServiceState[],
-  node: string,
-  nic: string,
-  state: string,
-): FaultCondition {
-  const fix = state.endsWith('admin')
-    ? `If that was not intended, run \`ip link set ${nic} up\` on ${node}.`
-    : `Check the cable and the switch port of ${nic}.`;
-  return {
-    key: `nic ${nic} on ${node}`,
-    isShared: false,
-    since: status.now,
-    node,
-    event: 'nic-down',
-    severity: severityForPackages(services.filter((one) => one.node === node && one.cause === 'network')),
-    text: `Interface ${nic} on ${node} is ${nicStateClause(state)}`,
-    impact: clientImpactText(status, services),
-    action: `${fix} For details, run \`baton why ${nic}\` on ${node}.`,
-    over: `Interface ${nic} on ${node} is up again`,
-    past: `Interface ${nic} on ${node} was down`,
-  };
-}
-
-export function failedCheckConditions(status: NodeStatus, services: ServiceState[], node: string): FaultCondition[] {
-  return status.packages.flatMap((pkg, i): FaultCondition | [] => {
-    const { name } = pkg;
-    const result = pkg.checks?.[node];
-    const check = result?.passes === false && !result.isReplica ? result.fails : failingWeightedCheck(pkg, node);
-    if (check === undefined) return [];
-    const isOutage = pkg.node === node && services[i]!.cause === 'check' && !isAboutToBeOutranked(pkg);
-    return {
-      key: `check ${name}`,
-      isShared: false,
-      since: status.now,
-      node,
-      package: name,
-      event: 'check-failed',
-      severity: severityForPackages(isOutage ? [services[i]!] : []),
-      text: `The health check of ${name} (${check}) is failing on ${node}`,
-      impact: clientImpactText(status, services, name),
-      action: `Check the service on ${node}. To see the check's error, run \`baton why ${name}\` on ${node}.`,
-      over: `The health checks of ${name} pass on ${node} again`,
-      past: `The health check of ${name} failed on ${node}`,
+  const translate = (fact: Fact, advice: Advice, isAlarm: boolean, effect?: string): Condition[] => {
+    const naming = nameOf(status, services, fact, isAlarm);
+    if (naming === null) return [];
+    const condition: Condition = {
+      severity: fact.severity,
+      subject: fact.subject,
+      over: fact.recovery,
+      text: fact.text,
+      impact: effect || impactText(status, services, fact.about.package),
+      action: adviceText(advice),
+      node: fact.about.node,
+      package: fact.about.package,
+      isShared: true,
+      since: fact.since ?? status.now,
+      ...naming,
     };
-  });
-}
-
-export function alarmFaultConditions(status: NodeStatus, services: ServiceState[]): FaultCondition[] {
-  const found = new Map<string, FaultCondition>();
-  for (const alarm of status.alarms) {
-    const condition = conditionFromAlarm(status, services, alarm);
-    if (condition === null) continue;
-    const first = found.get(condition.key);
-    found.set(condition.key, first ? { ...first, text: `${first.text}; ${alarm.text}` } : condition);
-  }
-  return [...found.values()];
-}
-
-/** Converts an alarm to a condition. Returns null if another condition already covers it. */
-function conditionFromAlarm(status: NodeStatus, services: ServiceState[], alarm: Alarm): FaultCondition | null {
-  const { node, nics, nets, packages } = status;
-  const { text, since } = alarm;
-  const event = alarm.what as AlarmName;
-  const { severity, effect, action, title, ...described } = describeAlarm(alarm, status, services);
-  const subject = SINGLE.test(event) ? '' : described.subject;
-  const nic = nets.find(({ name }) => name === subject)?.carrier ?? subject;
-  const isNicDown = nics.some(({ name, health }) => name === nic && health !== 'up');
-  if (event === 'node-lost' || (event === 'standby-unfit' && isNicDown)) return null;
-  const isShared = SHARED.includes(event);
-  const about = { key: `${event} ${subject}`, event, isShared, since, severity, impact: effect, action };
-  if (event === 'no-quorum') {
-    const ends = { over: `${node} has a quorum again`, past: `${node} had no quorum` };
-    return { ...about, text: `${node} reports: ${text}`, ...ends };
-  }
-  const isOfPackage = packages.some(({ name }) => name === subject);
-  return {
-    ...about,
-    text: isOfPackage && (isShared || text.includes(node)) ? text : `${node} reports: ${text}`,
-    past: `The alarm "${title}"${subject && ` for ${subject}`} was active on ${node}`,
-    ...(!isShared && { node }),
-    ...(isOfPackage && { package: subject }),
-    ...(event === 'package-down' && { over: `${subject} is no longer down` }),
+    return [{ ...condition, countsAfterMs: graceForWork(status, condition) ?? condition.countsAfterMs }];
   };
+  const listed = diagnose(status).flatMap((problem) => {
+    const [own = [], ...related] = [problem, ...problem.related].map((finding) =>
+      (finding.alike ?? [finding]).flatMap((fact) =>
+        translate(fact, problem, finding.alarm !== undefined, finding.effect),
+      ),
+    );
+    return [...own, ...related.flat().map((it) => (it.isOutage ? it : { ...it, cause: it.cause ?? own[0]?.key }))];
+  });
+  const tolerated = toleratedFindings(status).flatMap((finding) => translate(finding, finding, false));
+  return [...tolerated, ...listed];
+}
+
+/** Returns null if the problem is not reported. */
+function nameOf(status: NodeStatus, services: ServiceState[], fact: Fact, isAlarm: boolean): Naming | null {
+  const { node, nic, package: name } = fact.about;
+  const isOwn = node === status.node;
+  const causedOutage = (cause: ServiceState['cause']): Partial<Condition> => {
+    const service = services.find(
+      (it) => it.severity === 'critical' && it.cause === cause && it.node === node && it.name === (name ?? it.name),
+    );
+    const isOutage = service !== undefined && !isAboutToBeOutranked(packageOf(status, service));
+    return isOutage ? { severity: 'critical', cause: `down ${service.name}` } : {};
+  };
+  if (fact.service) {
+    if (fact.severity === 'critical') return nameOutage(status, fact.service);
+    // Nothing fails over in maintenance mode, so the death of the active node is very likely an outage.
+    const isDead = status.peers.some((it) => it.node === node && it.health === 'lost' && !it.isRestarting);
+    const isUnattended = isDead && fact.service.cause === 'maintenance';
+    return isUnattended ? { ...nameOutage(status, fact.service), severity: 'critical', eventKey: undefined } : null;
+  }
+  switch (fact.kind) {
+    case 'node-lost':
+    case 'node-unheard':
+    case 'node-stopped': {
+      const keys = { key: `node ${node}`, eventKey: `node ${node}` };
+      if (fact.isOrdered) return { ...keys, event: 'node-stopped', severity: 'info' };
+      return { ...keys, event: 'node-lost', countsAfterMs: fact.kind === 'node-unheard' ? BOOT_GRACE_MS : undefined };
+    }
+    case 'nic-down': {
+      // Without packages, only the node itself knows whether the interface cuts off its own addresses.
+      const isShared = status.membership !== null;
+      const keys = { key: `nic ${nic} on ${node}`, eventKey: isOwn ? `nic ${nic}` : undefined };
+      return isOwn || isShared ? { ...keys, event: 'nic-down', isShared, ...causedOutage('network') } : null;
+    }
+    case 'check-failed': {
+      const keys = { key: `check ${name} on ${node}`, eventKey: isOwn ? `check ${name}` : undefined };
+      return { ...keys, event: 'check-failed', ...causedOutage('check') };
+    }
+    case 'banned':
+      return { key: `ban ${name} on ${node}`, event: 'program-failed' };
+    default:
+      return isAlarm && Object.hasOwn(NOTIFY_EVENTS, fact.kind) ? nameAlarm(status, fact) : null;
+  }
+}
+
+function nameAlarm({ node, nics, nets }: NodeStatus, { kind, about, scope, text }: Fact): Naming | null {
+  const event = kind as NotifyEvent;
+  const subject = SINGLE.test(event)
+    ? ''
+    : (about.address ?? about.package ?? about.nic ?? about.net ?? about.peer ?? '');
+  const nic = nets.find(({ name }) => name === subject)?.carrier ?? subject;
+  if (event === 'standby-unfit' && nics.some(({ name, health }) => name === nic && health !== 'up')) return null;
+  const isShared = scope !== 'node' && event !== 'link-degraded';
+  const eventKey = `${event} ${subject}`;
+  return {
+    event,
+    eventKey,
+    key: COVERED.includes(event) ? undefined : eventKey,
+    isShared,
+    node: isShared ? undefined : node,
+    text: scope === 'cluster' ? text : `${node} reports: ${text}`,
+    ...(event === 'program-failed' && { cause: `ban ${about.package} on ${node}` }),
+  };
+}
+
+function nameOutage(status: NodeStatus, service: ServiceState): Naming {
+  const { name, cause } = service;
+  const pkg = packageOf(status, service);
+  // Only the active node knows the state of the programs, addresses and routes of a running package.
+  const isShared = pkg.state !== 'running' || (cause !== 'program' && cause !== 'address' && cause !== 'route');
+  const isPlanned = cause === 'changing' && causeTraits(pkg.reasons?.[0]?.cause ?? 'operator').kind === 'planned';
+  // The provider's delay is part of every move, including planned ones.
+  const isPassing =
+    cause === 'changing' || cause === 'provider' || (cause === 'program' && !isShared) || isAboutToBeOutranked(pkg);
+  return {
+    event: 'package-down',
+    key: `down ${name}`,
+    eventKey: `package-down ${name}`,
+    isShared,
+    isOutage: true,
+    subject: outageSubject([service]),
+    countsAfterMs: isPlanned ? PLANNED_TAKES_MS : isPassing ? FAILOVER_TAKES_MS : undefined,
+  };
+}
+
+/** Returns the delay for a problem that is expected while a node is out of service, to be patched and rebooted. */
+function graceForWork({ node: self, halted, peers, membership }: NodeStatus, condition: Condition): Ms | undefined {
+  const { event, node = '', severity } = condition;
+  const isBooting = membership?.quorum === false && peers.some(({ health }) => health === 'unheard');
+  if (isBooting && halted.includes(self)) return BOOT_GRACE_MS;
+  return severity === 'warning' && event !== 'program-failed' && halted.includes(node) ? WORK_TAKES_MS : undefined;
+}
+
+function packageOf({ packages }: NodeStatus, { name }: ServiceState): PackageStatus {
+  return packages.find((it) => it.name === name)!;
+}
+
+/** Returns whether weighted checks call for a failover. The coordinator waits some seconds to confirm one. */
+function isAboutToBeOutranked({ node, priorities = {} }: PackageStatus): boolean {
+  const own = priorities[node ?? ''];
+  if (own?.serviceFails === undefined) return false;
+  return Object.values(priorities).some((it) => !it.serviceFails && (it.effective ?? 0) > (own.effective ?? 0));
+}
+
+function adviceText({ fix, action }: Advice): string | undefined {
+  const command = fix && `${fixSentence({ ...fix, command: `\`${fix.command}\`` })}.`;
+  return [command, action].filter(Boolean).join(' ') || undefined;
+}
+
+/** The key of the outage that a node reports while it stops. */
+export const LAST_NODE_KEY = 'last-node';
+
+/** Returns the outage that begins if the event says that the last node is stopping. No node will be left to observe it. */
+export function lastNodeOutage(
+  { event, cause, evidence, at }: JournalLine,
+  status: NodeStatus,
+): { condition: Condition & { eventKey: string }; packages: string[] } | null {
+  if (event !== 'node-stopping' || status.maintenance) return null;
+  const { node } = status;
+  const isAlone = cause === 'stop' && onlineNodeNames(status).length === 1;
+  const lost = serviceStates(status).filter(({ state }) => state !== 'stopped' && state !== 'unknown');
+  if ((!isAlone && evidence?.['isLast'] !== true) || lost.length === 0) return null;
+  const down = lost.map((it): ServiceState => ({ ...it, state: 'down', reason: 'the last node is stopping' }));
+  const condition = {
+    eventKey: LAST_NODE_KEY,
+    event: 'package-down',
+    severity: 'critical',
+    isShared: false,
+    since: at,
+    node,
+    package: lost.length === 1 ? lost[0]!.name : undefined,
+    subject: `${outageSubject(down)}: the last node is stopping`,
+    text: `batond is stopping on ${node}, and no other node can take over`,
+    impact: servicesSummary(down),
+    action: 'Run `systemctl start batond` on the nodes. Before a planned shutdown, run `baton cluster halt`.',
+    over: `The outage that began when ${node} stopped has ended`,
+  } as const;
+  return { condition, packages: lost.map(({ name }) => name) };
+}
+
+/** Returns the packages whose outage, if one was reported, has not ended. */
+export function packagesNotYetServed(status: NodeStatus): Set<string> {
+  if (hasNodeAlarm(status, 'node-removed')) return new Set();
+  const services = serviceStates(status).filter((service, i) => !isOutageOver(service, status.packages[i]!));
+  return new Set(services.map(({ name }) => name));
 }

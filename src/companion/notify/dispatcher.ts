@@ -9,7 +9,6 @@ import type { CompanionEvent } from '../../client/document.js';
 import type { Ms } from '../../core/input.js';
 import { tracksAlerts } from '../../config/model/notification.js';
 import { ALERT_REFRESH_MS } from './format/alerts.js';
-import { elapsedWallMs } from './incident.js';
 import { createDigestMessage, type NotificationMessage } from './message.js';
 import {
   emptyOutbox,
@@ -20,7 +19,7 @@ import {
   type Outbox,
 } from './outbox.js';
 import { attemptTimeoutMs, deliverMessage, type DeliveryFailure, type Receiver } from './receiver.js';
-import { deferMail, dueDeferredMail, isSuspended, suspendDelivery } from './retry.js';
+import { deferMail, dueDeferredMail, elapsedWallMs, isSuspended, suspendDelivery } from './retry.js';
 import type { NotifyStateStore } from './store.js';
 
 export interface DispatcherContext {
@@ -207,12 +206,12 @@ export class NotificationDispatcher {
     const { store, alarm } = this.#context;
     await Promise.race([store.save(), sleep(STORES_WITHIN_MS, undefined, { ref: false })]);
     const problems = this.#receivers.flatMap((receiver) => {
-      const { trouble, sending, waiting } = this.#outboxOf(receiver);
+      const { trouble: error, sending, waiting } = this.#outboxOf(receiver);
       const held =
         sending === null ? '' : ` (${pluralize(waiting.length + 1, 'message is queued', 'messages are queued')})`;
-      return trouble === null ? [] : `notifications to ${receiver.name} are failing: ${trouble}${held}`;
+      return error === null ? [] : `notifications to ${receiver.name} are failing: ${error}${held}`;
     });
-    const text = [...problems, ...(store.trouble === null ? [] : [store.trouble])].join('; ') || null;
+    const text = [...problems, ...(store.writeError === null ? [] : [store.writeError])].join('; ') || null;
     if (text !== this.#alarm) alarm(text);
     this.#alarm = text;
   }

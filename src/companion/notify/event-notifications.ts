@@ -6,10 +6,10 @@ import { serviceStates } from '../../render/alarm/service-state.js';
 import { causeTraits } from '../../core/placement-causes.js';
 import type { JournalLine } from '../../client/document.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
-import { nicStateLabel } from '../../render/events/states.js';
+import { lookUpCode, nicStateLabel } from '../../render/events/states.js';
 import type { NodeStatus } from '../../core/status.js';
-import { clientImpactText } from './impact.js';
 import type { NotificationContent } from './message.js';
+import { impactText } from './wording.js';
 import { shellWord } from '../../config/shell-quote.js';
 
 /** The state that must be remembered from earlier events. */
@@ -25,6 +25,17 @@ export interface StateFromEarlierEvents {
 
 /** The commands that move a package. They get no notification, because the package's new node reports the move. */
 const MOVE_COMMANDS = /^(?:package-(?:move|start)|takeover|surrender)$/;
+
+const SERVICE_NEWS = {
+  'drill-announced': 'is about to begin',
+  'drill-passed': 'has passed',
+  'drill-failed': 'has failed',
+  'drill-skipped': 'was skipped',
+  'copy-done': 'works again',
+  'copy-failed': 'has failed',
+  'copy-refused': 'was refused',
+  'copy-drift': 'found differences',
+} satisfies Partial<Record<NotifyEvent, string>>;
 
 /**
  * Returns the notification for an event, or null if none is needed, and updates `memory`. `status` is the newest
@@ -49,7 +60,7 @@ export function notificationForEvent(
     ...news,
     node: news.node ?? line.node,
     ...(line.package && { package: line.package }),
-    ...(hasImpact && { impact: clientImpactText(status, serviceStates(status), line.package) }),
+    ...(hasImpact && { impact: impactText(status, serviceStates(status), line.package) }),
   };
 }
 
@@ -59,10 +70,14 @@ function describeEvent(
   memory: StateFromEarlierEvents,
 ): NotificationContent | null {
   const { event, node, cause, to } = line;
-  if (event === 'node-started') return describeNodeStart(line, memory);
+  if (event === 'node-started') return describeNodeStart(line, status, memory);
   if (event === 'node-stopping') return describeNodeStop(line, status, memory);
   if (event === 'alarm-raised' && cause === 'node-removed')
-    return { event: cause, text: `${node} reports: ${evidenceField(line, 'text')}` };
+    return {
+      event: cause,
+      subject: `${node} was removed from the cluster`,
+      text: `${node} reports: ${evidenceField(line, 'text')}`,
+    };
   if (event === 'package' && to === 'running') return describePackageStart(line, status, memory);
   if (event === 'program' && to === 'failed') return describeProgramFailure(line, status);
   if (event === 'switch-done' && cause !== 'stop') return describeNicFailover(line);
@@ -70,10 +85,7 @@ function describeEvent(
   if (event === 'fencing' && to === 'done' && line.peer !== undefined)
     return { event: 'node-fenced', node: line.peer, text: `${line.peer} was fenced by a fence agent` };
   if (event === 'operator' && line.evidence?.['done'] === true && !MOVE_COMMANDS.test(cause))
-    return {
-      event,
-      text: `An operator ran a command on ${evidenceField(line, 'asked') ?? node}: ${evidenceField(line, 'text') ?? cause}`,
-    };
+    return describeCommand(line);
   if (event === 'link-locked' || event === 'link-unlocked')
     return { event: 'operator', text: `An operator ${event.slice('link-'.length)} interface ${line.nic} on ${node}` };
   if (event === 'console') return to === 'asked' ? null : describeConsoleAction(line);
@@ -88,13 +100,29 @@ function evidenceField({ evidence }: JournalLine, key: string): string | undefin
   return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
 }
 
-function describeNodeStart({ node }: JournalLine, memory: StateFromEarlierEvents): NotificationContent {
+function describeCommand(line: JournalLine): NotificationContent {
+  const { cause, node, package: name, peer } = line;
+  const command = cause === 'cluster-keep' ? 'cluster halt --keep-packages' : cause.replace('-', ' ');
+  const isStop = cause === 'package-halt' || cause === 'cluster-halt';
+  const subject = isStop
+    ? `An operator stopped ${name ?? 'all packages'}`
+    : `An operator ran baton ${command} ${name ?? peer ?? ''}`;
+  const text = `An operator ran a command on ${evidenceField(line, 'asked') ?? node}: ${evidenceField(line, 'text') ?? cause}`;
+  return { event: 'operator', subject: subject.trimEnd(), text };
+}
+
+function describeNodeStart(
+  { node }: JournalLine,
+  { halted }: NodeStatus,
+  memory: StateFromEarlierEvents,
+): NotificationContent {
   const hasCrashed = memory.daemon === 'running';
   memory.daemon = 'running';
   if (!hasCrashed) return { event: 'node-started', text: `batond started on ${node}` };
   const text = `batond on ${node} has restarted after a crash, a kill signal or a power loss.`;
   const action = `To find the cause, run \`journalctl -u batond\` on ${node}.`;
-  return { event: 'node-crashed', text, action };
+  const severity = halted.includes(node) ? 'info' : 'warning';
+  return { event: 'node-crashed', severity, subject: `batond on ${node} has restarted unexpectedly`, text, action };
 }
 
 /** Reports that this node is stopping, but only if it is the last one online. Otherwise the other nodes report it. */
@@ -105,7 +133,11 @@ function describeNodeStop(
 ): NotificationContent | null {
   memory.daemon = 'stopped';
   if (cause !== 'stop' || peers.some(({ health }) => health === 'alive')) return null;
-  return { event: 'node-stopped', text: `batond is stopping on ${node}, and no other node of the cluster is online` };
+  return {
+    event: 'node-stopped',
+    subject: `batond is stopping on ${node}, the last node`,
+    text: `batond is stopping on ${node}, and no other node of the cluster is online`,
+  };
 }
 
 /**
@@ -126,38 +158,42 @@ function describePackageStart(
   if (reason === undefined) return { event: 'package-moved', text: `${name} moved to ${node}` };
   const { from = node } = reason;
   const why = reason.text === '' ? '' : ` (reason: ${reason.text})`;
-  if (from === node) return { event: 'package-started', text: `${name} started on ${node}${why}` };
-  return causeTraits(reason.cause).kind !== 'failure'
-    ? { event: 'package-moved', text: `${name} moved from ${from} to ${node}${why}` }
-    : {
-        event: 'package-failed-over',
-        text: `${name} failed over from ${from} to ${node}${why}`,
-        action: `For details, run \`baton why ${name}\`.`,
-      };
+  const isFailure = from !== node && causeTraits(reason.cause).kind === 'failure';
+  const subject = `${name} ${from === node ? 'started on' : `${isFailure ? 'failed over' : 'moved'} from ${from} to`} ${node}`;
+  const news = { subject, text: `${subject}${why}` };
+  if (isFailure) return { ...news, event: 'package-failed-over', action: `For details, run \`baton why ${name}\`.` };
+  return { ...news, event: from === node ? 'package-started' : 'package-moved' };
 }
 
 /** Reports a failed program, unless the `program-failed` alarm already covers it because the program is not restarted. */
 function describeProgramFailure(line: JournalLine, status: NodeStatus): NotificationContent | null {
-  const { alarms } = status;
   const { node, package: name } = line;
   const text = evidenceField(line, 'text') ?? '';
-  if (alarms.some((it) => it.what === 'program-failed' && it.about.package === name && it.text.includes(text)))
-    return null;
   const program = evidenceField(line, 'program');
-  const which = program === undefined || text.startsWith(program) ? 'A program' : `The program ${program}`;
+  if (
+    status.alarms.some(
+      ({ what, about }) =>
+        what === 'program-failed' && about.package === name && (about.program ?? program) === program,
+    )
+  )
+    return null;
   const programs = status.packages.find((it) => it.name === name)?.programs ?? [];
   const systemd = programs.find((it) => it.name === program && it.kind === 'systemd');
   const log = systemd ? `journalctl -u ${shellWord(systemd.unit ?? systemd.name)}` : `baton events --package ${name}`;
   const action = `To see its output, run \`${log}\` on ${node}.`;
-  return { event: 'program-died', text: `${which} of ${name} failed on ${node}: ${text}`, action };
+  const subject = `A program of ${name} failed on ${node}`;
+  const which = program === undefined ? 'A program' : `The program ${program}`;
+  return { event: 'program-died', subject, text: `${which} of ${name} failed on ${node}: ${text}`, action };
 }
 
 function describeNicFailover({ node, net, from, to, cause }: JournalLine): NotificationContent {
   const text = `The addresses of network ${net} on ${node} moved from ${from} to ${to}`;
-  if (cause === 'operator') return { event: 'nic-switched', text: `${text} at an operator's request` };
-  if (cause === 'switch-back') return { event: 'nic-switched', text: `${text}, which is up again` };
+  const subject = `${node} switched from ${from} to ${to}`;
+  if (cause === 'operator') return { event: 'nic-switched', subject, text: `${text} at an operator's request` };
+  if (cause === 'switch-back') return { event: 'nic-switched', subject, text: `${text}, which is up again` };
   return {
     event: 'nic-failed-over',
+    subject: `${node} failed over from ${from} to ${to}`,
     text: `${text}, because ${from} went ${nicStateLabel(`down ${cause}`)}`,
     action: `Check the cable and the switch port of ${from}. For details, run \`baton why ${from}\` on ${node}.`,
   };
@@ -173,6 +209,7 @@ function describeConfigChange(line: JournalLine): NotificationContent | null {
   if (to === 'going-back' && cause === 'no-coordinator')
     return {
       event: 'file-went-back',
+      subject: `${node} rolled back its configuration`,
       text: `${node} rolled back to the previous configuration, because it could not reach a coordinator after loading the new one`,
       action,
     };
@@ -181,10 +218,15 @@ function describeConfigChange(line: JournalLine): NotificationContent | null {
   if (cause === 'went-back')
     return {
       event: 'file-went-back',
+      subject: 'A configuration change was rolled back',
       text: `The configuration change was rolled back, and the previous configuration is now ${revision}. Reason: ${evidenceField(line, 'why')}`,
       action,
     };
-  return { event: 'file-applied', text: `A new configuration (${revision}) was applied from ${node}` };
+  return {
+    event: 'file-applied',
+    subject: `Configuration ${revision} was applied`,
+    text: `A new configuration (${revision}) was applied from ${node}`,
+  };
 }
 
 /**
@@ -194,7 +236,11 @@ function describeConfigChange(line: JournalLine): NotificationContent | null {
 function describeConsoleAction(line: JournalLine): NotificationContent {
   const by = evidenceField(line, 'by');
   const who = by === undefined ? '' : `${by} used the web console on ${line.node}: `;
-  return { event: 'console-action', text: `${who}${evidenceField(line, 'text') ?? line.cause}` };
+  return {
+    event: 'console-action',
+    subject: `The web console on ${line.node} was used`,
+    text: `${who}${evidenceField(line, 'text') ?? line.cause}`,
+  };
 }
 
 /**
@@ -202,9 +248,8 @@ function describeConsoleAction(line: JournalLine): NotificationContent {
  * contains the text.
  */
 function describeServiceEvent(line: JournalLine, event: string): NotificationContent | null {
-  if (!Object.hasOwn(NOTIFY_EVENTS, event)) return null;
-  return {
-    event: event as NotifyEvent,
-    text: evidenceField(line, 'text') ?? `${line.event} on ${line.node}: ${line.cause}`,
-  };
+  const news = lookUpCode(SERVICE_NEWS, event);
+  if (news === undefined) return null;
+  const subject = `${line.event === 'drill' ? 'A failover drill' : 'File replication'}${line.package ? ` of ${line.package}` : ''} ${news}`;
+  return { event: event as NotifyEvent, subject, text: evidenceField(line, 'text') ?? subject };
 }

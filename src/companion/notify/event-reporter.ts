@@ -1,28 +1,38 @@
 /**
- * Decides which events this node reports, so that the cluster sends one message per event although its nodes never
- * coordinate notifications. A node reports what only it knows. Anything that several nodes see is sent by the reporting
- * node (normally the coordinator), and the others track it in case that node dies. This file has no clock and does no
- * I/O.
+ * Reports single events: each entry of the event log that deserves it, and each problem that begins or ends. A node reports
+ * what only it knows. One node reports what several see, and the others track it in case that node dies. This file has no
+ * clock and does no I/O.
  */
-import { hasNodeAlarm, serviceStates } from '../../render/alarm/service-state.js';
-import { formatTimeSpan } from '../../render/text/words.js';
 import type { JournalLine } from '../../client/document.js';
-import { onlineNodeNames } from '../../render/alarm/heard.js';
 import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
-import { notificationForEvent, type StateFromEarlierEvents } from './event-notifications.js';
-import { clientImpactText } from './impact.js';
 import {
-  hashId,
+  FAILOVER_TAKES_MS,
+  lastNodeOutage,
+  LAST_NODE_KEY,
+  packagesNotYetServed,
+  PLANNED_TAKES_MS,
+  type Condition,
+} from './conditions.js';
+import { notificationForEvent, type StateFromEarlierEvents } from './event-notifications.js';
+import {
   createMessage,
-  type NotificationMessage,
-  type NotificationContent,
+  fittingSubject,
+  hashId,
   type MessageOrigin,
+  type NotificationContent,
+  type NotificationMessage,
 } from './message.js';
-import { currentFaultConditions } from './conditions.js';
-import type { FaultCondition } from './fault-condition.js';
-import { isCriticalFor, LAST_NODE_KEY, lastNodeOutage, packagesNotYetServed } from './outage.js';
+import {
+  ARBITER_PROBLEM_SELF_REPORT_MS,
+  MESSAGE_ID_TIME_BUCKET_MS,
+  nodeThatSendsNotifications,
+  PROBLEM_DEBOUNCE_MS,
+  SEND_DEADLINE_MS,
+  STARTUP_SETTLE_PERIODS,
+} from './sender.js';
+import { recoveryText, servedText } from './wording.js';
 
 interface TrackedCondition {
   id: string;
@@ -30,7 +40,7 @@ interface TrackedCondition {
   beganAt: number;
   news: NotificationContent;
   isShared: boolean;
-  /** The recovery text. Version 0.3.0 stored null for a stopped node. */
+  /** The subject of the recovery. Version 0.3.0 stored null for a stopped node. */
   over?: string | null;
   countsAfterMs?: Ms;
   /** The packages that were down when the problem was reported. It is not over until they are served again. */
@@ -55,47 +65,36 @@ interface Timers {
 
 export const emptyReporterState = (): ReporterState => ({ epochs: {}, troubles: {} });
 
-/**
- * A problem must last this long to be reported, and be absent this long to count as resolved, because one failure at
- * first shows up in many ways.
- */
-export const PROBLEM_DEBOUNCE_MS = 2000;
-/**
- * The time within which the node that sends notifications for the cluster is assumed to have sent a due message, if it
- * is alive.
- */
-export const SEND_DEADLINE_MS = 2000;
 /** The time by which two nodes may differ in when they find a message due. */
 const STATUS_SKEW_MS = 600;
-/**
- * For this many settling periods after startup, the daemon may not have detected all existing problems yet, so a
- * problem's absence proves nothing.
- */
-const STARTUP_SETTLE_PERIODS = 5;
-/**
- * The length of the wall clock intervals from which message IDs are derived. Nodes that see a problem begin within the
- * same interval give it the same ID.
- */
-export const MESSAGE_ID_TIME_BUCKET_MS = 10_000;
-/**
- * After this long, a node reports its own problem with the arbiter instead of leaving that to the node that notifies
- * for the cluster. That node may not have the problem, and a node that alone cannot reach the arbiter cannot take over,
- * which someone must report.
- */
-export const ARBITER_PROBLEM_SELF_REPORT_MS = 600_000;
 
-/**
- * Returns the node that sends shared notifications: the coordinator or, if there is none, the first by name of the
- * nodes that can reach each other.
- */
-export function nodeThatSendsNotifications(status: NodeStatus): { name: string; isLed: boolean } {
-  const { membership } = status;
-  if (membership?.quorum && membership.coordinator !== null) return { name: membership.coordinator, isLed: true };
-  return { name: onlineNodeNames(status).sort()[0]!, isLed: membership === null };
+type SingleCondition = Condition & { eventKey: string };
+
+function isCritical({ event, severity = NOTIFY_EVENTS[event].severity }: NotificationContent): boolean {
+  return severity === 'critical';
+}
+
+function isCriticalFor(news: NotificationContent, name: string | undefined): boolean {
+  return isCritical(news) && (name === undefined || (news.package ?? name) === name);
+}
+
+/** Most outages have a critical alarm or cause. Only the others are reported by themselves, once an alarm has had time to appear. */
+function singleConditions(conditions: readonly Condition[]): SingleCondition[] {
+  const named = conditions.filter((it): it is SingleCondition => it.eventKey !== undefined);
+  const faults = named
+    .filter(({ isOutage }) => !isOutage)
+    .map((it) => (it.event === 'nic-down' || it.event === 'check-failed' ? { ...it, isShared: false } : it));
+  const outages = named
+    .filter((outage) => outage.isOutage && !faults.some((it) => isCriticalFor(it, outage.package)))
+    .map((it) => ({ ...it, countsAfterMs: it.countsAfterMs ?? FAILOVER_TAKES_MS }));
+  return [...faults, ...outages].filter(
+    (it, i, all) => all.findIndex(({ eventKey }) => eventKey === it.eventKey) === i,
+  );
 }
 
 export class EventReporter {
   readonly #state: ReporterState;
+  readonly #tracked: Record<string, TrackedCondition>;
   readonly #origin: MessageOrigin;
   readonly #nodeTimeoutMs: Ms;
   readonly #settlesMs: Ms;
@@ -112,9 +111,10 @@ export class EventReporter {
   readonly #alertIds = new WeakMap<NotificationMessage, string>();
   readonly #aboutLastNode = new WeakSet<NotificationMessage>();
 
-  /** The reporter modifies `book` in place. Each run of the daemon has one reporter. */
-  constructor(book: ReporterState, origin: MessageOrigin, nodeTimeoutMs: Ms) {
-    this.#state = book;
+  /** The reporter modifies `state` in place. Each run of the daemon has one reporter. */
+  constructor(state: ReporterState, origin: MessageOrigin, nodeTimeoutMs: Ms) {
+    this.#state = state;
+    this.#tracked = state.troubles;
     this.#origin = origin;
     this.#nodeTimeoutMs = nodeTimeoutMs;
     this.#settlesMs = Math.max(PROBLEM_DEBOUNCE_MS, nodeTimeoutMs);
@@ -125,9 +125,26 @@ export class EventReporter {
    * message.
    */
   get isBusy(): boolean {
-    const waits = ([key, { teller }]: [string, TrackedCondition]): boolean =>
-      teller === null || this.#timers.get(key)?.goneAt !== null;
-    return Object.entries(this.#state.troubles).some(waits);
+    const waits = ([key, entry]: [string, TrackedCondition]): boolean =>
+      entry.teller === null ? (entry.countsAfterMs ?? 0) <= PLANNED_TAKES_MS : this.#timers.get(key)?.goneAt !== null;
+    return Object.entries(this.#tracked).some(waits);
+  }
+
+  /** Versions up to 0.4.0 took the key of an alarm from its text. An alarm that they reported keeps that key while it lasts. */
+  withStoredKeys(conditions: readonly Condition[]): Condition[] {
+    const orphans = Object.entries(this.#tracked).filter(
+      ([key, { news }]) => !news.subject && !key.endsWith(' critical') && !conditions.some((it) => it.eventKey === key),
+    );
+    return conditions.map((condition) => {
+      const { event, eventKey, package: name } = condition;
+      if (eventKey === undefined || eventKey in this.#tracked) return condition;
+      const index = orphans.findIndex(
+        ([key, { news }]) => key.startsWith(`${event} `) && (news.package ?? name) === (name ?? news.package),
+      );
+      if (index < 0) return condition;
+      const [key] = orphans.splice(index, 1)[0]!;
+      return { ...condition, eventKey: key, key: condition.key === eventKey ? key : condition.key };
+    });
   }
 
   /** Returns the messages for one event log entry. It must be called with each new entry, in order. */
@@ -143,9 +160,9 @@ export class EventReporter {
 
   #raiseLastNodeOutage(line: JournalLine, status: NodeStatus): NotificationMessage[] {
     const outage = lastNodeOutage(line, status);
-    if (outage === null || LAST_NODE_KEY in this.#state.troubles) return [];
+    if (outage === null || LAST_NODE_KEY in this.#tracked) return [];
     this.#track(outage.condition, Date.parse(line.time) - line.at, outage.packages);
-    const entry = this.#state.troubles[LAST_NODE_KEY]!;
+    const entry = this.#tracked[LAST_NODE_KEY]!;
     entry.teller = status.node;
     return [this.#register(this.#raisedMessage(entry), LAST_NODE_KEY, entry)];
   }
@@ -165,22 +182,21 @@ export class EventReporter {
    * Returns the messages for problems that have begun or ended. Call it after new event log entries, and frequently
    * while `isBusy` is true. `wall` is the wall clock time at `status.now`.
    */
-  update(status: NodeStatus, wall: number): NotificationMessage[] {
+  update(conditions: readonly Condition[], status: NodeStatus, wall: number): NotificationMessage[] {
     const { now } = status;
-    const { troubles } = this.#state;
     this.#firstUpdateAt ??= now;
     this.#state.daemon ??= 'running';
     const reporter = nodeThatSendsNotifications(status);
     if (reporter.name !== this.#reporter.name || reporter.isLed !== this.#reporter.isLed)
       this.#reporter = { ...reporter, since: now };
-    const present = currentFaultConditions(status, Object.keys(troubles));
+    const present = singleConditions(conditions);
     present.push(...this.#worsened(present).map((it) => ({ ...it, since: now })));
-    const unserved = hasNodeAlarm(status, 'node-removed') ? new Set<string>() : packagesNotYetServed(status);
-    for (const trouble of present) this.#track(trouble, wall - now, [...unserved]);
-    return Object.entries(troubles).flatMap(([key, entry]) => {
+    const unserved = packagesNotYetServed(status);
+    for (const condition of present) this.#track(condition, wall - now, [...unserved]);
+    return Object.entries(this.#tracked).flatMap(([key, entry]) => {
       const timers = this.#timers.get(key) ?? { seenAt: now, goneAt: null, leftAt: -Infinity };
       this.#timers.set(key, timers);
-      const lasts = present.some((it) => it.key === key) || this.#awaitsService(key, entry, unserved);
+      const lasts = present.some((it) => it.eventKey === key) || this.#awaitsService(key, entry, unserved);
       timers.goneAt = lasts ? null : (timers.goneAt ?? now);
       const messages =
         timers.goneAt === null ? this.#raise(entry, timers, status) : this.#end(key, timers.goneAt, status, wall);
@@ -189,10 +205,10 @@ export class EventReporter {
   }
 
   /** Returns whether a reported problem stays open without its cause, because the outage that it reported continues. */
-  #awaitsService(key: string, { teller, news, awaits = [] }: TrackedCondition, unserved: Set<string>): boolean {
-    if (teller === null) return false;
+  #awaitsService(key: string, { teller: sender, news, awaits = [] }: TrackedCondition, unserved: Set<string>): boolean {
+    if (sender === null) return false;
     if (key === LAST_NODE_KEY) return this.#state.daemon === 'stopped' || awaits.some((name) => unserved.has(name));
-    const hasOwnReport = (name: string): boolean => this.#state.troubles[`package-down ${name}`]?.teller != null;
+    const hasOwnReport = (name: string): boolean => this.#tracked[`package-down ${name}`]?.teller != null;
     return awaits.some((name) => unserved.has(name) && (news.package === name || !hasOwnReport(name)));
   }
 
@@ -203,7 +219,7 @@ export class EventReporter {
 
   /** Returns the reported problems that are still present, and whose end this node would report. */
   firingAlerts(status: NodeStatus): NotificationMessage[] {
-    return Object.entries(this.#state.troubles)
+    return Object.entries(this.#tracked)
       .filter(
         ([key, it]) =>
           it.news.event !== 'node-stopped' && this.#timers.get(key)?.goneAt === null && this.#isResponsible(it, status),
@@ -223,9 +239,9 @@ export class EventReporter {
    * The node that reported a problem's start also reports its end. If that node is gone, the node that notifies for
    * the cluster (normally the coordinator) does it instead.
    */
-  #isResponsible({ teller }: TrackedCondition, { node, peers }: NodeStatus): boolean {
-    const isOrphan = !peers.some((it) => it.node === teller && it.health === 'alive');
-    return teller === node || (teller !== null && isOrphan && this.#reporter.name === node);
+  #isResponsible({ teller: sender }: TrackedCondition, { node, peers }: NodeStatus): boolean {
+    const isOrphan = !peers.some((it) => it.node === sender && it.health === 'alive');
+    return sender === node || (sender !== null && isOrphan && this.#reporter.name === node);
   }
 
   /**
@@ -233,40 +249,43 @@ export class EventReporter {
    * unless another critical problem covers that. It has its own ID and its own end, so that a receiving program can
    * still pair each `raised` message with one `over` message.
    */
-  #worsened(present: readonly FaultCondition[]): FaultCondition[] {
-    const { troubles } = this.#state;
-    const isCritical = ({ event, severity = NOTIFY_EVENTS[event].severity }: NotificationContent): boolean =>
-      severity === 'critical';
-    const wasWarning = ({ key }: FaultCondition): boolean =>
-      troubles[key]?.teller != null && !isCritical(troubles[key].news);
-    const critical = present.filter(isCritical);
-    const isCovered = ({ package: name }: FaultCondition): boolean =>
-      critical.some((it) => !wasWarning(it) && (name === undefined || (it.package ?? name) === name));
-    return critical
-      .filter(wasWarning)
-      .map((it) => ({ ...it, key: `${it.key} critical` }))
-      .filter((it) => troubles[it.key]?.teller != null || !isCovered(it))
-      .map(({ over: _over, ...trouble }) => trouble);
+  #worsened(present: readonly SingleCondition[]): SingleCondition[] {
+    const isReported = ({ eventKey }: SingleCondition): boolean => this.#tracked[eventKey]?.teller != null;
+    const wasWarning = (it: SingleCondition): boolean =>
+      isReported(it) && !isCritical(this.#tracked[it.eventKey]!.news);
+    const isCovered = ({ package: name }: SingleCondition): boolean =>
+      present.some((it) => !wasWarning(it) && isCriticalFor(it, name));
+    return present
+      .filter((it) => isCritical(it) && wasWarning(it))
+      .map((it) => ({ ...it, eventKey: `${it.eventKey} critical`, over: 'An outage has ended' }))
+      .filter((it) => isReported(it) || !isCovered(it));
   }
 
-  #track(
-    { key, isShared, over, since, countsAfterMs, past: _past, ...news }: FaultCondition,
-    wallAtZero: number,
-    unserved: readonly string[],
-  ): void {
-    const known = this.#state.troubles[key];
+  #track(condition: SingleCondition, wallAtZero: number, unserved: readonly string[]): void {
+    const {
+      eventKey: key,
+      isShared,
+      over,
+      since,
+      countsAfterMs,
+      key: _key,
+      cause: _cause,
+      isOutage: _,
+      ...news
+    } = condition;
+    const known = this.#tracked[key];
     // A reported problem is no longer updated, because its recovery message must refer to what was reported.
     if (known !== undefined && known.teller !== null) return;
     const beganAt = known?.beganAt ?? Math.round(wallAtZero + since);
     const id = known?.id ?? this.#newId(key, isShared, beganAt);
-    const entry: TrackedCondition = { id, beganAt, news, isShared, teller: null, ...(over !== undefined && { over }) };
+    const entry: TrackedCondition = { id, beganAt, news, isShared, over, teller: null };
     if (countsAfterMs !== undefined) entry.countsAfterMs = countsAfterMs;
     if (news.severity === 'critical') entry.awaits = unserved.filter((name) => isCriticalFor(news, name));
     // A failed file copy both logs an event and raises an alarm. If the event has already been reported, the alarm's
     // recovery message goes to the receivers of that event.
     const noted = news.event === 'copy' ? this.#lastCopyFailure : null;
     const isReported = noted !== null && Math.abs(noted.at - since) < PROBLEM_DEBOUNCE_MS;
-    this.#state.troubles[key] = isReported
+    this.#tracked[key] = isReported
       ? { ...entry, id: noted.id, news: { ...news, event: noted.event }, teller: this.#origin.sender }
       : entry;
   }
@@ -310,30 +329,24 @@ export class EventReporter {
 
   #end(key: string, goneAt: Ms, status: NodeStatus, wall: number): NotificationMessage[] {
     const { now } = status;
-    const entry = this.#state.troubles[key]!;
-    const { id, news, teller, beganAt } = entry;
+    const entry = this.#tracked[key]!;
+    const { id, news, over, beganAt } = entry;
     const isInherited = this.#timers.get(key)!.seenAt === this.#firstUpdateAt;
     const isStartupOver = !isInherited || now - this.#firstUpdateAt! >= STARTUP_SETTLE_PERIODS * this.#settlesMs;
     const isOver = now - goneAt >= this.#settlesMs && isStartupOver && this.#isDecidable(entry, now);
-    if (teller !== null && !isOver) return [];
-    delete this.#state.troubles[key];
+    if (entry.teller !== null && !isOver) return [];
+    delete this.#tracked[key];
     this.#timers.delete(key);
     if (!this.#isResponsible(entry, status)) return [];
     const endedAt = wall - (now - goneAt);
-    const lasted = formatTimeSpan(endedAt - beganAt);
-    const isRemoved = news.node !== undefined && ![status, ...status.peers].some(({ node }) => node === news.node);
-    const over = isRemoved ? `${news.node} was removed from the cluster` : entry.over;
-    const text = over == null ? `Resolved after ${lasted}. The problem was: ${news.text}` : `${over} after ${lasted}`;
-    const { action: _action, ...about } = news;
-    const impact = clientImpactText(status, serviceStates(status), news.package);
+    const text = recoveryText(status, { ...news, over }, endedAt - beganAt);
+    const subject = fittingSubject(this.#origin.cluster, 'OK', [
+      text,
+      news.event === 'package-down' ? 'An outage has ended' : (over ?? text),
+    ]);
+    const content = { ...news, subject, text, impact: servedText(status, news.package), action: undefined };
     const time = new Date(endedAt).toISOString();
-    return [
-      createMessage(
-        this.#origin,
-        { ...about, text, impact },
-        { id: hashId(id, 'over'), time, state: 'over', ends: id },
-      ),
-    ];
+    return [createMessage(this.#origin, content, { id: hashId(id, 'over'), time, state: 'over', ends: id })];
   }
 
   /**

@@ -1,236 +1,364 @@
 /**
- * Groups problems into incidents for one receiver, so that a person gets one notification, an escalation if the
- * incident gets worse, and one recovery. Every node tracks the incidents that all nodes can see, but only one sends
- * their messages: first the reporting node (normally the coordinator), and after that the node that sent the first
- * message. This file has no clock and does no I/O.
+ * Groups the changes between successive lists of problems into incidents for one receiver. Every critical problem and its end
+ * get a message, whereas related warnings share one. Every node tracks the incidents that all nodes can see, but only one sends
+ * their messages. Incidents are stored in notify.json, with wall clock times. This file has no clock and does no I/O.
  */
-import { catalogEntry } from '../../render/alarm/catalog.js';
-import { networksDown } from '../../render/alarm/service-state.js';
-import { onlineNodeNames, isNodeOnline } from '../../render/alarm/heard.js';
-import type { NotifyEvent, Severity } from '../../config/model/notify-events.js';
+import { SEVERITIES, type NotifyEvent, type Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
-import { mainProblemOfIncident, incidentRaisedNotification, incidentRecoveryNotification } from './incident-text.js';
-import {
-  reportableProblems,
-  elapsedWallMs,
-  isRelatedToIncident,
-  isMoreSevere,
-  activeProblems,
-  INCIDENT_QUIET_PERIOD_MS,
-  highestSeverity,
-  type Incident,
-  type IncidentProblem,
-} from './incident.js';
-import { hashId, createMessage, type NotificationMessage, type MessageOrigin } from './message.js';
-import type { Problem } from './problem.js';
-import {
-  SEND_DEADLINE_MS,
-  PROBLEM_DEBOUNCE_MS,
-  MESSAGE_ID_TIME_BUCKET_MS,
-  nodeThatSendsNotifications,
-} from './event-reporter.js';
+import { isNodeOnline, onlineNodeNames } from '../../render/alarm/heard.js';
+import { packagesNotYetServed, type Condition } from './conditions.js';
+import { createMessage, hashId, type MessageOrigin, type NotificationMessage } from './message.js';
+import { elapsedWallMs } from './retry.js';
+import { MESSAGE_ID_TIME_BUCKET_MS, outageSender, SEND_DEADLINE_MS, type ClusterView } from './sender.js';
+import { CAUSES, raisedWording, recoveredWording } from './wording.js';
 
-/** One fault shows up in several ways, so the first message is delayed this long in order to describe all of them. */
+/** A problem, or a failure without duration such as a failover. */
+export interface IncidentInput extends Omit<Condition, 'since' | 'over'> {
+  key: string;
+  /** It is absent for a failure without duration. */
+  over?: string;
+}
+
+export interface IncidentMember extends IncidentInput {
+  /** It is set unless the member has no duration. Versions up to 0.4.0 stored a clause here, and need it after a downgrade. */
+  past?: string | undefined;
+  /** Versions up to 0.4.0 also stored problems that had not lasted long enough to be reported. */
+  counts: boolean;
+  /** When the problem last appeared, and when it ended. */
+  since: number;
+  goneAt: number | null;
+  /** How often the problem has appeared, and how long its finished appearances lasted in total. */
+  times: number;
+  totalMs: Ms;
+  /** When the problem ceased to be critical. It is absent once that has been reported. */
+  criticalUntil?: number | undefined;
+  /** Whether the receiver has been told of the problem at its present severity. */
+  isReported?: boolean;
+}
+
+export interface Incident {
+  isShared: boolean;
+  openedAt: number;
+  /** When a problem last appeared or ended. */
+  changedAt: number;
+  members: Record<string, IncidentMember>;
+  /** It is absent while the first symptoms are being collected. */
+  report?: IncidentReport;
+}
+
+interface IncidentReport {
+  /** The ID of the first message, and the key and event of the problem that it is named after. */
+  id: string;
+  lead: string;
+  event?: NotifyEvent;
+  /** When the incident was last raised, and the severity that the receiver knows. */
+  at: number;
+  severity: Severity;
+  /** The node that sends the messages. */
+  teller: string;
+  /** The nodes that were online when the incident began, and can therefore report its end. */
+  witnesses?: string[];
+  /** How many messages have followed the first. */
+  updates: number;
+  /** Whether the first message is still to be sent. */
+  isUnsent?: boolean;
+  /** The severity with which it may have arrived nevertheless. Its ID must not be used for another. */
+  attempted?: Severity;
+  /** Whether the incident was last raised without a coordinator. */
+  wasAlone?: boolean;
+}
+
+/** One fault shows up in several ways, so messages wait this long. A shorter outage is only a failover. */
 export const GROUPING_DELAY_MS = 5000;
-/**
- * The first message is delayed up to this long while the incident has a problem that has not yet lasted long enough to
- * be reported, such as a package that is starting.
- */
+/** A warning says whether clients are served, so it waits up to this long for a package that is starting. */
 const GROUPING_DELAY_MAX_MS = 20_000;
-/**
- * A node whose own network is down waits this long before it notifies, because the other nodes are probably reporting
- * the incident.
- */
-const CUT_OFF_DELAY_MS = 60_000;
-/** An outage that ended before it could be reported is still critical if it lasted this long. */
-const LONG_OUTAGE_MS = 10_000;
+/** Warnings are resolved when they have been gone for this time, so that a flapping interface is one incident. */
+export const INCIDENT_QUIET_PERIOD_MS = 60_000;
 
-/**
- * These alarms of a single node usually result from a fault that is already reported for the whole cluster, normally by
- * the coordinator.
- */
-const CONSEQUENCES: readonly NotifyEvent[] = [
-  ...(['standby-unfit', 'flapping', 'locked', 'no-way-out', 'heartbeats-blocked', 'announce-unconfirmed'] as const),
-  ...(['program-failed', 'node-slow'] as const),
-];
+const isPresent = ({ goneAt }: IncidentMember): boolean => goneAt === null;
+const isCritical = (member: IncidentMember): boolean => isPresent(member) && member.severity === 'critical';
+const isRecent = (at: number, now: number): boolean => elapsedWallMs(at, now) < INCIDENT_QUIET_PERIOD_MS;
 
-function hadLongOutage(incident: Incident): boolean {
-  return reportableProblems(incident).some(({ criticalMs = 0 }) => criticalMs >= LONG_OUTAGE_MS);
+function orderedMembers({ members }: Incident): IncidentMember[] {
+  const rank = ({ event, past, severity }: IncidentMember): number =>
+    CAUSES.includes(event) ? CAUSES.indexOf(event) : CAUSES.length + Number(!past) + 2 * Number(severity === 'info');
+  return Object.values(members).sort((a, b) => rank(a) - rank(b));
+}
+
+/** A problem that names neither a node nor a package, such as a lost quorum, may be related to anything. */
+function isRelated({ members }: Incident, { node, package: name }: Pick<IncidentInput, 'node' | 'package'>): boolean {
+  if (node === undefined && name === undefined) return true;
+  return Object.values(members).some(
+    (it) =>
+      (it.node === undefined && it.package === undefined) ||
+      (node !== undefined && it.node === node) ||
+      (name !== undefined && it.package === name),
+  );
+}
+
+/** Converts in place an incident that a version up to 0.4.0 has stored. */
+export function upgradeIncident({ members, report }: Incident): void {
+  if (report?.event !== undefined) return;
+  for (const member of Object.values(members)) {
+    delete members[member.key];
+    if (!member.counts) continue;
+    if (member.event === 'package-down') member.key = `down ${member.package}`;
+    members[member.key] = member;
+    member.isReported = report !== undefined && (!isCritical(member) || report.severity === 'critical');
+    if (report?.severity !== 'critical' || isCritical(member)) member.criticalUntil = undefined;
+  }
+  if (report) report.event = members[report.lead]?.event ?? 'package-down';
 }
 
 export class IncidentTracker {
   readonly #open: Incident[];
   readonly #origin: MessageOrigin;
-  readonly #nodeTimeoutMs: Ms;
-  readonly #settlesMs: Ms;
+  readonly #view: ClusterView;
   readonly #withdraw: (id: string) => boolean;
-  #reporter = { name: '', isLed: false, since: 0 };
-  /** The last time at which this node's own network was down and no other node was reachable. */
-  #cutOffAt = -Infinity;
+  /** When each current problem appeared and became critical, including those that are too young to be reported. */
+  #seen = new Map<string, { since: number; criticalSince: number | undefined }>();
+  /** When an incident of the whole cluster last changed, even if it has been closed since. */
+  #sharedChangedAt = -Infinity;
 
-  /**
-   * The tracker modifies `open` in place. `withdraw` removes a message from the outbox, and returns false if it has
-   * already been delivered.
-   */
-  constructor(open: Incident[], origin: MessageOrigin, nodeTimeoutMs: Ms, withdraw: (id: string) => boolean) {
+  /** The tracker modifies `open` in place. `withdraw` takes back a message whose delivery is failing, if it can. */
+  constructor(open: Incident[], origin: MessageOrigin, view: ClusterView, withdraw: (id: string) => boolean) {
     this.#open = open;
     this.#origin = origin;
-    this.#nodeTimeoutMs = nodeTimeoutMs;
-    this.#settlesMs = Math.max(PROBLEM_DEBOUNCE_MS, nodeTimeoutMs);
+    this.#view = view;
     this.#withdraw = withdraw;
   }
 
   /** Returns whether a decision may be due within the next seconds. */
   isBusy(now: number): boolean {
-    return this.#open.some(({ changedAt }) => elapsedWallMs(changedAt, now) < GROUPING_DELAY_MAX_MS);
+    const times = [...this.#open.map((it) => it.changedAt), ...[...this.#seen.values()].map((it) => it.since)];
+    return times.some((at) => elapsedWallMs(at, now) < GROUPING_DELAY_MAX_MS);
   }
 
-  /**
-   * Updates the incidents and returns the messages to send. `problems` lists all current problems, plus the
-   * instantaneous events since the previous call.
-   */
-  update(problems: readonly Problem[], status: NodeStatus, now: number): NotificationMessage[] {
-    const reporter = nodeThatSendsNotifications(status);
-    if (reporter.name !== this.#reporter.name || reporter.isLed !== this.#reporter.isLed)
-      this.#reporter = { ...reporter, since: now };
-    const isAlone = !reporter.isLed && onlineNodeNames(status).length === 1;
-    if (isAlone && networksDown(status).length > 0) this.#cutOffAt = now;
-    const keys = new Set<string>();
-    // Handle the problems that all nodes see first, because they decide whether an alarm of this node alone is only a
-    // consequence of them.
-    for (const problem of problems.toSorted((a, b) => Number(b.isShared) - Number(a.isShared)))
-      if (this.#addProblem(problem, now)) keys.add(problem.key);
-    for (const incident of this.#open) {
-      this.#endAbsent(incident, keys, now);
-      incident.explains &&= incident.explains.filter((key) => problems.some((it) => it.key === key));
+  /** Returns whether an incident covers the event at `at`. For a fault, the sending node must certainly have seen it. */
+  explains(event: NotificationMessage, at: number, now: number): boolean {
+    const recent = this.#open.filter(({ changedAt }) => isRecent(changedAt, now));
+    if (event.severity === 'info') return recent.length > 0 || isRecent(this.#sharedChangedAt, now);
+    const isSeenByAll = ({ report, members }: Incident): boolean =>
+      (report?.at ?? Infinity) < at ||
+      Object.values(members).some((it) => isPresent(it) || it.event === 'package-failed-over');
+    return recent.some((it) => it.isShared && isRelated(it, event) && isSeenByAll(it));
+  }
+
+  /** Returns the messages to send. `inputs` lists all current problems, and the failures since the previous call. */
+  update(inputs: readonly IncidentInput[], status: NodeStatus, now: number): NotificationMessage[] {
+    const { rejoined } = this.#view;
+    if (rejoined === status.node) this.#takeOver(status, now);
+    else if (rejoined !== undefined) this.#rejoin(rejoined, now);
+    const before = this.#seen;
+    this.#seen = new Map();
+    const present = new Set<IncidentMember | undefined>();
+    let isInTransition = false;
+    for (const input of inputs) {
+      if (this.#seen.has(input.key)) continue;
+      const { since = now, criticalSince = now } = before.get(input.key) ?? {};
+      // The outage speaks for its causes, so that they do not page a second time.
+      const isConsequence = inputs.some(
+        ({ key, severity }) => key === input.cause && (severity === 'critical' || input.severity !== 'critical'),
+      );
+      const mayPage = input.severity === 'critical' && !isConsequence;
+      if (input.over) this.#seen.set(input.key, { since, criticalSince: mayPage ? criticalSince : undefined });
+      const pages =
+        mayPage && elapsedWallMs(criticalSince, now) >= Math.max(GROUPING_DELAY_MS, input.countsAfterMs ?? 0);
+      const counts = input.isOutage ? pages : this.#counts(input, isConsequence, elapsedWallMs(since, now), now);
+      const incident =
+        this.#incidentWith(input, now) ?? (counts ? this.#incidentFor(input, mayPage, since, now) : null);
+      if (incident !== null && (counts || incident.members[input.key]!.goneAt === null || !input.isOutage))
+        present.add(this.#record(incident, input, { pages, mayPage, since }, now));
+      isInTransition ||= mayPage && !pages;
     }
-    return [...this.#open].flatMap((incident) => this.#decide(incident, status, now));
-  }
-
-  #addProblem(problem: Problem, now: number): boolean {
-    // A problem that returns after a quiet minute counts as new, even if another problem has kept its old incident
-    // open.
-    const current = this.#open.findLast(({ members }) => {
-      const goneAt = members[problem.key]?.goneAt;
-      return goneAt === null || (goneAt !== undefined && elapsedWallMs(goneAt, now) < INCIDENT_QUIET_PERIOD_MS);
+    const unserved = packagesNotYetServed(status);
+    return [...this.#open].flatMap((incident) => {
+      for (const member of Object.values(incident.members))
+        if (isPresent(member) && !present.has(member) && this.#hasEnded(incident, member, status, unserved, now)) {
+          if (isCritical(member)) member.criticalUntil = now;
+          member.goneAt = incident.changedAt = now;
+          member.totalMs += Math.max(0, now - member.since);
+        }
+      if (incident.isShared) this.#sharedChangedAt = Math.max(this.#sharedChangedAt, Math.min(incident.changedAt, now));
+      this.#takeBack(incident, status, now);
+      const members = Object.values(incident.members);
+      const isGathering = !incident.report && elapsedWallMs(incident.openedAt, now) < GROUPING_DELAY_MS;
+      const awaitsOutcome = isInTransition && elapsedWallMs(incident.changedAt, now) < GROUPING_DELAY_MAX_MS;
+      if ((isGathering || awaitsOutcome) && !members.some((it) => isCritical(it) || it.criticalUntil)) return [];
+      return !incident.isShared || this.#view.mayReport(now) ? this.#decide(incident, status, now) : [];
     });
-    if (!current?.members[problem.key]!.counts && this.#isConsequence(problem, now)) return false;
-    const incident = current ?? this.#incidentFor(problem, now);
-    const known = incident.members[problem.key];
-    const isNew = known?.goneAt !== null;
-    const member: IncidentProblem = {
-      since: now,
-      goneAt: null,
-      counts: false,
-      times: 0,
-      totalMs: 0,
-      ...known,
-      ...problem,
-    };
-    if (isNew) Object.assign(member, { since: now, goneAt: null, times: member.times + 1 });
-    if (isNew) incident.changedAt = now;
-    if (problem.countsAfterMs === undefined) delete member.countsAfterMs;
-    if (problem.past === undefined) Object.assign(member, { goneAt: now, counts: true });
-    member.counts ||= elapsedWallMs(member.since, now) >= (problem.countsAfterMs ?? this.#settlesMs);
-    this.#markCritical(member, problem.severity === 'critical' && member.goneAt === null, now);
-    incident.members[problem.key] = member;
-    return true;
   }
 
-  #markCritical(member: IncidentProblem, isCritical: boolean, now: number): void {
-    if (!isCritical && member.criticalSince !== undefined) {
-      member.criticalUntil = now;
-      member.criticalMs = (member.criticalMs ?? 0) + Math.max(0, now - member.criticalSince);
-    }
-    member.criticalSince = isCritical ? (member.criticalSince ?? now) : undefined;
-  }
-
-  /**
-   * Returns whether an alarm of this node is only a consequence of a cluster-wide incident, meaning that it began
-   * during the incident and is no more severe.
-   */
-  #isConsequence(problem: Problem, now: number): boolean {
-    const { key, event, severity, isShared } = problem;
-    if (isShared || (event !== 'notify' && !CONSEQUENCES.includes(event))) return false;
-    const cause = this.#open.find(
-      (it) =>
-        it.isShared &&
-        isRelatedToIncident(it, problem) &&
-        (elapsedWallMs(it.changedAt, now) < INCIDENT_QUIET_PERIOD_MS || it.explains?.includes(key) === true) &&
-        (severity !== 'critical' || Object.values(it.members).some(({ criticalSince }) => criticalSince !== undefined)),
+  /** Returns whether a problem that is not an outage has lasted long enough to be reported. */
+  #counts(input: IncidentInput, isConsequence: boolean, lastedMs: Ms, now: number): boolean {
+    const { isLed, isCutOff, settlesMs } = this.#view;
+    if (input.over === undefined) return true;
+    if (lastedMs < Math.max(settlesMs, input.countsAfterMs ?? 0)) return false;
+    const isOwnNic = input.event === 'nic-down' && input.node === this.#origin.sender;
+    // A node without a coordinator may be the one that is cut off, so its view of the others means nothing.
+    if (input.isShared || isOwnNic) return isLed || isOwnNic || input.event === 'no-quorum';
+    if (isConsequence || input.severity === 'critical') return !isConsequence;
+    // A warning of this node that begins during a fault of the cluster is usually a passing consequence of it.
+    return (
+      !isCutOff && lastedMs >= (isRecent(this.#sharedChangedAt, now) ? INCIDENT_QUIET_PERIOD_MS : GROUPING_DELAY_MS)
     );
-    // Record that the incident explains this alarm, unless the alarm is about a failing receiver (`notify`). A receiver
-    // that still fails after the incident is a separate problem.
-    if (cause !== undefined && event !== 'notify') cause.explains = [...new Set([...(cause.explains ?? []), key])];
-    return cause !== undefined;
   }
 
-  /**
-   * Returns whether the problem needs a notification that would not be sent if it were added to this incident, which
-   * has already been reported.
-   */
-  #wouldHide({ report, members }: Incident, { event, package: name }: Problem, now: number): boolean {
-    // If this node is itself cut off, its lost quorum is unrelated to the incident that the other nodes are reporting.
-    if (event === 'no-quorum' && elapsedWallMs(this.#cutOffAt, now) < GROUPING_DELAY_MS) return true;
-    // An incident that is already critical cannot escalate, so further harm needs an incident of its own.
-    if (report?.severity !== 'critical') return false;
-    const known = Object.values(members);
-    if (event === 'package-down')
-      return !known.some((it) => it.event === 'no-quorum' || (it.event === event && it.package === name));
-    return event === 'no-quorum' || catalogEntry(event).danger !== undefined;
+  /** A problem that returns after a quiet minute is new, even if another problem has kept its incident open. */
+  #incidentWith({ key }: IncidentInput, now: number): Incident | undefined {
+    return this.#open.findLast(({ members }) => key in members && isRecent(members[key]!.goneAt ?? now, now));
   }
 
-  /** Returns the incident that a new problem belongs to, which may be a new one. */
-  #incidentFor(problem: Problem, now: number): Incident {
-    const home = this.#open.findLast(
-      (it) =>
-        it.isShared === problem.isShared &&
-        elapsedWallMs(it.changedAt, now) < INCIDENT_QUIET_PERIOD_MS &&
-        (it.report === undefined || (isRelatedToIncident(it, problem) && !this.#wouldHide(it, problem, now))),
-    );
+  /** Returns the incident that a new problem joins. A critical incident cannot escalate, so further harm opens another. */
+  #incidentFor(input: IncidentInput, mayPage: boolean, since: number, now: number): Incident {
+    const home = this.#open.findLast((it) => {
+      if (it.isShared !== input.isShared) return false;
+      if (input.isOutage && this.#lacksQuorum(it)) return true;
+      const accepts = !it.report || (isRelated(it, input) && !(mayPage && it.report.severity === 'critical'));
+      return accepts && isRecent(it.changedAt, now);
+    });
     if (home !== undefined) return home;
-    const fresh = { isShared: problem.isShared, openedAt: now, changedAt: now, members: {} };
-    this.#open.push(fresh);
-    return fresh;
+    this.#open.push({ isShared: input.isShared, openedAt: since, changedAt: now, members: {} });
+    return this.#open.at(-1)!;
   }
 
-  #endAbsent(incident: Incident, present: ReadonlySet<string>, now: number): void {
-    // A node without a coordinator cannot see whether the cluster's problems have ended.
-    const lacksClusterView = incident.isShared && !this.#reporter.isLed;
-    for (const member of Object.values(incident.members)) {
-      const isOwnNic = member.event === 'nic-down' && member.node === this.#origin.sender;
-      if (member.goneAt !== null || present.has(member.key) || (lacksClusterView && member.counts && !isOwnNic))
-        continue;
-      member.goneAt = incident.changedAt = now;
-      member.totalMs += Math.max(0, now - member.since);
-      this.#markCritical(member, false, now);
-      if (!member.counts) delete incident.members[member.key];
+  /** Returns whether the incident has reported a lost quorum, which already says that all packages are affected. */
+  #lacksQuorum({ members, report }: Incident): boolean {
+    const isNoQuorum = (it: IncidentMember): boolean => it.event === 'no-quorum' && isPresent(it);
+    return report?.severity === 'critical' && Object.values(members).some(isNoQuorum);
+  }
+
+  #record(
+    incident: Incident,
+    input: IncidentInput,
+    { pages, mayPage, since }: { pages: boolean; mayPage: boolean; since: number },
+    now: number,
+  ): IncidentMember {
+    const known = incident.members[input.key];
+    const wasCritical = known !== undefined && isCritical(known);
+    const member: IncidentMember = { since, goneAt: null, counts: true, times: 0, totalMs: 0, ...known, ...input };
+    if (known?.goneAt !== null) {
+      Object.assign(member, { since, goneAt: input.over ? null : now, times: member.times + 1 });
+      incident.changedAt = now;
     }
+    if (known?.severity === 'info' && input.severity !== 'info') member.isReported = false;
+    member.past = input.over && input.text;
+    if (pages && !wasCritical) member.isReported = this.#lacksQuorum(incident) && input.isOutage === true;
+    if (pages || (mayPage && wasCritical)) member.criticalUntil = undefined;
+    else if (member.severity === 'critical') member.severity = 'warning';
+    if (wasCritical && !mayPage && input.severity !== 'critical') member.criticalUntil = now;
+    return (incident.members[input.key] = member);
+  }
+
+  /** Returns whether the absence of a problem from the list proves that it has ended. */
+  #hasEnded(
+    incident: Incident,
+    member: IncidentMember,
+    status: NodeStatus,
+    unserved: Set<string>,
+    now: number,
+  ): boolean {
+    const { event, node, package: name = '' } = member;
+    if (this.#view.isStartingUp(now)) return false;
+    if (event === 'package-down') return !unserved.has(name);
+    if (!incident.isShared || (event === 'nic-down' && node === status.node)) return true;
+    const isUnobserved = status.peers.some((it) => it.node === node && !isNodeOnline(status, node));
+    return this.#view.isLed && !isUnobserved;
+  }
+
+  /** The node that restores the quorum reports what happened without one, even if it passes the coordinator's role on. */
+  #takeOver(status: NodeStatus, now: number): void {
+    for (const incident of this.#open) {
+      if (Object.values(incident.members).some((it) => isCritical(it) || it.criticalUntil))
+        incident.report ??= this.#newReport(incident, status.node, onlineNodeNames(status), now);
+      if (incident.report) incident.report.teller = status.node;
+    }
+  }
+
+  /** Leaves to the other nodes what happened while they ran the cluster without this one. */
+  #rejoin(coordinator: string, now: number): void {
+    this.#seen.clear();
+    for (const incident of this.#open.filter(({ isShared }) => isShared)) {
+      this.#sharedChangedAt = now;
+      const report = (incident.report ??= this.#newReport(incident, coordinator, [], now));
+      if (report.wasAlone && !this.#withdrawLast(incident)) continue;
+      for (const member of Object.values(incident.members)) {
+        if ((isCritical(member) || member.criticalUntil) && !member.isReported) delete incident.members[member.key];
+        member.isReported = true;
+      }
+      if (report.isUnsent || report.witnesses?.includes(coordinator)) report.teller = coordinator;
+      report.isUnsent = false;
+    }
+  }
+
+  /** Takes back a message that is outdated before it could be delivered, or that a failed node may not have sent. */
+  #takeBack(incident: Incident, status: NodeStatus, now: number): void {
+    const { report } = incident;
+    if (report === undefined) return;
+    const members = Object.values(incident.members);
+    const isOutdated = !members.some(report.severity === 'critical' ? isCritical : isPresent);
+    if (isOutdated || (report.wasAlone && this.#view.isReconnecting(now))) this.#withdrawLast(incident);
+    const mayBeUnsent = elapsedWallMs(report.at, now) < this.#view.nodeTimeoutMs + SEND_DEADLINE_MS;
+    if (mayBeUnsent && !isNodeOnline(status, report.teller)) this.#markUnsent(incident);
+  }
+
+  #withdrawLast(incident: Incident): boolean {
+    const { id, updates } = incident.report!;
+    const isWithdrawn = this.#withdraw(updates === 0 ? id : hashId(id, 'raised', updates));
+    if (isWithdrawn) this.#markUnsent(incident);
+    return isWithdrawn;
+  }
+
+  #markUnsent({ report, members }: Incident): void {
+    Object.assign(report!, { isUnsent: report!.updates === 0, attempted: report!.severity, wasAlone: false, at: 0 });
+    if (report!.severity === 'critical') report!.severity = 'warning';
+    for (const member of Object.values(members)) if (member.past !== undefined) member.isReported = false;
+  }
+
+  #newReport(incident: Incident, sender: string, witnesses: string[], now: number): IncidentReport {
+    const members = orderedMembers(incident);
+    const isLead = ({ event }: IncidentMember): boolean => event === 'no-quorum' || event === 'package-down';
+    const { key: lead, event, severity = 'warning' } = members.find(isLead) ?? members[0]!;
+    const slot = Math.floor(incident.openedAt / MESSAGE_ID_TIME_BUCKET_MS);
+    const id = hashId(this.#origin.cluster, 'incident', incident.isShared ? '' : sender, lead, slot);
+    const known = severity === 'info' ? severity : 'warning';
+    return { id, lead, event, at: now, severity: known, teller: sender, witnesses, updates: 0, isUnsent: true };
   }
 
   #decide(incident: Incident, status: NodeStatus, now: number): NotificationMessage[] {
-    const members = Object.values(incident.members);
+    const members = orderedMembers(incident);
     if (members.length === 0) return this.#close(incident, []);
-    if (incident.isShared) this.#handOver(incident, status, now);
-    if (reportableProblems(incident).length === 0 || !this.#mayDecide(incident, now)) return [];
-    const { report } = incident;
-    if (report === undefined) return this.#firstMessage(incident, status, now);
-    const severity = !report.wasCritical && hadLongOutage(incident) ? 'critical' : this.#severityOf(incident, now);
-    if (isMoreSevere(severity, report.severity)) {
-      report.severity = severity;
-      report.wasCritical ||= severity === 'critical';
-      return this.#followUpMessage(incident, 'raised', severity, status, now);
-    }
-    const isQuiet = (since: number | null | undefined): boolean =>
-      since != null && elapsedWallMs(since, now) >= INCIDENT_QUIET_PERIOD_MS;
-    if (members.every(({ goneAt }) => isQuiet(goneAt)))
-      return this.#close(incident, this.#followUpMessage(incident, 'over', report.severity, status, now));
-    // An operator who was notified of an outage must learn that it has ended, even if its cause takes days to repair.
-    const isCalm = members.every((it) => it.criticalSince === undefined && isQuiet(it.criticalUntil ?? report.at));
-    if (report.severity !== 'critical' || !isCalm || activeProblems(incident).length === 0) return [];
-    report.severity = 'warning';
-    return this.#followUpMessage(incident, 'over', 'critical', status, now);
+    const sender = incident.isShared ? this.#view.sender : status.node;
+    const report = (incident.report ??= this.#newReport(incident, sender, onlineNodeNames(status), now));
+    const isRestarting = status.peers.some((it) => it.node === report.teller && it.isRestarting);
+    if (!isNodeOnline(status, report.teller) && !isRestarting) report.teller = sender;
+    const critical = members.filter(isCritical);
+    const calming = members.filter((it) => it.criticalUntil !== undefined);
+    const isCalm = calming.every((it) => elapsedWallMs(it.criticalUntil!, now) >= GROUPING_DELAY_MS);
+    const recovered = isCalm ? calming : [];
+    const endedOutages = recovered.filter(({ event }) => event === 'package-down');
+    const news = members.filter((it) => !it.isReported && (isPresent(it) || it.past === undefined));
+    const severity = SEVERITIES.findLast((level) => news.some((it) => it.severity === level));
+    const isWorse =
+      severity !== undefined && (report.isUnsent || (severity === 'warning' && report.severity === 'info'));
+    let messages: NotificationMessage[] = [];
+    if (severity === 'critical' || (critical.length > 0 && endedOutages.length > 0)) {
+      if (incident.isShared) report.teller = outageSender(status, sender);
+      messages = this.#raise(incident, 'critical', endedOutages, status, now);
+    } else if (critical.length === 0 && recovered.length > 0) {
+      // The receiver learns that an outage has ended, even if its cause takes days to repair.
+      messages = this.#resolve(incident, 'critical', recovered, status);
+      if (!members.some(isPresent)) return this.#close(incident, messages);
+      report.severity = 'warning';
+    } else if (isWorse && calming.length === 0) {
+      if (report.isUnsent) report.teller = sender;
+      messages = this.#raise(incident, severity, [], status, now);
+    } else if (members.every(({ goneAt }) => !isRecent(goneAt ?? now, now)))
+      return this.#close(incident, this.#resolve(incident, report.severity, members, status));
+    for (const member of recovered) member.criticalUntil = undefined;
+    for (const { key } of endedOutages) delete incident.members[key];
+    return messages;
   }
 
   #close(incident: Incident, messages: NotificationMessage[]): NotificationMessage[] {
@@ -238,104 +366,51 @@ export class IncidentTracker {
     return messages;
   }
 
-  /** Reassigns who reports the incident, if the responsible node has died or was itself cut off. */
-  #handOver(incident: Incident, status: NodeStatus, now: number): void {
-    const { report } = incident;
-    if (report === undefined) return;
-    const mayBeUnsent = elapsedWallMs(report.at, now) < this.#nodeTimeoutMs + SEND_DEADLINE_MS;
-    if (mayBeUnsent && !isNodeOnline(status, report.teller)) incident.report = undefined;
-    if (!report.wasAlone || !this.#reporter.isLed) return;
-    report.wasAlone = false;
-    if (this.#reporter.name !== status.node && this.#withdraw(report.id)) report.teller = this.#reporter.name;
-  }
-
-  #mayDecide({ isShared }: Incident, now: number): boolean {
-    const { isLed, since } = this.#reporter;
-    // When the network returns, the node needs a moment to find the others.
-    const isCutOff = !isLed && elapsedWallMs(this.#cutOffAt, now) < GROUPING_DELAY_MS;
-    return !isShared || elapsedWallMs(since, now) >= (isCutOff ? CUT_OFF_DELAY_MS : this.#settlesMs);
-  }
-
-  /**
-   * Returns the incident's severity. It is critical only if one of its problems has been critical for longer than a
-   * failover takes.
-   */
-  #severityOf(incident: Incident, now: number): Severity {
-    const severityOf = ({ severity, criticalSince, countsAfterMs = this.#settlesMs }: IncidentProblem): Severity =>
-      severity === 'critical' && elapsedWallMs(criticalSince ?? now, now) < countsAfterMs ? 'warning' : severity;
-    const ended = reportableProblems(incident).filter(({ goneAt }) => goneAt !== null);
-    return highestSeverity([
-      ...activeProblems(incident).map(severityOf),
-      ...ended.map(({ severity }): Severity => (severity === 'info' ? 'info' : 'warning')),
-    ]);
-  }
-
-  #firstMessage(incident: Incident, status: NodeStatus, now: number): NotificationMessage[] {
-    const members = Object.values(incident.members);
-    // The message says whether clients are served, so it also waits for a package that is only starting or moving.
-    const isInTransition = this.#open.some((open) =>
-      Object.values(open.members).some((it) => it.event === 'package-down' && !it.counts),
-    );
-    const isUnsettled =
-      isInTransition ||
-      members.some(
-        (it) =>
-          !it.counts || (it.criticalSince !== undefined && elapsedWallMs(it.criticalSince, now) < this.#settlesMs),
-      );
-    if (elapsedWallMs(incident.openedAt, now) < (isUnsettled ? GROUPING_DELAY_MAX_MS : GROUPING_DELAY_MS)) return [];
-    const severity = hadLongOutage(incident) ? 'critical' : this.#severityOf(incident, now);
-    const { cluster, sender } = this.#origin;
-    const { isShared, openedAt } = incident;
-    const lead = mainProblemOfIncident(incident).key;
-    const id = hashId(
-      cluster,
-      'incident',
-      isShared ? '' : sender,
-      lead,
-      Math.floor(openedAt / MESSAGE_ID_TIME_BUCKET_MS),
-    );
-    const teller = isShared ? this.#reporter.name : sender;
-    const wasAlone = isShared && !this.#reporter.isLed && onlineNodeNames(status).length === 1;
-    incident.report = {
-      id,
-      at: now,
-      lead,
-      severity,
-      wasCritical: severity === 'critical',
-      teller,
-      updates: 0,
-      wasAlone,
-    };
-    if (teller !== sender) return [];
-    const time = new Date(openedAt).toISOString();
-    return [
-      createMessage(this.#origin, incidentRaisedNotification(incident, status, severity), {
-        id,
-        time,
-        state: 'raised',
-      }),
-    ];
-  }
-
-  /** Returns the escalation or recovery message, if this node is responsible for sending it. */
-  #followUpMessage(
+  #raise(
     incident: Incident,
-    state: 'raised' | 'over',
     severity: Severity,
+    recovered: IncidentMember[],
     status: NodeStatus,
     now: number,
   ): NotificationMessage[] {
     const report = incident.report!;
-    const id = hashId(report.id, state, ++report.updates);
-    if (!isNodeOnline(status, report.teller)) report.teller = this.#reporter.name;
+    const members = orderedMembers(incident);
+    const isFirst = report.isUnsent && (report.attempted ?? severity) === severity;
+    const rest = isFirst
+      ? { id: report.id, time: new Date(incident.openedAt).toISOString() }
+      : { id: hashId(report.id, 'raised', ++report.updates), time: new Date(now).toISOString(), escalates: report.id };
+    const lead = isFirst ? undefined : members.find((it) => isCritical(it) && !it.isReported);
+    Object.assign(report, { severity, at: now, isUnsent: false, wasAlone: incident.isShared && !this.#view.isLed });
+    for (const member of members) member.isReported = true;
     if (report.teller !== status.node) return [];
-    const time = new Date(state === 'over' ? incident.changedAt : now).toISOString();
-    const news = (state === 'over' ? incidentRecoveryNotification : incidentRaisedNotification)(
-      incident,
-      status,
-      severity,
-    );
-    const link = state === 'over' ? { ends: report.id } : { escalates: report.id };
-    return [createMessage(this.#origin, news, { id, time, state, ...link })];
+    const content = { ...namesOf(incident, lead), ...raisedWording(status, members, recovered), severity };
+    return [createMessage(this.#origin, content, { ...rest, state: 'raised' })];
   }
+
+  /** If the first message was never delivered, the recovery is the summary of the incident. */
+  #resolve(incident: Incident, severity: Severity, news: IncidentMember[], status: NodeStatus): NotificationMessage[] {
+    const report = incident.report!;
+    const id = hashId(report.id, 'over', ++report.updates);
+    report.isUnsent = false;
+    if (report.teller !== status.node) return [];
+    const content = { ...namesOf(incident), ...recoveredWording(status, orderedMembers(incident), news), severity };
+    const time = new Date(incident.changedAt).toISOString();
+    return [createMessage(this.#origin, content, { id, time, state: 'over', ends: report.id })];
+  }
+}
+
+/** Returns the fields by which filters and programs classify a message about the incident. */
+function namesOf(
+  { members, report }: Incident,
+  lead = members[report!.lead],
+): Pick<IncidentInput, 'event' | 'events' | 'node' | 'package' | 'packages'> {
+  const events = [...new Set(Object.values(members).map(({ event }) => event))];
+  const packages = Object.values(members).flatMap((it) => (it.event === 'package-down' ? it.package! : []));
+  return {
+    event: lead?.event ?? report!.event ?? events[0]!,
+    events,
+    node: lead?.node,
+    package: lead?.package,
+    packages,
+  };
 }

@@ -16,17 +16,21 @@ import {
 /** The description of an event, before it is known which node sends it. */
 export interface NotificationContent {
   event: NotifyEvent;
+  /** The news in a few words. A message that an earlier version has queued has none. */
+  subject?: string | undefined;
   text: string;
   /** The node and the package that the event concerns. */
-  node?: string;
-  package?: string;
+  node?: string | undefined;
+  package?: string | undefined;
   /** If absent, the severity is the one that `EVENTS` lists for the event. */
   severity?: Severity;
   /** Full sentences that say whether clients are affected, and what to do. */
-  impact?: string;
-  action?: string;
+  impact?: string | undefined;
+  action?: string | undefined;
   /** In a message about an incident, all events that are part of it. */
   events?: NotifyEvent[];
+  /** In a message about an incident, the packages whose outage it reports or resolves. */
+  packages?: string[];
 }
 
 export interface NotificationMessage extends Omit<NotificationContent, 'event'> {
@@ -63,6 +67,8 @@ const TEXT_MAX = 1000;
 /** The summary must leave room in `text` for the impact and the action. */
 const SUMMARY_MAX = 600;
 
+export const SUBJECT_MAX = 80;
+
 export function hashId(...parts: (string | number)[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 20);
 }
@@ -79,6 +85,7 @@ export function createMessage(
   const clean = (text: string, max: number): string => truncateText(escapeControlCharacters(text), max);
   const summary = clean(content.impact === undefined ? content.text : endWithPeriod(content.text), SUMMARY_MAX);
   const details = {
+    subject: clean(content.subject ?? content.text, SUBJECT_MAX),
     ...(content.impact !== undefined && { impact: clean(content.impact, TEXT_MAX) }),
     ...(content.action !== undefined && { action: clean(content.action, TEXT_MAX) }),
   };
@@ -100,7 +107,17 @@ export function createMessage(
   };
 }
 
-/** Returns what is wrong and whether clients are affected. An outage comes first, because a subject line may be cut off. */
+/** Returns the first candidate that fits in a mail's subject line after the cluster and the label, or else the last. */
+export function fittingSubject(
+  cluster: string,
+  label: Severity | 'OK',
+  candidates: (string | false | undefined)[],
+): string {
+  const all = candidates.filter((it) => typeof it === 'string');
+  return all.find((it) => `[${cluster}] ${label} ${it}`.length <= SUBJECT_MAX) ?? all.at(-1)!;
+}
+
+/** Returns what is wrong and whether clients are affected. An outage comes first, because the end may be cut off. */
 export function summaryAndImpact({ summary, text, impact, severity, state }: NotificationMessage): string[] {
   const parts = [summary ?? text, impact ?? ''].filter((part) => part !== '');
   return severity === 'critical' && state !== 'over' ? parts.reverse() : parts;
@@ -144,7 +161,10 @@ export function createDigestMessage(messages: NotificationMessage[], dropped: nu
   const more = dropped > 0 ? `, and ${dropped} older ones that were dropped because the queue was full` : '';
   const text = [`${pluralize(messages.length, 'event')}${more}:`, ...lines].join('\n');
   const id = hashId(...messages.map((it) => it.id));
-  return { format: 1, id, time, state: 'happened', cluster, sender, severity, event: 'digest', text, messages };
+  const [count, latest] = [pluralize(messages.length, 'event'), messages.at(-1)!.subject];
+  const subject = fittingSubject(cluster, severity, [latest && `${count}, most recently: ${latest}`, count]);
+  const about = { cluster, sender, severity, subject, text, messages };
+  return { format: 1, id, time, state: 'happened', event: 'digest', ...about };
 }
 
 function severityLabel({ state, severity }: NotificationMessage): string {

@@ -6,32 +6,33 @@ import type { JournalLine } from '../../client/document.js';
 import { tracksAlerts, type Notification } from '../../config/model/notification.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
+import { causeTraits } from '../../core/placement-causes.js';
 import type { NodeStatus } from '../../core/status.js';
-import {
-  reportableProblems,
-  elapsedWallMs,
-  isRelatedToIncident,
-  activeProblems,
-  INCIDENT_QUIET_PERIOD_MS,
-  type Incident,
-} from './incident.js';
-import { GROUPING_DELAY_MS, IncidentTracker } from './incidents.js';
-import type { NotificationMessage, MessageOrigin } from './message.js';
+import { currentConditions, type Condition } from './conditions.js';
+import { EventReporter, type ReporterState } from './event-reporter.js';
+import { GROUPING_DELAY_MS, IncidentTracker, upgradeIncident, type Incident, type IncidentInput } from './incidents.js';
+import type { MessageOrigin, NotificationMessage } from './message.js';
 import { isSubscribedTo, withdrawMessage, type Outbox } from './outbox.js';
-import { detectFailovers, currentProblems, type LastKnownPlacements, type Problem } from './problem.js';
 import type { Receiver } from './receiver.js';
-import { nodeThatSendsNotifications, EventReporter, type ReporterState } from './event-reporter.js';
+import { elapsedWallMs } from './retry.js';
+import { ARBITER_PROBLEM_SELF_REPORT_MS, ClusterView } from './sender.js';
+
+/** An event that waits to see whether it is part of an incident. `ran` lists the packages that this node ran before it crashed. */
+interface HeldEvent {
+  message: NotificationMessage;
+  at: number;
+  crash?: { hasRebooted: boolean; ran: string[] };
+}
 
 /** The incident grouping state that is kept across restarts. Version 0.2.0 did not store it. */
 export interface IncidentGroupingState {
   /** The kernel's boot ID when batond last started. */
   boot?: string;
-  placements: LastKnownPlacements;
-  /**
-   * The events whose notification is delayed to see whether they are part of an incident. `ran` lists the packages that
-   * this node ran before it crashed.
-   */
-  held: { message: NotificationMessage; at: number; crash?: { hasRebooted: boolean; ran: string[] } }[];
+  /** Whether batond was last stopped for good, as opposed to restarted. */
+  wasStopped?: boolean;
+  /** The node and epoch with which each package was last seen running. */
+  placements: Record<string, { node: string; epoch: string }>;
+  held: HeldEvent[];
   /** The open incidents, keyed by receiver name. */
   incidents: Record<string, Incident[]>;
 }
@@ -54,8 +55,12 @@ const CHAT_HOSTS = /^(?:hooks\.slack\.com|chat\.googleapis\.com|discord(?:app)?\
  * own notification.
  */
 const MAY_BE_EXPLAINED: readonly string[] = [
-  ...(['nic-failed-over', 'program-died', 'node-crashed', 'node-fenced'] as const),
-  ...(['package-moved', 'package-started', 'nic-switched'] as const),
+  'nic-failed-over',
+  'program-died',
+  'node-fenced',
+  'package-moved',
+  'package-started',
+  'nic-switched',
 ] satisfies NotifyEvent[];
 
 /** After a crash, the node needs this time to rejoin the cluster and learn what happened meanwhile. */
@@ -80,6 +85,7 @@ export class Notifier {
   readonly #options: NotifierOptions;
   readonly #grouping: IncidentGroupingState;
   readonly #outboxes: Record<string, Outbox>;
+  readonly #view: ClusterView;
   readonly #groups = new Map<Receiver, IncidentTracker>();
 
   /** The notifier modifies `state` in place. Each run of the companion process has one notifier. */
@@ -92,12 +98,15 @@ export class Notifier {
     this.#outboxes = state.outboxes;
     this.#reporter = new EventReporter(state.book, origin, nodeTimeoutMs);
     this.#grouping = state.grouping ??= { boot, placements: {}, held: [], incidents: {} };
+    this.#view = new ClusterView(nodeTimeoutMs);
+    this.#view.wasAway = this.#grouping.boot !== boot || this.#grouping.wasStopped === true;
     const stored = this.#grouping.incidents;
     this.#grouping.incidents = {};
     for (const to of receivers.filter(wantsGroupedIncidents)) {
       const open = (this.#grouping.incidents[to.name] = stored[to.name] ?? []);
+      open.forEach(upgradeIncident);
       const takeBack = (id: string): boolean => withdrawMessage(this.#outboxes[to.name]!, id);
-      this.#groups.set(to, new IncidentTracker(open, origin, nodeTimeoutMs, takeBack));
+      this.#groups.set(to, new IncidentTracker(open, origin, this.#view, takeBack));
     }
   }
 
@@ -121,7 +130,8 @@ export class Notifier {
    */
   update(lines: readonly JournalLine[], status: NodeStatus, now: number, isCurrent = true): MessagesByReceiver {
     const events = lines.flatMap((line) => this.#reporter.read(line, status));
-    if (isCurrent) events.push(...this.#reporter.update(status, now));
+    const conditions = isCurrent ? this.#reporter.withStoredKeys(currentConditions(status)) : [];
+    if (isCurrent) events.push(...this.#reporter.update(conditions, status, now));
     const deliveries: MessagesByReceiver = Object.fromEntries(
       this.#options.receivers.map((to) => [
         to.name,
@@ -129,27 +139,65 @@ export class Notifier {
       ]),
     );
     if (!this.hasGroups) return deliveries;
+    for (const { event, cause } of lines) if (event === 'node-stopping') this.#grouping.wasStopped = cause === 'stop';
     const direct = events.filter((message) => this.#routeEvent(message, status, now));
     for (const { name } of this.#groups.keys()) deliveries[name] = [...direct];
     if (!isCurrent) return deliveries;
+    this.#view.update(lines, status, now);
     const due = this.#takeDue(status, now);
-    const known = Object.values(this.#grouping.incidents).flatMap((all) => all.flatMap(activeProblems));
-    const keys = known.map(({ key }) => key);
-    const problems = [...currentProblems(status, keys), ...detectFailovers(status, this.#grouping.placements)];
+    const problems = [...this.#incidentInputs(conditions, status), ...this.#detectFailovers(status)];
     for (const [to, incidents] of this.#groups) {
-      const unexplained = due.filter((it) => !isExplained(this.#grouping.incidents[to.name]!, it, now));
-      const faults = unexplained.filter((it) => !isFinal(it)).map(({ message }) => toProblem(message));
+      const unexplained = due.filter(({ message, at, crash }) => crash || !incidents.explains(message, at, now));
+      const faults = unexplained.filter((it) => !isFinal(it)).map(({ message }) => toIncidentInput(message));
       // An unreachable receiver is not sent a notification about its own failure.
       const isUnreachable = this.#outboxes[to.name]?.trouble != null;
       const wanted = [...problems, ...faults].filter(
-        (it) =>
-          isSubscribedTo(to, { ...it, topic: NOTIFY_EVENTS[it.event].topic }) &&
-          !(it.event === 'notify' && isUnreachable),
+        (it) => isSubscribedTo(to, { ...NOTIFY_EVENTS[it.event], ...it }) && !(it.event === 'notify' && isUnreachable),
       );
       const singles = unexplained.filter(isFinal).map(({ message }) => message);
       deliveries[to.name]!.push(...incidents.update(wanted, status, now), ...singles);
     }
     return deliveries;
+  }
+
+  #incidentInputs(conditions: readonly Condition[], { node }: NodeStatus): IncidentInput[] {
+    return conditions.flatMap(({ key, eventKey: _eventKey, since: _since, ...condition }) => {
+      if (key === undefined) return [];
+      const reminder = {
+        ...condition,
+        key: `own ${key}`,
+        isShared: false,
+        countsAfterMs: ARBITER_PROBLEM_SELF_REPORT_MS,
+      };
+      return [
+        { ...condition, key },
+        ...(condition.event.startsWith('arbiter-') && this.#view.sender !== node ? [reminder] : []),
+      ];
+    });
+  }
+
+  /** Only the new active node logs a failover, but the node that reports the incident must know of it too. */
+  #detectFailovers({ packages, node: self }: NodeStatus): IncidentInput[] {
+    const { placements } = this.#grouping;
+    const wasLeftOut = (this.#view.rejoined ?? self) !== self;
+    return packages.flatMap(({ name, state, node, epoch, reasons }): IncidentInput | [] => {
+      if (state !== 'running' || node === null || epoch === null) return [];
+      const [before, reason] = [placements[name], reasons?.at(-1)];
+      placements[name] = { node, epoch };
+      if (before === undefined || before.epoch === epoch || wasLeftOut) return [];
+      if (reason?.from === undefined || causeTraits(reason.cause).kind !== 'failure') return [];
+      return {
+        key: `failover ${name}`,
+        event: 'package-failed-over',
+        severity: 'warning',
+        isShared: true,
+        node: reason.from,
+        package: name,
+        subject: `${name} failed over to ${node}`,
+        text: `${name} failed over from ${reason.from} to ${node}`,
+        action: `To see the reason for the failover, run \`baton why ${name}\`.`,
+      };
+    });
   }
 
   /**
@@ -162,7 +210,7 @@ export class Notifier {
     if (event === 'node-started' || event === 'node-crashed') {
       const ran = Object.keys(grouping.placements).filter((name) => grouping.placements[name]!.node === node);
       const crash = { hasRebooted: grouping.boot !== this.#options.boot, ran };
-      Object.assign(grouping, { boot: this.#options.boot, placements: {} });
+      Object.assign(grouping, { boot: this.#options.boot, wasStopped: false, placements: {} });
       if (event === 'node-crashed') grouping.held.push({ message, at: now, crash });
       // A node reports its own start only if it has no peers. Otherwise the node that notifies for the cluster reports
       // that this node is back.
@@ -175,12 +223,12 @@ export class Notifier {
     return false;
   }
 
-  #takeDue(status: NodeStatus, now: number): IncidentGroupingState['held'] {
+  #takeDue(status: NodeStatus, now: number): HeldEvent[] {
     const { held } = this.#grouping;
     const due = held.filter(({ at, crash }) => elapsedWallMs(at, now) >= (crash ? REJOINS_MS : GROUPING_DELAY_MS));
     this.#grouping.held = held.filter((it) => !due.includes(it));
-    const { name: speaker, isLed } = nodeThatSendsNotifications(status);
-    const isOwnTurn = status.membership === null ? speaker === status.node : status.membership.wasElected === true;
+    const { sender, isLed } = this.#view;
+    const isOwnTurn = status.membership === null ? sender === status.node : status.membership.wasElected === true;
     // The other nodes have already reported the absence of a node that rebooted or lost its packages, unless they were
     // down as well.
     const wasNoticed = ({ hasRebooted, ran }: { hasRebooted: boolean; ran: string[] }): boolean =>
@@ -195,32 +243,13 @@ export class Notifier {
  * Returns whether the event needs no later recovery message. A reboot is already over when it is reported, whereas a
  * crash of batond may repeat.
  */
-function isFinal({ message, crash }: IncidentGroupingState['held'][number]): boolean {
+function isFinal({ message, crash }: HeldEvent): boolean {
   return message.severity === 'info' || crash?.hasRebooted === true;
 }
 
-/**
- * Returns whether a current incident already covers the event, so that it needs no message of its own. For a fault,
- * only an incident that the cluster's notifying node has certainly seen counts.
- */
-function isExplained(
-  open: readonly Incident[],
-  { message, at }: IncidentGroupingState['held'][number],
-  now: number,
-): boolean {
-  const recent = open.filter(
-    (it) => reportableProblems(it).length > 0 && elapsedWallMs(it.changedAt, now) < INCIDENT_QUIET_PERIOD_MS,
-  );
-  if (message.severity === 'info') return recent.length > 0;
-  if (message.event === 'node-crashed') return false;
-  const isSeenByAll = (it: Incident): boolean =>
-    (it.report?.at ?? Infinity) < at ||
-    activeProblems(it).length > 0 ||
-    reportableProblems(it).some(({ event }) => event === 'package-failed-over');
-  return recent.some((it) => it.isShared && isRelatedToIncident(it, message) && isSeenByAll(it));
-}
-
-function toProblem({ event, severity, node, package: name, summary, text, action }: NotificationMessage): Problem {
-  const about = { key: `${event} ${name ?? node}`, event: event as NotifyEvent, node, package: name };
-  return { ...about, severity, isShared: false, text: summary ?? text, action };
+function toIncidentInput(message: NotificationMessage): IncidentInput {
+  const { severity, node, package: name, subject, summary, text, action } = message;
+  const event = message.event as NotifyEvent;
+  const about = { key: `${event} ${name ?? node}`, event, node, package: name };
+  return { ...about, severity, isShared: false, subject, text: summary ?? text, action };
 }

@@ -85,9 +85,10 @@ export function enqueueMessage(outbox: Outbox, message: NotificationMessage): vo
   outbox.dropped++;
 }
 
-/** Removes a message that has not been delivered. Returns false if it is no longer in the outbox. */
+/** Removes a message that is held up by a delivery in progress. Returns whether it has done so. */
 export function withdrawMessage(outbox: Outbox, id: string): boolean {
-  if (outbox.sending?.id === id) {
+  if (outbox.sending === null) return false;
+  if (outbox.sending.id === id) {
     Object.assign(outbox, { sending: null, trouble: null });
     return true;
   }
@@ -107,7 +108,7 @@ export function nextAlertToSend(outbox: Outbox): NotificationMessage | null {
     const text = `${sender} dropped ${pluralize(outbox.dropped, 'message')} because its queue was full, so alerts may be missing or remain open.`;
     outbox.sending = createMessage(
       { cluster, sender },
-      { event: 'notify', text },
+      { event: 'notify', subject: `${sender} dropped notifications`, text },
       { id: hashId(id, 'dropped'), time, state: 'happened' },
     );
     outbox.dropped = 0;

@@ -4,6 +4,7 @@ import { escapeControlCharacters } from '../../config/reading/characters.js';
 import type { NotifyDestination, Notification } from '../../config/model/notification.js';
 import { parseServerUrl } from '../../config/values/server-url.js';
 import { receiverSecrets } from '../../config/redaction/secrets.js';
+import { backOffDelayMs } from '../../core/back-off.js';
 import type { Ms } from '../../core/input.js';
 import { REDACTED_PLACEHOLDER } from '../../core/secret.js';
 import { truncateText, type NotificationMessage } from './message.js';
@@ -39,7 +40,9 @@ const MAIL_SESSION_MAX_MS: Ms = 1_800_000;
 
 /** Returns the time limit of an attempt. It grows after timeouts, so that a slow receiver can confirm the message in the end. */
 export function attemptTimeoutMs({ kind }: NotifyDestination, earlierTimeouts = 0): Ms {
-  return kind === 'mail' ? MAIL_SESSION_MAX_MS : ANSWERS_WITHIN_MS * 2 ** Math.min(earlierTimeouts, 2);
+  return kind === 'mail'
+    ? MAIL_SESSION_MAX_MS
+    : backOffDelayMs(earlierTimeouts, ANSWERS_WITHIN_MS, 4 * ANSWERS_WITHIN_MS);
 }
 
 export function namedReceivers(notify: readonly Notification[]): Receiver[] {

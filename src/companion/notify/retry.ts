@@ -1,6 +1,6 @@
 /** Schedules the retries that take minutes or hours. They are stored in the outbox, with wall clock times. */
+import { backOffDelayMs } from '../../core/back-off.js';
 import type { Ms } from '../../core/input.js';
-import { elapsedWallMs } from './incident.js';
 import { hashId, type NotificationMessage } from './message.js';
 import { OUTBOX_CAPACITY, type DeferredMail, type Outbox } from './outbox.js';
 import type { Receiver } from './receiver.js';
@@ -9,6 +9,11 @@ import type { Receiver } from './receiver.js';
 const DENIAL_DELAYS_MS: readonly Ms[] = [300_000, 900_000, 1_800_000, 3_600_000];
 /** The delay for a deferred recipient doubles up to the maximum, so that the attempts span about one day. */
 const DEFERRAL = { firstMs: 15_000, maxMs: 3_600_000, attempts: 32 };
+
+/** A time in the future was stored before the clock was set back, so it yields Infinity and delays nothing. */
+export function elapsedWallMs(since: number, now: number): Ms {
+  return since > now ? Infinity : now - since;
+}
 
 /** The hash is long enough to notice a change, but too short to identify a password. */
 const settingsHash = (receiver: Receiver): string => hashId(JSON.stringify(receiver)).slice(0, 5);
@@ -40,6 +45,6 @@ export function deferMail(outbox: Outbox, message: NotificationMessage, recipien
 
 export function dueDeferredMail({ deferred }: Outbox, now: number): DeferredMail | undefined {
   return deferred?.find(
-    ({ at, attempts }) => elapsedWallMs(at, now) >= Math.min(DEFERRAL.firstMs * 2 ** (attempts - 1), DEFERRAL.maxMs),
+    ({ at, attempts }) => elapsedWallMs(at, now) >= backOffDelayMs(attempts - 1, DEFERRAL.firstMs, DEFERRAL.maxMs),
   );
 }

@@ -47,7 +47,7 @@ export function isRecentEnoughToNotify(time: string, cursor: EventLogCursor | nu
 export class NotifyStateStore {
   readonly state: NotifyState = { cursor: null, book: emptyReporterState(), outboxes: {} };
   /** The reason why the last write failed, or null if it succeeded. */
-  trouble: string | null = null;
+  writeError: string | null = null;
   readonly #path: string;
   #written = '';
   #eventCount = 0;
@@ -100,13 +100,13 @@ export class NotifyStateStore {
         state.grouping,
         state.outboxes,
       ]);
-      if (content === this.#written && this.trouble === null) return;
+      if (content === this.#written && this.writeError === null) return;
       try {
         await replaceFile(this.#path, JSON.stringify({ format: FORMAT, sum: hashId(JSON.stringify(state)), state }));
         this.#written = content;
-        this.trouble = null;
+        this.writeError = null;
       } catch (error) {
-        this.trouble = `${this.#path} cannot be written, so notifications may be lost or repeated after a restart: ${(error as Error).message}`;
+        this.writeError = `${this.#path} cannot be written, so notifications may be lost or repeated after a restart: ${(error as Error).message}`;
       }
     });
     return this.#writing;

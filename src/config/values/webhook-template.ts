@@ -22,7 +22,7 @@ const ESCAPES: Record<Exclude<TemplateContentType, 'application/json'>, (value: 
 export function fillTemplate(
   template: string,
   type: TemplateContentType,
-  values: Partial<Record<TemplateField, string>>,
+  values: Partial<Record<TemplateField, string | undefined>>,
 ): string {
   if (type !== 'application/json')
     return template.replace(PLACEHOLDER, (_, name: TemplateField) => ESCAPES[type](values[name] ?? ''));

@@ -9,6 +9,7 @@ import { lookUpCode } from '../events/states.js';
 const PACKAGE = { scope: 'cluster', family: 'package' } as const;
 const NODE = { scope: 'cluster', family: 'node', per: ['node'] } as const;
 const NIC = { family: 'nic', per: ['node', 'nic'] } as const;
+const ON_NODE = { scope: 'cluster', per: ['package', 'node'] } as const;
 const LOCK = { scope: 'cluster', isOrdered: true } as const;
 
 /** The kinds of problem that have no alarm. The alarm catalog has the traits of the others. */
@@ -21,6 +22,11 @@ export const STATE_KINDS = {
     scope: 'cluster',
     news: ['One more failure would stop {package}', 'The quorum of {package} is no longer at risk'],
   },
+  'check-failed': {
+    ...ON_NODE,
+    news: ['{node} fails the health check of {package}', '{node} passes the checks of {package} again'],
+  },
+  banned: { ...ON_NODE, news: ['{node} failed to run {package}', '{package} may run on {node} again'] },
   'node-suspect': { ...NODE, news: ['{node} is missing heartbeats', '{node} is online'] },
   'node-unheard': { ...NODE, news: ['No heartbeat has arrived from {node}', '{node} is online'] },
   'node-stopped': { ...NODE, isOrdered: true, news: ['batond on {node} is stopped', '{node} is online again'] },

@@ -1,33 +1,48 @@
 /** An open incident must never hide a problem that is new or worse. These tests feed problems to the grouping directly. */
 import { expect, test } from 'vitest';
 import type { NotifyEvent, Severity } from '../../../src/config/model/notify-events.js';
-import { IncidentTracker } from '../../../src/companion/notify/incidents.js';
-import type { Problem } from '../../../src/companion/notify/problem.js';
+import { IncidentTracker, type IncidentInput } from '../../../src/companion/notify/incidents.js';
+import { ClusterView } from '../../../src/companion/notify/sender.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 
 const statusWith = (quorum: boolean): NodeStatus =>
   ({
+    cluster: 'shop',
     node: 'alpha',
     nics: [],
     nets: [],
     halted: [],
-    packages: [],
+    packages: ['web', 'db'].map((name) => ({ name, state: 'running', node: 'alpha', addresses: [] })),
     alarms: [],
     peers: [{ node: 'beta', health: quorum ? 'alive' : 'lost' }],
     membership: { coordinator: quorum ? 'alpha' : null, quorum },
   }) as unknown as NodeStatus;
 
-function problem(event: NotifyEvent, severity: Severity, more: Partial<Problem> = {}): Problem {
+function problem(event: NotifyEvent, severity: Severity, more: Partial<IncidentInput> = {}): IncidentInput {
   const key = `${event} ${more.package ?? more.node}`;
-  return { key, event, severity, isShared: true, text: key, past: key, ...more };
+  return {
+    key,
+    event,
+    severity,
+    isShared: true,
+    text: key,
+    subject: key,
+    over: key,
+    ...(event === 'package-down' && { isOutage: true }),
+    ...more,
+  };
 }
 
 /** Returns a function that shows the problems to the coordinator for some seconds, and returns what the coordinator sends. */
-function coordinator(): (problems: Problem[], seconds: number, quorum?: boolean) => string[] {
-  const incidents = new IncidentTracker([], { cluster: 'shop', sender: 'alpha' }, 1000, () => false);
+function coordinator(): (problems: IncidentInput[], seconds: number, quorum?: boolean) => string[] {
+  const view = new ClusterView(1000);
+  const incidents = new IncidentTracker([], { cluster: 'shop', sender: 'alpha' }, view, () => false);
   let now = 0;
   return (problems, seconds, quorum = true) =>
-    Array.from({ length: seconds }, () => incidents.update(problems, statusWith(quorum), (now += 1000)))
+    Array.from({ length: seconds }, () => {
+      view.update([], statusWith(quorum), (now += 1000));
+      return incidents.update(problems, statusWith(quorum), now);
+    })
       .flat()
       .map(({ severity, state, event }) => `${severity} ${state} ${event}`);
 }
@@ -44,13 +59,48 @@ test('a problem that returns long after it ended is reported again, although its
   expect(sees([deadNic], 100)).toEqual(['warning over check-failed']);
 });
 
-test('a new alarm is not merged into an old incident, but is merged into a recent one for as long as that stays open', () => {
+test("a node's own warning during a fault of the cluster is reported only if it lasts", () => {
   const slow = problem('node-slow', 'warning', { node: 'alpha', isShared: false });
   const arbiter = problem('arbiter-unreachable', 'warning');
-  const late = coordinator();
-  late([arbiter], 300);
-  expect(late([arbiter, slow], 10)).toEqual(['warning raised node-slow']);
-  expect(coordinator()([arbiter, slow], 300)).toEqual(['warning raised arbiter-unreachable']);
+  const sees = coordinator();
+  expect(sees([arbiter, slow], 50)).toEqual(['warning raised arbiter-unreachable']);
+  expect(sees([arbiter], 300)).toEqual([]);
+  expect(sees([arbiter, slow], 10)).toEqual(['warning raised node-slow']);
+  expect(coordinator()([arbiter, slow], 70)).toEqual([
+    'warning raised arbiter-unreachable',
+    'warning raised node-slow',
+  ]);
+});
+
+test('each of two successive outages and recoveries is reported while their incident is open', () => {
+  const sees = coordinator();
+  sees([deadNic], 10);
+  for (const _ of [1, 2]) {
+    expect(sees([deadNic, webDown], 7)).toEqual(['critical raised package-down']);
+    expect(sees([deadNic], 7)).toEqual(['critical over nic-down']);
+  }
+  expect(sees([], 70)).toEqual(['warning over nic-down']);
+});
+
+test('packages that go down together share a message, and the recovery of one does not resolve it', () => {
+  const sees = coordinator();
+  const dbDown = problem('package-down', 'critical', { node: 'beta', package: 'db' });
+  expect(sees([webDown, dbDown], 15)).toEqual(['critical raised package-down']);
+  expect(sees([webDown], 10)).toEqual(['critical raised package-down']);
+  expect(sees([], 10)).toEqual(['critical over package-down']);
+});
+
+test('a node that fails soon after a planned stop is reported', () => {
+  const sees = coordinator();
+  const stopped = problem('node-stopped', 'info', { node: 'beta', key: 'node beta' });
+  expect(sees([stopped], 15)).toEqual(['info raised node-stopped']);
+  expect(sees([], 10)).toEqual([]);
+  expect(sees([{ ...stopped, event: 'node-lost', severity: 'warning' }], 10)).toEqual(['warning raised node-lost']);
+});
+
+test('a critical alarm is reported even if it follows from a warning', () => {
+  const route = problem('no-way-out', 'critical', { node: 'alpha', isShared: false, cause: deadNic.key });
+  expect(coordinator()([deadNic, route], 10)).toContain('critical raised no-way-out');
 });
 
 test('an open warning incident does not suppress a critical alarm', () => {
@@ -78,11 +128,11 @@ test.each(['no-quorum', 'stale-storage'] as const)(
   },
 );
 
-test('a long outage that ended before any node could report it still escalates its incident, exactly once', () => {
+test('a long outage that ended before any node could report it is summarized, exactly once', () => {
   const sees = coordinator();
   sees([deadNic], 10);
   // The coordinator keeps changing, so that no node may decide anything.
   const during = Array.from({ length: 15 }, (_, second) => sees([deadNic, webDown], 1, second % 2 === 1));
   expect(during.flat()).toEqual([]);
-  expect(sees([deadNic], 300)).toEqual(['critical raised nic-down', 'critical over nic-down']);
+  expect(sees([deadNic], 300)).toEqual(['critical over nic-down']);
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { JournalLine } from '../../../src/client/document.js';
+import { currentConditions } from '../../../src/companion/notify/conditions.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { isSubscribedTo } from '../../../src/companion/notify/outbox.js';
 import { emptyReporterState, EventReporter, type ReporterState } from '../../../src/companion/notify/event-reporter.js';
@@ -7,11 +8,14 @@ import { statusOf, type Observation } from './observation.js';
 
 /** Creates a node that saw no problem during its first second, unless `book` already records one. */
 function nodeCalled(node: string, book: ReporterState = emptyReporterState()) {
-  const teller = new EventReporter(book, { cluster: 'shop', sender: node }, 1000);
+  const reporter = new EventReporter(book, { cluster: 'shop', sender: node }, 1000);
   let now = 0;
   const sees = (sight: Observation, forMs: number): NotificationMessage[] => {
     const [since, sent] = [now, [] as NotificationMessage[]];
-    for (; now < since + forMs; now += 250) sent.push(...teller.update(statusOf(node, now, since, sight), now));
+    for (; now < since + forMs; now += 250) {
+      const status = statusOf(node, now, since, sight);
+      sent.push(...reporter.update(currentConditions(status), status, now));
+    }
     return sent;
   };
   const reads = (
@@ -21,7 +25,7 @@ function nodeCalled(node: string, book: ReporterState = emptyReporterState()) {
     more: Partial<JournalLine> = {},
   ): NotificationMessage[] => {
     const line = { at: now, time: new Date(now).toISOString(), node, event, cause, evidence: { text }, ...more };
-    return teller.read(line, statusOf(node, now, 0, {}));
+    return reporter.read(line, statusOf(node, now, 0, {}));
   };
   sees({ coordinator: 'alpha' }, Object.keys(book.troubles).length > 0 ? 0 : 1000);
   return { sees, reads, stored: () => JSON.parse(JSON.stringify(book)) as ReporterState };
@@ -76,7 +80,7 @@ describe('problems that several nodes observe', () => {
 
   test('a node that has never been seen is reported as lost after a minute', () => {
     const sight = { coordinator: 'alpha', unheard: ['gamma'] };
-    expect(nodeCalled('alpha').sees(sight, 61_000)).toEqual([]);
+    expect(nodeCalled('alpha').sees(sight, 60_000)).toEqual([]);
     expect(words(nodeCalled('alpha').sees(sight, 70_000))).toEqual(['node-lost gamma raised']);
   });
 
@@ -92,13 +96,14 @@ describe('problems that several nodes observe', () => {
 });
 
 test('an alarm that was reported as a warning is reported again when clients become affected', () => {
-  const teller = new EventReporter(emptyReporterState(), { cluster: 'shop', sender: 'beta' }, 1000);
+  const reporter = new EventReporter(emptyReporterState(), { cluster: 'shop', sender: 'beta' }, 1000);
   const alarms: Observation['alarms'] = [['gate-refused', 'nftables refused the rules']];
   const sent = Array.from({ length: 30 }, (_, second) => {
     const status = statusOf('beta', second * 1000, 0, { coordinator: 'alpha', alarms: second < 20 ? alarms : [] });
     const packages = status.packages.map((pkg) => ({ ...pkg, addresses: ['10.0.0.100'] }));
     const gate = second >= 10 && second < 20 ? 'closed' : 'open';
-    return teller.update({ ...status, packages, gate }, second * 1000);
+    const gated = { ...status, packages, gate } as const;
+    return reporter.update(currentConditions(gated), gated, second * 1000);
   }).flat();
   expect(sent.map(({ severity, state }) => `${severity} ${state}`)).toEqual([
     ...['warning raised', 'critical raised'],

@@ -1,7 +1,7 @@
 /** Tests how many notifications a person and a program receive for one simulated fault, and what they contain. */
 import { expect, test } from 'vitest';
 import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
-import { INCIDENT_QUIET_PERIOD_MS } from '../../../src/companion/notify/incident.js';
+import { INCIDENT_QUIET_PERIOD_MS } from '../../../src/companion/notify/incidents.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { deliveriesInScenario } from './simulated-delivery.js';
 
@@ -83,7 +83,7 @@ test.each<[string, Shape, Step[], string[], RegExp]>([
     {},
     [['power-off alpha', 10, 40]],
     ABSORBED,
-    /^alpha is offline\. web failed over from alpha to beta\. web \(10\.77\.0\.100\) is being served by beta\. Check /,
+    /^alpha is offline.*\. web failed over from alpha to beta\. web \(10\.77\.0\.100\) is being served by beta\. Check /,
   ],
   ['the active node of a pair loses power', PAIR, [['power-off alpha', 10, 40]], ABSORBED, /served by beta/],
   ['a standby node loses power', {}, [['power-off gamma', 10, 40]], ABSORBED, /gamma is offline.*served by alpha/],
@@ -95,7 +95,7 @@ test.each<[string, Shape, Step[], string[], RegExp]>([
     { hasStandby: true },
     [['cut alpha.eth0', 10, 30]],
     ABSORBED,
-    /^Interface eth0 on alpha is down because it has no carrier\..*served by alpha\. Check the cable/,
+    /^Interface eth0 on alpha is down \(no carrier\)\..*served by alpha\. Check the cable/,
   ],
   ['a cable is pulled for a second', { hasStandby: true }, [['cut alpha.eth0', 10, 11]], ABSORBED, /eth0 to eth1/],
   [
@@ -121,15 +121,9 @@ test.each<[string, Shape, Step[], string[], RegExp]>([
     { web: { failover: 'manual' } },
     [['power-off alpha', 10, 30]],
     OUTAGE,
-    /^web \(10\.77\.0\.100\) is DOWN.*alpha is offline/,
+    /web \(10\.77\.0\.100\) is DOWN.*alpha is offline/,
   ],
-  [
-    'the switch fails',
-    {},
-    [['switch-off left', 10, 30]],
-    OUTAGE,
-    /^There was an outage, which has already ended\..*had no quorum for/,
-  ],
+  ['the switch fails', {}, [['switch-off left', 10, 30]], ['critical over'], /^web is up on \w+ after an outage of /],
   ['a program is restarted', SERVICE(3), [['program-die alpha web 1', 10]], ABSORBED, /program.*failed on alpha/],
   ['a program fails over', SERVICE(0), [['program-die alpha web 1', 10]], ['warning raised'], /served by beta/],
   ['a node is stopped and started', {}, [['stop alpha', 10, 30]], ['info raised', 'info over'], /served by beta/],
@@ -153,12 +147,12 @@ test('the end of an outage is reported even though its cause remains', { timeout
   expect(person.map(({ severity, state }) => `${severity} ${state}`)).toEqual([
     'warning raised',
     'critical raised',
-    'warning happened',
     'critical over',
+    'warning happened',
   ]);
   // No node had a quorum to report that beta was offline, so beta reports its own reboot.
-  expect(person[2]).toMatchObject({ event: 'node-crashed', node: 'beta' });
-  expect(person[3]!.text).toMatch(/^No longer critical: .* Not yet resolved: gamma is offline\./);
+  expect(person[3]).toMatchObject({ event: 'node-crashed', node: 'beta' });
+  expect(person[2]!.text).toMatch(/^web is up on .* Not yet resolved: gamma is offline/);
   expect(program.map(({ event }) => event)).toEqual(expect.arrayContaining(['node-lost', 'no-quorum', 'node-crashed']));
 });
 

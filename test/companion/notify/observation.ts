@@ -1,4 +1,5 @@
 /** Builds the status of a node in a cluster of three from a few observations. */
+import { upgradeStatus } from '../../../src/client/released-status.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 
 export interface Observation {
@@ -14,15 +15,18 @@ export function statusOf(node: string, now: number, since: number, sight: Observ
   const healthOf = (peer: string) => (lost.includes(peer) ? 'lost' : unheard.includes(peer) ? 'unheard' : 'alive');
   const others = ['alpha', 'beta', 'gamma'].filter((it) => it !== node);
   const packages = ['web', 'db'].map((name) => ({ name, state: 'running', node: 'beta', addresses: [] }));
-  return {
+  const status = {
+    cluster: 'shop',
     node,
     now,
     nics: [],
     nets: [],
+    paths: [],
     halted: [],
     packages,
     peers: others.map((peer) => ({ node: peer, health: healthOf(peer), since })),
     alarms: alarms.map(([what, text]) => ({ what, text, since })),
-    membership: coordinator === undefined ? null : { coordinator, quorum: coordinator !== null },
+    membership: coordinator === undefined ? null : { coordinator, quorum: coordinator !== null, voters: [] },
   } as unknown as NodeStatus;
+  return upgradeStatus(status);
 }

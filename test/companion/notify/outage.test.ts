@@ -1,5 +1,6 @@
 /** Tests which situations are reported as outages, and the subjects of their mails. */
 import { expect, test } from 'vitest';
+import { currentConditions } from '../../../src/companion/notify/conditions.js';
 import { emptyReporterState, EventReporter } from '../../../src/companion/notify/event-reporter.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { mailSubject } from '../../../src/companion/notify/transport/mail.js';
@@ -11,7 +12,10 @@ function messagesFor(...statuses: NodeStatus[]): NotificationMessage[][] {
   const reporter = new EventReporter(emptyReporterState(), { cluster: 'shop', sender: 'alpha' }, 1000);
   let now = 0;
   return statuses.map((status) =>
-    Array.from({ length: 20 }, () => reporter.update({ ...status, now: (now += 1000) }, now)).flat(),
+    Array.from({ length: 20 }, () => {
+      const current = { ...status, now: (now += 1000) };
+      return reporter.update(currentConditions(current), current, now);
+    }).flat(),
   );
 }
 
@@ -48,7 +52,6 @@ test('an outage without an alarm is reported, and is not over while the state is
   const messages = messagesFor(web('unreachable'), web('doubtful'), web('reachable'));
   expect(messages).toMatchObject([[{ event: 'package-down', state: 'raised' }], [], [{ state: 'over' }]]);
   const [raised, over] = messages.flat().map(mailSubject);
-  expect(raised).toMatch(/^\[shop\] CRITICAL web is DOWN: no reply .*\.\.\.$/);
-  expect(raised).toHaveLength(80);
-  expect(over).toBe('[shop] OK web is no longer down after 40 s.');
+  expect(raised).toBe('[shop] CRITICAL web is DOWN');
+  expect(over).toBe('[shop] OK web is up on beta after an outage of 40 s');
 });

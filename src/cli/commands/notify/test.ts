@@ -94,6 +94,7 @@ function testMessage(cluster: string, severity: Severity): NotificationMessage {
     sender,
     severity,
     event: 'test',
+    subject: `Test message from ${sender}`,
     text,
   };
 }

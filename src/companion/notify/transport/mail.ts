@@ -1,16 +1,8 @@
 /** Delivers a message as a plain text email. */
 import MailComposer from 'nodemailer/lib/mail-composer';
 import type { MailDestination } from '../../../config/model/notification.js';
-import {
-  summaryAndImpact,
-  messageHeadline,
-  messageParagraphs,
-  truncateText,
-  type NotificationMessage,
-} from '../message.js';
+import { messageHeadline, messageParagraphs, SUBJECT_MAX, truncateText, type NotificationMessage } from '../message.js';
 import { submitMail } from './smtp.js';
-
-const SUBJECT_MAX = 80;
 
 /** `recipients` restricts the envelope to some of the configured addresses, without changing the mail. */
 export async function send(
@@ -36,12 +28,9 @@ export async function send(
   await submitMail(mail, { from, to: recipients ?? to }, await composed.build(), signal);
 }
 
-/** Returns as many whole sentences as fit. If the first does not, the details in parentheses are dropped before its end is. */
-export function mailSubject(message: NotificationMessage): string {
-  const sentences = messageHeadline(message, summaryAndImpact(message).join(' ')).split(/(?<=\.) /);
-  while (sentences.length > 1 && sentences.join(' ').length > SUBJECT_MAX) sentences.pop();
-  const subject = sentences.join(' ');
-  return subject.length <= SUBJECT_MAX ? subject : truncateText(subject.replace(/ \([^()]*\)/g, ''), SUBJECT_MAX);
+export function mailSubject({ messages: _, ...message }: NotificationMessage): string {
+  const news = message.subject ?? message.summary ?? message.text.split('\n')[0];
+  return truncateText(messageHeadline(message, news), SUBJECT_MAX);
 }
 
 export function mailBody(message: NotificationMessage): string {
