@@ -20,6 +20,11 @@ function briefRelatedLines({ covers = [], related }: Problem): string[] {
   return [...others.slice(0, RELATED_SHOWN), ...summary];
 }
 
+/** Leaves out an alarm that only repeats the problem, as `package-down` does. */
+function fullRelatedLines({ alike = [], related }: Problem): string[] {
+  return related.filter(({ key }) => !alike.some((it) => it.key === key)).map((it) => findingText(it, noColors));
+}
+
 function findingText({ text, alarm }: Finding, paint: Colorizer): string {
   return alarm ? `${text} ${paint.dim(`[${alarm.code}, for ${formatTimeSpan(alarm.ageMs)}]`)}` : text;
 }
@@ -48,11 +53,6 @@ export function problemsText(problems: readonly Problem[], paint: Colorizer): st
 export function checkText(problems: readonly Problem[]): string[] {
   return problems.flatMap((problem, i) => [
     `baton: ${problem.severity}: ${problem.text}`,
-    ...detailLines(
-      problem,
-      problems[i - 1],
-      noColors,
-      problem.related.map((it) => findingText(it, noColors)),
-    ).map((line) => `  ${line}`),
+    ...detailLines(problem, problems[i - 1], noColors, fullRelatedLines(problem)).map((line) => `  ${line}`),
   ]);
 }

@@ -1,7 +1,7 @@
 /** Tests the diagnosis on simulated clusters. advice-kernel.test.ts repeats the outages with real daemons. */
 import { expect, test } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { problemsText } from '../../../src/cli/output/problem-text.js';
+import { checkText, problemsText } from '../../../src/cli/output/problem-text.js';
 import { describeAlarms } from '../../../src/render/alarm/describe.js';
 import { diagnose, factsOf, type Problem } from '../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../src/render/text/colors.js';
@@ -99,6 +99,14 @@ test.each([
   const facts = (await problemsOn(await labAfter([step]), 'alpha')).flatMap(factsOf);
   expect(facts).not.toEqual([]);
   expect(facts.filter((fact) => fact.isOrdered !== isOrdered)).toEqual([]);
+});
+
+test('`status --check` states an outage once, and lists its other alarms', async () => {
+  const problems = await problemsOn(await labAfter(OUTAGES[0]!.steps), 'beta');
+  expect(problems[0]!.related.map(({ kind }) => kind)).toContain('package-down');
+  const output = checkText(problems).join('\n');
+  expect(output.match(/ is down: /gi)).toHaveLength(1);
+  expect(output).toContain('[node-lost, ');
 });
 
 test('independent faults are not folded', async () => {
