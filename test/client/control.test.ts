@@ -7,6 +7,7 @@ import { Control, NoDaemon, Refused, Unresponsive } from '../../src/client/contr
 import type { DaemonStatus, JournalLine, CompanionEvent } from '../../src/client/document.js';
 import { ControlServer, type ControlHandler } from '../../src/daemon/control/control-server.js';
 import type { OperatorRequest } from '../../src/core/request.js';
+import { emptyNodeStatus } from '../cli/bare-status.js';
 
 const line = (cause: string): JournalLine => ({
   time: '2026-01-01T00:00:00.000Z',
@@ -15,7 +16,7 @@ const line = (cause: string): JournalLine => ({
   event: 'operator',
   cause,
 });
-const status = { version: '1', pid: 1, status: { node: 'alpha' } } as unknown as DaemonStatus;
+const status = { version: '1', pid: 1, status: emptyNodeStatus } as unknown as DaemonStatus;
 
 describe('control socket', () => {
   let runDir: string;
