@@ -3,6 +3,7 @@ import { matchesFilter, parseTime } from '../../src/cli/event-filter.js';
 import type { JournalLine } from '../../src/client/document.js';
 import type { PackageStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from './bare-status.js';
+import { upgradeEvent } from '../../src/client/released-status.js';
 
 const NOW = Date.parse('2026-11-10T12:00:00Z');
 
@@ -42,7 +43,9 @@ test('--package finds events that name the package, its virtual IP, or either of
     matchesFilter({ ...base, ...more }, { sinceMs, package: 'web' }, status);
   expect(matches({ package: 'web' })).toBe(true);
   expect(matches({ address: '10.77.0.100' })).toBe(true);
-  expect(matches({ event: 'alarm-raised', evidence: { text: 'another host uses 10.77.0.100' } })).toBe(true);
+  expect(matches(upgradeEvent({ ...base, event: 'alarm-raised', evidence: { about: 'conflict 10.77.0.100' } }))).toBe(
+    true,
+  );
   expect(matches({ package: 'web2' })).toBe(false);
   expect(matches({ address: '10.77.0.1' })).toBe(false);
   expect(matches({ package: 'web' }, NOW)).toBe(false);
