@@ -23,7 +23,7 @@ function clusterWith(count: number, keys = 'claim: /c, holder: /h, ids: { alpha:
 function activeNode(count = 1, confirmed: Record<string, string> = {}, keys?: string) {
   const job: LocalPackageState = { state: 'running', epoch: { term: 1, revision: 1 }, since: 0, held: true };
   const cluster = clusterWith(count, keys);
-  const env = { cluster, self: cluster.nodes[0]!, jobs: { web: job } };
+  const env = { cluster, self: cluster.nodes[0]!, jobs: { web: job }, wording: ENGLISH };
   const state = initialTakeoverState(env as unknown as NodeEnvironment, 0);
   const provider = initialProviderState(confirmed);
   const beta = { health: 'alive' };
