@@ -1,8 +1,6 @@
 /** Chooses the best node for a package, according to its dependencies, node priorities and failover policy. */
-import type { Package } from '../../config/cluster.js';
-import type { OperatorOverrides } from '../membership/cluster-state.js';
 import type { Reason } from '../reason.js';
-import { findBlocker, lossyNetsOf, packageNamesPlacedOn, type Placements } from './eligibility.js';
+import { findBlocker, lossyNetsOf, packageNamesPlacedOn, type PlacementContext } from './eligibility.js';
 import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
 import { assumedPriority } from './priorities.js';
 import { findFailedTest } from './readiness-tests.js';
@@ -10,17 +8,15 @@ import type { NodeSnapshot, ClusterSnapshot } from './state.js';
 
 /** Returns the best of these nodes, and the reasons why the ineligible ones were rejected. */
 export function chooseBestNode(
-  snapshot: ClusterSnapshot,
-  orders: OperatorOverrides,
-  placements: Placements,
-  candidate: Package,
+  context: PlacementContext,
   nodes: readonly string[],
-  byOperator = false,
+  options?: { byOperator: boolean },
 ): { node: string | null; why: Reason[] } {
+  const { snapshot, placements, candidate } = context;
   const why: Reason[] = [];
   const eligible: string[] = [];
   for (const node of nodes) {
-    const blocker = findBlocker({ snapshot, orders, placements, candidate }, node, { byOperator });
+    const blocker = findBlocker(context, node, options);
     if (blocker === null) eligible.push(node);
     else why.push(blocker);
   }
@@ -32,7 +28,7 @@ export function chooseBestNode(
   // dependencies of its own, because any other must run where its dependencies do.
   if (candidate.dependsOn.length === 0 && dependencyGroup(snapshot.packages, candidate).length > 1)
     orderings.push(
-      (node) => (whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, node) === null ? 0 : 1),
+      (node) => (whyGroupCannotRunOnNode(context, node) === null ? 0 : 1),
       (node) => -countGroupMembersOn(snapshot, placements, candidate, node),
     );
   if (candidate.nodePriorities) orderings.push((node) => -assumedPriority(snapshot, candidate, node));
@@ -66,15 +62,13 @@ export function* progressivelyRelaxedSnapshots(snapshot: ClusterSnapshot): Gener
  * package would otherwise stay down.
  */
 export function chooseAnyUsableNode(
-  snapshot: ClusterSnapshot,
-  orders: OperatorOverrides,
-  placements: Placements,
-  candidate: Package,
+  context: PlacementContext,
   nodes: readonly string[],
 ): ReturnType<typeof chooseBestNode> {
+  const { snapshot } = context;
   let choice: ReturnType<typeof chooseBestNode> = { node: null, why: [] };
   for (const view of progressivelyRelaxedSnapshots(snapshot)) {
-    choice = chooseBestNode(view, orders, placements, candidate, nodes);
+    choice = chooseBestNode({ ...context, snapshot: view }, nodes);
     if (choice.node !== null) break;
   }
   return choice;

@@ -73,7 +73,7 @@ function isAwaitingHandover(context: PlacementStageContext, name: string): boole
   if (candidate.failover === 'manual' || candidate.failover === 'never') return false;
   const others = candidate.nodes.filter((other) => other !== env.self.name);
   const snapshot = buildClusterSnapshot(context, document, { since: {}, dueAt: Infinity });
-  return chooseBestNode(snapshot, orders, placements, candidate, others).node !== null;
+  return chooseBestNode({ snapshot, orders, placements, candidate }, others).node !== null;
 }
 
 /**

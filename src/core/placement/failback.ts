@@ -55,7 +55,7 @@ export function mayFailBack(snapshot: ClusterSnapshot, candidate: Package, node:
 
 /** Returns whether the package can move to the preferred node without harm to itself or to other packages. */
 function canTakeOver(inputs: PackagePlacementInputs, preferred: string, node: string): boolean {
-  const { snapshot, orders, placements, candidate, allowed } = inputs;
+  const { snapshot, orders, candidate, allowed } = inputs;
   return (
     allowed.includes(preferred) &&
     // If the package failed on the preferred node before, do not give up a running service to find out whether it
@@ -64,7 +64,7 @@ function canTakeOver(inputs: PackagePlacementInputs, preferred: string, node: st
     !wouldLoseGroupMember(inputs, preferred, node) &&
     !group.isNodeWantedByConflictingPackage(snapshot, orders, candidate, preferred) &&
     !group.groupHasManualStartPackage(snapshot, orders, candidate) &&
-    !group.wouldSplitGroup(snapshot, orders, placements, candidate, preferred)
+    !group.wouldSplitGroup(inputs, preferred)
   );
 }
 
@@ -72,15 +72,9 @@ function canTakeOver(inputs: PackagePlacementInputs, preferred: string, node: st
  * Returns whether a member of the package's group that runs, or is about to run, on the current node could not run on
  * the preferred node.
  */
-function wouldLoseGroupMember(
-  { snapshot, orders, placements, candidate }: PackagePlacementInputs,
-  preferred: string,
-  node: string,
-): boolean {
-  if (group.whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, preferred, false) !== null)
-    return true;
-  const suits = (where: string): boolean =>
-    group.whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, where) === null;
+function wouldLoseGroupMember(inputs: PackagePlacementInputs, preferred: string, node: string): boolean {
+  if (group.whyRunningGroupCannotMoveToNode(inputs, preferred) !== null) return true;
+  const suits = (where: string): boolean => group.whyGroupCannotRunOnNode(inputs, where) === null;
   return !suits(preferred) && suits(node);
 }
 

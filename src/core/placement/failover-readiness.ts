@@ -88,7 +88,8 @@ function predictForPackage(
     const suits = (node: string): boolean =>
       findBlocker({ snapshot: view, orders, placements: left, candidate: pkg }, node, { byOperator: isByHand }) ===
       null;
-    const suitsAll = (node: string): boolean => group.whyGroupCannotRunOnNode(view, orders, left, pkg, node) === null;
+    const suitsAll = (node: string): boolean =>
+      group.whyGroupCannotRunOnNode({ snapshot: view, orders, placements: left, candidate: pkg }, node) === null;
     return (isOfGroup ? allowed.find(suitsAll) : undefined) ?? allowed.find(suits);
   };
   const whyNot = (node: string): Reason | null =>

@@ -11,6 +11,7 @@ import {
   findBlocker,
   excludeEachOther,
   packageOccupiesNode,
+  type PlacementContext,
   type Placements,
   exclusionMap,
 } from './eligibility.js';
@@ -115,47 +116,40 @@ export function groupHasManualStartPackage(
 }
 
 /** Returns why the node cannot run all members of the group that should run, or null if it can. */
-export function whyGroupCannotRunOnNode(
-  snapshot: ClusterSnapshot,
-  orders: OperatorOverrides,
-  placements: Placements,
-  pkg: Package,
-  node: string,
-): Reason | null {
-  const members = dependencyGroup(snapshot.packages, pkg).filter(
-    (it) => it === pkg || shouldRunAutomatically(snapshot, orders, it),
+export function whyGroupCannotRunOnNode(context: PlacementContext, node: string): Reason | null {
+  const { snapshot, orders, candidate } = context;
+  const members = dependencyGroup(snapshot.packages, candidate).filter(
+    (it) => it === candidate || shouldRunAutomatically(snapshot, orders, it),
   );
-  return membersBlocker(snapshot, orders, placements, pkg, members, node, false);
+  return membersBlocker(context, members, node);
 }
 
 /** Returns why a currently running member of the group could not run on the node, or null if all could. */
 export function whyRunningGroupCannotMoveToNode(
-  snapshot: ClusterSnapshot,
-  orders: OperatorOverrides,
-  placements: Placements,
-  pkg: Package,
+  context: PlacementContext,
   node: string,
-  byOperator: boolean,
+  options?: { byOperator: boolean },
 ): Reason | null {
-  const members = dependencyGroup(snapshot.packages, pkg).filter((it) => it === pkg || isStarted(snapshot, it));
-  return membersBlocker(snapshot, orders, placements, pkg, members, node, byOperator);
+  const { snapshot, candidate } = context;
+  const members = dependencyGroup(snapshot.packages, candidate).filter(
+    (it) => it === candidate || isStarted(snapshot, it),
+  );
+  return membersBlocker(context, members, node, options);
 }
 
 function membersBlocker(
-  snapshot: ClusterSnapshot,
-  orders: OperatorOverrides,
-  placements: Placements,
-  pkg: Package,
+  { snapshot, orders, placements, candidate }: PlacementContext,
   members: readonly Package[],
   node: string,
-  byOperator: boolean,
+  options?: { byOperator: boolean },
 ): Reason | null {
   // The placements are overlaid and not copied, because this runs for every package.
   const tentative = Object.create(placements) as Placements;
   for (const { name } of members) tentative[name] = { node: null, state: 'halt' };
   for (const member of members) {
-    const blocker = findBlocker({ snapshot, orders, placements: tentative, candidate: member }, node, { byOperator });
-    if (blocker !== null) return member === pkg ? blocker : { code: 'member-blocked', package: member.name, blocker };
+    const blocker = findBlocker({ snapshot, orders, placements: tentative, candidate: member }, node, options);
+    if (blocker !== null)
+      return member === candidate ? blocker : { code: 'member-blocked', package: member.name, blocker };
     tentative[member.name] = { node, state: 'run' };
   }
   return null;
@@ -220,7 +214,9 @@ function evictionsOnNode(
     const roots = group.filter(({ dependsOn }) => dependsOn.length === 0);
     const to =
       roots[0]!.nodes.find(
-        (other) => other !== node && whyGroupCannotRunOnNode(snapshot, orders, tentative, roots[0]!, other) === null,
+        (other) =>
+          other !== node &&
+          whyGroupCannotRunOnNode({ snapshot, orders, placements: tentative, candidate: roots[0]! }, other) === null,
       ) ?? null;
     if (to === null && !group.every(({ givesWay, priority }) => givesWay && priority < pkg.priority)) return null;
     for (const { name } of group)
@@ -256,24 +252,21 @@ export function evictionsToMakeRoomForPackage(
  * package without dependencies of its own moves for this reason. Returns null if there is no such node. If several
  * packages have dependents in common, all but the first move to the first one's node.
  */
-export function nodeForWholeGroup(
-  snapshot: ClusterSnapshot,
-  orders: OperatorOverrides,
-  placements: Placements,
-  pkg: Package,
-): string | null {
-  const group = dependencyGroup(snapshot.packages, pkg);
+export function nodeForWholeGroup(context: PlacementContext): string | null {
+  const { snapshot, orders, placements, candidate } = context;
+  const group = dependencyGroup(snapshot.packages, candidate);
   const isStuck = group.some(
     (member) =>
       member.dependsOn.length > 0 && shouldRunAutomatically(snapshot, orders, member) && !isUp(snapshot, member),
   );
-  if (pkg.dependsOn.length > 0 || !isStuck || groupHasManualStartPackage(snapshot, orders, pkg)) return null;
-  const suits = (node: string): boolean => whyGroupCannotRunOnNode(snapshot, orders, placements, pkg, node) === null;
+  if (candidate.dependsOn.length > 0 || !isStuck || groupHasManualStartPackage(snapshot, orders, candidate))
+    return null;
+  const suits = (node: string): boolean => whyGroupCannotRunOnNode(context, node) === null;
   const first = leaderOf(group, placements);
   if (first === undefined) return null;
   const there = placements[first.name]!.node!;
-  if (first !== pkg) return suits(there) ? there : null;
-  return suits(there) ? null : (pkg.nodes.find(suits) ?? null);
+  if (first !== candidate) return suits(there) ? there : null;
+  return suits(there) ? null : (candidate.nodes.find(suits) ?? null);
 }
 
 /**
@@ -288,16 +281,10 @@ function leaderOf(group: readonly Package[], placements: Placements): Package | 
  * Returns whether moving the package to that node would separate it from another package, although a dependent that
  * should run needs both.
  */
-export function wouldSplitGroup(
-  snapshot: ClusterSnapshot,
-  orders: OperatorOverrides,
-  placements: Placements,
-  pkg: Package,
-  node: string,
-): boolean {
-  const group = dependencyGroup(snapshot.packages, pkg);
+export function wouldSplitGroup({ snapshot, orders, placements, candidate }: PlacementContext, node: string): boolean {
+  const group = dependencyGroup(snapshot.packages, candidate);
   const first = leaderOf(group, placements);
-  if (first === undefined || first === pkg || placements[first.name]!.node === node) return false;
+  if (first === undefined || first === candidate || placements[first.name]!.node === node) return false;
   return group.some((member) => member.dependsOn.length > 0 && shouldRunAutomatically(snapshot, orders, member));
 }
 

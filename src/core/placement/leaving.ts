@@ -70,8 +70,8 @@ function destination(
   nodes: readonly string[],
   failsRequired: boolean,
 ): ReturnType<typeof chooseBestNode> {
-  const { snapshot, orders, placements, candidate } = inputs;
-  const healthy = chooseBestNode(snapshot, orders, placements, candidate, nodes);
+  const { snapshot, candidate } = inputs;
+  const healthy = chooseBestNode(inputs, nodes);
   const { accepts, isRetriedInTurn } = causeTraits(cause);
   if (healthy.node !== null || accepts === 'healthy') return healthy;
   const isNoBetterElsewhere = accepts === 'banned' && !failsRequired;
@@ -86,7 +86,7 @@ function destination(
     );
     return { node: next, why: healthy.why };
   }
-  const choices = views.map((view) => chooseBestNode(view, orders, placements, candidate, nodes));
+  const choices = views.map((view) => chooseBestNode({ ...inputs, snapshot: view }, nodes));
   return choices.find((choice) => choice.node !== null) ?? choices.at(-1)!;
 }
 

@@ -7,7 +7,7 @@ import { canMoveAutomatically, type PackagePlacementInputs, type PlacementVerdic
 
 /** The move is a planned one. It counts toward no limit on failovers, because it must never keep a package down later. */
 export function moveOffLossyLink(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { snapshot, orders, placements, candidate, allowed } = inputs;
+  const { snapshot, orders, candidate, allowed } = inputs;
   if (snapshot.nodes[node]?.lossyNets === undefined || candidate.dependsOn.length > 0) return null;
   const group = dependencyGroup(snapshot.packages, candidate);
   const lossy = group
@@ -17,10 +17,9 @@ export function moveOffLossyLink(inputs: PackagePlacementInputs, node: string): 
     return null;
   const cleaner = allowed.filter(
     (other) =>
-      lossy.every((net) => net.cleaner.includes(other)) &&
-      whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, other, false) === null,
+      lossy.every((net) => net.cleaner.includes(other)) && whyRunningGroupCannotMoveToNode(inputs, other) === null,
   );
-  const { node: to } = chooseBestNode(snapshot, orders, placements, candidate, cleaner);
+  const { node: to } = chooseBestNode(inputs, cleaner);
   if (to === null) return null;
   return {
     to: 'node',

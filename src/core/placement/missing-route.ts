@@ -15,7 +15,7 @@ const RESTORE_WAIT_MS: Ms = 5000;
 
 /** Returns null unless the package, or one that depends on it, is cut off on `node` and another node is better off. */
 export function moveIfRouteIsMissing(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { snapshot, orders, placements, candidate, allowed } = inputs;
+  const { snapshot, orders, candidate, allowed } = inputs;
   if (snapshot.nodes[node]?.missingRoutes === undefined || candidate.dependsOn.length > 0) return null;
   const group = dependencyGroup(snapshot.packages, candidate).filter(
     (member) => member === candidate || shouldRunAutomatically(snapshot, orders, member),
@@ -30,7 +30,7 @@ export function moveIfRouteIsMissing(inputs: PackagePlacementInputs, node: strin
   const better = allowed.filter(
     (other) =>
       missingOn(other).every((route) => route.family !== lost.family && isAlsoMissingHere(route)) &&
-      whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, other, false) === null,
+      whyRunningGroupCannotMoveToNode(inputs, other) === null,
   );
   if (better.length === 0 || !snapshot.lasts(`no-route ${candidate.name}@${node}`, RESTORE_WAIT_MS)) return null;
   const why: Reason[] = [{ code: 'no-route', node, family: lost.family }];

@@ -169,10 +169,10 @@ function boundTo(
 }
 
 function decideUnplaced(inputs: PackagePlacementInputs): PlacementVerdict {
-  const { snapshot, orders, placements, candidate, allowed } = inputs;
+  const { snapshot, candidate, allowed } = inputs;
   if (!isPackageEnabled(inputs)) return { to: 'as-is', cause: 'disabled', why: [{ code: 'disabled' }] };
   const nodes = canMoveAutomatically(inputs) ? allowed : allowed.filter((node) => node === candidate.nodes[0]);
-  const { node, why } = chooseAnyUsableNode(snapshot, orders, placements, candidate, nodes);
+  const { node, why } = chooseAnyUsableNode(inputs, nodes);
   if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : whyNowhere(inputs) };
   // At power-up the nodes appear one after another, so wait briefly for a more preferred node.
   const { nodePriorities, checks = [] } = candidate;

@@ -314,7 +314,7 @@ function start(snapshot: ClusterSnapshot, name: string, to: string | undefined):
     return { plan: { orders: next, targets: {}, text: `${name} will start as soon as possible: ${bound.why}` } };
   const nodes = bound === null ? asked : asked.filter((node) => node === bound.node);
   if (bound !== null && nodes.length === 0) return { refused: `no node can start ${name}: ${bound.why}` };
-  const chosen = chooseBestNode(snapshot, next, placements, candidate, nodes, true);
+  const chosen = chooseBestNode({ snapshot, orders: next, placements, candidate }, nodes, { byOperator: true });
   if (chosen.node === null) {
     const evictions = to === undefined ? evictionsToMakeRoomForPackage(snapshot, next, candidate) : null;
     if (evictions === null) return { refused: `no node can start ${name}: ${describeReasons(snapshot, chosen.why)}` };
@@ -441,12 +441,13 @@ function planMoves(
     const bound = dependencyNode(placements, candidate);
     const others = (nodes ?? candidate.nodes).filter((node) => node !== here);
     const allowed = bound === null ? others : others.filter((node) => node === bound.node);
-    const chosen = chooseBestNode(snapshot, orders, placements, candidate, allowed, true);
+    const chosen = chooseBestNode({ snapshot, orders, placements, candidate }, allowed, { byOperator: true });
     const lost =
       chosen.node === null
         ? null
-        : (whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, chosen.node, true) ??
-          whyPrioritiesUndoMove(snapshot, orders, candidate, chosen.node));
+        : (whyRunningGroupCannotMoveToNode({ snapshot, orders, placements, candidate }, chosen.node, {
+            byOperator: true,
+          }) ?? whyPrioritiesUndoMove(snapshot, orders, candidate, chosen.node));
     if (chosen.node === null || lost !== null) {
       const reasons = lost ? [lost] : chosen.why;
       const nowhere = bound?.why ?? snapshot.wording.reason({ code: 'no-other-node' });

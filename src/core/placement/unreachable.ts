@@ -98,7 +98,6 @@ function moveBack(inputs: PackagePlacementInputs, to: string | undefined, why: R
 function failOver(inputs: PackagePlacementInputs, node: string, why: Reason): PlacementVerdict | null {
   const verdict = decidePackageMoveOffNode(inputs, node, 'probe-failed', [why]);
   if (verdict.to !== 'node' || verdict.node === node) return null;
-  const { snapshot, orders, placements, candidate } = inputs;
-  const blocker = whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, verdict.node, true);
+  const blocker = whyRunningGroupCannotMoveToNode(inputs, verdict.node, { byOperator: true });
   return blocker === null ? verdict : null;
 }

@@ -18,7 +18,7 @@ const JOIN_DEPENDENTS_TIMEOUTS = 5;
  * to a node on which all can run.
  */
 export function moveIfDependentLacksNetwork(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { snapshot, orders, placements, candidate } = inputs;
+  const { snapshot, orders, candidate } = inputs;
   const cut = group
     .dependencyGroup(snapshot.packages, candidate)
     .filter(
@@ -33,7 +33,7 @@ export function moveIfDependentLacksNetwork(inputs: PackagePlacementInputs, node
     (other) =>
       other !== node &&
       cut.every((it) => hasStableNets(snapshot, it, other)) &&
-      group.whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, other) === null,
+      group.whyGroupCannotRunOnNode(inputs, other) === null,
   );
   const why: Reason[] = [{ code: 'dependent-net-down', node, packages: cut.map(({ name }) => name) }];
   return to === undefined ? null : moveUnlessDelayed(inputs, to, 'net-down', why);
@@ -49,13 +49,13 @@ export function moveIfBlockingOtherPackage(inputs: PackagePlacementInputs, node:
     if (!snapshot.lasts(`in the way of ${yielding.for}`, MAKE_ROOM_TIMEOUTS * snapshot.nodeTimeoutMs)) return null;
     const why: Reason[] = [{ code: 'gives-way', node, package: yielding.for }];
     if (yielding.to === null) return { to: 'rest', cause: 'gives-way', why };
-    if (group.whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, yielding.to) !== null) return null;
+    if (group.whyGroupCannotRunOnNode(inputs, yielding.to) !== null) return null;
     return moveUnlessDelayed(inputs, yielding.to, 'gives-way', why);
   }
   const members = group.dependencyGroup(snapshot.packages, candidate).map((member) => member.name);
   const isHelped = Object.values(yields).some((other) => members.includes(other.for));
   if (isHelped || orders.packages[name]?.at === node) return null;
-  const to = group.nodeForWholeGroup(snapshot, orders, placements, candidate);
+  const to = group.nodeForWholeGroup(inputs);
   // Only a running package waits before it moves. One that was stopped for another package's sake moves at once, so
   // that it does not start here briefly first.
   const isRunning = placements[name]!.state === 'run';
