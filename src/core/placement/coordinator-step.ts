@@ -3,6 +3,7 @@
  * proposes at most one change.
  */
 import { nextHold } from '../avoidance.js';
+import { assert } from '../assert.js';
 import { logEvent, recordDecision } from '../journal.js';
 import * as health from '../health/monitor.js';
 import { formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
@@ -150,7 +151,8 @@ function recordStart(
   verdict: PlacementVerdict,
   version: string,
 ): void {
-  const to = next.node!;
+  const to = next.node;
+  assert(to !== null, 'an order to run names a node');
   const evidence = { version, why: verdict.why.map(context.env.wording.reason), nodes: peerHealthByNode(context) };
   const origin = from === null ? {} : { from };
   logEvent(context, { event: 'placed', package: name, ...origin, to, cause: verdict.cause, evidence });

@@ -51,6 +51,7 @@ import {
 } from './verdict.js';
 import { causeTraits, type PlacementCause } from '../placement-causes.js';
 import { moveIfUnreachable } from './unreachable.js';
+import { assert } from '../assert.js';
 import { findPackage } from '../lookup.js';
 import { directDependents } from './group.js';
 import { batchIntervalMs } from '../batching.js';
@@ -77,7 +78,10 @@ export function decidePlacements(
   const yields = group.requiredEvictions(snapshot, orders);
   for (const candidate of group.inDependencyOrder(snapshot.packages)) {
     const { name } = candidate;
+    for (const dependency of candidate.dependsOn) assert(dependency in verdicts, 'dependencies are placed first');
     const verdict = decideForPackage({ snapshot, orders, placements, candidate, yields }, verdicts);
+    if (verdict.to === 'node' && verdict.node !== placements[name]?.node)
+      assert(candidate.nodes.includes(verdict.node), 'a package moves only to one of its nodes');
     verdicts[name] = verdict;
     const next = held?.has(name) ? null : nextPlacement(snapshot, placements, candidate, verdict);
     if (next !== null) change[name] = next;
