@@ -28,7 +28,7 @@ interface HeldEvent {
 export interface IncidentGroupingState {
   /** The kernel's boot ID when batond last started. */
   boot?: string;
-  /** Whether batond was last stopped for good, as opposed to restarted. */
+  /** Whether batond was last shut down, as opposed to restarted. */
   wasStopped?: boolean;
   /** The node and epoch with which each package was last seen running. */
   placements: Record<string, { node: string; epoch: string }>;

@@ -14,7 +14,7 @@ type Wording = Pick<NotificationContent, 'subject' | 'text' | 'impact' | 'action
 const NAMED_MAX = 4;
 const ACTIONS_MAX = 2;
 
-/** Says whether clients are affected: those of the package `name`, or of all packages if it is not given. */
+/** Says whether clients are affected, for the package `name` or, if it is not given, for all packages. */
 export function impactText(status: NodeStatus, services: readonly ServiceState[], name?: string): string | undefined {
   if (services.length === 0) return effectWithoutPackages(status) || undefined;
   return servicesSummary(services.filter((it) => it.name === (name ?? it.name))) || undefined;
@@ -97,7 +97,7 @@ function namesOf(members: readonly Pick<IncidentMember, 'package'>[]): string {
   return members.length === 1 || names.length <= 25 ? names : `${members.length} packages`;
 }
 
-/** `news` are the problems that the subject speaks of. Those of `members` that remain are listed as unresolved. */
+/** `news` are the problems that the subject names. The remaining `members` are listed as unresolved. */
 export function recoveredWording(
   status: NodeStatus,
   members: readonly IncidentMember[],

@@ -26,7 +26,7 @@ export class Mailbox {
   }
 
   /**
-   * Returns the mail that arrives during the steps. Besides those of `takeSteps`, they can be `mail off`, `mail on`, and
+   * Returns the mail that arrives during the steps. In addition to what `takeSteps` accepts, a step can be `mail off`, `mail on`, and
    * `quiet`, which lets a minute pass on the wall clock.
    */
   async after(steps: readonly string[]): Promise<TimedMessage[]> {
