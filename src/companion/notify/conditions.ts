@@ -92,7 +92,7 @@ export function currentConditions(status: NodeStatus): Condition[] {
         translate(fact, problem, finding.alarm !== undefined, finding.effect),
       ),
     );
-    return [...own, ...related.flat().map((it) => (it.isOutage ? it : { ...it, cause: it.cause ?? own[0]?.key }))];
+    return [...own, ...related.flat().map((it) => (it.isOutage ? it : { ...it, cause: own[0]?.key ?? it.cause }))];
   });
   const tolerated = toleratedFindings(status).flatMap((finding) => translate(finding, finding, false));
   return [...tolerated, ...listed];

@@ -170,13 +170,7 @@ function describeProgramFailure(line: JournalLine, status: NodeStatus): Notifica
   const { node, package: name } = line;
   const text = evidenceField(line, 'text') ?? '';
   const program = evidenceField(line, 'program');
-  if (
-    status.alarms.some(
-      ({ what, about }) =>
-        what === 'program-failed' && about.package === name && (about.program ?? program) === program,
-    )
-  )
-    return null;
+  if (status.alarms.some(({ what, about }) => what === 'program-failed' && about.package === name)) return null;
   const programs = status.packages.find((it) => it.name === name)?.programs ?? [];
   const systemd = programs.find((it) => it.name === program && it.kind === 'systemd');
   const log = systemd ? `journalctl -u ${shellWord(systemd.unit ?? systemd.name)}` : `baton events --package ${name}`;

@@ -22,6 +22,7 @@ export function statusOf(node: string, now: number, since: number, sight: Observ
     nics: [],
     nets: [],
     paths: [],
+    decisions: [],
     halted: [],
     packages,
     peers: others.map((peer) => ({ node: peer, health: healthOf(peer), since })),

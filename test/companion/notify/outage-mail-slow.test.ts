@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { messageHeadline } from '../../../src/companion/notify/message.js';
 import { mailBody, mailSubject } from '../../../src/companion/notify/transport/mail.js';
 import { plainNetwork } from '../../bench/network.js';
-import { ADDRESS, OUTAGES, outageScenario, type Outage } from '../../render/diagnosis/outages.js';
+import { ADDRESS, OUTAGES, outageScenario, VIRTUAL_IP, type Outage } from '../../render/diagnosis/outages.js';
 import { Mailbox, subjectsOf } from './mailbox.js';
 import type { TimedMessage } from './simulated-delivery.js';
 
@@ -15,7 +15,7 @@ const upOn = (node: string): string => `OK web is up on ${node} after an outage 
 /** For each outage, the subjects until it is repaired, and those that follow. Operators' other commands are left out. */
 const SUBJECTS: Record<string, [outage: string[], recovery: string]> = {
   'the active node is dead and the standby is halted': [[ALPHA_DEAD], upOn('beta')],
-  'the program fails on all nodes': [['CRITICAL web is DOWN: alpha failed to run web'], upOn('alpha')],
+  'the program fails on all nodes': [['CRITICAL web is DOWN: alpha failed to run web'], upOn('beta')],
   'a failure has disabled the package': [['CRITICAL web is DOWN'], upOn('beta')],
   'stopAfterMoves is reached': [
     ['WARNING web failed over to beta', 'CRITICAL web is DOWN: beta is offline'],
@@ -69,6 +69,7 @@ test.each(OUTAGES)('an outage and its recovery each get one mail if $title', { t
   const afterwards = await mailbox.after([...repairOf(outage), 'wait 10']);
   expect(await mailbox.isServed()).toBe(true);
   expect(news(afterwards)).toEqual([recovery]);
+  expect(recovery).toContain(` on ${mailbox.lab.currentOwner(VIRTUAL_IP)}`);
   expectReadable([...during, ...afterwards]);
 });
 
