@@ -75,7 +75,7 @@ test("a node's own warning during a fault of the cluster is reported only if it 
 test('each of two successive outages and recoveries is reported while their incident is open', () => {
   const sees = coordinator();
   sees([deadNic], 10);
-  for (const _ of [1, 2]) {
+  for (let outage = 0; outage < 2; outage++) {
     expect(sees([deadNic, webDown], 7)).toEqual(['critical raised package-down']);
     expect(sees([deadNic], 7)).toEqual(['critical over nic-down']);
   }
