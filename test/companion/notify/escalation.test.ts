@@ -1,7 +1,8 @@
 /** An open incident must never hide a problem that is new or worse. These tests feed problems to the grouping directly. */
 import { expect, test } from 'vitest';
 import type { NotifyEvent, Severity } from '../../../src/config/model/notify-events.js';
-import { IncidentTracker, type IncidentInput } from '../../../src/companion/notify/incidents.js';
+import type { IncidentInput } from '../../../src/companion/notify/incident.js';
+import { IncidentTracker } from '../../../src/companion/notify/incidents.js';
 import { ClusterView } from '../../../src/companion/notify/sender.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 

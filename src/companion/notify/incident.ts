@@ -1,0 +1,60 @@
+/** Defines an incident, which is a group of related problems. It is stored in notify.json, with wall clock times. */
+import type { NotifyEvent, Severity } from '../../config/model/notify-events.js';
+import type { Ms } from '../../core/input.js';
+import type { Condition } from './conditions.js';
+
+/** A problem, or a failure without duration such as a failover. */
+export interface IncidentInput extends Omit<Condition, 'since' | 'over'> {
+  key: string;
+  /** It is absent for a failure without duration. */
+  over?: string;
+}
+
+export interface IncidentMember extends IncidentInput {
+  /** It is set unless the member has no duration. Versions up to 0.4.0 stored a clause here, and need it after a downgrade. */
+  past?: string | undefined;
+  /** Versions up to 0.4.0 also stored problems that had not lasted long enough to be reported. */
+  counts: boolean;
+  /** When the problem last appeared, and when it ended. */
+  since: number;
+  goneAt: number | null;
+  /** How often the problem has appeared, and how long its finished appearances lasted in total. */
+  times: number;
+  totalMs: Ms;
+  /** When the problem ceased to be critical. It is absent once that has been reported. */
+  criticalUntil?: number | undefined;
+  /** Whether the receiver has been told of the problem at its present severity. */
+  isReported?: boolean;
+}
+
+export interface Incident {
+  isShared: boolean;
+  openedAt: number;
+  /** When a problem last appeared or ended. */
+  changedAt: number;
+  members: Record<string, IncidentMember>;
+  /** It is absent while the first symptoms are being collected. */
+  report?: IncidentReport;
+}
+
+export interface IncidentReport {
+  /** The ID of the first message, and the key and event of the problem that it is named after. */
+  id: string;
+  lead: string;
+  event?: NotifyEvent;
+  /** When the incident was last raised, and the severity that the receiver knows. */
+  at: number;
+  severity: Severity;
+  /** The node that sends the messages. */
+  teller: string;
+  /** The nodes that were online when the incident began, and can therefore report its end. */
+  witnesses?: string[];
+  /** How many messages have followed the first. */
+  updates: number;
+  /** Whether the first message is still to be sent. */
+  isUnsent?: boolean;
+  /** The severity with which it may have arrived nevertheless. Its ID must not be used for another. */
+  attempted?: Severity;
+  /** Whether the incident was last raised without a coordinator. */
+  wasAlone?: boolean;
+}
