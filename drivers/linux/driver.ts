@@ -342,6 +342,8 @@ export class LinuxDriver implements Driver {
         return this.#wire.echo.send(action.nic, action.target);
       case 'ping-from':
         return this.#wire.echo.sendFrom(action.source, action.nic, action.target);
+      case 'watch-clients':
+        return this.#drop('clients-uncounted');
       case 'watch-handshakes':
         return this.#handshakes.watch(action);
       case 'change-host':

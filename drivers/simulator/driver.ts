@@ -265,6 +265,7 @@ export class SimulatorDriver implements Driver {
           this.#echo(action.nic, action.target);
           break;
         case 'ping-from':
+        case 'watch-clients':
         case 'watch-handshakes':
           performProbeAction(this.#options.host, action, (input) => this.#deliver(input));
           break;

@@ -28,6 +28,7 @@ export function clientAddressesOf({ resources, providerAddresses = [] }: Package
 }
 
 export function performProbeAction(host: Host, action: ProbeAction, deliver: (input: ProbeInput) => void): void {
+  if (action.kind === 'watch-clients') return;
   if (action.kind === 'watch-handshakes') return watchHandshakes(host, action, deliver);
   const { source, target, nic } = action;
   if (!host.owns(source)) return;

@@ -238,7 +238,8 @@ export class Node {
       if (input.kind !== 'check-answered') takeover.recordResult(this.#context(state.takeover, now, out), input);
       return true;
     }
-    if (input.kind === 'ping-answered' || input.kind === 'handshakes-watched') return true;
+    if (input.kind === 'ping-answered' || input.kind === 'handshakes-watched' || input.kind === 'clients-counted')
+      return true;
     if (input.kind !== 'datagram-received' || env.mail.length > 0) return false;
     // A peer's report can change the health of a NIC, which is always logged and may call for a failover.
     if (env.heard.length > 0 && out.some(({ kind }) => kind === 'journal')) return false;

@@ -1,5 +1,6 @@
 /** Defines the data behind those texts of the status that an alarm also states. `render/wording/status-details.ts` has the words. */
 import type { HealthReason, NicHealth } from './nic-health.js';
+import type { ServicePort } from './probe-io.js';
 
 export type QuorumWaitCode =
   | 'state-directory'
@@ -46,6 +47,26 @@ export interface ReachabilityEvidence {
     | { kind: 'ping'; node: string; address: string; target: string | undefined }
     | { kind: 'check'; node: string; check: string; observers: string[]; repeatsLocalCheck: boolean }
   )[];
+}
+
+/** What clients outside the cluster get from one port of a virtual IP, as the active node sees it. */
+export interface PortStatus extends ServicePort {
+  /** The package's `ports` name it, a check uses it, or it has only been seen to answer clients. */
+  origin: 'configured' | 'check' | 'observed';
+  /**
+   * - `serving`: clients are answered, on new or on established connections.
+   * - `idle`: too few clients have tried for a conclusion.
+   * - `never-answered`: clients try, but the port has never answered any, as with a one-way service.
+   * - `doubtful`: clients get no answer, but the fault may be their own.
+   * - `failing`: clients get no answer, and other evidence confirms the fault.
+   * - `unknown`: the active node does not count clients.
+   */
+  state: 'serving' | 'idle' | 'never-answered' | 'doubtful' | 'failing' | 'unknown';
+  /** The connection attempts or datagrams of the last ten seconds, and how many of them were answered. */
+  attempts: number;
+  answered: number;
+  /** Whether a socket listens on the port, or null if that is unknown. DNAT and IPVS need none. */
+  isListening: boolean | null;
 }
 
 /** A reason why a standby NIC would not work if it were needed now. */

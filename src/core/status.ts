@@ -11,7 +11,7 @@ import type { Reason } from './reason.js';
 import type { ClusterRequest } from './request.js';
 import type { LinkDetails, LinkQualityStatus } from './link-status.js';
 import type { Revision, RevisionOrigin } from './revision.js';
-import type { QuorumWaitCode, ReachabilityEvidence, StandbyFault } from './status-details.js';
+import type { PortStatus, QuorumWaitCode, ReachabilityEvidence, StandbyFault } from './status-details.js';
 
 /**
  * One event log entry, which records a transition with its old and new value, cause and evidence. `at` is in
@@ -323,6 +323,8 @@ export interface PackageStatus {
   provider?: ProviderStatus;
   /** The result of the reachability probes. It is absent if they are turned off, and in an older batond. */
   reachability?: ReachabilityStatus;
+  /** What clients get from each known port. Versions up to 0.4.0 report none. */
+  ports?: PortStatus[];
   /** The drain in progress: the node that the package has left, its open connections, and the time to the deadline. */
   drain?: { node: string; connections: number; remainingMs: Ms; uncovered?: string };
   /** The result of the drain on `node`, which the package left in its last move. */

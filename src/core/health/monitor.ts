@@ -254,6 +254,7 @@ export function handleInput(context: HealthContext, input: Input): void {
     case 'relay-probed':
     case 'connections-counted':
     case 'ping-answered':
+    case 'clients-counted':
     case 'handshakes-watched':
     case 'file-read':
     case 'draft-withdrawn':

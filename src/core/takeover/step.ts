@@ -158,6 +158,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
     case 'relay-probed':
     case 'connections-counted':
     case 'ping-answered':
+    case 'clients-counted':
     case 'handshakes-watched':
     case 'agent-exited':
     case 'agents-described':

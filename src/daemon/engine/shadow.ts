@@ -44,6 +44,7 @@ export function suppressActionsInShadowMode(
       case 'receive-path-tests':
       case 'send-echo':
       case 'ping-from':
+      case 'watch-clients':
       case 'watch-handshakes':
       case 'persist':
       case 'store-leased':
