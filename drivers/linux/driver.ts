@@ -29,6 +29,7 @@ import { SerialFrameChannel, type SerialThreadPort, type SerialInput } from './s
 import { type StateWriteCompletedInput, StateStore } from './state-store.js';
 import { monotonicMs, WakeTimer } from './wake-timer.js';
 import type { ProbeInput } from '../../src/core/probe-io.js';
+import { ClientWatcher } from './clients/client-watcher.js';
 import { HandshakeWatcher } from './handshake-watch.js';
 import { NetworkIo, type NetworkIoConfig } from './network-io.js';
 
@@ -104,6 +105,7 @@ export class LinuxDriver implements Driver {
     (input) => this.#receive(input),
     (reason) => this.#drop(reason),
   );
+  readonly #clients: ClientWatcher;
   readonly #waiting: Input[] = [];
   readonly #dropped: Record<string, number> = {};
   #handleInput: ((input: Input) => void) | null = null;
@@ -120,6 +122,11 @@ export class LinuxDriver implements Driver {
     this.#options = options;
     this.#wake = new WakeTimer(options.timing.pollMs / 2, (forMs) => this.#deliver({ kind: 'stalled', forMs }));
     this.#wire = this.#openWire();
+    this.#clients = new ClientWatcher(
+      options.gate?.clientRules,
+      (input) => this.#receive(input),
+      (reason) => this.#drop(reason),
+    );
     this.#serial = options.serial
       ? new SerialFrameChannel(options.serial, (reason, count) => this.#drop(reason, count))
       : null;
@@ -221,6 +228,7 @@ export class LinuxDriver implements Driver {
     this.stopInputs();
     this.#wake.close();
     this.#handshakes.close();
+    this.#clients.close();
     this.#wire.close();
     // The close is not awaited, because a hung disk must not prevent the daemon from exiting.
     void this.#store?.close().catch(() => undefined);
@@ -343,7 +351,7 @@ export class LinuxDriver implements Driver {
       case 'ping-from':
         return this.#wire.echo.sendFrom(action.source, action.nic, action.target);
       case 'watch-clients':
-        return this.#drop('clients-uncounted');
+        return this.#clients.watch(action);
       case 'watch-handshakes':
         return this.#handshakes.watch(action);
       case 'change-host':

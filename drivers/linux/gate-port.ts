@@ -12,6 +12,7 @@
 import type { Action } from '../../src/core/action.js';
 import type { Input, Ms } from '../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../src/core/relay.js';
+import type { ClientRulePort } from './clients/rule-writer.js';
 import type { ThreadPort } from './thread-port.js';
 
 export type GateAction = Extract<Action, { kind: 'write-gate' }>;
@@ -56,4 +57,6 @@ export function drainWithoutGate({ relay, does }: DrainAction): GateInput {
 export interface FirewallGateChannel extends ThreadPort<GateAction | DrainAction | GateConfigUpdate, GateInput> {
   /** Prepares the tables for the daemon's exit, after the actions that were posted before. */
   release?(): void;
+  /** It is absent if there is no table in which clients could be counted. */
+  readonly clientRules?: ClientRulePort;
 }

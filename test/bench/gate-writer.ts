@@ -3,6 +3,7 @@
  * took.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { encodePortKey } from '../../drivers/linux/clients/port-key.js';
 import { GateTableWriter } from '../../drivers/linux/gate/gatekeeper.js';
 import { monotonicMs } from '../../drivers/linux/wake-timer.js';
 
@@ -13,6 +14,8 @@ export interface GateWriterOptions {
   everyMs: number;
   /** The lease duration that each write sets. */
   leaseMs: number;
+  /** The port whose clients are counted, as if the loopback interface led to them. */
+  countedPort?: number;
 }
 export interface GateWriteSample {
   tookMs: number;
@@ -25,8 +28,13 @@ const RENEW_LATE_MAX_MS = 20;
 const WARM_UP = 50;
 
 const options = JSON.parse(process.argv[2]!) as GateWriterOptions;
-const keeper = new GateTableWriter({ addresses: options.addresses, nics: ['eth0'], renewLateMaxMs: RENEW_LATE_MAX_MS });
+const { addresses, countedPort: port } = options;
+const keeper = new GateTableWriter({ addresses, nics: [port ? 'lo' : 'eth0'], renewLateMaxMs: RENEW_LATE_MAX_MS });
 await keeper.establish();
+if (port) {
+  const watched = addresses.map((address) => encodePortKey({ address, protocol: 'tcp', port }));
+  await keeper.clientRules.write({ watched, ignored: [] });
+}
 
 async function write(): Promise<GateWriteSample> {
   const begin = monotonicMs();

@@ -1,15 +1,16 @@
 /**
- * Usage: `packet-sender.js ADDRESS`. For each IPC message, which is a number, it exchanges that many TCP segments with
+ * Usage: `packet-sender.js ADDRESS PORT`. For each IPC message, which is a number, it exchanges that many TCP segments with
  * itself on a local address, and answers with the CPU time per segment in nanoseconds.
  */
 import { once } from 'node:events';
 import { readSync, writeSync } from 'node:fs';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 
 const host = process.argv[2]!;
+const port = Number(process.argv[3]);
 const server = createServer({ noDelay: true });
-await once(server.listen(0, host), 'listening');
-const client = connect({ host, port: (server.address() as AddressInfo).port, localAddress: host, noDelay: true });
+await once(server.listen(port, host), 'listening');
+const client = connect({ host, port, localAddress: host, noDelay: true });
 const [accepted] = (await once(server, 'connection')) as [Socket];
 // The event loop would cost several times as much as the kernel, which delivers a local segment during the write.
 const ends = [client, accepted].map((socket) => (socket as unknown as { _handle: { fd: number } })._handle.fd);

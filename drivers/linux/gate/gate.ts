@@ -10,6 +10,7 @@
 import { nextBackOffMs } from '../../../src/core/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { DrainAction } from '../../../src/core/relay.js';
+import type { ClientRulePort } from '../clients/rule-writer.js';
 import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from '../gate-port.js';
 import { monotonicMs } from '../wake-timer.js';
 import { ConnectionDrainer } from './drain.js';
@@ -54,6 +55,12 @@ export class Gate implements FirewallGateChannel {
   #lastError = '';
   #isProbeScheduled = false;
 
+  readonly clientRules: ClientRulePort = {
+    isInstalled: () => this.#keeper.tablesExist && this.#keeper.clientRules.isInstalled,
+    write: (lists) =>
+      this.#inTurn(() => (this.#keeper.tablesExist ? this.#keeper.clientRules.write(lists) : undefined)),
+  };
+
   /**
    * Starts creating baton's nftables tables, or adopting the ones that an earlier run left. Throws if a netlink socket
    * cannot be opened.
@@ -84,6 +91,11 @@ export class Gate implements FirewallGateChannel {
 
   release(): void {
     this.#enqueue(async () => {
+      await this.#keeper.clientRules
+        .end()
+        .catch((error: unknown) =>
+          this.#log(`cannot remove the nftables rules that count clients: ${errorText(error)}`),
+        );
       if (!this.#keeper.isOwner) return;
       await this.#keeper
         .release()

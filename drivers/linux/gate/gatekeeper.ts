@@ -11,6 +11,7 @@ import {
   type GateAddressesAndLeaseEnd,
   type GateTransaction,
 } from '../../gate-write.js';
+import { ClientRuleWriter } from '../clients/rule-writer.js';
 import type { GateConfig } from '../gate-port.js';
 import { encodeNftBatch, NftTransactionError } from '../netlink/batch.js';
 import { NetlinkError } from '../netlink/message.js';
@@ -85,6 +86,7 @@ export class GateTableWriter {
   readonly #session = new NftablesSession(GATE_THREAD_NAME);
   readonly #renewal: LeaseRenewalBatches;
   readonly relays: RelayWriter;
+  readonly clientRules = new ClientRuleWriter(this.#session, (messages) => this.#commit(messages));
   readonly #resetGuard = new ResetGuard((messages) => this.#commit(messages));
   #renewLateMaxMs: Ms;
   readonly #history = { wasQuick: false };
@@ -152,6 +154,7 @@ export class GateTableWriter {
    * forget the relays. Throws `NetlinkError`.
    */
   async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<GateSetupResult> {
+    this.clientRules.forget();
     const lists = start === 'adopt' ? await this.#listsWithLeftovers() : this.#lists;
     const found = await inspectGateTables(this.#session, lists);
     if (this.#hasForeignOwner(found.tables))

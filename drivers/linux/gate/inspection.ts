@@ -1,5 +1,6 @@
 /** Compares the gate's nftables tables in the kernel with their expected contents. */
 import type { Ms } from '../../../src/core/input.js';
+import { belongsToClientRules, rulesWhileCounting } from '../clients/rules.js';
 import { ipBytesToText } from '../netlink/address-text.js';
 import {
   decodeChain,
@@ -18,6 +19,7 @@ import {
   NFT_MSG_GETTABLE,
   type DumpedSetElement,
   type NftChain,
+  type NftSet,
   type NftTable,
 } from '../netlink/nftables.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
@@ -91,17 +93,25 @@ export async function ruleCountsMatch(
   return text(found.map(({ chain }) => chain)) === text(chains.flatMap(({ name, rules }) => rules.map(() => name)));
 }
 
+export const dumpSets = (session: Dumping, table: NftTable): Promise<NftSet[]> =>
+  session.dump(NFT_MSG_GETSET, encodeFamilyDump(table), (payload) => decodeSet(payload, table));
+
+export const dumpChains = (session: Dumping, table: NftTable): Promise<{ name: string; form: string }[]> =>
+  session.dump(NFT_MSG_GETCHAIN, encodeFamilyDump(table), (payload) => decodeChain(payload, table));
+
 async function differences(
   session: Dumping,
   table: GateTable,
   wantedChains: readonly NftChain[],
 ): Promise<{ lacks: GateTableRepairs | null; words: string[] }> {
   const name = `${table.family} ${table.name}`;
-  const sets = await session.dump(NFT_MSG_GETSET, encodeFamilyDump(table), (payload) => decodeSet(payload, table));
-  const chains = await session.dump(NFT_MSG_GETCHAIN, encodeFamilyDump(table), (payload) =>
-    decodeChain(payload, table),
+  // The rules that count clients may be present or not. They see only packets that the gate has admitted.
+  const isOfGate = (item: { name: string }): boolean => table !== INET_GATE_TABLE || !belongsToClientRules(item);
+  const sets = (await dumpSets(session, table)).filter(isOfGate);
+  const chains = (await dumpChains(session, table)).filter(isOfGate);
+  const rules = await session.dump(NFT_MSG_GETRULE, encodeRuleDump(table), (payload) =>
+    decodeRule(payload, table, (chain) => isOfGate({ name: chain })),
   );
-  const rules = await session.dump(NFT_MSG_GETRULE, encodeRuleDump(table), (payload) => decodeRule(payload, table));
   const obsoleteSets = sets.map((set) => set.name).filter((set) => OBSOLETE_SETS.includes(set));
   const currentSets = sets.filter((set) => !obsoleteSets.includes(set.name));
   const missingSets = findMissing(table.sets, currentSets, (set) => set);
@@ -114,7 +124,7 @@ async function differences(
   if (missingChains?.length !== 0) words.push(`the chains of table ${name} were changed`);
   for (const chain of wantedChains) {
     const found = rules.filter((rule) => rule.chain === chain.name).map((rule) => rule.expressions);
-    if (JSON.stringify(found) !== JSON.stringify(chain.rules))
+    if (![chain.rules, rulesWhileCounting(chain)].some((wanted) => JSON.stringify(found) === JSON.stringify(wanted)))
       words.push(`the rules of chain ${name} ${chain.name} were changed`);
   }
   return { lacks: missingSets && missingChains && { sets: missingSets, chains: missingChains, obsoleteSets }, words };
@@ -160,9 +170,7 @@ export async function gateListMatchesKernelSets(
  * Throws `NetlinkError`.
  */
 export async function readGateLists(session: Dumping): Promise<GateConfigLists> {
-  const existingSets = await session.dump(NFT_MSG_GETSET, encodeFamilyDump(INET_GATE_TABLE), (payload) =>
-    decodeSet(payload, INET_GATE_TABLE),
-  );
+  const existingSets = await dumpSets(session, INET_GATE_TABLE);
   const elementsIn = (...sets: string[]): Promise<DumpedSetElement[]> =>
     dumpSetElements(session, INET_GATE_TABLE, ...sets.filter((set) => existingSets.some(({ name }) => name === set)));
   return {

@@ -17,7 +17,18 @@ export const LEASE_ETHERTYPES = {
 };
 
 /** The data type numbers of nft(8), which it needs in order to list a set. */
-export const TYPE = { integer: 4, ipv4: 7, ipv6: 8, mac: 9, etherType: 10, port: 13, nicName: 41 } as const;
+export const TYPE = {
+  family: 2,
+  integer: 4,
+  ipv4: 7,
+  ipv6: 8,
+  mac: 9,
+  etherType: 10,
+  protocol: 12,
+  port: 13,
+  mark: 19,
+  nicName: 41,
+} as const;
 /** Returns the nft(8) type number of a key that concatenates several fields. */
 export const typeOfKey = (...types: number[]): number => types.reduce((all, type) => (all << 6) | type, 0);
 

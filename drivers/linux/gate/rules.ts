@@ -28,6 +28,8 @@
  * nothing listens on them, and Azure removes a backend at the first reset. Under a lease, the hook therefore drops
  * resets from the ports in `served`, whose packages this node holds, and the load balancer repeats its SYN.
  *
+ * While batond runs, admitted packets continue from the `in` and `post` chains to the counters of `clients/rules.ts`.
+ *
  * During a relayed move, some IP packets pass although their address is not in `held` (`relay-exemptions.ts`).
  *
  * Conntrack could provide the same information, but a conntrack rule would enable it for every packet on a host that

@@ -34,8 +34,10 @@ export type NftExpression =
   | NftPayloadField
   /** Matches if the register's value is in the set or, with `not`, if it is not in the set. */
   | { do: 'lookup'; set: string; not: boolean; from?: number }
-  /** Adds the registers' value to the set, with a timeout of `forMs`. */
-  | { do: 'remember'; set: string; forMs: Ms }
+  /** Adds the registers' value to the set, with a timeout of `forMs`. With `counts`, the element counts its packets. */
+  | { do: 'remember'; set: string; forMs: Ms; from?: number; counts?: boolean }
+  /** Matches this many packets in a second, all of which may come at once. */
+  | { do: 'limit'; perSecond: number }
   /** Matches if the register starts with these bytes, given in hex. */
   | { do: 'equal'; bytes: string }
   /** Matches unless the register starts with these bytes, given in hex. */
@@ -59,6 +61,7 @@ export type NftExpression =
 export const NFT_META_KEY = {
   protocol: 1,
   priority: 2,
+  mark: 3,
   inIndex: 4,
   inNic: 6,
   outNic: 7,
@@ -75,7 +78,9 @@ const NFTA_EXPR = { name: 1, data: 2 } as const;
 const NFTA_META = { dreg: 1, key: 2, sreg: 3 } as const;
 const NFTA_PAYLOAD = { dreg: 1, base: 2, offset: 3, length: 4, sreg: 5, checksumType: 6, checksumAt: 7 } as const;
 const NFTA_LOOKUP = { set: 1, sreg: 2, flags: 5 } as const;
-const NFTA_DYNSET = { set: 1, op: 3, sreg: 4, timeout: 6, flags: 9 } as const;
+const NFTA_DYNSET = { set: 1, op: 3, sreg: 4, timeout: 6, expression: 7, flags: 9 } as const;
+const NFTA_LIMIT = { rate: 1, seconds: 2, burst: 3 } as const;
+const NFTA_COUNTER_PACKETS = 2;
 const NFTA_CMP = { sreg: 1, op: 2, data: 3 } as const;
 const NFTA_FIB = { dreg: 1, result: 2, flags: 3 } as const;
 const NFTA_IMMEDIATE = { dreg: 1, data: 2 } as const;
@@ -119,10 +124,20 @@ export function nftUserDataForIfnameSet(): string {
  * only come from a dump.
  */
 export function encodeExpressions(rule: readonly NftExpression[]): Buffer[] {
-  return rule.map((expression) => {
-    const [name, parts] = encodeExpression(expression);
-    return nest(NFTA_LIST_ELEM, [attributeString(NFTA_EXPR.name, name), nest(NFTA_EXPR.data, parts)]);
-  });
+  return rule.map((expression) => nestExpression(NFTA_LIST_ELEM, expression));
+}
+
+function nestExpression(type: number, expression: NftExpression): Buffer {
+  const [name, parts] = encodeExpression(expression);
+  return nest(type, [attributeString(NFTA_EXPR.name, name), nest(NFTA_EXPR.data, parts)]);
+}
+
+/** Returns the packets of a set element's counter expression. */
+export function decodeCountedPackets(expression: Buffer): number {
+  const packets = attributeMap(attributeMap(expression).get(NFTA_EXPR.data) ?? Buffer.alloc(0)).get(
+    NFTA_COUNTER_PACKETS,
+  );
+  return packets?.length === 8 ? Number(packets.readBigUInt64BE()) : 0;
 }
 
 function encodeExpression(expression: NftExpression): [name: string, parts: Buffer[]] {
@@ -160,10 +175,20 @@ function encodeExpression(expression: NftExpression): [name: string, parts: Buff
         'dynset',
         [
           attributeString(NFTA_DYNSET.set, expression.set),
-          attributeBe32(NFTA_DYNSET.sreg, REGISTER),
+          attributeBe32(NFTA_DYNSET.sreg, expression.from ?? REGISTER),
           attributeBe32(NFTA_DYNSET.op, UPDATE),
           attributeBe64(NFTA_DYNSET.timeout, expression.forMs),
+          ...(expression.counts ? [nestExpression(NFTA_DYNSET.expression, { do: 'count' })] : []),
           attributeBe32(NFTA_DYNSET.flags, 0),
+        ],
+      ];
+    case 'limit':
+      return [
+        'limit',
+        [
+          attributeBe64(NFTA_LIMIT.rate, expression.perSecond),
+          attributeBe64(NFTA_LIMIT.seconds, 1),
+          attributeBe32(NFTA_LIMIT.burst, expression.perSecond),
         ],
       ];
     case 'equal':

@@ -16,7 +16,12 @@ import {
   NLM_F_APPEND,
   NLM_F_CREATE,
 } from './message.js';
-import { decodeExpressions, encodeExpressions, type NftExpression } from './nftables-expression.js';
+import {
+  decodeCountedPackets,
+  decodeExpressions,
+  encodeExpressions,
+  type NftExpression,
+} from './nftables-expression.js';
 
 export const NETLINK_NETFILTER = 12;
 const SUBSYSTEM = 10;
@@ -66,7 +71,7 @@ const NFTA_SET = {
 } as const;
 const NFTA_SET_DESCRIPTION_SIZE = 1;
 const NFTA_ELEMENTS = { table: 1, set: 2, elements: 3 } as const;
-const NFTA_ELEMENT = { key: 1, timeout: 4, expiration: 5 } as const;
+const NFTA_ELEMENT = { key: 1, timeout: 4, expiration: 5, expression: 7 } as const;
 const NFTA_LIST_ELEM = 1;
 const NFTA_DATA_VALUE = 1;
 const ACCEPT = 1;
@@ -123,6 +128,8 @@ export interface NftSetElement {
 export interface DumpedSetElement {
   key: Buffer;
   leftMs?: Ms;
+  /** The value of the element's counter, if it has one. */
+  packets?: number;
 }
 
 const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
@@ -308,13 +315,19 @@ function formatChainSignature(...[hook, priority, type, policy]: (number | strin
   return `${type} hook ${hook} priority ${signed} policy ${policy}`;
 }
 
-/** Decodes a rule, or returns null if it belongs to another table. */
-export function decodeRule(payload: Buffer, table: NftTable): { chain: string; expressions: NftExpression[] } | null {
+/** Decodes a rule, or returns null if it belongs to another table or to a chain that is not wanted. */
+export function decodeRule(
+  payload: Buffer,
+  table: NftTable,
+  isWanted: (chain: string) => boolean = () => true,
+): { chain: string; expressions: NftExpression[] } | null {
   const attributes = attributeMap(payload, NFGENMSG_BYTES);
   if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_RULE.table)) !== table.name)
     return null;
+  const chain = readStringAttribute(attributes.get(NFTA_RULE.chain)) ?? '';
+  if (!isWanted(chain)) return null;
   return {
-    chain: readStringAttribute(attributes.get(NFTA_RULE.chain)) ?? '',
+    chain,
     expressions: decodeExpressions(attributes.get(NFTA_RULE.expressions) ?? Buffer.alloc(0)),
   };
 }
@@ -343,8 +356,15 @@ export function decodeElements(payload: Buffer): DumpedSetElement[] {
     const attributes = attributeMap(value);
     const key = attributeMap(attributes.get(NFTA_ELEMENT.key) ?? Buffer.alloc(0)).get(NFTA_DATA_VALUE);
     const left = attributes.get(NFTA_ELEMENT.expiration);
+    const counter = attributes.get(NFTA_ELEMENT.expression);
     if (key === undefined) return [];
     // The key is copied, because the next reply overwrites the buffer that holds it.
-    return [{ key: Buffer.from(key), ...(left?.length === 8 && { leftMs: Number(left.readBigUInt64BE()) }) }];
+    return [
+      {
+        key: Buffer.from(key),
+        ...(left?.length === 8 && { leftMs: Number(left.readBigUInt64BE()) }),
+        ...(counter && { packets: decodeCountedPackets(counter) }),
+      },
+    ];
   });
 }

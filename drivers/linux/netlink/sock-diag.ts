@@ -18,7 +18,7 @@ import {
 } from './message.js';
 import { withThreadedSession } from './threaded-session.js';
 
-const NETLINK_SOCK_DIAG = 4;
+export const NETLINK_SOCK_DIAG = 4;
 /** Unlike SOCK_DIAG_BY_FAMILY, this request returns the sockets of both families from one walk of the table. */
 const TCPDIAG_GETSOCK = 18;
 const SOCK_DESTROY = 21;
@@ -232,7 +232,7 @@ export function readConnectionKey(reply: Buffer, at: number): ConnectionKey {
   return keyBuffer.toString('latin1', 0, 2 * length + 4);
 }
 
-function isIpv4Mapped(reply: Buffer, at: number): boolean {
+export function isIpv4Mapped(reply: Buffer, at: number): boolean {
   const local = at + FIELD.localAddress;
   return (
     reply[at + FIELD.family] === AF.inet6 &&

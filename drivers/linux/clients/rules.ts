@@ -1,0 +1,245 @@
+/**
+ * Defines the rules that count clients. They are an optional part of `inet baton`, because a table of their own would
+ * need hooks that every packet of the host pays for. The gate passes them only packets that it has already admitted:
+ * incoming ones before the host's firewall and destination NAT, and outgoing ones after the firewall and source NAT.
+ * They drop nothing. The names of their sets and chains begin with `clients_`.
+ *
+ *   watched, ignored          the ports to count and the cluster's own addresses, which batond writes
+ *   attempts, replies         a counter for each watched port: SYN and SYN-ACK segments, or datagrams
+ *   sampled, answered         the same for the SYN-ACK segments that were put into `offered`, and those acknowledged
+ *   offered, completed        the next sequence number of each sampled client, and those that have arrived
+ *   flows, acks               connections and their acknowledgment numbers. A second number is progress.
+ *   active                    ports with progress or UDP replies, whose segments need no further inspection, and
+ *                             unwatched ports that are in use
+ *   waiting                   the clients of ports that are not active
+ *   recent                    the IP versions that have anything to read
+ *
+ * Every element that a packet adds has a timeout, and either belongs to a watched port or is subject to a rate limit.
+ * No traffic can therefore fill a set.
+ */
+import type { Ms } from '../../../src/core/input.js';
+import {
+  dynamic,
+  equal,
+  IP_FAMILIES,
+  isIn,
+  isNotIn,
+  meta,
+  ofTcp,
+  ofUdp,
+  opensConnection,
+  payload,
+  plain,
+  setOfAddresses,
+  TCP_FLAG,
+  tcpFlags,
+  TYPE,
+  typeOfKey,
+  type IpFamily,
+  type Rule,
+} from '../gate/rule-parts.js';
+import type { NftChain, NftSet } from '../netlink/nftables.js';
+import { NFT_META_KEY, NFT_PAYLOAD_BASE, type NftPayloadField } from '../netlink/nftables-expression.js';
+
+const PREFIX = 'clients_';
+
+/** Returns the name of a set or chain, which is shared by both IP versions if `ip` is absent. */
+export const clientsName = (name: string, ip?: IpFamily): string => `${PREFIX}${name}${ip?.version ?? ''}`;
+export const belongsToClientRules = ({ name }: { name: string }): boolean => name.startsWith(PREFIX);
+
+export const COUNTERS = ['attempts', 'replies', 'sampled', 'answered'] as const;
+export type Counter = (typeof COUNTERS)[number];
+
+/**
+ * How long an element outlasts its last update. A flow must expire before its acknowledgment number and no later than
+ * the `active` element that it has caused, or else a retransmission would count as progress.
+ */
+export const TIMEOUT_MS = {
+  attempts: 10_000,
+  replies: 10_000,
+  sampled: 10_000,
+  answered: 10_000,
+  offered: 2000,
+  completed: 3000,
+  flows: 2000,
+  acks: 3000,
+  active: 2000,
+  waiting: 5000,
+  recent: 3000,
+} as const satisfies Record<string, Ms>;
+type DynamicSet = keyof typeof TIMEOUT_MS;
+
+/** The number of elements that one rule may add in a second. */
+const PER_SECOND = { offered: 200, flows: 1000, waiting: 50, unwatched: 50 };
+/** No set comes near this size. With a smaller one, the kernel would allocate all hash buckets and scan them every second. */
+const ELEMENTS_MAX = 65_536;
+
+/** Each field of a concatenated key fills whole registers of this size. */
+export const REGISTER_BYTES = 4;
+const FIRST_REGISTER = 8;
+const NUMBER_REGISTER = 12;
+const TCP_NUMBER_OFFSET = { sequence: 4, acknowledgment: 8 };
+/** The SYN, RST and ACK flags, and their value in a segment of an established connection. */
+const ESTABLISHED = { mask: '16', flags: '10' };
+
+const sourcePort = payload(NFT_PAYLOAD_BASE.transport, 0, 2);
+const destinationPort = payload(NFT_PAYLOAD_BASE.transport, 2, 2);
+const back: Rule = [{ do: 'return' }];
+
+/** The expressions that load a key, and the register in which it starts. */
+interface Key {
+  load: Rule;
+  from: number;
+}
+
+function keyOf(fields: readonly (NftPayloadField | 'protocol')[], from = FIRST_REGISTER): Key {
+  const load: Rule = [];
+  let into = from;
+  for (const field of fields) {
+    load.push(field === 'protocol' ? { do: 'meta', key: NFT_META_KEY.l4proto, into } : { ...field, into });
+    into += field === 'protocol' ? 1 : Math.ceil(field.length / REGISTER_BYTES);
+  }
+  return { load, from };
+}
+
+/**
+ * Returns a key that starts with a TCP sequence or acknowledgment number. nft(8) has no data type for those, and could
+ * not load its own listing. The number therefore overwrites the packet mark, which nft lists instead, by a load that
+ * starts one register earlier.
+ */
+function numberedKeyOf(number: keyof typeof TCP_NUMBER_OFFSET, fields: readonly NftPayloadField[]): Key {
+  const offset = TCP_NUMBER_OFFSET[number] - REGISTER_BYTES;
+  const load: Rule = [
+    { do: 'meta', key: NFT_META_KEY.mark, into: NUMBER_REGISTER },
+    { ...payload(NFT_PAYLOAD_BASE.transport, offset, 2 * REGISTER_BYTES), into: NUMBER_REGISTER - 1 },
+    ...keyOf(fields, NUMBER_REGISTER + 1).load,
+  ];
+  return { load, from: NUMBER_REGISTER };
+}
+
+export const limitTo = (perSecond: number): Rule => [{ do: 'limit', perSecond }];
+
+function chainsOfFamily(ip: IpFamily): NftChain[] {
+  const nameOf = (set: string): string => clientsName(set, ip);
+  const lookUp = (set: string, { load, from }: Key, not: boolean): Rule => [
+    ...load,
+    { do: 'lookup', set: nameOf(set), not, from },
+  ];
+  const has = (set: DynamicSet | 'watched', key: Key): Rule => lookUp(set, key, false);
+  const lacks = (set: DynamicSet | 'watched', key: Key): Rule => lookUp(set, key, true);
+  const add = (set: DynamicSet, { load, from }: Key): Rule => [
+    ...load,
+    { do: 'remember', set: nameOf(set), forMs: TIMEOUT_MS[set], from, counts: COUNTERS.some((it) => it === set) },
+  ];
+  const goTo = (chain: string): Rule => [{ do: 'goto', chain: nameOf(chain) }];
+  const skipUnlessOutside = (nic: number, client: NftPayloadField): Rule[] => [
+    [meta(nic), isNotIn('nic'), ...back],
+    [...ip.inInet, client, isIn(nameOf('ignored')), ...back],
+  ];
+  const markRecent: Rule = [
+    meta(NFT_META_KEY.nfproto),
+    { do: 'remember', set: clientsName('recent'), forMs: TIMEOUT_MS.recent },
+  ];
+  const markActive = (port: Key): Rule => [...add('active', port), ...markRecent];
+
+  const asked = keyOf([ip.destination, 'protocol', destinationPort]);
+  const replying = keyOf([ip.source, 'protocol', sourcePort]);
+  const client = keyOf([ip.destination, 'protocol', destinationPort, ip.source]);
+  const flowFields = [ip.source, ip.destination, sourcePort, destinationPort];
+  const flow = keyOf(flowFields);
+  const ack = numberedKeyOf('acknowledgment', flowFields);
+  // A SYN-ACK acknowledges the sequence number that the client's next segment has.
+  const offer = numberedKeyOf('acknowledgment', [destinationPort, sourcePort]);
+  const completion = numberedKeyOf('sequence', [sourcePort, destinationPort]);
+  // nft(8) can name the fields of a header only in a rule that matches its protocol.
+  const ofFamily = (...rules: Rule[]): Rule[] => rules.map((rule) => [...ip.inInet, ...rule]);
+
+  return Object.entries<Rule[]>({
+    in: [
+      [...ofTcp, ...tcpFlags(ESTABLISHED.mask), equal(ESTABLISHED.flags), ...goTo('segment')],
+      [...ofTcp, ...opensConnection, ...goTo('attempt')],
+      [...ofUdp, ...goTo('attempt')],
+    ],
+    out: [
+      [...ofTcp, ...tcpFlags(TCP_FLAG.synAndAck), equal(TCP_FLAG.synAndAck), ...goTo('reply')],
+      [...ofUdp, ...goTo('reply')],
+    ],
+    segment: [
+      [...has('offered', completion), ...lacks('completed', completion), ...goTo('handshake')],
+      ...ofFamily([...has('active', asked), ...back]),
+      ...skipUnlessOutside(NFT_META_KEY.inNic, ip.source),
+      ...ofFamily(
+        [...lacks('watched', asked), ...limitTo(PER_SECOND.unwatched), ...markActive(asked)],
+        [...lacks('watched', asked), ...back],
+        [...has('flows', flow), ...lacks('acks', ack), ...markActive(asked)],
+        [...lacks('flows', flow), ...limitTo(PER_SECOND.flows), ...add('acks', ack), ...add('flows', flow)],
+      ),
+    ],
+    handshake: ofFamily([
+      ...has('watched', asked),
+      ...add('completed', completion),
+      ...add('answered', asked),
+      ...markActive(asked),
+    ]),
+    attempt: [
+      ...ofFamily([...lacks('watched', asked), ...back]),
+      ...skipUnlessOutside(NFT_META_KEY.inNic, ip.source),
+      ...ofFamily(
+        [...add('attempts', asked), ...markRecent],
+        [...has('active', asked), ...back],
+        [...has('waiting', client), ...add('waiting', client), ...back],
+        [...limitTo(PER_SECOND.waiting), ...add('waiting', client)],
+      ),
+    ],
+    reply: [
+      ...skipUnlessOutside(NFT_META_KEY.outNic, ip.destination),
+      ...ofFamily(
+        [...has('watched', replying), ...goTo('watched_reply')],
+        [...ofUdp, ...lacks('active', replying), ...limitTo(PER_SECOND.unwatched), ...markActive(replying)],
+      ),
+    ],
+    watched_reply: ofFamily(
+      [...add('replies', replying), ...markRecent],
+      [...ofUdp, ...add('active', replying)],
+      [...ofTcp, ...limitTo(PER_SECOND.offered), ...add('offered', offer), ...add('sampled', replying)],
+    ),
+  }).map(([name, rules]) => ({ name: nameOf(name), rules }));
+}
+
+function setsOfFamily(ip: IpFamily): NftSet[] {
+  const { addressType: address } = ip;
+  const setOf = (name: string, types: number[]): NftSet => {
+    const bytes = types.reduce((sum, type) => sum + (type === address ? ip.addressBytes : REGISTER_BYTES), 0);
+    return plain(clientsName(name, ip), typeOfKey(...types), bytes);
+  };
+  const port = [address, TYPE.protocol, TYPE.port];
+  const flow = [address, address, TYPE.port, TYPE.port];
+  const filledByRules = [
+    ...[...COUNTERS, 'active'].map((name) => setOf(name, port)),
+    ...['offered', 'completed'].map((name) => setOf(name, [TYPE.mark, TYPE.port, TYPE.port])),
+    setOf('flows', flow),
+    setOf('acks', [TYPE.mark, ...flow]),
+    setOf('waiting', [...port, address]),
+  ];
+  return [
+    setOf('watched', port),
+    setOfAddresses(clientsName('ignored', ip), ip),
+    ...filledByRules.map((set) => dynamic(set, ELEMENTS_MAX)),
+  ];
+}
+
+export function clientRules(): { sets: NftSet[]; chains: NftChain[] } {
+  const recent = dynamic(plain(clientsName('recent'), TYPE.family, 1), ELEMENTS_MAX);
+  return { sets: [recent, ...IP_FAMILIES.flatMap(setsOfFamily)], chains: IP_FAMILIES.flatMap(chainsOfFamily) };
+}
+
+/** Returns the rules of a chain of the gate while clients are counted, or null if the chain stays as it is. */
+export function rulesWhileCounting({ name, rules }: NftChain): Rule[] | null {
+  for (const ip of IP_FAMILIES) {
+    const goTo = (chain: string): Rule => [{ do: 'goto', chain: clientsName(chain, ip) }];
+    // The first rule of this chain returns for an open address.
+    if (name === `in${ip.version}`) return [[...rules[0]!.slice(0, -1), ...goTo('in')], ...rules.slice(1)];
+    if (name === `post${ip.version}`) return [...rules, goTo('out')];
+  }
+  return null;
+}

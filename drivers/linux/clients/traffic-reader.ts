@@ -1,0 +1,120 @@
+/**
+ * Reads the sets of `rules.ts`, and turns them into the traffic of each port since the previous reading. It has its own
+ * session and thread, so that a lease renewal never waits for it.
+ */
+import type { Ms } from '../../../src/core/input.js';
+import { dumpSetElements } from '../gate/inspection.js';
+import { IPV4, IPV6, type IpFamily } from '../gate/rule-parts.js';
+import { INET_GATE_TABLE } from '../gate/rules.js';
+import { encodeNftBatch } from '../netlink/batch.js';
+import { deleteTable, newChain, newRule, newTable, type NftTable } from '../netlink/nftables.js';
+import { NftablesSession } from '../netlink/nftables-session.js';
+import { monotonicMs } from '../wake-timer.js';
+import { portKeyBytes, type PortKey } from './port-key.js';
+import { clientsName, COUNTERS, limitTo, TIMEOUT_MS, type Counter } from './rules.js';
+
+const NFPROTO_IPV4 = 2;
+const TRIAL_TABLE: NftTable = { family: 'inet', name: 'baton_trial' };
+/** Two attempts of a client are separate if they are at least this far apart. */
+const REPEAT_MS: Ms = 500;
+const WAITING_WINDOW_MS: Ms = 10_000;
+
+export interface PortTraffic extends Record<Counter, number> {
+  /** The time at which the port was last put into `active`, or null if it is not there. */
+  activeAt: Ms | null;
+  waitingClients: number;
+}
+
+export const NO_TRAFFIC: Readonly<PortTraffic> = {
+  attempts: 0,
+  replies: 0,
+  sampled: 0,
+  answered: 0,
+  activeAt: null,
+  waitingClients: 0,
+};
+
+/** A set element. Its last update was between `earliest` and `latest`, which differ by the duration of the dump. */
+interface Element {
+  key: string;
+  packets: number;
+  earliest: Ms;
+  latest: Ms;
+}
+
+export class TrafficReader {
+  readonly #session = new NftablesSession('baton-clients');
+  /** The last reading of each counter, by its name and key. */
+  readonly #counters = new Map<string, Element>();
+  /** The first and the last known attempt of each client of the ports that answer nobody. */
+  readonly #waiting = new Map<PortKey, Map<string, { firstAt: Ms; lastAt: Ms }>>();
+
+  /** Makes the kernel load the module nft_limit, for which the gate's thread must not wait. Rejects if that fails. */
+  async loadModule(): Promise<void> {
+    const chain = newChain(TRIAL_TABLE, { name: 'trial', rules: [] });
+    const rule = newRule(TRIAL_TABLE, 'trial', limitTo(1));
+    await this.#session.commit(encodeNftBatch([newTable(TRIAL_TABLE, 0), chain, rule, deleteTable(TRIAL_TABLE)]));
+  }
+
+  /** Forgets the previous readings, because the sets are new. */
+  reset(): void {
+    this.#counters.clear();
+    this.#waiting.clear();
+  }
+
+  /** Takes a single request while there is no traffic. Throws `NetlinkError`. */
+  async read(): Promise<Map<PortKey, PortTraffic>> {
+    const startedAt = monotonicMs();
+    const traffic = new Map<PortKey, PortTraffic>();
+    for (const { key } of await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName('recent')))
+      await this.#readFamily(key[0] === NFPROTO_IPV4 ? IPV4 : IPV6, traffic);
+    for (const [name, { latest }] of this.#counters)
+      if (latest + TIMEOUT_MS.attempts < startedAt) this.#counters.delete(name);
+    for (const [port, clients] of this.#waiting) {
+      for (const [client, { lastAt }] of clients) if (lastAt + WAITING_WINDOW_MS < startedAt) clients.delete(client);
+      const current = traffic.get(port);
+      if (clients.size === 0 || (current && current.activeAt !== null)) this.#waiting.delete(port);
+      else if (current)
+        current.waitingClients = [...clients.values()].filter((it) => it.lastAt - it.firstAt >= REPEAT_MS).length;
+    }
+    return traffic;
+  }
+
+  async #readFamily(ip: IpFamily, traffic: Map<PortKey, PortTraffic>): Promise<void> {
+    const trafficOf = (key: PortKey): PortTraffic => traffic.get(key) ?? traffic.set(key, { ...NO_TRAFFIC }).get(key)!;
+    for (const counter of COUNTERS)
+      for (const element of await this.#dump(counter, ip)) {
+        const increment = this.#incrementOf(counter, element);
+        if (increment > 0) trafficOf(element.key)[counter] += increment;
+      }
+    for (const { key, earliest } of await this.#dump('active', ip)) trafficOf(key).activeAt = earliest;
+    if (![...traffic.values()].some(({ attempts, activeAt }) => attempts > 0 && activeAt === null)) return;
+    for (const { key, earliest, latest } of await this.#dump('waiting', ip)) {
+      const port = key.slice(0, 2 * portKeyBytes(ip));
+      const clients = this.#waiting.get(port) ?? new Map<string, { firstAt: Ms; lastAt: Ms }>();
+      clients.set(key, { firstAt: clients.get(key)?.firstAt ?? latest, lastAt: earliest });
+      this.#waiting.set(port, clients);
+    }
+  }
+
+  #incrementOf(counter: Counter, element: Element): number {
+    const name = `${counter} ${element.key}`;
+    const before = this.#counters.get(name);
+    this.#counters.set(name, element);
+    if (before === undefined) return element.packets;
+    // An element that has expired and returned counts from zero.
+    const isUpdated = element.earliest - before.latest >= REPEAT_MS;
+    const isNew = element.packets < before.packets || (element.packets === before.packets && isUpdated);
+    return isNew ? element.packets : element.packets - before.packets;
+  }
+
+  async #dump(set: Counter | 'active' | 'waiting', ip: IpFamily): Promise<Element[]> {
+    const startedAt = monotonicMs();
+    const elements = await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName(set, ip));
+    const endedAt = monotonicMs();
+    return elements.map(({ key, packets = 0, leftMs = 0 }) => {
+      const ageMs = TIMEOUT_MS[set] - leftMs;
+      return { key: key.toString('hex'), packets, earliest: startedAt - ageMs, latest: endedAt - ageMs };
+    });
+  }
+}

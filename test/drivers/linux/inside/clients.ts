@@ -1,0 +1,38 @@
+/** Runs the clients that each IPC message lists, until the process ends. */
+import { createSocket } from 'node:dgram';
+import { connect, type Socket } from 'node:net';
+import type { ServicePort } from '../../../../src/core/probe-io.js';
+
+export interface Client extends ServicePort {
+  from: string;
+  /** `repeat` makes a new attempt several times a second, `stay` uses one connection as often, and `once` makes one attempt. */
+  habit: 'repeat' | 'stay' | 'once';
+}
+
+const INTERVAL_MS = 250;
+const ignore = (): void => undefined;
+
+const open = ({ address, port, from }: Client): Socket =>
+  connect({ host: address, port, localAddress: from }).on('error', ignore).resume();
+
+function attempt(client: Client): void {
+  if (client.protocol === 'tcp') {
+    const socket = open(client).end('x');
+    return void setTimeout(() => socket.destroy(), 2 * INTERVAL_MS);
+  }
+  const socket = createSocket(client.address.includes(':') ? 'udp6' : 'udp4').bind(0, client.from);
+  socket.send('x', client.port, client.address, ignore);
+  setTimeout(() => socket.close(), 2 * INTERVAL_MS);
+}
+
+function start(client: Client): void {
+  if (client.habit === 'once') return attempt(client);
+  const socket = client.habit === 'stay' ? open(client) : null;
+  setInterval(() => (socket ? socket.write('x') : attempt(client)), INTERVAL_MS);
+}
+
+process.on('disconnect', () => process.exit(0));
+process.on('message', (clients: Client[]) => {
+  clients.forEach(start);
+  process.send!('started');
+});
