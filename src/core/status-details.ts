@@ -31,23 +31,51 @@ export interface QuorumWait {
   command?: string;
 }
 
-/** The evidence for a package's reachability. Unless the code is `probed`, it says why there are no `probes`. */
+/** One probe in a finding. `node` ran the package. */
+export type ProbeEvidence =
+  | { kind: 'ping'; node: string; address: string; target: string | undefined }
+  | { kind: 'check'; node: string; check: string; observers: string[]; repeatsLocalCheck: boolean };
+
+/** One port in a finding. `node` ran the package. */
+export type PortEvidence = Pick<PortStatus, keyof ServicePort | 'state' | 'fault'> & { node: string };
+
+/** The evidence for a package's reachability. */
 export interface ReachabilityEvidence {
   /**
-   * - `reachable`: a probe succeeds, and none that used to succeed fails.
-   * - `unverified`: no probe gives any evidence, for example because the network filters them all.
-   * - `doubtful`: one node cannot use the service, but the fault may be that node's own.
-   * - `partial`: some of the virtual IPs are unreachable, and others are reachable.
-   * - `unreachable`: a probe that used to succeed fails. This outlasts a move, until the probe succeeds on the new node.
+   * - `reachable`: clients are answered or a probe succeeds, and nothing shows that clients fail.
+   * - `unverified`: nothing gives any evidence, for example because the network filters all probes.
+   * - `doubtful`: a probe or a few clients fail, which does not prove that the service does.
+   * - `partial`: some of the virtual IPs or ports are unreachable, and others are reachable.
+   * - `unreachable`: clients fail, nothing answers on the address, or a configured check fails. This outlasts a move,
+   *   until there is new evidence.
    */
   state: 'reachable' | 'unverified' | 'doubtful' | 'partial' | 'unreachable';
-  code: 'probed' | 'no-probes' | 'probes-removed' | 'not-served' | 'never-passed' | 'in-progress' | 'inconclusive';
-  /** The worst failure or, if the package is reachable, one passing probe of each kind. `node` ran the package. */
-  probes: (
-    | { kind: 'ping'; node: string; address: string; target: string | undefined }
-    | { kind: 'check'; node: string; check: string; observers: string[]; repeatsLocalCheck: boolean }
-  )[];
+  /**
+   * `clients` means that `ports` decide the state, and `probed` that `probes` do. With `address-only`, a ping succeeds
+   * and nothing verifies the service. The other codes say why there is no evidence.
+   */
+  code:
+    | 'clients'
+    | 'probed'
+    | 'address-only'
+    | 'no-probes'
+    | 'probes-removed'
+    | 'not-served'
+    | 'never-passed'
+    | 'in-progress'
+    | 'inconclusive';
+  /** The worst failure or, if the package is reachable, one passing probe of each kind. */
+  probes: ProbeEvidence[];
+  /** The ports that fail or, if the package is reachable, those that answer clients. */
+  ports?: PortEvidence[];
 }
+
+/**
+ * - `no-listener`: no socket is bound to the port on the virtual IP.
+ * - `no-reply`: the clients' attempts arrive, and no reply leaves the node.
+ * - `replies-lost`: replies leave the node, and no handshake completes.
+ */
+export type PortFault = 'no-listener' | 'no-reply' | 'replies-lost';
 
 /** What clients outside the cluster get from one port of a virtual IP, as the active node sees it. */
 export interface PortStatus extends ServicePort {
@@ -57,11 +85,15 @@ export interface PortStatus extends ServicePort {
    * - `serving`: clients are answered, on new or on established connections.
    * - `idle`: too few clients have tried for a conclusion.
    * - `never-answered`: clients try, but the port has never answered any, as with a one-way service.
-   * - `doubtful`: clients get no answer, but the fault may be their own.
+   * - `doubtful`: clients get no answer or the listener is gone, but nothing proves a fault of the service.
    * - `failing`: clients get no answer, and other evidence confirms the fault.
    * - `unknown`: the active node does not count clients.
    */
   state: 'serving' | 'idle' | 'never-answered' | 'doubtful' | 'failing' | 'unknown';
+  /** What is wrong. It is present in the states `never-answered`, `doubtful` and `failing`. */
+  fault?: PortFault;
+  /** Whether a failure of the port makes the package unreachable. That of another port is only a warning. */
+  isDecisive: boolean;
   /** The connection attempts or datagrams of the last ten seconds, and how many of them were answered. */
   attempts: number;
   answered: number;

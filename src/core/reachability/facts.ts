@@ -15,6 +15,8 @@ const FAILED_NODES_KEPT = 8;
 
 export const NO_FACTS: ReachabilityFacts = {
   failingOn: null,
+  lostPorts: [],
+  missingListeners: {},
   servedOn: null,
   isVerifying: false,
   failedOn: [],
@@ -68,5 +70,5 @@ export function nextFacts(
       ? probes.some(({ index }) => state.probes[index]!.isVerified)
       : judged.some(isAwaited);
   const avoided = pkg.nodes.filter((node) => isHeld(known.holds[node], now));
-  return { failingOn, servedOn, isVerifying, failedOn, avoided };
+  return { ...NO_FACTS, failingOn, servedOn, isVerifying, failedOn, avoided };
 }

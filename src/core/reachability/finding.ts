@@ -1,7 +1,7 @@
 /** Combines the results of all nodes into one finding for each package. */
 import type { NodeEnvironment } from '../environment.js';
 import type { Ms } from '../input.js';
-import type { ReachabilityStatus } from '../status.js';
+import type { ReachabilityEvidence } from '../status-details.js';
 import { observersOf } from './active-placement.js';
 import type { Probe, ProbedPackage } from './plan.js';
 import { resultOnNode } from './reports.js';
@@ -12,7 +12,7 @@ const FAILURE_KEPT_MS: Ms = 10_000;
 /** After a move, the former node needs up to this long to release the addresses and become an observer. */
 const OBSERVER_WAIT_MS: Ms = 2000;
 
-export type Finding = Required<Omit<ReachabilityStatus, 'text'>>;
+export type Finding = ReachabilityEvidence & { since: Ms };
 
 export interface JudgedProbe extends ProbeOutcome {
   probe: Probe;

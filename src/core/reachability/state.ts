@@ -4,6 +4,8 @@ import type { Action } from '../action.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { MembershipState } from '../membership/member.js';
+import type { ServicePort } from '../probe-io.js';
+import type { PortEvidence } from '../status-details.js';
 import type { Alarm, DecisionExplanation, ReachabilityStatus } from '../status.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
 import type { NodeEnvironment } from '../environment.js';
@@ -66,8 +68,12 @@ export interface ActivePlacement {
 
 /** The conclusions on which the placement stage acts. */
 export interface ReachabilityFacts {
-  /** The node on which the package runs while a probe is confirmed to fail. */
+  /** The node on which the package runs while its clients fail, its address is silent or a configured check fails. */
   failingOn: string | null;
+  /** The ports that served clients on `servedOn`, and that fail or have no listener on the node that has taken over. */
+  lostPorts: PortEvidence[];
+  /** For each standby node, the ports that serve clients through a listener which that node lacks. */
+  missingListeners: Record<string, ServicePort[]>;
   /** The last node on which the probes completed without a failure, unless they have failed there since. */
   servedOn: string | null;
   /** Whether a result under the current placement is expected soon. */

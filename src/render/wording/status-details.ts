@@ -67,7 +67,9 @@ export const REACHABILITY_PHRASES: Readonly<Record<ReachabilityEvidence['state']
   unreachable: 'is unreachable',
 };
 
-const WHY_UNVERIFIED: Readonly<Record<Exclude<ReachabilityEvidence['code'], 'probed'>, string>> = {
+const WHY_UNVERIFIED: Readonly<
+  Record<Exclude<ReachabilityEvidence['code'], 'probed' | 'clients' | 'address-only'>, string>
+> = {
   'no-probes': 'it has no ping target and no outside check',
   'probes-removed': 'it has no probes',
   'not-served': 'no node is serving it',
@@ -77,7 +79,7 @@ const WHY_UNVERIFIED: Readonly<Record<Exclude<ReachabilityEvidence['code'], 'pro
 };
 
 export function describeReachability({ state, code, probes }: ReachabilityEvidence): string {
-  if (code !== 'probed') return WHY_UNVERIFIED[code];
+  if (code !== 'probed' && code !== 'clients' && code !== 'address-only') return WHY_UNVERIFIED[code];
   const clauses = probes.map((probe) => {
     if (probe.kind === 'ping')
       return state === 'reachable'
