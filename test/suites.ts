@@ -98,6 +98,7 @@ export const KERNEL_PARALLEL = [
   'test/core/wire/tshark-kernel.test.ts',
   'test/daemon/provider-unit-kernel.test.ts',
   'test/daemon/reachability-kernel.test.ts',
+  'test/drivers/agent/dns-check-kernel.test.ts',
   'test/drivers/agent/fence-agents-kernel.test.ts',
   'test/drivers/simulator/kernel-facts-kernel.test.ts',
   'test/drivers/simulator/neighbour-facts-kernel.test.ts',

@@ -7,6 +7,7 @@ import { lastOutputLine } from '../../src/core/journal.js';
 import { keeperExecutablePath } from '../keeper/unit.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.js';
+import { whyDnsCheckFails } from './dns-check.js';
 import { whyHttpCheckFails } from './http-check.js';
 import { whyInterfaceCheckFails } from './interface-check.js';
 import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
@@ -107,6 +108,8 @@ function probe(check: CheckTarget, withinMs: Ms, signal: AbortSignal, slot: Comm
       return checkTcp(check.host, check.port, signal);
     case 'http':
       return whyHttpCheckFails(check, signal);
+    case 'dns':
+      return whyDnsCheckFails(check, signal);
     case 'interface':
       return Promise.resolve(whyInterfaceCheckFails(check.name));
     case 'command':

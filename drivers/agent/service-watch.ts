@@ -59,6 +59,7 @@ export class ServiceWatch {
 
   #presenceTest(check: CheckTarget): () => boolean {
     if (check.kind === 'process') return () => isLastMatchPresent(check.name);
+    // A DNS server also listens on TCP, and loses both sockets when it ends.
     const endpoint = endpointOfCheck(check);
     if (endpoint === null) return () => false;
     const addresses = (loopbackAddresses(endpoint.host) ?? [endpoint.host]).filter((it) => isIP(it) !== 0);

@@ -165,6 +165,8 @@ export type CheckTarget =
   | { kind: 'tcp'; host: string; port: number }
   /** A check that passes if the URL answers with a status from 200 to 399. `host` replaces the URL's Host header. */
   | { kind: 'http'; url: string; host?: string }
+  /** A check that passes if the server at the IP address `host` answers a UDP query for `name` with NOERROR. */
+  | { kind: 'dns'; name: string; host: string; port: number }
   /** A check that passes if the network interface is up and has carrier. */
   | { kind: 'interface'; name: string }
   /** A check that passes if the command exits with 0. It runs as `user`, or as root if that is absent. */

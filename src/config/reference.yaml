@@ -272,8 +272,8 @@ packages:
     # drill.zone: The time zone for `days` and `hours`. Default: `UTC`.
     drill: { every: 30d, within: 10s, notice: 1m, stay: 5s, days: [tue, wed], hours: 9-11, zone: UTC }
     # checks: Health checks, which run on every node that may run the package. baton moves the package to a node where
-    #   all of them pass. Each check needs exactly one of `tcp`, `http`, `command`, `process`, `file`, `noFile` and
-    #   `interface`. See docs/configuring/health-checks.md.
+    #   all of them pass. Each check needs exactly one of `tcp`, `http`, `dns`, `command`, `process`, `file`, `noFile`
+    #   and `interface`. See docs/configuring/health-checks.md.
     checks:
       # tcp: Passes if this port accepts a TCP connection. A port without an address refers to 127.0.0.1.
       # http: Passes if this URL answers with a status from 200 to 399. The URL cannot contain a user name or password.
@@ -286,12 +286,15 @@ packages:
       # every: The interval between runs of the check. Default: `2s`, or `250ms` for an `interface` check.
       # timeout: A run of the check fails if it takes longer than this. Default: `1s`.
       # fall: The number of consecutive failures after which the check counts as failed. If neither `every` nor `fall`
-      #   is set, a local `tcp`, `http` or `process` check also fails when its service has been gone for 600 ms.
+      #   is set, a local `tcp`, `http`, `dns` or `process` check also fails when its service has been gone for 600 ms.
       #   Default: `3`, or `1` for an `interface` check.
       # rise: The number of consecutive successes after which a failed check counts as passing again. Default: `2`,
       #   or `1` for an `interface` check.
       - { http: 'http://127.0.0.1/health', host: www.example.com, every: 2s, timeout: 1s, fall: 3, rise: 2 }
       - { interface: eth4, nodes: [alpha] }
+      # dns: Passes if the DNS server answers a UDP query for this name with the response code NOERROR.
+      # server: The server that a `dns` check asks, as a port, an IP address or both. Default: `127.0.0.1:53`.
+      - { dns: example.lan, server: 127.0.0.1:53 }
       # command: Passes if this command exits with 0.
       # required: Whether the package must stay off every node that does not pass this check, even if no other node is
       #   available. Default: `false`.
@@ -485,7 +488,7 @@ packages:
       #   that moves with it, has programs or storage.
       failover: true
       # checks: The checks that the standby nodes run against the address that clients use. Default: the first local
-      #   `http` check, with the virtual IP as its host.
+      #   `http` check and the first local `dns` check, with the virtual IP as their host.
       checks:
         # http: A URL that must answer with a status from 200 to 399.
         - http: http://203.0.113.10/health
@@ -499,6 +502,10 @@ packages:
           fall: 3
         # tcp: An address and port that must accept a connection.
         - tcp: 203.0.113.10:443
+        # dns: A name for which a UDP query must be answered with the response code NOERROR.
+        - dns: example.lan
+          # server: The IP address that is asked, with an optional port. A `dns` check needs this key.
+          server: 203.0.113.10
         # command: A command that must exit with 0.
         - command: [/usr/local/bin/query-public-address]
           # user: The user that runs the command. Default: root.

@@ -98,7 +98,7 @@ export const FENCE_AGENT_FIELDS: SecrecyRulesByField = {
 
 export const CHECK_FIELDS = {
   http: 'query',
-  ...publicFields('interface', 'host', 'nodes'),
+  ...publicFields('dns', 'server', 'interface', 'host', 'nodes'),
   command: 'program',
   ...publicFields('tcp', 'process', 'file', 'noFile', 'every', 'timeout', 'fall', 'rise', 'required', 'leader', 'user'),
   weight: 'public',

@@ -205,6 +205,7 @@ export type CheckFailure =
   | { code: 'no-interface' | 'interface-disabled' | 'no-carrier' }
   | { code: 'timed-out' | 'command-timed-out'; withinMs: Ms; lastLine?: string }
   | { code: 'http-status'; status: number }
+  | { code: 'dns-error'; responseCode: number }
   | { code: 'process-stopped' | 'process-zombie'; pid: number }
   | { code: 'exit-code'; exitCode: number; lastLine?: string }
   | { code: 'killed'; signal: string; lastLine?: string }

@@ -149,12 +149,37 @@ describe('a valid configuration file', () => {
     ['http: ftp://x', 'a URL that begins with http'],
     ["http: 'http://me:secret@x/'", 'without user and password'],
     ["tcp: 80, http: 'http://x'", 'exactly one of these keys: tcp, http, command, process, file, noFile'],
+    ...["''", '53.0.0.1', 'a..lan', '.lan', "'a b'", 'bücher.lan', 'a'.repeat(64), `${'a.'.repeat(127)}a`].map(
+      (name) => [`dns: ${name}`, 'a domain name'],
+    ),
+    ...['0', '65536', 'ns.example.lan', 'localhost:53', '10.77.0.9:0', '10.77.0'].map((server) => [
+      `dns: example.lan, server: ${server}`,
+      'a port, an IP address, or both',
+    ]),
+    ['tcp: 53, server: 10.77.0.9', 'the key server applies only to a dns check'],
     ['every: 2s', 'exactly one of'],
     ['tcp: 80, every: 1ms', 'a duration of 100ms or more'],
     ['command: check-web', 'an absolute path'],
   ])('an invalid health check is rejected: %s', (check, expected) => {
     const text = `${TWO}packages: { web: { nodes: [alpha], checks: [{ ${check} }], resources: [{ address: 10.77.0.9, net: public }] } }\n`;
     expect(() => parseCluster(text)).toThrow(expected);
+  });
+
+  test.each([
+    ['', '127.0.0.1', 53],
+    ['server: 5353', '127.0.0.1', 5353],
+    ['server: 10.77.0.8', '10.77.0.8', 53],
+    ['server: 10.77.0.8:5353', '10.77.0.8', 5353],
+    ["server: '::1'", '::1', 53],
+    ["server: '[::1]:5353'", '::1', 5353],
+  ])('a dns check with "%s" asks %s on port %i', (server, host, port) => {
+    const text = `${TWO}quorum: none\npackages: { dns: { nodes: [alpha], checks: [{ dns: example.lan, ${server} }], resources: [{ address: 10.77.0.9, net: public }] } }\n`;
+    expect(parseCluster(text).packages[0]!.checks![0]!.target).toEqual({
+      kind: 'dns',
+      name: 'example.lan',
+      host,
+      port,
+    });
   });
 
   test('a package without health checks has no checks property, so its digest is unchanged', () => {

@@ -11,10 +11,10 @@ export function endpointOfUrl({ hostname, port, protocol }: URL): CheckEndpoint 
   return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'https:' ? 443 : 80)) };
 }
 
-/** Returns null for a check that opens no connection. */
+/** Returns null for a check that uses no port. The port of a `dns` check is a UDP port. */
 export function endpointOfCheck(target: CheckTarget): CheckEndpoint | null {
   if (target.kind === 'http') return endpointOfUrl(new URL(target.url));
-  return target.kind === 'tcp' ? target : null;
+  return target.kind === 'tcp' || target.kind === 'dns' ? target : null;
 }
 
 /** Returns the loopback addresses that `host` stands for, or null if it may be another machine. */

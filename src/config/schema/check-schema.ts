@@ -1,17 +1,32 @@
 /** Defines the schema of a package's `checks`. */
+import { isIP } from 'node:net';
 import { z } from 'zod';
 import type { HealthCheck, CheckTarget, Cluster } from '../cluster.js';
-import { endpointOfCheck, loopbackAddresses } from '../model/check-endpoint.js';
+import { endpointOfCheck, loopbackAddresses, type CheckEndpoint } from '../model/check-endpoint.js';
 import { joinWithOr } from '../problem.js';
 import * as field from './value-schemas.js';
 import { interval, mapping, program, parsedString, integerInRange } from './value-schemas.js';
 
 const LOOPBACK = '127.0.0.1';
 
-const port = parsedString('a port, or an address and port such as 10.77.0.9:80 or "[::1]:80"', (text) => {
+const DNS_PORT = 53;
+
+function parseEndpoint(text: string): CheckEndpoint | null {
   const [, inBrackets, plain, digits] = /^(?:(?:\[([^\]]+)\]|([^:\s]+)):)?(\d{1,5})$/.exec(text.trim()) ?? [];
   const number = Number(digits);
   return number >= 1 && number <= 65_535 ? { host: inBrackets ?? plain ?? LOOPBACK, port: number } : null;
+}
+
+const port = parsedString('a port, or an address and port such as 10.77.0.9:80 or "[::1]:80"', parseEndpoint);
+
+const dnsName = parsedString('a domain name such as example.lan', (text) =>
+  /^(?:\.|(?=.{1,253}\.?$)[\w-]{1,63}(?:\.[\w-]{1,63})*\.?)$/.test(text) && isIP(text) === 0 ? text : null,
+);
+
+/** A host name is not accepted, because resolving it may depend on the server that is checked. */
+const dnsServer = parsedString('a port, an IP address, or both, such as 10.77.0.9:5353 or "[::1]:5353"', (text) => {
+  const endpoint = isIP(text) === 0 ? parseEndpoint(text) : { host: text, port: DNS_PORT };
+  return endpoint !== null && isIP(endpoint.host) !== 0 ? endpoint : null;
 });
 
 const httpUrl = parsedString('a URL that begins with http:// or https://, without user and password', (text) => {
@@ -24,7 +39,7 @@ const hostHeader = parsedString('a host name with an optional port, such as www.
   /^(?:\[[0-9A-Fa-f:.]+\]|\w[\w.-]{0,252})(?::\d{1,5})?$/.test(text) ? text : null,
 );
 
-const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile', 'interface'] as const;
+const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile', 'interface', 'dns'] as const;
 
 const DEFAULTS = { every: 2000, fall: 3, rise: 2 };
 /** Reading the state of a link costs almost nothing and has no random failures, so one result is enough. */
@@ -34,12 +49,14 @@ export const check = mapping(
   {
     tcp: port.optional(),
     http: httpUrl.optional(),
+    dns: dnsName.optional(),
     command: program.optional(),
     process: field.nonEmptyString.optional(),
     file: field.absolutePath.optional(),
     noFile: field.absolutePath.optional(),
     interface: field.nicName.optional(),
     host: hostHeader.optional(),
+    server: dnsServer.optional(),
     nodes: z.array(field.name, 'a list of nodes').min(1, 'at least one node').optional(),
     every: interval.optional(),
     timeout: interval.default(1000),
@@ -86,6 +103,10 @@ export const check = mapping(
     field.multiKeyValidationOptions('the key host applies only to an http check; remove it from this check'),
   )
   .refine(
+    (it) => it.server === undefined || it.dns !== undefined,
+    field.multiKeyValidationOptions('the key server applies only to a dns check; remove it from this check'),
+  )
+  .refine(
     (it) => it.nodes === undefined || it.leader !== true,
     field.multiKeyValidationOptions('a health check with leader: true must run on every node; remove the nodes key'),
   );
@@ -99,6 +120,8 @@ function targetOf(check: HealthCheckInput): CheckTarget {
       return { kind, ...check.tcp! };
     case 'http':
       return { kind, url: check.http!, ...(check.host !== undefined && { host: check.host }) };
+    case 'dns':
+      return { kind, name: check.dns!, ...(check.server ?? { host: LOOPBACK, port: DNS_PORT }) };
     case 'interface':
       return { kind, name: check.interface! };
     case 'command':

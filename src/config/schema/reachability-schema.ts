@@ -1,31 +1,37 @@
 /** Defines the schema of a package's `reachability`. */
 import { z } from 'zod';
 import type { OutsideCheck, Reachability } from '../cluster.js';
-import { endpointOfUrl, loopbackAddresses } from '../model/check-endpoint.js';
+import { endpointOfUrl, loopbackAddresses, type CheckEndpoint } from '../model/check-endpoint.js';
 import { buildHealthCheckFromConfig, check } from './check-schema.js';
 import { booleanValue, mapping, multiKeyValidationOptions, unionSchemaByValueType } from './value-schemas.js';
 
-const { tcp, http, command, host, user, every, timeout, fall } = check.shape;
+const { tcp, http, dns, command, host, server, user, every, timeout, fall } = check.shape;
 
-function isLoopback({ tcp, http = '' }: { tcp?: { host: string } | undefined; http?: string | undefined }): boolean {
-  const endpoint = tcp ?? (URL.canParse(http) ? endpointOfUrl(new URL(http)) : null);
+function isLoopback(named: CheckEndpoint | undefined, url = ''): boolean {
+  const endpoint = named ?? (URL.canParse(url) ? endpointOfUrl(new URL(url)) : null);
   return endpoint !== null && loopbackAddresses(endpoint.host) !== null;
 }
 
 const outsideCheck = mapping(
-  { tcp, http, command, host, user, every, timeout, fall },
-  'an outside check: a mapping with one of the keys tcp, http or command',
+  { tcp, http, dns, command, host, server, user, every, timeout, fall },
+  'an outside check: a mapping with one of the keys tcp, http, dns or command',
 )
   .refine(
-    (it) => [it.tcp, it.http, it.command].filter((kind) => kind !== undefined).length === 1,
-    multiKeyValidationOptions('an outside check needs exactly one of these keys: tcp, http, command'),
+    (it) => [it.tcp, it.http, it.dns, it.command].filter((kind) => kind !== undefined).length === 1,
+    multiKeyValidationOptions('an outside check needs exactly one of these keys: tcp, http, command, dns'),
   )
   .refine(
     (it) => (it.user === undefined || it.command !== undefined) && (it.host === undefined || it.http !== undefined),
     multiKeyValidationOptions('the key user applies only to a command check, and the key host only to an http check'),
   )
   .refine(
-    (it) => !isLoopback(it),
+    (it) => (it.server === undefined) === (it.dns === undefined),
+    multiKeyValidationOptions(
+      'an outside dns check needs both dns and server, as in { dns: example.lan, server: 10.77.0.100 }',
+    ),
+  )
+  .refine(
+    (it) => !isLoopback(it.tcp ?? it.server, it.http),
     multiKeyValidationOptions(
       'an outside check runs on the standby nodes, so it must name the address that clients use, such as tcp: 10.77.0.100:443',
     ),

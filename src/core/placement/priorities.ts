@@ -75,7 +75,7 @@ function testsService({ target, preference, nodes }: HealthCheck, node: string):
  * down only if it has passed on that node before.
  */
 function showsOutage({ nodes }: Nodes, pkg: Package, node: string, check: HealthCheck): boolean {
-  if (check.target.kind === 'tcp' || check.target.kind === 'http') return true;
+  if (['tcp', 'http', 'dns'].includes(check.target.kind)) return true;
   const neverPassed = nodes[node]?.checks[pkg.name]?.neverPassed ?? 0;
   return ((neverPassed >> weightedChecks(pkg).indexOf(check)) & 1) === 0;
 }

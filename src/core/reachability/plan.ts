@@ -50,7 +50,7 @@ export const probedPackages = memoizeByObject((cluster: Cluster): readonly Probe
     if (!ping && checks?.length === 0) return [];
     const ips = pkg.resources.filter((it) => it.kind === 'address');
     const probes = [
-      ...(checks?.map((check) => configuredCheck(check, ips)) ?? repeatedLocalCheck(pkg, ips)),
+      ...(checks?.map((check) => configuredCheck(check, ips)) ?? repeatedLocalChecks(pkg, ips)),
       ...(ping ? ips.flatMap((ip) => pingProbes(cluster, pkg, ip)) : []),
     ];
     const nets = clientNetsByPackage(cluster)[pkg.name]!;
@@ -94,27 +94,41 @@ function endpointOf(target: CheckTarget): { address: string; port: number } | nu
 }
 
 /**
- * Repeats the first local HTTP check against a virtual IP. A TCP check is never repeated, because some servers ban a
- * host that connects without logging in. A weighted check is not, because its failure must only change a priority.
+ * Repeats the first local HTTP check and the first local DNS check against a virtual IP. A TCP check is never repeated,
+ * because some servers ban a host that connects without logging in. A weighted check is not, because its failure must
+ * only change a priority.
  */
-function repeatedLocalCheck({ checks = [] }: Package, ips: readonly VirtualIp[]): CheckProbe[] {
-  for (const { target, weight, nodes, everyMs, timeoutMs, fall } of checks) {
-    if (target.kind !== 'http' || weight !== undefined || nodes !== undefined) continue;
-    // A token that was meant for the loopback interface must stay there.
-    if (redactUrlQuery(target.url).includes(REDACTED_PLACEHOLDER)) continue;
-    const [, scheme, host, port = '', path = '/'] = LOOPBACK_URL.exec(target.url) ?? [];
-    const ip = (ips.find(({ address }) => address.family === (host === '[::1]' ? 6 : 4)) ?? ips[0])?.address;
-    if (host === undefined || ip === undefined) continue;
-    const url = `${scheme}${ip.family === 6 ? `[${ip.address}]` : ip.address}${port}${path}`;
+function repeatedLocalChecks({ checks = [] }: Package, ips: readonly VirtualIp[]): CheckProbe[] {
+  const probes: CheckProbe[] = [];
+  for (const { target: control, weight, nodes, everyMs, timeoutMs, fall } of checks) {
+    if (weight !== undefined || nodes !== undefined || probes.some((it) => it.target.kind === control.kind)) continue;
+    const target = redirectToVirtualIp(control, ips);
+    if (target === null) continue;
     const check: OutsideCheck = {
-      target: { kind: 'http', url, host: target.host ?? host + port },
+      target,
       everyMs: Math.max(everyMs, REPEATED.everyMs),
       timeoutMs: Math.max(timeoutMs, REPEATED.timeoutMs),
       fall: Math.max(fall, REPEATED.fall),
     };
-    return [
-      { ...configuredCheck(check, ips), shown: { kind: 'http', url }, retryMs: REPEATED.retryMs, control: target },
-    ];
+    const shown: CheckTarget = target.kind === 'http' ? { kind: 'http', url: target.url } : target;
+    probes.push({ ...configuredCheck(check, ips), shown, retryMs: REPEATED.retryMs, control });
   }
-  return [];
+  return probes;
+}
+
+/** Returns null unless the check is an HTTP or DNS check of the loopback interface. */
+function redirectToVirtualIp(target: CheckTarget, ips: readonly VirtualIp[]): CheckTarget | null {
+  const ipOfFamily = (family: 4 | 6): VirtualIp['address'] | undefined =>
+    (ips.find(({ address }) => address.family === family) ?? ips[0])?.address;
+  if (target.kind === 'dns') {
+    const ip = ipOfFamily(target.host === '::1' ? 6 : 4);
+    return ip && (target.host === '::1' || target.host.startsWith('127.')) ? { ...target, host: ip.address } : null;
+  }
+  // A token that was meant for the loopback interface must stay there.
+  if (target.kind !== 'http' || redactUrlQuery(target.url).includes(REDACTED_PLACEHOLDER)) return null;
+  const [, scheme, host, port = '', path = '/'] = LOOPBACK_URL.exec(target.url) ?? [];
+  const ip = ipOfFamily(host === '[::1]' ? 6 : 4);
+  if (host === undefined || ip === undefined) return null;
+  const url = `${scheme}${ip.family === 6 ? `[${ip.address}]` : ip.address}${port}${path}`;
+  return { kind: 'http', url, host: target.host ?? host + port };
 }

@@ -1,5 +1,6 @@
 /** Describes checks, their failures and the ends of commands. */
 import type { CheckTarget } from '../../config/cluster.js';
+import type { CheckEndpoint } from '../../config/model/check-endpoint.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/journal.js';
 import { OCF_EXIT_CODE_TEXTS } from '../../core/placement/ocf.js';
@@ -8,10 +9,10 @@ import { redactUrlQuery } from '../../core/secret.js';
 /** Names a check. The arguments of a command and the query of a URL are omitted, because they may contain a password. */
 export function describeCheck(check: CheckTarget): string {
   switch (check.kind) {
-    case 'tcp': {
-      const { host, port } = check;
-      return host === '127.0.0.1' ? `tcp ${port}` : `tcp ${host.includes(':') ? `[${host}]` : host}:${port}`;
-    }
+    case 'tcp':
+      return `tcp ${check.host === '127.0.0.1' ? check.port : describeEndpoint(check)}`;
+    case 'dns':
+      return `dns ${check.name}${check.host === '127.0.0.1' && check.port === 53 ? '' : ` at ${describeEndpoint(check)}`}`;
     case 'http':
       return `${redactUrlQuery(check.url)}${check.host === undefined ? '' : ` for ${check.host}`}`;
     case 'interface':
@@ -25,10 +26,18 @@ export function describeCheck(check: CheckTarget): string {
   }
 }
 
+function describeEndpoint({ host, port }: CheckEndpoint): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+/** The names of the response codes of RFC 1035, section 4.1.1. */
+const DNS_RESPONSE_CODES = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED'];
+
 const FAILURES: { [Code in CheckFailure['code']]: string | ((failure: CheckFailure & { code: Code }) => string) } = {
   refused: 'ECONNREFUSED',
   'timed-out': ({ withinMs }) => `no answer within ${withinMs} ms`,
   'http-status': ({ status }) => `HTTP status ${status}`,
+  'dns-error': ({ responseCode }) => `DNS response code ${DNS_RESPONSE_CODES[responseCode] ?? responseCode}`,
   'not-http': 'the response is not HTTP',
   'header-too-long': 'the response header is too long',
   'no-process': 'no such process',

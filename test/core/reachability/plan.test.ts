@@ -29,6 +29,17 @@ test.each([
 });
 
 test.each([
+  ['{ dns: example.lan }', '10.0.0.100', 53],
+  ["{ dns: example.lan, server: '[::1]:5353' }", 'fd00::100', 5353],
+])('the local check %s is repeated against %s, beside the first http check', (local, host, port) => {
+  expect(checks(`checks: [{ http: 'http://127.0.0.1/' }, ${local}, { dns: other.lan }]`)).toMatchObject([
+    { target: { kind: 'http' } },
+    { target: { kind: 'dns', name: 'example.lan', host, port } },
+  ]);
+});
+
+test.each([
+  'checks: [{ dns: example.lan, server: 10.0.0.9 }]',
   'checks: [{ tcp: 3306 }]',
   "checks: [{ http: 'http://10.0.0.9/backend' }]",
   "checks: [{ http: 'http://localhost.example.com/' }]",
@@ -44,6 +55,8 @@ test.each([
   ['{ checks: [{ tcp: 80 }] }', 'must name the address that clients use'],
   ["{ checks: [{ http: 'http://localhost/' }] }", 'must name the address that clients use'],
   ["{ checks: [{ http: 'http://0.0.0.0/' }] }", 'must name the address that clients use'],
+  ['{ checks: [{ dns: example.lan, server: 53 }] }', 'must name the address that clients use'],
+  ['{ checks: [{ dns: example.lan }] }', 'needs both dns and server'],
   ['{ checks: [{ every: 1s }] }', 'exactly one of these keys'],
   ['{ checks: [{ http: nonsense }] }', 'a URL'],
   ['sometimes', 'true or false'],
