@@ -246,6 +246,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
         ...(multicast?.from === name ? ['send', multicast.group, CLIENT_NIC] : []),
       ];
       this.#probers.push(await NetworkProbeProcess.start(program, this.namespaceOf(name), name, args));
+      this.#services!.startClient(name, client.probes);
     }
   }
 

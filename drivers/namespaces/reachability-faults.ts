@@ -8,6 +8,8 @@ import { CLIENT_NIC } from './wiring.js';
 
 const SYN = 'tcp flags & (syn | ack) == syn';
 const ECHO_REQUESTS = ['icmp type echo-request', 'icmpv6 type echo-request'];
+const ECHO_REPLIES = ['icmp type echo-reply', 'icmpv6 type echo-reply'];
+const TCP_OR_UDP = 'meta l4proto { tcp, udp }';
 /** Matches a neighbor advertisement whose Solicited flag is clear (RFC 4861 section 4.4). */
 const UNSOLICITED_ADVERTISEMENT = 'icmpv6 type nd-neighbor-advert @th,33,1 0';
 
@@ -37,6 +39,26 @@ export async function injectReachabilityFault(
       );
       return drop([fault.node], 'input', requests);
     }
+    case 'block-port': {
+      const blocked = fault.address === undefined ? addresses : [fault.address];
+      const requests = blocked.map((it) => `iif != lo ${to(it)} ${TCP_OR_UDP} th dport ${fault.port}`);
+      return drop([fault.node], 'input', requests);
+    }
+    case 'block-pings':
+      return drop(
+        [fault.node],
+        'input',
+        addresses.map((it) => `${to(it)} ${ECHO_REPLIES[Number(isIpv6(it))]}`),
+      );
+    case 'ban-client': {
+      const sources = scenario.topology.clients[fault.client]?.addresses.map((it) => it.split('/')[0]!);
+      if (sources === undefined) throw new Error(`the topology has no client "${fault.client}"`);
+      return drop(
+        [fault.node],
+        'input',
+        sources.map((it) => `${isIpv6(it) ? 'ip6' : 'ip'} saddr ${it} ${TCP_OR_UDP}`),
+      );
+    }
     case 'block-checks':
       return drop([fault.node], 'output', checks);
     case 'block-probes':
@@ -53,6 +75,9 @@ export async function injectReachabilityFault(
       await runIpBatch(namespace, [`neighbour replace ${entry} lladdr ${mac} nud permanent`]);
       return () => runIpBatch(namespace, [`neighbour delete ${entry}`]);
     }
+    case 'unbind-service':
+    case 'deny-health-url':
+    case 'syn-flood':
     case 'stale-route':
     case 'swap-provider-ids':
       throw new Error(`the fault ${fault.fault} is available only in the simulator`);

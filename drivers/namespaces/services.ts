@@ -1,15 +1,23 @@
-/** Runs the services that the packages' health checks probe in a scenario run: one HTTP server per port and node. */
+/**
+ * Runs the services that the packages' health checks probe in a scenario run: one HTTP server per port and node. It also
+ * runs the clients that use them.
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { floatingAddresses } from '../scenario/floating.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { UndoFault } from './wire-faults.js';
 
 const PROGRAM = fileURLToPath(new URL('./service-process.js', import.meta.url));
+const CLIENT_PROGRAM = fileURLToPath(new URL('./port-client-process.js', import.meta.url));
 
-interface WrittenPackages {
-  [name: string]: { checks?: { tcp?: number | string; http?: string }[] } | null;
+interface WrittenPackage {
+  checks?: { tcp?: number | string; http?: string; weight?: number }[];
+  ports?: (number | string)[];
 }
+
+type WrittenPackages = Record<string, WrittenPackage | null>;
 
 /**
  * Returns a health check's local port, such as 8081 for `http://127.0.0.1:8081/health`. Returns undefined if the check
@@ -21,9 +29,18 @@ function localCheckPort(check: { tcp?: number | string; http?: string }): string
   );
 }
 
+/** Returns the package's declared TCP ports, or else the port of its first local health check that has no weight. */
+function clientPorts({ ports, checks = [] }: WrittenPackage): string[] {
+  if (ports) return ports.flatMap((port) => /^(\d+)(?:\/tcp)?$/.exec(String(port))?.[1] ?? []);
+  return checks.flatMap((check) => (check.weight === undefined ? (localCheckPort(check) ?? []) : [])).slice(0, 1);
+}
+
 export class LabHttpServices {
   /** For each package, the port of each of its checks. */
   readonly #ports: Readonly<Record<string, readonly (string | undefined)[]>>;
+  /** For each floating address, the ports that its clients use. */
+  readonly #clientPorts: ReadonlyMap<string, readonly string[]>;
+  readonly #clients: ChildProcess[] = [];
   readonly #namespaceOf: (node: string) => string;
   /** The server processes, keyed by node and port, such as `alpha 80`. */
   readonly #running = new Map<string, ChildProcess>();
@@ -33,12 +50,27 @@ export class LabHttpServices {
     this.#ports = Object.fromEntries(
       Object.entries(packages).map(([name, given]) => [name, (given?.checks ?? []).map(localCheckPort)]),
     );
+    this.#clientPorts = new Map(
+      floatingAddresses(scenario).map((it) => [it.address, clientPorts(packages[it.package] ?? {})]),
+    );
     this.#namespaceOf = namespaceOf;
+  }
+
+  /** Makes the client try the ports of these addresses until the run ends. */
+  startClient(name: string, addresses: readonly string[]): void {
+    const pairs = addresses.flatMap(
+      (address) => this.#clientPorts.get(address)?.flatMap((port) => [address, port]) ?? [],
+    );
+    if (pairs.length === 0) return;
+    const args = ['netns', 'exec', this.#namespaceOf(name), process.execPath, CLIENT_PROGRAM, ...pairs];
+    this.#clients.push(spawn('ip', args, { stdio: ['ignore', 'ignore', 'inherit'] }));
   }
 
   /** Starts all of the node's servers. Any servers from before a reboot are already gone. */
   async start(node: string): Promise<void> {
-    const ports = new Set(Object.values(this.#ports).flatMap((all) => all.flatMap((port) => port ?? [])));
+    const ports = new Set(
+      [...Object.values(this.#ports), ...this.#clientPorts.values()].flat().filter((port) => port !== undefined),
+    );
     await Promise.all([...ports].map((port) => this.#open(node, port)));
   }
 
@@ -54,7 +86,7 @@ export class LabHttpServices {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#running.values()].map(end));
+    await Promise.all([...this.#clients, ...this.#running.values()].map(end));
   }
 
   async #open(node: string, port: string): Promise<void> {

@@ -36,6 +36,18 @@ const outsideHost = requiredArg('host', anyStringParser('the client or router'))
 const REACHABILITY_FAULTS = {
   /** Makes the node's firewall drop the requests of all other hosts to the packages' addresses. */
   'block-service': [node],
+  /** Makes the node's firewall drop the requests of other hosts to the port, on one address or on all. Pings pass. */
+  'block-port': [node, requiredArg('port', positiveIntegerParser('the port')), optionalArg('address', address.read)],
+  /** Makes the node's services stop listening on the packages' addresses. It works only in the simulator. */
+  'unbind-service': [node],
+  /** Makes the node's firewall drop the replies to the pings that it sends from virtual IPs. */
+  'block-pings': [node],
+  /** Makes the node's services refuse their health URLs to other hosts. It works only in the simulator. */
+  'deny-health-url': [node],
+  /** Makes the node's firewall drop the client's TCP segments and UDP requests, as fail2ban does. Pings pass. */
+  'ban-client': [node, client],
+  /** Makes the client open connections to the address's ports, and complete none. It works only in the simulator. */
+  'syn-flood': [client, address],
   /** Makes the node's firewall drop its own outside checks. */
   'block-checks': [node],
   /** Makes the firewall of every node drop all reachability probes, but not the requests of clients. */

@@ -59,7 +59,7 @@ export class Cable {
    * of other frames.
    */
   readonly #randomOfLong: Random;
-  /** The reachability probes have their own stream for the same reason. */
+  /** The reachability probes and the requests to ports have their own stream for the same reason. */
   readonly #randomOfProbes: Random;
   /** Injected fault: the frames that are queued in a congested cable. It is null if the cable is not congested. */
   #clogged: { frame: Frame; end: CableEnd; hops: number }[] | null = null;
@@ -214,7 +214,7 @@ export class Cable {
   }
 
   #randomFor({ bytes, packet }: Frame): Random {
-    if (packet?.isProbe) return this.#randomOfProbes;
+    if (packet?.isProbe || packet?.check) return this.#randomOfProbes;
     return bytes.length > POLL_LENGTH_MAX ? this.#randomOfLong : this.#random;
   }
 

@@ -1,7 +1,8 @@
 /**
- * Simulates a client: a host with one NIC that pings, keeps TCP connections open, sends to a multicast group, and
+ * Simulates a client: a host with one NIC that pings, tries ports, keeps TCP connections open, sends to a multicast group, and
  * records address announcements.
  */
+import type { Package } from '../../src/config/cluster.js';
 import { backOffDelayMs } from '../../src/core/back-off.js';
 import { decodeArp, isGratuitousArp } from '../../src/core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../../src/core/wire/ethernet.js';
@@ -12,6 +13,7 @@ import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } fro
 import type { ClientLoad } from './client-load.js';
 import { PeriodicRequester } from './periodic-requester.js';
 import { Host } from './host.js';
+import { PortClient } from './port-client.js';
 import type { Nic } from './nic.js';
 import type { Packet, PacketTrace, SimulationEnvironment } from './wire.js';
 
@@ -28,14 +30,16 @@ export type ParsedAnnouncement = Omit<ObservedAnnouncement, 'at' | 'client'>;
 
 export class Client {
   readonly host: Host;
+  readonly ports: PortClient;
   readonly probes: SimulatedClientProber[] = [];
   readonly connections: SimulatedTcpConnection[] = [];
   readonly announcements: ObservedAnnouncement[] = [];
   /** The client's requests and sessions. It is null if the scenario gives it none. */
   load: ClientLoad | null = null;
 
-  constructor(sim: SimulationEnvironment, name: string, stuck: boolean) {
+  constructor(sim: SimulationEnvironment, name: string, stuck: boolean, packages: () => readonly Package[] = () => []) {
     this.host = new Host(sim, name, stuck);
+    this.ports = new PortClient(this.host, packages);
     this.host.onFrame = (_, bytes) => {
       const seen = parseAnnouncement(bytes);
       if (seen) this.announcements.push({ at: sim.clock.now, client: name, ...seen });

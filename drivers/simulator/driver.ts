@@ -22,17 +22,17 @@ import type { NicCounters, Input, Ms } from '../../src/core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../src/core/provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../../src/core/relay.js';
 import { passesArpFilter, type ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
-import type { AgentChannel, FenceAgentAction, RunHealthCheckAction } from '../agent/agent-port.js';
+import type { AgentChannel, FenceAgentAction } from '../agent/agent-port.js';
 import type { Driver } from '../driver.js';
 import type { ArbiterConnection } from './arbiter-calls.js';
 import type { Timer } from './clock.js';
 import type { SimulatedStateDisk } from './disk.js';
 import { SimulatedGateWorker } from './gate-worker.js';
 import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
-import { runLocalCheck } from './local-check.js';
+import { SimulatedClientCounter } from './client-counter.js';
 import type { Host } from './host.js';
 import { observeOtherDefaultRoutes, observeSimulatedNic } from './observation.js';
-import { outsideEndpoint, performProbeAction, runOutsideCheck } from './probes.js';
+import { performProbeAction, runCheck } from './probes.js';
 import type { Random } from './random.js';
 import type { Errno } from './routes.js';
 import type { SerialPort } from './serial-wire.js';
@@ -113,6 +113,7 @@ export class SimulatorDriver implements Driver {
   readonly #unread: Input[] = [];
   #handleInput: (input: Input) => void = () => {};
   readonly #gate: SimulatedGateWorker | null;
+  readonly #clients: SimulatedClientCounter;
   #closed = false;
   /** The number of overlapping freezes that are in effect. */
   #stops = 0;
@@ -151,6 +152,7 @@ export class SimulatorDriver implements Driver {
         this.#observe(nics.filter((nic) => this.#watched.includes(nic)));
       },
     });
+    this.#clients = new SimulatedClientCounter(host, this, () => this.#options.packages ?? []);
     const { floating } = options.wiring;
     this.#gate = floating === undefined ? null : this.#createGateWorker(floating);
   }
@@ -246,13 +248,14 @@ export class SimulatorDriver implements Driver {
     const { pauseMs } = this.#options;
     for (let at = 0; at < actions.length; at++) {
       if (this.#closed) return;
-      const stopMs = pauseMs === undefined ? 0 : pauseMs('effect');
+      const action = actions[at]!;
+      // A pause before `watch-clients` would add no case, and would change the run of every known seed.
+      const stopMs = pauseMs === undefined || action.kind === 'watch-clients' ? 0 : pauseMs('effect');
       if (stopMs > 0) this.freezeFor(stopMs);
       if (this.frozen) {
         this.#pendingActions.push(...actions.slice(at));
         return;
       }
-      const action = actions[at]!;
       switch (action.kind) {
         case 'send-frame':
           if (action.until !== undefined && this.now() >= action.until) break;
@@ -264,8 +267,10 @@ export class SimulatorDriver implements Driver {
         case 'send-echo':
           this.#echo(action.nic, action.target);
           break;
-        case 'ping-from':
         case 'watch-clients':
+          this.#clients.watch(action, (input) => this.#deliver(input));
+          break;
+        case 'ping-from':
         case 'watch-handshakes':
           performProbeAction(this.#options.host, action, (input) => this.#deliver(input));
           break;
@@ -312,7 +317,7 @@ export class SimulatorDriver implements Driver {
           this.#options.host.keeper.post(action);
           break;
         case 'run-check':
-          this.#check(action);
+          runCheck(this.#options.host, this.#options.packages ?? [], action, (input) => this.#results.add(input));
           break;
         case 'run-agent':
         case 'end-agent':
@@ -371,6 +376,7 @@ export class SimulatorDriver implements Driver {
     this.#closed = true;
     this.#netlinkWorker.end();
     this.#gate?.end();
+    this.#clients.end();
     this.#options.arbiter?.end();
     this.#options.line?.end();
     if (this.#wake) this.#wake.timer.cancelled = true;
@@ -548,16 +554,6 @@ export class SimulatorDriver implements Driver {
     const onAnswer = (answer: ArbiterAnswer): void => this.#deliver({ kind: 'arbiter-answered', id, answer });
     if (arbiter) arbiter.ask(request, withinMs, onAnswer);
     else this.#options.host.sim.clock.after(0, () => onAnswer({ outcome: 'unknown', text: 'there is no arbiter' }));
-  }
-
-  #check(action: RunHealthCheckAction): void {
-    const { package: name, check } = action;
-    const { host, packages } = this.#options;
-    const pkg = packages?.find((it) => it.name === name);
-    const endpoint = pkg && outsideEndpoint(pkg, action);
-    if (endpoint) return runOutsideCheck(host, { ...action, ...endpoint, pkg }, (input) => this.#results.add(input));
-    const nth = (pkg?.checks ?? []).findIndex(({ target }) => target === check) + 1;
-    runLocalCheck(host, action, nth, (input) => this.#results.add(input));
   }
 
   #runAgent(action: FenceAgentAction): void {

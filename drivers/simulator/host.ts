@@ -344,7 +344,7 @@ export class Host {
 
   #transmit(nic: Nic, destination: string, packet: Packet): void {
     if (!this.gate.passesOutput(packet)) return;
-    if (!packet.isProbe) this.sim.onTraffic?.({ kind: 'sent', host: this.name, packet });
+    if (!packet.isProbe && !packet.check) this.sim.onTraffic?.({ kind: 'sent', host: this.name, packet });
     for (const tap of this.taps) tap(packet);
     this.#emit(nic, destination, packet);
   }
@@ -384,7 +384,7 @@ export class Host {
       return;
     }
     if (!this.gate.allowsInput(packet) || this.#isFiltered(packet, 'input')) return;
-    if (!packet.isProbe) this.sim.onTraffic?.({ kind: 'accepted', host: this.name, packet });
+    if (!packet.isProbe && !packet.check) this.sim.onTraffic?.({ kind: 'accepted', host: this.name, packet });
     if (packet.segment) {
       if (packet.check) this.#receiveCheck(packet, packet.segment, packet.check);
       else if (packet.segment.isFromServer) this.onSegment(packet.segment);
@@ -414,12 +414,19 @@ export class Host {
     { connection, flag, isFromServer }: Segment,
     check: NonNullable<Packet['check']>,
   ): void {
-    if (isFromServer) return check.onAnswer(flag === 'syn');
-    const { isOn } = this.services.stateForCheck(check.package, check.nth);
+    if (isFromServer) return check.onAnswer(check.answer!);
+    if (flag !== 'syn') return;
+    const answer = this.services.answer(check.package, check.nth);
     // A node's check of its own provider address comes back to it through the router.
-    if (this.owns(packet.source)) return check.onAnswer(isOn);
-    const segment: Segment = { connection, flag: isOn ? 'syn' : 'rst', isFromServer: true };
-    this.send({ ...packet, source: packet.destination, destination: packet.source, segment });
+    if (this.owns(packet.source)) return check.onAnswer(answer);
+    const segment: Segment = { connection, flag: answer === 'refused' ? 'rst' : 'syn', isFromServer: true };
+    this.send({
+      ...packet,
+      source: packet.destination,
+      destination: packet.source,
+      segment,
+      check: { ...check, answer },
+    });
   }
 
   /**

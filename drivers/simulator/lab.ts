@@ -289,6 +289,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     for (const [name, client] of clients) {
       const planned = this.#scenario!.topology.clients[name]!;
       for (const address of planned.probes) client.probe(address);
+      if (planned.probes.length > 0) client.ports.use(planned.probes);
       for (const address of planned.tcp) client.connect(address);
       if (planned.requests ?? planned.sessions) client.load = new ClientLoad(client.host, hosts);
       for (const address of planned.requests ?? []) client.load?.request(address);

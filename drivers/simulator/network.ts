@@ -2,7 +2,7 @@
  * The simulated network of a topology: bridges that are joined by trunks, and the hosts and clients that are plugged
  * into them.
  */
-import type { Cluster } from '../../src/config/cluster.js';
+import type { Cluster, Package } from '../../src/config/cluster.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { splitTrunkNameIntoSwitches } from '../scenario/scenario-layout.js';
 import { floatingAddressStrings } from '../../src/core/takeover/floating-address.js';
@@ -84,6 +84,12 @@ export function isArbiterUsable({ arbiter, sharedDisk }: Network, cluster: Clust
   return [...arbiter.host.nics.values()].some(({ addresses }) => addresses.some(({ local }) => local === named));
 }
 
+/** Returns the packages in the configuration of the first node whose daemon runs, or else of the first node. */
+function packagesOf({ daemons }: Network): readonly Package[] {
+  const all = [...daemons.values()];
+  return (all.find(({ runs }) => runs) ?? all[0])?.cluster.packages ?? [];
+}
+
 export function hasDiskArbiter({ quorum }: Cluster): boolean {
   return typeof quorum === 'object' && quorum.arbiter?.kind === 'disk';
 }
@@ -139,7 +145,7 @@ function applyBootConfig(host: Host, scenario: Scenario, cluster: Cluster): void
 
 function createClient(network: Network, scenario: Scenario, name: string, n: number): void {
   const { switch: to, addresses, stuck, gateway } = scenario.topology.clients[name]!;
-  const client = new Client(network.sim, name, stuck);
+  const client = new Client(network.sim, name, stuck, () => packagesOf(network));
   network.clients.set(name, client);
   plug(network, client.host, CLIENT_NIC, to, `02:ba:70:01:${hex(n + 1)}:00`, false);
   for (const text of addresses) addBootAddress(client.host, CLIENT_NIC, text);

@@ -7,10 +7,12 @@ import { endpointOfCheck } from '../../src/config/model/check-endpoint.js';
 import type { CheckFailure, Ms } from '../../src/core/input.js';
 import type { ProbeAction, ProbeInput } from '../../src/core/probe-io.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
-import type { HealthCheckResultInput, RunHealthCheckAction } from '../agent/agent-port.js';
+import type { AgentChannelInput, HealthCheckResultInput, RunHealthCheckAction } from '../agent/agent-port.js';
 import type { Host } from './host.js';
+import { runLocalCheck } from './local-check.js';
 import { isLinkLocal } from './prefix.js';
-import type { Packet } from './wire.js';
+import { clientAddressesOf, serviceOnPort } from './service-ports.js';
+import type { Packet, ServiceAnswer } from './wire.js';
 
 const ROUND_TRIP_MS: Ms = 0.1;
 /** The initial TCP retransmission timeout (RFC 6298 section 2.1). */
@@ -21,14 +23,11 @@ interface Endpoint {
   port: number;
 }
 
-/** Returns the addresses at which clients use the package. */
-export function clientAddressesOf({ resources, providerAddresses = [] }: Package): string[] {
-  const virtual = resources.flatMap((it) => (it.kind === 'address' ? it.address.address : []));
-  return [...new Set([...virtual, ...providerAddresses.map(({ address }) => address)])];
-}
-
-export function performProbeAction(host: Host, action: ProbeAction, deliver: (input: ProbeInput) => void): void {
-  if (action.kind === 'watch-clients') return;
+export function performProbeAction(
+  host: Host,
+  action: Exclude<ProbeAction, { kind: 'watch-clients' }>,
+  deliver: (input: ProbeInput) => void,
+): void {
   if (action.kind === 'watch-handshakes') return watchHandshakes(host, action, deliver);
   const { source, target, nic } = action;
   if (!host.owns(source)) return;
@@ -58,11 +57,25 @@ function watchHandshakes(
   });
 }
 
+/** Runs a health check or an outside check of one of these packages. */
+export function runCheck(
+  host: Host,
+  packages: readonly Package[],
+  action: RunHealthCheckAction,
+  deliver: (input: AgentChannelInput) => void,
+): void {
+  const pkg = packages.find(({ name }) => name === action.package);
+  const endpoint = pkg && outsideEndpoint(pkg, action);
+  if (endpoint) return runOutsideCheck(host, { ...action, ...endpoint, pkg }, deliver);
+  const nth = (pkg?.checks ?? []).findIndex(({ target }) => target === action.check) + 1;
+  runLocalCheck(host, action, nth, deliver);
+}
+
 /**
  * Returns where an outside check connects, or null for one of the package's health checks. The simulator resolves no
  * names and runs no commands, so such a check goes to the package's first address.
  */
-export function outsideEndpoint(pkg: Package, { id, check }: RunHealthCheckAction): Endpoint | null {
+function outsideEndpoint(pkg: Package, { id, check }: RunHealthCheckAction): Endpoint | null {
   if (id >= 0 || pkg.checks?.some(({ target }) => target === check)) return null;
   const [named, addresses] = [endpointOfCheck(check), clientAddressesOf(pkg)];
   const address = addresses.find((it) => it === named?.host) ?? addresses[0];
@@ -72,24 +85,28 @@ export function outsideEndpoint(pkg: Package, { id, check }: RunHealthCheckActio
 /** Runs an outside check. It tests the same service as the package's first health check of that port. */
 export function runOutsideCheck(
   host: Host,
-  { id, withinMs, pkg, address, port }: RunHealthCheckAction & Endpoint & { pkg: Package },
+  { id, check, withinMs, pkg, address, port }: RunHealthCheckAction & Endpoint & { pkg: Package },
   deliver: (input: HealthCheckResultInput) => void,
 ): void {
   const { clock } = host.sim;
-  const nth = (pkg.checks ?? []).findIndex(({ target }) => endpointOfCheck(target)?.port === port) + 1;
+  const nth = serviceOnPort(pkg, port);
   let isDone = false;
   const finish = (failure: CheckFailure | null): void => {
     if (!isDone)
       deliver({ kind: 'check-answered', id, result: failure ? 'fails' : 'passes', ...(failure && { failure }) });
     isDone = true;
   };
-  const onAnswer = (isAccepted: boolean): void =>
-    void clock.after(ROUND_TRIP_MS, () => finish(isAccepted ? null : { code: 'refused' }));
+  const failures: Record<ServiceAnswer, CheckFailure | null> = {
+    accepted: null,
+    denied: check.kind === 'http' ? { code: 'http-status', status: 403 } : null,
+    refused: { code: 'refused' },
+  };
+  const onAnswer = (answer: ServiceAnswer): void => void clock.after(ROUND_TRIP_MS, () => finish(failures[answer]));
   const connect = (retransmitMs: Ms): void => {
     if (isDone) return;
     clock.after(retransmitMs, () => connect(2 * retransmitMs));
     if (host.owns(address)) {
-      if (host.gate.acceptsNewTraffic(address)) onAnswer(host.services.stateForCheck(pkg.name, nth).isOn);
+      if (host.gate.acceptsNewTraffic(address)) onAnswer(host.services.answer(pkg.name, nth));
       return;
     }
     const route = host.routes.lookup(address);
@@ -102,7 +119,7 @@ export function runOutsideCheck(
       what: 'segment',
       segment: { connection: `${host.name}:${id}`, flag: 'syn', isFromServer: false },
       isProbe: true,
-      check: { package: pkg.name, nth, port, onAnswer },
+      check: { package: pkg.name, nth, protocol: 'tcp', port, onAnswer },
       trace: { answered: () => {}, chance: null, counted: [] },
     });
   };

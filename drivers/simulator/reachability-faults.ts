@@ -1,13 +1,17 @@
 /** Injects the faults that cut off clients or probes, while every link, daemon and local health check still works. */
 import { MAC_ZERO } from '../../src/core/wire/mac.js';
 import type { ReachabilityFault } from '../scenario/scenario.js';
+import type { Client } from './client.js';
+import type { Timer } from './clock.js';
 import type { Host, PacketFilter } from './host.js';
 import { NUD } from './neighbours.js';
 import { hostNamed } from './net-faults.js';
 import type { Network } from './network.js';
-import { clientAddressesOf } from './probes.js';
 import type { SimulatedRouter } from './router.js';
-import type { HealFault } from './wire.js';
+import { clientAddressesOf } from './service-ports.js';
+import type { HealFault, Packet } from './wire.js';
+
+const FLOOD_EVERY_MS = 50;
 
 export function injectReachabilityFault(network: Network, fault: ReachabilityFault): HealFault {
   const heal = inject(network, fault);
@@ -22,11 +26,47 @@ function inject(network: Network, fault: ReachabilityFault): HealFault {
   switch (fault.fault) {
     case 'block-service': {
       const host = hostNamed(network, fault.node);
-      const addresses = new Set(network.daemons.get(fault.node)!.cluster.packages.flatMap(clientAddressesOf));
+      const addresses = packageAddressesOn(network, fault.node);
       return addFilter([host], (packet, hook) => {
         const isRequest = packet.what === 'echo' || packet.segment?.isFromServer === false;
         return hook === 'input' && isRequest && addresses.has(packet.destination);
       });
+    }
+    case 'block-port':
+      return dropRequests(
+        hostNamed(network, fault.node),
+        ({ check, destination }) => check?.port === fault.port && (fault.address ?? destination) === destination,
+      );
+    case 'unbind-service': {
+      const { services } = hostNamed(network, fault.node);
+      services.isUnbound = true;
+      return () => (services.isUnbound = false);
+    }
+    case 'block-pings': {
+      const addresses = packageAddressesOn(network, fault.node);
+      return addFilter(
+        [hostNamed(network, fault.node)],
+        ({ what, destination }, hook) => hook === 'input' && what === 'echo-answer' && addresses.has(destination),
+      );
+    }
+    case 'deny-health-url': {
+      const { services } = hostNamed(network, fault.node);
+      services.deniesHealthUrl = true;
+      return () => (services.deniesHealthUrl = false);
+    }
+    case 'ban-client': {
+      const { host } = clientNamed(network, fault.client);
+      return dropRequests(hostNamed(network, fault.node), ({ source }) => host.owns(source));
+    }
+    case 'syn-flood': {
+      const { ports } = clientNamed(network, fault.client);
+      let timer: Timer;
+      const flood = (): void => {
+        ports.openHalfway(fault.address);
+        timer = network.sim.clock.after(FLOOD_EVERY_MS, flood);
+      };
+      flood();
+      return () => (timer.cancelled = true);
     }
     case 'block-checks':
       return addFilter(
@@ -53,6 +93,23 @@ function inject(network: Network, fault: ReachabilityFault): HealFault {
       return () => [fault.from, fault.to].forEach((node) => swappedNodes.delete(node));
     }
   }
+}
+
+function packageAddressesOn({ daemons }: Network, node: string): ReadonlySet<string> {
+  return new Set(daemons.get(node)!.cluster.packages.flatMap(clientAddressesOf));
+}
+
+function clientNamed({ clients }: Network, name: string): Client {
+  const client = clients.get(name);
+  if (!client) throw new Error(`the topology has no client "${name}"`);
+  return client;
+}
+
+function dropRequests(host: Host, matches: (packet: Packet) => boolean): HealFault {
+  return addFilter(
+    [host],
+    (packet, hook) => hook === 'input' && packet.segment?.isFromServer === false && matches(packet),
+  );
 }
 
 function addFilter(hosts: readonly Host[], filter: PacketFilter): HealFault {

@@ -5,6 +5,7 @@
 import type { CheckTarget } from '../../src/config/cluster.js';
 import type { Ms } from '../../src/core/input.js';
 import type { Nic } from './nic.js';
+import type { ServiceAnswer } from './wire.js';
 
 export interface ServiceState {
   isOn: boolean;
@@ -35,6 +36,10 @@ export function checkedLinkState(nics: ReadonlyMap<string, Nic>, target: CheckTa
 export class SimulatedCheckedServices {
   /** If set, a service that is off lets its checks time out instead of refusing them. */
   hangs = false;
+  /** If set, the services pass their health checks, but do not listen on the virtual IPs. */
+  isUnbound = false;
+  /** If set, the services give their health URLs only to the loopback interface. */
+  deniesHealthUrl = false;
   readonly #now: () => Ms;
   /** The key is the name of a package, followed by the number of a check if only that check is affected. */
   readonly #states = new Map<string, ServiceState>();
@@ -54,6 +59,16 @@ export class SimulatedCheckedServices {
   /** Calls `onStop` when the service behind the package's n-th check stops. It replaces an earlier watch of that check. */
   watch(name: string, nth: number, onStop: () => void): void {
     this.#watches.set(name, (this.#watches.get(name) ?? new Map<number, () => void>()).set(nth, onStop));
+  }
+
+  listensForClients(name: string, nth: number): boolean {
+    return !this.isUnbound && this.stateForCheck(name, nth).isOn;
+  }
+
+  /** Returns how the service answers a request to one of the package's addresses. */
+  answer(name: string, nth: number): ServiceAnswer {
+    if (!this.listensForClients(name, nth)) return 'refused';
+    return this.deniesHealthUrl ? 'denied' : 'accepted';
   }
 
   /** Returns the state of the service behind the package's n-th check (from 1). */

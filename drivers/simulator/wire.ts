@@ -23,13 +23,30 @@ export interface Packet {
   isProbe?: true;
   /** Set once the source node of a relayed move has forwarded the packet. No node relays it again (rule M5). */
   isForwarded?: true;
-  /** The outside check that a segment belongs to. It tests the service behind the package's n-th health check. */
-  check?: { package: string; nth: number; port: number; onAnswer: (isAccepted: boolean) => void };
+  /** The outside check or the client's request that a segment belongs to. */
+  check?: ServiceRequest;
   /** The time that the server needs to answer an echo request. If it is absent, the answer is immediate. */
   serviceMs?: Ms;
   trace: PacketTrace;
   /** The host that applied source NAT to the packet, and the original source. The reply is routed back with this. */
   masked?: { by: string; source: string };
+}
+
+/** With `denied`, the service accepts the connection, but would refuse its health URL. */
+export type ServiceAnswer = 'accepted' | 'denied' | 'refused';
+
+/**
+ * A request to the service behind the package's n-th health check. It is reduced to its TCP handshake, and a UDP
+ * exchange to the first two segments of one.
+ */
+export interface ServiceRequest {
+  package: string;
+  nth: number;
+  protocol: 'tcp' | 'udp';
+  port: number;
+  onAnswer: (answer: ServiceAnswer) => void;
+  /** It is set in the server's reply. */
+  answer?: ServiceAnswer;
 }
 
 /** A TCP segment. A server acknowledges a segment by answering with the same flag. */

@@ -6,7 +6,7 @@ import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { Host } from '../../../drivers/simulator/host.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Macvlan } from '../../../drivers/simulator/macvlan.js';
-import { clientAddressesOf } from '../../../drivers/simulator/probes.js';
+import { clientAddressesOf } from '../../../drivers/simulator/service-ports.js';
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../../core/computed-once.js';
 import type { Ms } from '../../core/input.js';

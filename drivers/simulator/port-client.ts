@@ -1,0 +1,84 @@
+/** Simulates the requests that a client sends to the ports of the addresses that it pings. */
+import type { Package } from '../../src/config/cluster.js';
+import type { Ms } from '../../src/core/input.js';
+import type { ServicePort } from '../../src/core/probe-io.js';
+import { ipFamily } from '../../src/core/wire/ip.js';
+import type { Host } from './host.js';
+import { isLinkLocal } from './prefix.js';
+import { clientPortsOf, packagesByAddress, serviceOnPort } from './service-ports.js';
+import type { Packet, ServiceAnswer } from './wire.js';
+
+const TRY_EVERY_MS: Ms = 500;
+
+export interface TriedPort extends ServicePort {
+  source: string;
+  /** The time of the last attempt that was answered. */
+  answeredAt: Ms;
+  /** The time of the first attempt since then, or null if the latest attempt was answered. */
+  failingSince: Ms | null;
+}
+
+export class PortClient {
+  readonly #host: Host;
+  readonly #packages: () => readonly Package[];
+  readonly #tried = new Map<string, TriedPort>();
+  #connections = 0;
+
+  constructor(host: Host, packages: () => readonly Package[]) {
+    this.#host = host;
+    this.#packages = packages;
+  }
+
+  get tried(): TriedPort[] {
+    return [...this.#tried.values()];
+  }
+
+  /** Tries each port twice a second from each address of the client, until the simulation ends. */
+  use(addresses: readonly string[]): void {
+    for (const address of addresses) this.#forEachPort(address, (pkg, source, port) => this.#try(pkg, source, port));
+    this.#host.sim.clock.after(TRY_EVERY_MS, () => this.use(addresses));
+  }
+
+  /** Sends one SYN to each TCP port of the address, and never completes the handshake. */
+  openHalfway(address: string): void {
+    this.#forEachPort(address, (pkg, source, port) => {
+      if (port.protocol === 'tcp') this.#host.send(this.#request(pkg, source, port, () => {}));
+    });
+  }
+
+  #forEachPort(address: string, visit: (pkg: Package, source: string, port: ServicePort) => void): void {
+    const pkg = packagesByAddress(this.#packages()).get(address);
+    if (pkg === undefined) return;
+    for (const port of clientPortsOf(pkg))
+      for (const { addresses } of this.#host.nics.values())
+        for (const { family, local } of addresses)
+          if (family === ipFamily(address) && !isLinkLocal(local)) visit(pkg, local, { ...port, address });
+  }
+
+  #try(pkg: Package, source: string, port: ServicePort): void {
+    const { now } = this.#host.sim.clock;
+    const key = `${source} ${port.address} ${port.port}/${port.protocol}`;
+    const tried = this.#tried.get(key) ?? { ...port, source, answeredAt: -Infinity, failingSince: null };
+    this.#tried.set(key, tried);
+    tried.failingSince ??= now;
+    const request = this.#request(pkg, source, port, (answer) => {
+      if (answer === 'refused') return;
+      Object.assign(tried, { answeredAt: now, failingSince: null });
+      if (port.protocol === 'tcp') this.#host.send({ ...request, segment: { ...request.segment!, flag: 'data' } });
+    });
+    this.#host.send(request);
+  }
+
+  #request(pkg: Package, source: string, target: ServicePort, onAnswer: (answer: ServiceAnswer) => void): Packet {
+    const { address, protocol, port } = target;
+    return {
+      family: ipFamily(address),
+      source,
+      destination: address,
+      what: 'segment',
+      segment: { connection: `${this.#host.name}:request-${++this.#connections}`, flag: 'syn', isFromServer: false },
+      check: { package: pkg.name, nth: serviceOnPort(pkg, port), protocol, port, onAnswer },
+      trace: { answered: () => {}, chance: null, counted: [] },
+    };
+  }
+}
