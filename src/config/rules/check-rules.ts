@@ -1,7 +1,12 @@
-/** Checks that a health check with `nodes` names only nodes of its package. */
-import type { Cluster } from '../cluster.js';
+/** Checks the health checks of each package against the rest of the configuration. */
+import type { Cluster, HealthCheck, Package } from '../cluster.js';
+import { loopbackAddresses } from '../model/check-endpoint.js';
 import type { ConfigFinding } from '../problem.js';
 
+/** The default ports of the databases whose read-only replicas accept connections. */
+const DATABASE_PORTS: Record<number, string | undefined> = { 5432: 'PostgreSQL', 6379: 'Redis' };
+
+/** Checks that a health check with `nodes` names only nodes of its package. */
 export function checkHealthCheckNodes({ packages }: Cluster): ConfigFinding[] {
   return packages.flatMap(({ name, nodes: allowed, checks = [] }) =>
     checks.flatMap(({ nodes = [] }, i) =>
@@ -12,4 +17,37 @@ export function checkHealthCheckNodes({ packages }: Cluster): ConfigFinding[] {
       }),
     ),
   );
+}
+
+/** Warns about a `tcp` check of a database that runs on every node, because it cannot tell the primary from a replica. */
+export function warnChecksThatPassOnReplicas(cluster: Cluster): ConfigFinding[] {
+  return cluster.packages.flatMap((pkg) =>
+    (pkg.checks ?? []).flatMap(({ target }, i): ConfigFinding[] => {
+      if (target.kind !== 'tcp') return [];
+      const database = DATABASE_PORTS[target.port];
+      if (database === undefined || !isOwnHost(cluster, target.host) || !mayFailOverToReplica(cluster, pkg)) return [];
+      const text = `a tcp check also passes on a read-only ${database} replica, so a short restart of the primary can move package ${pkg.name} to the replica and leave its clients there; if ${database} is replicated, use a check with leader: true that passes only on the primary`;
+      return [{ path: ['packages', pkg.name, 'checks', i, 'tcp'], text }];
+    }),
+  );
+}
+
+function isOwnHost({ nodes }: Cluster, host: string): boolean {
+  const addresses = nodes.flatMap(({ nets }) => nets.flatMap((net) => net.addresses));
+  return loopbackAddresses(host) !== null || addresses.some(({ address }) => address === host);
+}
+
+function mayFailOverToReplica({ packages }: Cluster, pkg: Package): boolean {
+  if (pkg.nodes.length < 2 || pkg.failover === 'manual' || pkg.failover === 'never') return false;
+  // A package runs on the same node as its dependencies. The loop also visits the entries that it adds.
+  const together = new Set([pkg]);
+  for (const { resources, checks = [], dependsOn } of together) {
+    if (resources.some(({ kind }) => kind !== 'address') || checks.some(maySelectPrimary)) return false;
+    for (const other of packages) if (dependsOn.includes(other.name)) together.add(other);
+  }
+  return true;
+}
+
+function maySelectPrimary({ target, leader, required }: HealthCheck): boolean {
+  return leader ?? (required === true && (target.kind === 'command' || target.kind === 'http'));
 }

@@ -1,6 +1,7 @@
 /** Produces the warnings of `baton check`: settings that are valid but probably do not do what was intended. */
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
+import { warnChecksThatPassOnReplicas } from './check-rules.js';
 import { warnUnusableDrains } from './drain-rules.js';
 import { warnUnusedFailbackDelays } from './priority-rules.js';
 import { warnArbiterOnClusterNode } from './arbiter-hosts.js';
@@ -213,6 +214,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnMacAging(cluster),
     ...warnMacFollowWithoutStandby(cluster),
     ...findStorageWarnings(cluster),
+    ...warnChecksThatPassOnReplicas(cluster),
     ...warnUnusableDrains(cluster),
     ...warnUnusedFailbackDelays(cluster),
   ];

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { newPrivilegedSettings } from '../../../src/config/privileged-settings.js';
+import type { ConfigFinding } from '../../../src/config/problem.js';
+import { findConfigWarnings } from '../../../src/config/rules/warnings.js';
 import { configErrorsWith, twoNodeConfigWith, type TextReplacement } from '../two-nodes.js';
 
 const check = (text: string): TextReplacement => ['web: { ', `web: { checks: [{ ${text} }], `];
@@ -30,4 +32,55 @@ test('extending a command check to another node makes its command new on that no
   const [before, after] = [clusterWith('command: /bin/true, nodes: [beta]'), clusterWith('command: /bin/true')];
   expect(newPrivilegedSettings(after, [before], 'alpha')).toMatchObject([{ commands: [['/bin/true']] }]);
   expect(newPrivilegedSettings(after, [before], 'beta')).toEqual([]);
+});
+
+const ADDRESS = '{ address: 10.77.0.100, net: public }';
+const PROGRAM = '{ systemd: postgresql.service }';
+const STORAGE = '{ ocf: { agent: ocf:heartbeat:Filesystem, parameters: { device: /dev/sdb, directory: /srv } } }';
+
+function checkWarnings(keys: string, resources = ADDRESS, others = ''): ConfigFinding[] {
+  const cluster = parseCluster(`
+cluster: shop
+key: /etc/baton/key
+quorum: { arbiter: { etcd: { endpoints: ['http://10.79.0.9:2379'] } } }
+nets: { public: { heartbeat: public } }
+nodes:
+  alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }
+  beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
+packages:
+  db: { nodes: [alpha, beta], resources: [${resources}], ${keys} }
+  ${others}
+`);
+  return findConfigWarnings(cluster).filter(({ path }) => path.includes('checks'));
+}
+
+test.each([
+  ['tcp: 5432', 'PostgreSQL'],
+  ['tcp: localhost:6379, required: true', 'Redis'],
+  ['tcp: 10.77.0.1:6379, nodes: [alpha]', 'Redis'],
+])('the check { %s } gets a warning that does not fail the configuration', (text, database) => {
+  expect(checkWarnings(`checks: [{ ${text} }]`)).toEqual([
+    {
+      path: ['packages', 'db', 'checks', 0, 'tcp'],
+      text: expect.stringMatching(`${database}.*leader: true`) as string,
+    },
+  ]);
+});
+
+test.each([
+  ['another service', 'checks: [{ tcp: 80 }]'],
+  ['a database on another host', 'checks: [{ tcp: 10.77.0.9:5432 }]'],
+  ['a package with a leader check', 'checks: [{ tcp: 5432 }, { file: /run/primary, leader: true }]'],
+  ['a package with a required command', 'checks: [{ tcp: 5432 }, { command: /bin/is-primary, required: true }]'],
+  ['a package that does not fail over', 'checks: [{ tcp: 5432 }], failover: manual'],
+  ['a program of the package', 'checks: [{ tcp: 5432 }], exclusive: false', `${ADDRESS}, ${PROGRAM}`],
+  ['a database that moves with its storage', 'checks: [{ tcp: 5432 }], exclusive: true', `${ADDRESS}, ${STORAGE}`],
+  [
+    'a program of a dependency',
+    'checks: [{ tcp: 5432 }], dependsOn: [server]',
+    ADDRESS,
+    `server: { nodes: [alpha, beta], exclusive: false, resources: [${PROGRAM}] }`,
+  ],
+])('a tcp check gets no warning for %s', (_, keys, resources?: string, others?: string) => {
+  expect(checkWarnings(keys, resources, others)).toEqual([]);
 });
