@@ -266,6 +266,8 @@ export interface Package {
   onDrain?: CommandLine;
   /** If false, the package's TCP connections are not reset after it has moved. If absent, they are. */
   resetConnections?: false;
+  /** The ports that clients use on the virtual IPs. It is absent if the package names none. */
+  ports?: { protocol: 'tcp' | 'udp'; port: number }[];
   /** The settings of the reachability probes. It is absent if all have their defaults. */
   reachability?: Reachability;
   /** The TCP port that answers a load balancer's health probes on the active node. */

@@ -479,6 +479,9 @@ packages:
     # resetConnections: Whether baton resets the TCP connections that a failover or move has broken, so that their
     #   clients reconnect at once instead of waiting for a timeout. Default: `true`.
     resetConnections: true
+    # ports: The ports that clients use on the virtual IPs, such as `443` or `53/udp`. The package is unreachable if the
+    #   clients of one of them get no answer. Default: the ports of its checks, once they have answered a client.
+    ports: [80, 443]
     # reachability: The probes that test the package from the clients' side, or `false` to turn them off. See
     #   docs/configuring/reachability.md. Default: on.
     reachability:

@@ -159,7 +159,7 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
   ...publicFields('nodes', 'failover', 'failback', 'enabled', 'onLeaseLoss', 'movesMax', 'movesWindow'),
   ...publicFields('failbackDelay', 'nodePriorities'),
   ...publicFields('stopAfterMoves', 'priority', 'weight', 'dependsOn', 'excludes', 'exclusive', 'answers'),
-  ...publicFields('onFailure', 'forceHalt', 'givesWay', 'drain', 'resetConnections', 'probePort'),
+  ...publicFields('onFailure', 'forceHalt', 'givesWay', 'drain', 'resetConnections', 'probePort', 'ports'),
 };
 
 const NET_FIELDS: SecrecyRulesByField = {

@@ -1,6 +1,6 @@
 /** Defines the alarms as data. The catalog in `render/alarm` has the words and the traits of each code. */
 import type { Ms } from './input.js';
-import type { QuorumWait, ReachabilityEvidence, StandbyFault } from './status-details.js';
+import type { PortEvidence, ProbeEvidence, QuorumWait, ReachabilityEvidence, StandbyFault } from './status-details.js';
 import type { Reason } from './reason.js';
 import type { LinkFaultStatus } from './link-status.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
@@ -115,6 +115,8 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
 
   // Packages and programs
   unreachable: ReachabilityEvidence & { package: string };
+  'probe-overruled': { package: string; probe: ProbeEvidence };
+  'port-unanswered': { package: string; ports: PortEvidence[] };
   'provider-unconfirmed': { package: string; target: string };
   'provider-failing': Failure & { package?: string; target?: string };
   'program-failed': Failure & { package: string; program: string; isStop: boolean };

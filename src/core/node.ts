@@ -328,6 +328,7 @@ export class Node {
     const run = packages.status(this.#context(state.packages, now, []));
     const moved = takeover.status(this.#env, state.takeover, now, membership.clusterState(state.membership));
     const changed = change.status(this.#env, state.change, state.membership);
+    const portsByPackage = reachability.portsByPackage(this.#env, state.reachability);
     const avoided = [...run.avoided, ...healthStatus.avoided, ...moved.avoided];
     const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];
     return {
@@ -349,8 +350,10 @@ export class Node {
         const drain = moved.drains[pkg.name];
         const lastDrain = moved.lastDrains[pkg.name];
         const provider = takeover.providerStatus(this.#env, state.takeover.provider, state.membership, now, pkg);
+        const ports = portsByPackage.get(pkg.name);
         return {
           ...pkg,
+          ...(ports && { ports }),
           ...(programs && { programs }),
           ...(drain && { drain }),
           ...(lastDrain && { lastDrain }),

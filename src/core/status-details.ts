@@ -74,8 +74,9 @@ export interface ReachabilityEvidence {
  * - `no-listener`: no socket is bound to the port on the virtual IP.
  * - `no-reply`: the clients' attempts arrive, and no reply leaves the node.
  * - `replies-lost`: replies leave the node, and no handshake completes.
+ * - `no-attempts`: the port was busy before a move, no client has arrived since, and the pings from its address fail.
  */
-export type PortFault = 'no-listener' | 'no-reply' | 'replies-lost';
+export type PortFault = 'no-listener' | 'no-reply' | 'replies-lost' | 'no-attempts';
 
 /** What clients outside the cluster get from one port of a virtual IP, as the active node sees it. */
 export interface PortStatus extends ServicePort {

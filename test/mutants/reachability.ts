@@ -20,7 +20,7 @@ export const REACHABILITY_MUTANTS: readonly Mutant[] = [
     name: 'filtered-probe-believed',
     plants: 'the failure of an outside check counts as an outage, although only one node has seen it',
     edits: [
-      { file: 'src/core/reachability/finding.ts', find: "=== 0 ? 'doubtful' :", replace: "=== 0 ? 'unreachable' :" },
+      { file: 'src/core/reachability/finding.ts', find: "byProbe('doubtful', ", replace: "byProbe('unreachable', " },
     ],
     caughtBy: ['S24'],
     aim: 'unreachable',

@@ -24,6 +24,8 @@ export const NOTIFY_TOPICS = {
       'unreachable',
     ],
     warning: [
+      'probe-overruled',
+      'port-unanswered',
       'package-failed-over',
       'too-many-moves',
       'adoptive-not-ready',

@@ -1,9 +1,15 @@
-/** Defines the schema of a package's `reachability`. */
+/** Defines the schema of a package's `ports` and `reachability`. */
 import { z } from 'zod';
 import type { OutsideCheck, Reachability } from '../cluster.js';
 import { endpointOfUrl, loopbackAddresses, type CheckEndpoint } from '../model/check-endpoint.js';
 import { buildHealthCheckFromConfig, check } from './check-schema.js';
-import { booleanValue, mapping, multiKeyValidationOptions, unionSchemaByValueType } from './value-schemas.js';
+import {
+  booleanValue,
+  mapping,
+  multiKeyValidationOptions,
+  parsedString,
+  unionSchemaByValueType,
+} from './value-schemas.js';
 
 const { tcp, http, dns, command, host, server, user, every, timeout, fall } = check.shape;
 
@@ -41,6 +47,17 @@ function buildOutsideCheck(written: z.output<typeof outsideCheck>): OutsideCheck
   const { target, everyMs, timeoutMs, fall } = buildHealthCheckFromConfig(written);
   return { target, everyMs, timeoutMs, fall };
 }
+
+const servicePort = parsedString('a port from 1 to 65535, such as 443 or 53/udp', (text) => {
+  const [, digits, protocol] = /^(\d{1,5})(?:\/(tcp|udp))?$/.exec(text.trim()) ?? [];
+  const port = Number(digits);
+  return port >= 1 && port <= 65_535 ? ({ protocol: protocol === 'udp' ? 'udp' : 'tcp', port } as const) : null;
+});
+
+export const portsSchema = z
+  .array(servicePort, 'a list of ports such as [80, 443, 53/udp]')
+  .min(1, 'at least one port')
+  .max(64, 'at most 64 ports');
 
 export const reachabilitySchema = unionSchemaByValueType('false, or a mapping such as { failover: true }', {
   text: booleanValue.transform((isOn): Reachability => (isOn ? {} : { ping: false, checks: [] })),

@@ -13,7 +13,7 @@ import { joinWithOr } from '../problem.js';
 import { parseDuration } from '../values/duration.js';
 import { PROGRAM_KINDS, programSchemas } from './program-schema.js';
 import { providerAddressSchema } from './provider-schema.js';
-import { reachabilitySchema } from './reachability-schema.js';
+import { portsSchema, reachabilitySchema } from './reachability-schema.js';
 import { parseTieBreakerAddress, TIE_BREAKER_ADDRESS_FORMAT } from '../values/tie-breaker-address.js';
 import * as field from './value-schemas.js';
 import {
@@ -216,6 +216,7 @@ const pack = mapping({
   // batond does not have the capability to bind a port below 1024.
   probePort: integerInRange(1024, 65_535).optional(),
   checks: z.array(check, 'a list of checks such as [{ tcp: 80 }]').default([]),
+  ports: portsSchema.optional(),
   reachability: reachabilitySchema.optional(),
   hooks: z.array(hookSchema, 'a list such as [{ on: active, command: /usr/local/bin/promote }]').default([]),
   copy: z.array(copyJobSchema, 'a list such as [{ path: /srv/www }]').default([]),

@@ -13,22 +13,27 @@ import {
 import { isPeerNetUp, updateHeartbeatDeadlineForPeer, updatePeerHealthAndAlarms } from './heartbeat-schedule.js';
 import { countDroppedInput, NEVER, type HealthState } from './state.js';
 
+/** The recurring parts that a stage other than membership owns. */
+const SEPARATE_PARTS = [
+  PART_KIND.revision,
+  PART_KIND.draft,
+  PART_KIND.reachability,
+  PART_KIND.ports,
+  PART_KIND.ownAddresses,
+] as const;
+
 /**
  * Sets the message parts that other stages attach to every heartbeat from now on, in addition to the parts for health
  * monitoring.
  */
 export function setRecurringParts(state: HealthState, parts: readonly HeartbeatPart[]): void {
-  replaceRecurringHeartbeatParts(
-    state,
-    parts,
-    (kind) => kind !== PART_KIND.revision && kind !== PART_KIND.draft && kind !== PART_KIND.reachability,
-  );
+  replaceRecurringHeartbeatParts(state, parts, (kind) => !SEPARATE_PARTS.some((separate) => separate === kind));
 }
 
 /** Sets or removes a recurring part that a stage other than membership owns. */
 export function setRecurringPart(
   state: HealthState,
-  kind: typeof PART_KIND.revision | typeof PART_KIND.draft | typeof PART_KIND.reachability,
+  kind: (typeof SEPARATE_PARTS)[number],
   part: HeartbeatPart | null,
 ): void {
   replaceRecurringHeartbeatParts(state, part === null ? [] : [part], (other) => other === kind);

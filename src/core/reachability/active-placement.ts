@@ -8,6 +8,7 @@ import { forwardingMs } from '../relay.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import { freshAttempts } from './attempts.js';
 import type { ProbedPackage } from './plan.js';
+import { freshConnections, freshCounts } from './port-state.js';
 import type { ActivePlacement, ReachabilityContext } from './state.js';
 
 /** Two observers tell a fault of the service from their own, and more would only add load. */
@@ -52,6 +53,13 @@ export function trackActivePlacement(context: ReachabilityContext, probed: Probe
   const active = findActivePlacement(context, probed);
   const isSameNode = active?.node === known.active?.node;
   if (isSameNode && active?.tag === known.active?.tag && active?.relay === known.active?.relay) return;
+  context.state.isWatchStale ||= !isSameNode;
+  known.clients.dueAt = now;
+  known.clients.control = null;
+  for (const port of Object.values(known.clients.ports)) {
+    port.counts = freshCounts();
+    port.connections = freshConnections(now);
+  }
   known.active = active;
   known.changedAt = now;
   for (const { index } of probed.probes) {

@@ -2,7 +2,7 @@
 import { batchIntervalMs } from '../batching.js';
 import type { Ms } from '../input.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
-import type { OwnAttempts, ProbeState, ReachabilityContext } from './state.js';
+import type { NodeResult, OwnAttempts, ProbeState, ReachabilityContext } from './state.js';
 
 /** The longest interval of a probe that has never succeeded, and that the network therefore probably filters. */
 const UNVERIFIED_INTERVAL_MAX_MS: Ms = 10_000;
@@ -23,8 +23,14 @@ export function requestRound({ env, state, now }: ReachabilityContext): void {
 export function setResult(context: ReachabilityContext, own: OwnAttempts, result: ProbeResult): void {
   if (own.result === result) return;
   const { now } = context;
+  delete own.weighed;
   Object.assign(own, { result, since: result === 'fails' ? own.missedSince : now, changedAt: now });
   requestRound(context);
+}
+
+/** Returns the result as the other nodes learn it. */
+export function reportedResult(own: OwnAttempts): NodeResult {
+  return own.weighed === undefined ? own : { result: own.weighed, since: own.since, tag: own.tag };
 }
 
 export function recordSuccess(context: ReachabilityContext, probe: ProbeState, everyMs: Ms): void {

@@ -4,6 +4,7 @@ import type { Ms } from '../input.js';
 import { clusterState, placementReasons, type MembershipState } from '../membership/member.js';
 import { isUndecided, type JudgedProbe } from './finding.js';
 import type { ProbedPackage } from './plan.js';
+import { portKey } from './port-state.js';
 import type { ReachabilityContext, ReachabilityFacts } from './state.js';
 
 /** A command does not wait longer than this for a first attempt, which the rate limits delay in a large cluster. */
@@ -35,26 +36,39 @@ export function nextFacts(
   judged: readonly JudgedProbe[],
 ): ReachabilityFacts {
   const known = state.packages[pkg.name]!;
-  const { active } = known;
+  const { active, clients } = known;
+  const { failing, lost, missingListeners } = clients.summary;
   let { servedOn, failedOn } = known.facts;
   const resets = clusterState(membership)?.orders.packages[pkg.name]?.resets ?? 0;
   if (resets !== known.resets) {
     Object.assign(known, { resets, holds: {} });
     failedOn = [];
   }
-  const failingOn = isStoppedForDependency(membership, pkg.name)
-    ? known.facts.failingOn
-    : (judged.find(({ result }) => result === 'fails')?.active ?? null);
+  const failingPorts = failing.filter(({ node }) => node === active?.node).map(portKey);
+  const isFailing = failingPorts.length > 0 || judged.some(({ result }) => result === 'fails');
+  const failingHere = isFailing ? active!.node : null;
+  const failingOn = isStoppedForDependency(membership, pkg.name) ? known.facts.failingOn : failingHere;
+  const arePortsOpen = clients.summary.isAwaited || lost.length > 0;
   if (failingOn !== null) {
+    // The failure of other ports is another outage, in which a move may help.
+    const isSameOutage = failingPorts.some((key) => clients.failedPorts.includes(key));
+    if (failingPorts.length > 0 && clients.failedPorts.length > 0 && !isSameOutage) failedOn = [];
+    if (failingPorts.length > 0) clients.failedPorts = failingPorts;
     if (servedOn === failingOn) servedOn = null;
     if (failedOn.at(-1) !== failingOn) failedOn = [...failedOn, failingOn].slice(-FAILED_NODES_KEPT);
-  } else if (active?.relay === null && !judged.some(isUndecided)) {
+  } else if (active?.relay === null && !judged.some(isUndecided) && !arePortsOpen) {
+    if (servedOn !== active.node) clients.dueAt = now;
     servedOn = active.node;
-    if (known.finding.state === 'reachable') {
+    // A ping does not show that a port which has failed works again.
+    const isRepaired = (key: string): boolean => clients.ports[key]?.view?.isServed ?? !(key in clients.ports);
+    const isVerified =
+      known.finding.code === 'probed' || clients.failedPorts.length === 0 || clients.failedPorts.some(isRepaired);
+    if (known.finding.state === 'reachable' && isVerified) {
       // A fault that followed the package to this node says nothing against the other nodes.
       for (const node of failedOn.includes(servedOn) ? [] : new Set(failedOn))
         known.holds[node] = nextHold(known.holds[node], now, pkg.movesWindowMs, LONGEST_WINDOWS * pkg.movesWindowMs);
       delete known.holds[servedOn];
+      clients.failedPorts = [];
       failedOn = [];
     }
   }
@@ -67,8 +81,8 @@ export function nextFacts(
     active?.relay === 'forwarding' || (active?.relay === 'draining' && now - known.changedAt < 1000);
   const isVerifying =
     active === null || isRelayEnding
-      ? probes.some(({ index }) => state.probes[index]!.isVerified)
-      : judged.some(isAwaited);
+      ? probes.some(({ index }) => state.probes[index]!.isVerified) || clients.summary.hasServed
+      : arePortsOpen || judged.some(isAwaited);
   const avoided = pkg.nodes.filter((node) => isHeld(known.holds[node], now));
-  return { ...NO_FACTS, failingOn, servedOn, isVerifying, failedOn, avoided };
+  return { failingOn, lostPorts: lost, missingListeners, servedOn, isVerifying, failedOn, avoided };
 }

@@ -1,16 +1,18 @@
 /** Combines the results of all nodes into one finding for each package. */
 import type { NodeEnvironment } from '../environment.js';
 import type { Ms } from '../input.js';
-import type { ReachabilityEvidence } from '../status-details.js';
+import type { PortEvidence, ProbeEvidence, ReachabilityEvidence } from '../status-details.js';
 import { observersOf } from './active-placement.js';
-import type { Probe, ProbedPackage } from './plan.js';
+import { isDerived, type Probe, type ProbedPackage } from './plan.js';
 import { resultOnNode } from './reports.js';
-import type { ActivePlacement, ProbeOutcome, ReachabilityContext } from './state.js';
+import { FAILURE_KEPT_MS, type ActivePlacement, type ProbeOutcome, type ReachabilityContext } from './state.js';
 
-/** A failure stands for this long while the package runs nowhere, which covers the move that should end it. */
-const FAILURE_KEPT_MS: Ms = 10_000;
 /** After a move, the former node needs up to this long to release the addresses and become an observer. */
 const OBSERVER_WAIT_MS: Ms = 2000;
+
+const FAILURES: readonly ProbeOutcome['result'][] = ['fails', 'doubtful', 'overruled'];
+/** The number of ports that a finding names. */
+const PORTS_NAMED_MAX = 8;
 
 export type Finding = ReachabilityEvidence & { since: Ms };
 
@@ -31,8 +33,7 @@ export function judgeProbes(context: ReachabilityContext, probed: ProbedPackage)
     if (active === null && now - changedAt >= FAILURE_KEPT_MS) known.failure = null;
     if (active === null || !known.isVerified) continue;
     const outcome = outcomeOf(context, probed, probe, active);
-    if (!isUndecided(outcome))
-      known.failure = outcome.result === 'fails' || outcome.result === 'doubtful' ? outcome : null;
+    if (!isUndecided(outcome)) known.failure = FAILURES.includes(outcome.result) ? outcome : null;
     judged.push({ ...outcome, probe });
   }
   return judged;
@@ -48,8 +49,9 @@ function outcomeOf(
   const { node } = active;
   const silent: ProbeOutcome = { result: 'inconclusive', since: context.now, active: node, by: [] };
   const own = resultOnNode(context, known, node, active);
+  const weighed = own?.result === 'unproven' ? 'doubtful' : own?.result;
   if (probe.kind === 'ping')
-    return own && probe.targets[node] ? { ...silent, result: own.result, since: own.since } : silent;
+    return own && probe.targets[node] ? { ...silent, result: weighed!, since: own.since } : silent;
   const seen = observersOf(context, probed, node).flatMap((by) => {
     const result = resultOnNode(context, known, by, active);
     return result === null ? [] : { ...silent, result: result.result, since: result.since, by: [by] };
@@ -64,36 +66,69 @@ function outcomeOf(
   const open = seen.find(({ result }) => result === 'passes') ?? seen.find(({ result }) => result !== 'fails');
   if (open !== undefined) return open;
   if (own === null || own.result === 'inconclusive') return silent;
-  const result = isUndecided(own) ? 'suspect' : own.result === 'fails' || seen.length > 1 ? 'fails' : 'doubtful';
+  const isConfirmed = own.result === 'fails' || (seen.length > 1 && !isDerived(probe));
+  const unconfirmed = own.result === 'overruled' ? 'overruled' : 'doubtful';
+  const result = isUndecided(own) ? 'suspect' : isConfirmed ? 'fails' : unconfirmed;
   return { result, since: Math.max(...seen.map(({ since }) => since)), active: node, by: seen.flatMap(({ by }) => by) };
 }
 
-export function findingOf(
-  { env, state, now }: ReachabilityContext,
-  { pkg, probes }: ProbedPackage,
-  judged: readonly JudgedProbe[],
-): Finding {
+/** Returns the recorded failures of the package's probes that have that result. */
+function failuresOf(
+  { state }: ReachabilityContext,
+  { probes }: ProbedPackage,
+  result: ProbeOutcome['result'],
+): JudgedProbe[] {
   const failures: JudgedProbe[] = [];
   for (const probe of probes) {
     const { failure } = state.probes[probe.index]!;
-    if (failure !== null) failures.push({ ...failure, probe });
+    if (failure?.result === result) failures.push({ ...failure, probe });
   }
-  const confirmed = failures.filter(({ result }) => result === 'fails');
+  return failures;
+}
+
+/** Returns the first derived probe that fails although clients are answered. */
+export function overruledProbe(context: ReachabilityContext, probed: ProbedPackage): ProbeEvidence | undefined {
+  const [first] = failuresOf(context, probed, 'overruled');
+  return first && evidenceOf(context.env, first);
+}
+
+/** Proof of a failure comes first, then doubt, and then the best evidence of service. Clients go before probes. */
+export function findingOf(
+  context: ReachabilityContext,
+  probed: ProbedPackage,
+  judged: readonly JudgedProbe[],
+): Finding {
+  const { env, state, now } = context;
+  const { active, clients } = state.packages[probed.pkg.name]!;
+  const { failing, failingSince, doubtful, serving, isDecisivePortServing, hasLocalFault } = clients.summary;
+  const byClients = (state: Finding['state'], ports: PortEvidence[], since: Ms): Finding => ({
+    state,
+    code: 'clients',
+    probes: [],
+    ports: ports.slice(0, PORTS_NAMED_MAX),
+    since,
+  });
+  const byProbe = (state: Finding['state'], probe: JudgedProbe): Finding => ({
+    state,
+    code: 'probed',
+    probes: [evidenceOf(env, probe)],
+    since: probe.since,
+  });
+  const confirmed = failuresOf(context, probed, 'fails');
   const passing = judged.filter(({ result }) => result === 'passes');
-  const worst = confirmed[0] ?? failures[0];
-  if (worst !== undefined) {
-    const extent = isPartial(confirmed, passing) ? 'partial' : 'unreachable';
-    return {
-      state: confirmed.length === 0 ? 'doubtful' : extent,
-      code: 'probed',
-      probes: [evidenceOf(env, worst)],
-      since: worst.since,
-    };
-  }
+  const configured = confirmed.find(({ probe }) => !isDerived(probe));
+  if (configured !== undefined) return byProbe('unreachable', configured);
+  if (failing.length > 0) return byClients(isDecisivePortServing ? 'partial' : 'unreachable', failing, failingSince);
+  if (confirmed[0]) return byProbe(isPartial(confirmed, passing) ? 'partial' : 'unreachable', confirmed[0]);
+  if (doubtful.length > 0) return byClients('doubtful', doubtful, now);
+  const [unconfirmed] = failuresOf(context, probed, 'doubtful');
+  if (unconfirmed !== undefined) return byProbe('doubtful', unconfirmed);
+  if (hasLocalFault) return unverified('inconclusive', now);
+  if (serving.length > 0) return byClients('reachable', serving, now);
   const examples = ['check', 'ping'].flatMap((kind) => passing.find(({ probe }) => probe.kind === kind) ?? []);
-  if (examples.length > 0)
-    return { state: 'reachable', code: 'probed', probes: examples.map((it) => evidenceOf(env, it)), since: now };
-  return unverified(whyUnverified(probes, state.packages[pkg.name]!.active, judged), now);
+  if (examples[0] === undefined) return unverified(whyUnverified(probed.probes, active, judged), now);
+  const code = examples[0].probe.kind === 'check' ? 'probed' : 'address-only';
+  return { state: 'reachable', code, probes: examples.map((it) => evidenceOf(env, it)), since: now };
 }
 
 export const unverified = (code: Finding['code'], since: Ms): Finding => ({
@@ -109,7 +144,7 @@ function isPartial(failing: readonly JudgedProbe[], passing: readonly JudgedProb
   return !addresses.has(null) && passing.some(({ probe }) => probe.kind === 'ping' && !addresses.has(probe.address));
 }
 
-function evidenceOf({ wording }: NodeEnvironment, { probe, active: node, by }: JudgedProbe): Finding['probes'][number] {
+function evidenceOf({ wording }: NodeEnvironment, { probe, active: node, by }: JudgedProbe): ProbeEvidence {
   return probe.kind === 'ping'
     ? { kind: 'ping', node, address: probe.address, target: probe.targets[node] }
     : { kind: 'check', node, check: wording.check(probe.shown), observers: by, repeatsLocalCheck: !!probe.control };

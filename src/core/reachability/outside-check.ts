@@ -1,22 +1,20 @@
 /**
  * Checks the service from other nodes, the observers. An observer cannot tell a fault of the service from its own, such
- * as a rule in its firewall, so the active node tries to confirm each failure:
+ * as a rule in its firewall, so the active node tries to confirm each failure.
  *
- *   local check passes ─▶ connection requests arrive, and none is accepted ─▶ local check still passes
- *
- * For a check that does not connect to a virtual IP, the middle step is to run the check itself. The active node's
- * result is `fails` if it confirms the failure, `passes` if it does not, and `inconclusive` if the local check fails.
+ * For a repeated local check, it runs the original. Its result is `inconclusive` if that fails too, and otherwise `fails`,
+ * which `derived-probes.ts` then weighs. It confirms a configured check if the check's port answers no client or, where
+ * clients are not counted, if the check also fails on the active node.
  */
 import type { CheckTarget } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { observersOf } from './active-placement.js';
 import { announceAgain, freshAttempts, recordMiss, recordSuccess, setResult, takeWithinRateLimit } from './attempts.js';
 import { probedPackages, type CheckProbe } from './plan.js';
+import { portKey } from './port-state.js';
 import { resultOnNode } from './reports.js';
 import type { OwnAttempts, ReachabilityContext } from './state.js';
 
-/** A watch lasts this much longer than the observers' interval, so that it includes one of their attempts. */
-const WATCH_MARGIN_MS: Ms = 500;
 const CONFIRMATION_PAUSE_MS: Ms = 2000;
 /** The number of failing checks that are repeated ahead of the routine ones. */
 const RETRIES_FIRST_MAX = 5;
@@ -58,11 +56,13 @@ export function runDueOutsideChecks(context: ReachabilityContext): void {
 function begin(context: ReachabilityContext, it: OwnCheck): void {
   const { env, state, now } = context;
   const { name, check, own } = it;
+  const { active, clients } = state.packages[name]!;
   own.askedAt = now;
-  if (state.packages[name]!.active?.node !== env.self.name) return run(context, it, check.target);
-  own.confirmation = { step: 'control-before', isConfirmed: false };
-  if (check.control) run(context, it, check.control);
-  else advanceConfirmation(context, it, true);
+  if (active?.node !== env.self.name) return run(context, it, check.target);
+  if (check.control) return run(context, it, check.control);
+  if (check.listener === undefined || !state.isCounting) return run(context, it, check.target);
+  const view = clients.ports[portKey(check.listener)]?.view;
+  confirm(context, it, view?.isServed === true && !view.asksObservers);
 }
 
 function run({ state, out }: ReachabilityContext, { name, check, own }: OwnCheck, target: CheckTarget): void {
@@ -70,7 +70,7 @@ function run({ state, out }: ReachabilityContext, { name, check, own }: OwnCheck
   out.push({ kind: 'run-check', id: own.id, package: name, check: target, withinMs: check.timeoutMs });
 }
 
-/** Handles the result of a check or of a handshake watch. `passes` is null if the attempt gave no result. */
+/** Handles the result of a check. `passes` is null if the attempt gave no result. */
 export function handleOutsideResult(context: ReachabilityContext, id: number, passes: boolean | null): void {
   const { env, state, now } = context;
   for (const { pkg, probes } of probedPackages(env.cluster))
@@ -80,7 +80,8 @@ export function handleOutsideResult(context: ReachabilityContext, id: number, pa
       if (own.id !== id || check.kind !== 'check') continue;
       delete own.id;
       if (passes === null) Object.assign(own, { askedAt: null, dueAt: now + check.retryMs });
-      else if (own.confirmation) advanceConfirmation(context, { name: pkg.name, check, own }, passes);
+      else if (state.packages[pkg.name]!.active?.node === env.self.name)
+        confirm(context, { name: pkg.name, check, own }, passes);
       else if (passes) recordSuccess(context, probe, check.everyMs);
       else {
         recordMiss(context, probe, check.retryMs);
@@ -90,23 +91,9 @@ export function handleOutsideResult(context: ReachabilityContext, id: number, pa
     }
 }
 
-function advanceConfirmation(context: ReachabilityContext, it: OwnCheck, passes: boolean): void {
-  const { state, now, out } = context;
-  const { name, check, own } = it;
-  const confirmation = own.confirmation!;
-  const { step } = confirmation;
-  if (step === 'control-before' && passes) {
-    confirmation.step = 'test';
-    if (own.result === 'pending') announceAgain(context, name);
-    if (check.listener === undefined) return run(context, it, check.target);
-    own.id = --state.lastId;
-    const forMs = Math.max(check.retryMs, check.timeoutMs) + WATCH_MARGIN_MS;
-    return void out.push({ kind: 'watch-handshakes', id: own.id, ...check.listener, forMs });
-  }
-  if (step === 'test') {
-    own.confirmation = { step: 'control-after', isConfirmed: !passes };
-    return check.control ? run(context, it, check.control) : advanceConfirmation(context, it, true);
-  }
-  Object.assign(own, { askedAt: null, dueAt: now + Math.max(CONFIRMATION_PAUSE_MS, check.retryMs) });
-  setResult(context, own, !passes ? 'inconclusive' : confirmation.isConfirmed ? 'fails' : 'passes');
+function confirm(context: ReachabilityContext, { name, check, own }: OwnCheck, passes: boolean): void {
+  if (own.result === 'pending' && (passes || !check.control)) announceAgain(context, name);
+  Object.assign(own, { askedAt: null, dueAt: context.now + Math.max(CONFIRMATION_PAUSE_MS, check.retryMs) });
+  if (check.control) setResult(context, own, passes ? 'fails' : 'inconclusive');
+  else setResult(context, own, passes ? 'passes' : 'fails');
 }

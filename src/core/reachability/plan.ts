@@ -3,6 +3,7 @@ import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } fro
 import { clientNetsByPackage } from '../client-nets.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
+import type { ServicePort } from '../probe-io.js';
 import { pingTargetsOf } from '../routed.js';
 import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../secret.js';
 import { formatIp, parseIp } from '../wire/ip.js';
@@ -26,7 +27,7 @@ export interface CheckProbe extends OutsideCheck {
   /** The local health check that this one repeats. While that fails too, the failure is not one of reachability. */
   control?: CheckTarget;
   /** The virtual IP and port to which the check connects, if it does. */
-  listener?: { address: string; port: number };
+  listener?: ServicePort;
 }
 
 export type Probe = (PingProbe | CheckProbe) & { index: number };
@@ -35,28 +36,93 @@ export interface ProbedPackage {
   pkg: Package;
   nets: readonly string[];
   probes: readonly Probe[];
+  addresses: readonly string[];
+  /** The ports that the package or its checks name, on its virtual IPs. */
+  ports: readonly (ServicePort & { origin: 'configured' | 'check' })[];
+  /** The ports that the checks use, such as `53/udp`. */
+  checkedPorts: ReadonlySet<string>;
 }
 
 type VirtualIp = Extract<PackageResource, { kind: 'address' }>;
 
 /** The limits of a repeated local check, which make it at least as patient as the original, and cheaper. */
 const REPEATED = { everyMs: 4000, retryMs: 1000, timeoutMs: 1000, fall: 3 };
+const LOOPBACK_HOST = /^(?:127(?:\.\d+){3}|0\.0\.0\.0|localhost|::1)$/;
 const LOOPBACK_URL = /^(https?:\/\/)(127(?:\.\d+){3}|localhost|\[::1\])(:\d+)?(\/.*)?$/;
 
 export const probedPackages = memoizeByObject((cluster: Cluster): readonly ProbedPackage[] => {
   let index = 0;
   return cluster.packages.flatMap((pkg) => {
     const { ping = true, checks } = pkg.reachability ?? {};
-    if (!ping && checks?.length === 0) return [];
+    if (!ping && checks?.length === 0 && pkg.ports === undefined) return [];
     const ips = pkg.resources.filter((it) => it.kind === 'address');
     const probes = [
       ...(checks?.map((check) => configuredCheck(check, ips)) ?? repeatedLocalChecks(pkg, ips)),
       ...(ping ? ips.flatMap((ip) => pingProbes(cluster, pkg, ip)) : []),
     ];
     const nets = clientNetsByPackage(cluster)[pkg.name]!;
-    return { pkg, nets, probes: probes.map((probe) => ({ ...probe, index: index++ })) };
+    const addresses = ips.map(({ address }) => address.address);
+    const numbered = probes.map((probe) => ({ ...probe, index: index++ }));
+    return { pkg, nets, probes: numbered, addresses, ...namedPorts(pkg, addresses) };
   });
 });
+
+/** Lists the cluster's virtual IPs in configuration order, with their packages, and the networks that have any. */
+export const virtualIps = memoizeByObject(({ packages }: Cluster) => {
+  const list = packages
+    .flatMap(({ name, nodes, resources }) =>
+      resources.flatMap((it) =>
+        it.kind === 'address' ? { name, nodes, net: it.net, address: it.address.address } : [],
+      ),
+    )
+    .map((ip, index) => ({ ...ip, index }));
+  return { list, byAddress: new Map(list.map((ip) => [ip.address, ip])), nets: new Set(list.map(({ net }) => net)) };
+});
+
+/** Returns whether baton has chosen the probe, and not the operator. */
+export const isDerived = (probe: Probe): boolean => probe.kind === 'ping' || probe.control !== undefined;
+
+const probesByAddress = memoizeByObject(({ probes }: ProbedPackage) => {
+  const byAddress = new Map<string | undefined, Probe[]>();
+  for (const probe of probes) {
+    const address = probe.kind === 'ping' ? probe.address : probe.listener?.address;
+    byAddress.set(address, [...(byAddress.get(address) ?? []), probe]);
+  }
+  return byAddress;
+});
+
+export function pingsOf(probed: ProbedPackage, address: string): Probe[] {
+  return (probesByAddress(probed).get(address) ?? []).filter(({ kind }) => kind === 'ping');
+}
+
+/** Returns the outside checks that connect to that port. */
+export function checksOf(probed: ProbedPackage, { address, protocol, port }: ServicePort): Probe[] {
+  return (probesByAddress(probed).get(address) ?? []).filter(
+    (probe) => probe.kind === 'check' && probe.listener?.port === port && probe.listener.protocol === protocol,
+  );
+}
+
+function namedPorts(pkg: Package, addresses: readonly string[]): Pick<ProbedPackage, 'ports' | 'checkedPorts'> {
+  const checks = [...(pkg.checks ?? []), ...(pkg.reachability?.checks ?? [])];
+  const checked = checks.flatMap(({ target }) => localPortOf(target, addresses) ?? []);
+  const named = new Map<string, Omit<ProbedPackage['ports'][number], 'address'>>();
+  for (const [origin, ports] of [
+    ['configured', pkg.ports ?? []],
+    ['check', checked],
+  ] as const)
+    for (const { protocol, port } of ports)
+      if (!named.has(`${port}/${protocol}`)) named.set(`${port}/${protocol}`, { protocol, port, origin });
+  return {
+    ports: addresses.flatMap((address) => [...named.values()].map((port) => ({ address, ...port }))),
+    checkedPorts: new Set(checked.map(({ protocol, port }) => `${port}/${protocol}`)),
+  };
+}
+
+/** Returns the port of a check that connects to the loopback interface or to one of the package's virtual IPs. */
+export function localPortOf(target: CheckTarget, addresses: readonly string[]): ServicePort | null {
+  const endpoint = endpointOf(target);
+  return endpoint && (LOOPBACK_HOST.test(endpoint.address) || addresses.includes(endpoint.address)) ? endpoint : null;
+}
 
 function pingProbes(cluster: Cluster, { nodes }: Package, { net, address: ip }: VirtualIp): PingProbe[] {
   const probes: PingProbe[] = [];
@@ -81,16 +147,20 @@ function configuredCheck(check: OutsideCheck, ips: readonly VirtualIp[]): CheckP
   };
 }
 
-/** Returns the IP address and port to which a check connects, or null if it names no address. */
-function endpointOf(target: CheckTarget): { address: string; port: number } | null {
+/** Returns the host and port to which a check connects, or null if it opens no connection. */
+function endpointOf(target: CheckTarget): ServicePort | null {
   if (target.kind === 'http') {
     const [, scheme, hostname = '', port] = /^(https?):\/\/(\[.*?\]|[^:/?#]*)(?::(\d+))?/.exec(target.url) ?? [];
     const host = hostname.replace(/^\[|\]$/g, '');
     return endpointOf({ kind: 'tcp', host, port: Number(port) || (scheme === 'https' ? 443 : 80) });
   }
-  if (target.kind !== 'tcp') return null;
+  if (target.kind !== 'tcp' && target.kind !== 'dns') return null;
   const ip = parseIp(target.host);
-  return ip && { address: formatIp(ip), port: target.port };
+  return {
+    address: ip ? formatIp(ip) : target.host,
+    protocol: target.kind === 'dns' ? 'udp' : 'tcp',
+    port: target.port,
+  };
 }
 
 /**

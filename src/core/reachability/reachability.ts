@@ -1,8 +1,8 @@
 /**
- * The entry point of the reachability stage, which tests each package from the clients' side. It works in rounds:
+ * The entry point of the reachability stage, which judges each package by its clients and by probes. It works in rounds:
  *
- *   placement ─▶ pings (active node), checks (observers) ─▶ reports ─▶ finding ─▶ alarm, status
- *                                                                          └────▶ facts ─▶ placement stage
+ *   placement ─▶ clients and pings (active node), checks (observers) ─▶ reports ─▶ finding ─▶ alarms, status
+ *                                                                                      └────▶ facts ─▶ placement stage
  */
 import type { Cluster } from '../../config/cluster.js';
 import { isDeepEqual } from '../equality.js';
@@ -11,13 +11,22 @@ import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import { clearAlarm, logEvent, raiseAlarm, recordDecision } from '../journal.js';
 import { clusterState } from '../membership/member.js';
 import type { NodeStatus, ReachabilityStatus } from '../status.js';
+import type { PortEvidence, PortStatus, ProbeEvidence } from '../status-details.js';
+import { PART_KIND } from '../wire/part.js';
 import type { NodeEnvironment } from '../environment.js';
 import { trackActivePlacement } from './active-placement.js';
 import { freshAttempts, requestRound } from './attempts.js';
+import { recordReadings, updateWatch } from './client-counts.js';
+import { publishOwnAddresses, readOwnAddresses } from './cluster-addresses.js';
+import { weighDerivedProbes } from './derived-probes.js';
 import { nextFacts, NO_FACTS } from './facts.js';
-import { findingOf, judgeProbes, unverified, type Finding } from './finding.js';
+import { findingOf, judgeProbes, overruledProbe, unverified, type Finding } from './finding.js';
 import { handleOutsideResult, runDueOutsideChecks } from './outside-check.js';
 import { probedPackages, type Probe, type ProbedPackage } from './plan.js';
+import { forgetPortReports, publishPorts, readPortReport } from './port-reports.js';
+import { initialClients } from './port-state.js';
+import { portStatuses } from './port-summary.js';
+import { handlePortCheckResult, judgePortsIfDue } from './ports.js';
 import { publishResults, readReports } from './reports.js';
 import { handlePingReply, RETRY_MS, sendDuePings } from './return-path.js';
 import { pingSilentNodes, recordReplyOfSilentNode } from './silent-node.js';
@@ -38,18 +47,20 @@ const isFailure = (state: ReachabilityStatus['state']): boolean => state !== 're
 export function initialState({ cluster, wording }: NodeEnvironment, now: Ms): ReachabilityState {
   const probed = probedPackages(cluster);
   const finding = unverified('not-served', now);
-  const blank = (): PackageReachability => ({
+  const blank = (pkg: ProbedPackage): PackageReachability => ({
     active: null,
     changedAt: now,
     forwardedUntil: NEVER,
     finding: { ...finding, text: wording.reachability(finding) },
     facts: NO_FACTS,
+    clients: initialClients(pkg, now),
+    warnings: { probe: null, ports: [] },
     holds: {},
     resets: 0,
     announcedAt: NEVER,
   });
   return {
-    packages: Object.fromEntries(probed.map(({ pkg }) => [pkg.name, blank()])),
+    packages: Object.fromEntries(probed.map((it) => [it.pkg.name, blank(it)])),
     probes: probed.flatMap(({ probes }) =>
       probes.map(() => ({ isVerified: false, own: freshAttempts(now, 0), told: {}, failure: null })),
     ),
@@ -57,6 +68,15 @@ export function initialState({ cluster, wording }: NodeEnvironment, now: Ms): Re
     silentNodes: {},
     reporters: {},
     reportCursor: 0,
+    watch: { addresses: [], ports: [], ignored: [] },
+    isWatchStale: true,
+    isCounting: false,
+    learnedAddresses: {},
+    portChecks: {},
+    portReport: { entries: [], urgent: [], cursor: 0, urgentCursor: 0 },
+    isPortReportStale: false,
+    portReporters: {},
+    startedAt: now,
     announcedAt: NEVER,
     changes: 0,
     lastId: 0,
@@ -85,6 +105,7 @@ export function applyConfig(context: ReachabilityContext, before: Cluster): void
   for (const probed of probedPackages(env.cluster)) {
     const { name } = probed.pkg;
     const known = (packages[name] = state.packages[name] ?? packages[name]!);
+    known.clients = initialClients(probed, now, known.clients);
     for (const probe of probed.probes) {
       const key = keyOf(probed, probe);
       const old = state.probes[kept.get(key) ?? -1];
@@ -94,16 +115,23 @@ export function applyConfig(context: ReachabilityContext, before: Cluster): void
     }
   }
   for (const name in state.packages)
-    if (!(name in packages)) setFinding(context, name, unverified('probes-removed', now));
-  Object.assign(state, { packages, probes, controlAnsweredAt: {} });
-  // The indexes in the old report would name other probes now.
+    if (!(name in packages)) {
+      setFinding(context, name, unverified('probes-removed', now));
+      setWarnings(context, name, undefined, []);
+    }
+  Object.assign(state, { packages, probes, controlAnsweredAt: {}, isWatchStale: true, isPortReportStale: true });
+  for (const reporter of Object.values(state.portReporters)) reporter.text = '';
+  // The indexes in the old reports would name other probes and addresses.
+  for (const probed of probedPackages(env.cluster)) judgePortsIfDue(context, probed);
   publishResults(context);
+  publishPorts(context);
+  publishOwnAddresses(context);
   requestRound(context);
 }
 
 export function isProbeResult(input: Input): boolean {
   const { kind } = input;
-  return kind === 'ping-answered' || kind === 'handshakes-watched' || (kind === 'check-answered' && input.id < 0);
+  return kind === 'ping-answered' || kind === 'clients-counted' || (kind === 'check-answered' && input.id < 0);
 }
 
 export function recordProbeResult(context: ReachabilityContext, input: Input): void {
@@ -111,20 +139,34 @@ export function recordProbeResult(context: ReachabilityContext, input: Input): v
     handlePingReply(context, input.source, input.target);
     recordReplyOfSilentNode(context, input.target);
   }
-  if (input.kind === 'handshakes-watched') handleOutsideResult(context, input.id, input.accepted || !input.requested);
-  if (input.kind === 'check-answered')
-    handleOutsideResult(context, input.id, input.result === 'unknown' ? null : input.result === 'passes');
+  if (input.kind === 'clients-counted') recordReadings(context, input);
+  if (input.kind !== 'check-answered') return;
+  const passes = input.result === 'unknown' ? null : input.result === 'passes';
+  if (!handlePortCheckResult(context, input.id, passes)) handleOutsideResult(context, input.id, passes);
 }
 
 export function handleInput(context: ReachabilityContext, input: Input): void {
   const { env, state, membership, now } = context;
   if (isNicTrafficInput(input)) return;
-  if (env.heard.length > 0) readReports(context);
+  if (input.kind === 'host-observed') publishOwnAddresses(context);
+  if (env.heard.length > 0) readHeartbeats(context);
   pingSilentNodes(context);
   const revision = clusterState(membership)?.version.revision ?? 0;
   if (revision !== state.revision) requestRound(context);
   state.revision = revision;
   if (now >= state.dueAt) runRound(context);
+}
+
+function readHeartbeats(context: ReachabilityContext): void {
+  readReports(context);
+  for (const heard of context.env.heard) {
+    const { node, incarnation, parts } = heard;
+    if ((context.state.portReporters[node]?.incarnation ?? incarnation) !== incarnation)
+      forgetPortReports(context, node);
+    for (const { kind, bytes } of parts)
+      if (kind === PART_KIND.ports) readPortReport(context, heard, bytes);
+      else if (kind === PART_KIND.ownAddresses) readOwnAddresses(context, node, bytes);
+  }
 }
 
 function runRound(context: ReachabilityContext): void {
@@ -139,7 +181,9 @@ function runRound(context: ReachabilityContext): void {
   sendDuePings(context);
   runDueOutsideChecks(context);
   for (const pkg of probed) conclude(context, pkg);
+  updateWatch(context);
   publishResults(context);
+  publishPorts(context);
   state.roundAt = now;
   state.dueAt = now + (state.isUrgent ? RETRY_MS : ROUTINE_ROUND_MS);
 }
@@ -147,8 +191,11 @@ function runRound(context: ReachabilityContext): void {
 function conclude(context: ReachabilityContext, probed: ProbedPackage): void {
   const { state, now } = context;
   const known = state.packages[probed.pkg.name]!;
+  judgePortsIfDue(context, probed);
+  weighDerivedProbes(context, probed);
   const judged = judgeProbes(context, probed);
   setFinding(context, probed.pkg.name, findingOf(context, probed, judged));
+  setWarnings(context, probed.pkg.name, overruledProbe(context, probed), known.clients.summary.warnings);
   const facts = nextFacts(context, probed, judged);
   state.isUrgent ||= facts.isVerifying && now - known.changedAt < MOVE_MS;
   if (isDeepEqual(facts, known.facts)) return;
@@ -160,12 +207,13 @@ function setFinding(context: ReachabilityContext, name: string, finding: Finding
   const { env, state } = context;
   const known = state.packages[name]!;
   const { state: from, since } = known.finding;
-  const { state: to, code, probes } = finding;
-  if (to === from && code === known.finding.code && isDeepEqual(probes, known.finding.probes)) return;
+  const { state: to, code, probes, ports } = finding;
+  const isSame = to === from && code === known.finding.code;
+  if (isSame && isDeepEqual(probes, known.finding.probes) && isDeepEqual(ports, known.finding.ports)) return;
   const text = env.wording.reachability(finding);
   known.finding = { ...finding, text, ...(to === from && { since }) };
   state.changes++;
-  const facts = { package: name, state: to, code, probes };
+  const facts = { package: name, state: to, code, probes, ...(ports && { ports }) };
   // Every move makes a package unverified for a moment, so only failures and their ends are logged.
   if (to !== from && (isFailure(to) || isFailure(from))) {
     const cause = isFailure(to) ? 'probe-failed' : 'observed';
@@ -176,8 +224,33 @@ function setFinding(context: ReachabilityContext, name: string, finding: Finding
   else raiseAlarm(context, `unreachable ${name}`, 'unreachable', facts);
 }
 
-export function deadline({ probes, dueAt, isUrgent }: ReachabilityState): Ms {
-  if (probes.length === 0) return Infinity;
+/** Raises or clears the warnings that do not affect the package's state. */
+function setWarnings(
+  context: ReachabilityContext,
+  name: string,
+  probe: ProbeEvidence | undefined,
+  ports: PortEvidence[],
+): void {
+  const known = context.state.packages[name]!;
+  const warnings = { probe: probe ?? null, ports };
+  if (isDeepEqual(warnings, known.warnings)) return;
+  known.warnings = warnings;
+  if (probe === undefined) clearAlarm(context, `probe-overruled ${name}`);
+  else raiseAlarm(context, `probe-overruled ${name}`, 'probe-overruled', { package: name, probe });
+  if (ports.length === 0) clearAlarm(context, `port-unanswered ${name}`);
+  else raiseAlarm(context, `port-unanswered ${name}`, 'port-unanswered', { package: name, ports });
+}
+
+/** Returns the ports of each package that has any. */
+export function portsByPackage({ cluster }: NodeEnvironment, state: ReachabilityState): Map<string, PortStatus[]> {
+  const lists = probedPackages(cluster).map(
+    (it) => [it.pkg.name, portStatuses(it, state.packages[it.pkg.name]!.clients)] as const,
+  );
+  return new Map(lists.filter(([, ports]) => ports.length > 0));
+}
+
+export function deadline({ probes, watch, dueAt, isUrgent }: ReachabilityState): Ms {
+  if (probes.length === 0 && watch.ports.length === 0) return Infinity;
   return isUrgent ? dueAt : dueAt + ROUTINE_SLACK_MS;
 }
 

@@ -1,10 +1,10 @@
 /** Exchanges the results of the probes in every heartbeat, so that all nodes reach the same finding. */
 import { setRecurringPart } from '../health/monitor.js';
-import { countDroppedInput } from '../health/state.js';
+import { countDroppedInput, NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { PART_KIND } from '../wire/part.js';
 import { decodeReachabilityReport, encodeReachabilityReport } from '../wire/reachability-report.js';
-import { requestRound } from './attempts.js';
+import { reportedResult, requestRound } from './attempts.js';
 import type { ActivePlacement, NodeResult, ProbeState, ReachabilityContext } from './state.js';
 
 /** A report of more probes than this has the recent changes first, and the others in rotation. */
@@ -16,15 +16,21 @@ export function publishResults({ state, health, now }: ReachabilityContext): voi
   const chosen = new Set<number>();
   if (probes.length > ENTRIES_MAX)
     for (const [index, { isVerified, own }] of probes.entries())
-      if (isVerified && own.result !== 'pending' && now - own.changedAt < RECENT_MS && chosen.size < ENTRIES_MAX)
+      if (
+        isVerified &&
+        own.result !== 'pending' &&
+        now - Math.max(own.changedAt, own.weighedAt ?? NEVER) < RECENT_MS &&
+        chosen.size < ENTRIES_MAX
+      )
         chosen.add(index);
   for (let left = probes.length; left > 0 && chosen.size < ENTRIES_MAX; left--) {
     state.reportCursor = (state.reportCursor + 1) % probes.length;
     if (probes[state.reportCursor]!.isVerified) chosen.add(state.reportCursor);
   }
   const entries = [...chosen].map((probe) => {
-    const { tag, result, since, changedAt } = probes[probe]!.own;
-    return { probe, tag, result, lagMs: changedAt - since };
+    const { own } = probes[probe]!;
+    const { tag, result, since } = reportedResult(own);
+    return { probe, tag, result, lagMs: Math.max(own.changedAt, own.weighedAt ?? NEVER) - since };
   });
   setRecurringPart(health, PART_KIND.reachability, entries.length === 0 ? null : encodeReachabilityReport(entries));
 }
@@ -59,7 +65,7 @@ export function resultOnNode(
   node: string,
   { tag, since }: ActivePlacement,
 ): NodeResult | null {
-  if (node === env.self.name) return probe.own;
+  if (node === env.self.name) return reportedResult(probe.own);
   const peer = membership.peers[node];
   if (!peer?.abilities.probesReachability) return null;
   const last = state.reporters[node]?.incarnation === peer.incarnation ? state.reporters[node] : undefined;

@@ -5,10 +5,17 @@ import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { MembershipState } from '../membership/member.js';
 import type { ServicePort } from '../probe-io.js';
-import type { PortEvidence } from '../status-details.js';
+import type { PortEvidence, ProbeEvidence } from '../status-details.js';
 import type { Alarm, DecisionExplanation, ReachabilityStatus } from '../status.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
+import type { PortReportEntry } from '../wire/port-report.js';
+import type { PackageClients } from './port-state.js';
 import type { NodeEnvironment } from '../environment.js';
+
+/** A failure stands for this long while the package runs nowhere, which covers the move that should end it. */
+export const FAILURE_KEPT_MS: Ms = 10_000;
+/** The longest time for which a package's new node is held against the ports that served clients on the last one. */
+export const COMPARISON_MS: Ms = 60_000;
 
 /** One node's result of one probe. */
 export interface NodeResult {
@@ -33,13 +40,14 @@ export interface OwnAttempts extends NodeResult {
   missedSince: Ms;
   /** The number of consecutive lost pings whose control was answered or, if negative, was lost too. */
   controlled: number;
-  /** The ID of the check or handshake watch in progress. */
+  /** What the active node reports while a derived probe fails, and the time at which that last changed. */
+  weighed?: ProbeResult;
+  weighedAt?: Ms;
+  /** The ID of the check in progress. */
   id?: number;
-  /** The progress of the active node's attempt to confirm that a check fails. */
-  confirmation?: { step: 'control-before' | 'test' | 'control-after'; isConfirmed: boolean };
 }
 
-/** The result of one probe over all nodes. `doubtful` is a failure that only one node has seen. */
+/** The result of one probe over all nodes. `doubtful` is a failure that proves no outage. */
 export interface ProbeOutcome {
   result: ProbeResult | 'doubtful';
   since: Ms;
@@ -92,6 +100,9 @@ export interface PackageReachability {
   forwardedUntil: Ms;
   finding: ReachabilityStatus;
   facts: ReachabilityFacts;
+  clients: PackageClients;
+  /** The facts of the alarms `probe-overruled` and `port-unanswered`. */
+  warnings: { probe: ProbeEvidence | null; ports: PortEvidence[] };
   /** The hold on each node that is or was in `facts.avoided`. */
   holds: Record<string, Hold>;
   /** The number of `package reset-failed` commands that have been applied. */
@@ -112,11 +123,26 @@ export interface ReachabilityState {
   reporters: Record<string, { incarnation: string; sequence: number; at: Ms }>;
   /** The position from which the next report continues, if the results do not fit in one. */
   reportCursor: number;
+  /** The content of the last `watch-clients` action, and whether it must be computed again. */
+  watch: { addresses: string[]; ports: ServicePort[]; ignored: string[] };
+  isWatchStale: boolean;
+  /** Whether the driver counts clients. */
+  isCounting: boolean;
+  /** The addresses of each node that the configuration does not name. */
+  learnedAddresses: Record<string, string[]>;
+  /** The package of each control or observer's connection in progress, by ID. */
+  portChecks: Record<number, string>;
+  /** All entries about ports, the positions of those that go first, and where their rotations continue. */
+  portReport: { entries: PortReportEntry[]; urgent: number[]; cursor: number; urgentCursor: number };
+  isPortReportStale: boolean;
+  /** The newest heartbeat with a report about ports from each peer, and that report's bytes. */
+  portReporters: Record<string, { incarnation: string; sequence: number; text: string }>;
+  startedAt: Ms;
   /** The latest `announcedAt` of any package. */
   announcedAt: Ms;
   /** Counts the changes of findings and facts, so that the placement stage knows when to evaluate. */
   changes: number;
-  /** The last ID of a check or watch. IDs are negative, which keeps them apart from those of the health stage. */
+  /** The last ID of a check. IDs are negative, which keeps them apart from those of the health stage. */
   lastId: number;
   /** The number of pings and checks that the rate limits allow now. */
   credit: { ping: number; check: number };

@@ -16,6 +16,7 @@ const PROBES_REACHABILITY = 64;
 const KEEPS_SERVING = 128;
 /** The flags in the second byte of flags. */
 const ANSWERS_PATH_TESTS = 1;
+const OBSERVES_PORTS = 2;
 const ALWAYS_SUPPORTED =
   HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | PROBES_REACHABILITY | KEEPS_SERVING;
 
@@ -41,6 +42,8 @@ export interface NodeCapabilities {
   keepsServing: boolean;
   /** Whether the node answers the test of the path that precedes a relayed move. */
   answersPathTests: boolean;
+  /** Whether the node reports on the ports of virtual IPs, and connects to them at the active node's request. */
+  observesPorts: boolean;
   version: string;
 }
 
@@ -54,6 +57,7 @@ export const NO_CAPABILITIES: NodeCapabilities = {
   probesReachability: false,
   keepsServing: false,
   answersPathTests: false,
+  observesPorts: false,
   version: '0.1.0',
 };
 
@@ -63,7 +67,7 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
   const relays = KNOWS_RELAYS | (kernelRefusesRelays ? KERNEL_REFUSES_RELAYS : 0);
   return {
     kind: PART_KIND.abilities,
-    bytes: Uint8Array.of(ALWAYS_SUPPORTED | relays, major, minor, patch, ANSWERS_PATH_TESTS),
+    bytes: Uint8Array.of(ALWAYS_SUPPORTED | relays, major, minor, patch, ANSWERS_PATH_TESTS | OBSERVES_PORTS),
   };
 }
 
@@ -81,6 +85,7 @@ export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabil
     probesReachability: (flags & PROBES_REACHABILITY) !== 0,
     keepsServing: (flags & KEEPS_SERVING) !== 0,
     answersPathTests: ((bytes[4] ?? 0) & ANSWERS_PATH_TESTS) !== 0,
+    observesPorts: ((bytes[4] ?? 0) & OBSERVES_PORTS) !== 0,
     version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
   };
 }

@@ -65,6 +65,9 @@ export const PART_KIND = {
   relay: 46,
   /** The test of the path between the two nodes of a relayed move. */
   pathTest: 48,
+  /** What the sender knows about the ports of the virtual IPs, and its addresses that the configuration does not name. */
+  ports: 49,
+  ownAddresses: 50,
 } as const;
 
 export type PartKind = number;

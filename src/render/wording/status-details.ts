@@ -2,7 +2,14 @@
 import { describeNicHealth, verdictLabel } from '../../core/health/verdict.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
 import { voterDisplayName } from '../../core/membership/status.js';
-import type { QuorumWait, ReachabilityEvidence, StandbyFault } from '../../core/status-details.js';
+import type {
+  PortEvidence,
+  PortFault,
+  ProbeEvidence,
+  QuorumWait,
+  ReachabilityEvidence,
+  StandbyFault,
+} from '../../core/status-details.js';
 import type { AlarmWords } from '../../core/status.js';
 import { advised } from '../alarm/entry.js';
 
@@ -78,18 +85,48 @@ const WHY_UNVERIFIED: Readonly<
   inconclusive: 'the probes are inconclusive at present',
 };
 
-export function describeReachability({ state, code, probes }: ReachabilityEvidence): string {
-  if (code !== 'probed' && code !== 'clients' && code !== 'address-only') return WHY_UNVERIFIED[code];
+export function describeReachability({ state, code, probes, ports = [] }: ReachabilityEvidence): string {
+  if (code === 'clients') return describePorts(ports);
+  if (code !== 'probed' && code !== 'address-only') return WHY_UNVERIFIED[code];
   const clauses = probes.map((probe) => {
-    if (probe.kind === 'ping')
-      return state === 'reachable'
+    if (state === 'reachable')
+      return probe.kind === 'ping'
         ? `${probe.target} answers pings from ${probe.address}`
-        : `${probe.target} answers pings from ${probe.node}, but not from the virtual IP ${probe.address}`;
-    const result = `the check ${probe.check} ${state === 'reachable' ? 'passes' : 'fails'} from ${probe.observers.join(' and ')}`;
-    if (state === 'doubtful') return `${result}, but no second node can confirm that`;
-    return state !== 'reachable' && probe.repeatsLocalCheck
-      ? `${result}, although it passes locally on ${probe.node}`
-      : result;
+        : `the check ${probe.check} passes from ${probe.observers.join(' and ')}`;
+    const failure = describeProbeFailure(probe);
+    if (probe.kind === 'check' && !probe.repeatsLocalCheck)
+      return state === 'doubtful' ? `${failure}, but no second node can confirm that` : failure;
+    if (state === 'doubtful') return `${failure}, and no client has been seen to fail`;
+    return probe.kind === 'check' ? `${failure}, although it passes locally on ${probe.node}` : failure;
+  });
+  const text = clauses.join(', and ');
+  return code === 'address-only' ? `address reachable, service not verified (${text})` : text;
+}
+
+export function describeProbeFailure(probe: ProbeEvidence): string {
+  return probe.kind === 'ping'
+    ? `${probe.target} answers pings from ${probe.node}, but not from the virtual IP ${probe.address}`
+    : `the check ${probe.check} fails from ${probe.observers.join(' and ')}`;
+}
+
+const PORT_FAULTS: Readonly<Record<PortFault | 'none', (ports: string, node: string) => string>> = {
+  none: (ports) => `clients are answered on ${ports}`,
+  'no-listener': (ports, node) =>
+    `nothing on ${node} listens on ${ports} (bind the service to all addresses, set net.ipv4.ip_nonlocal_bind or net.ipv6.ip_nonlocal_bind, or use dnsmasq's bind-dynamic)`,
+  'no-reply': (ports, node) => `clients try ${ports}, and ${node} sends no reply from there`,
+  'replies-lost': (ports, node) => `${node} replies on ${ports}, but no client completes a connection`,
+  'no-attempts': (ports, node) => `no client has reached ${ports} since the move to ${node}, and pings from there fail`,
+};
+
+/** Says what the clients of the ports get, with one clause for each fault. */
+export function describePorts(ports: readonly PortEvidence[]): string {
+  const clauses = [...new Set(ports.map(({ fault }) => fault))].map((fault) => {
+    const alike = ports.filter((it) => it.fault === fault);
+    const names = alike.map(
+      ({ address, port, protocol }) => `${address.includes(':') ? `[${address}]` : address}:${port}/${protocol}`,
+    );
+    const listed = names.length > 4 ? `${names.slice(0, 3).join(', ')} and other ports` : names.join(', ');
+    return PORT_FAULTS[fault ?? 'none'](listed, alike[0]!.node);
   });
   return clauses.join(', and ');
 }

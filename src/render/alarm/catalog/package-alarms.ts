@@ -5,7 +5,12 @@ import { packageLabelByName } from '../../../core/placement/wording.js';
 import type { AlarmWords } from '../../../core/status.js';
 import type { Reason } from '../../../core/reason.js';
 import { adviceFor, describeReason, describeReasonWithAdvice } from '../../wording/reasons.js';
-import { describeReachability, REACHABILITY_PHRASES } from '../../wording/status-details.js';
+import {
+  describePorts,
+  describeProbeFailure,
+  describeReachability,
+  REACHABILITY_PHRASES,
+} from '../../wording/status-details.js';
 
 export const PACKAGE_ALARMS = {
   'package-down': {
@@ -57,13 +62,37 @@ export const PACKAGE_ALARMS = {
     news: ['{package} fails a reachability probe', '{package} has stopped failing its probes'],
     scope: 'cluster',
     meaning:
-      'The package is running, but a reachability probe that used to succeed fails. If the alarm says that the package may be unreachable, only one node has seen the failure, and the fault may be on that node.',
-    effect: 'Clients that take the same path as the probe cannot reach the package.',
+      'The package is running, but its clients get no answer, nothing answers on its address, or a configured outside check fails. If the alarm says that the package may be unreachable, a probe or a few clients fail, and nothing proves a fault of the service.',
+    effect: 'Clients that use the same port, or take the same path as the probe, cannot reach the package.',
     action:
-      "Check the firewall of the active node, and the router's route and neighbor entry for the virtual IP. To try another node, run `baton package move PACKAGE`. If the probe was blocked on purpose, set `reachability: false` for the package.",
+      "Check that the service listens on the virtual IP, the firewall of the active node, and the router's route and neighbor entry for the virtual IP. To try another node, run `baton package move PACKAGE`. If the probe was blocked on purpose, set `reachability: false` for the package.",
     page: 'docs/configuring/reachability.md',
     isAboutPackage: true,
     text: (facts) => `${facts.package} ${REACHABILITY_PHRASES[facts.state]}: ${describeReachability(facts)}`,
+  },
+  'probe-overruled': {
+    title: 'Probe fails while clients are answered',
+    news: ['A probe of {package} fails, although clients are answered', 'The probes of {package} have stopped failing'],
+    scope: 'cluster',
+    meaning:
+      'A ping from a virtual IP, or the local check that the standby nodes repeat against it, fails while real clients are answered. A firewall or the service probably refuses the probe.',
+    effect: 'None is known. baton does not move the package because of this probe.',
+    action:
+      "Admit the probe, or replace it with the package's `reachability` settings `ping: false` or `checks`. If the service uses UDP, check that its replies reach the clients.",
+    page: 'docs/configuring/reachability.md',
+    text: ({ package: name, probe }) => `${name} answers clients, but ${describeProbeFailure(probe)}`,
+  },
+  'port-unanswered': {
+    title: 'Port does not answer',
+    news: ['A port of {package} does not answer', 'The ports of {package} have stopped failing'],
+    scope: 'cluster',
+    meaning:
+      "Clients get no answer on a port that is not among the package's `ports`. Either the port has answered clients before, or a check uses it and it has never answered any.",
+    effect: 'The clients of that port are not served. baton does not move the package because of it.',
+    action:
+      "If clients need the port, check that the service listens on the virtual IP and that the firewall admits them, and add the port to the package's `ports`. baton forgets a retired port after ten minutes.",
+    page: 'docs/configuring/reachability.md',
+    text: ({ package: name, ports }) => `${name} has a port that does not answer: ${describePorts(ports)}`,
   },
   'too-many-moves': {
     title: 'Failover delayed',

@@ -1,0 +1,96 @@
+/** Tells the driver which ports to count, and records its readings. */
+import { isDeepEqual } from '../equality.js';
+import type { Ms } from '../input.js';
+import type { PortReading, ProbeInput, ServicePort } from '../probe-io.js';
+import { requestRound } from './attempts.js';
+import { clusterAddresses } from './cluster-addresses.js';
+import { probedPackages, virtualIps } from './plan.js';
+import { freshCounts, isDecisive, notePort, portKey, servicePortOf } from './port-state.js';
+import type { PortState, Unanswered } from './port-state.js';
+import type { ReachabilityContext } from './state.js';
+
+/** The time for which a reading counts. */
+export const WINDOW_MS: Ms = 10_000;
+
+export function updateWatch(context: ReachabilityContext): void {
+  const { env, state, out } = context;
+  if (!state.isWatchStale) return;
+  state.isWatchStale = false;
+  const addresses: string[] = [];
+  const ranked: ServicePort[][] = [[], [], [], []];
+  for (const probed of probedPackages(env.cluster)) {
+    if (!probed.pkg.nodes.includes(env.self.name)) continue;
+    const { active, clients } = state.packages[probed.pkg.name]!;
+    const isHere = active?.node === env.self.name;
+    if (isHere) addresses.push(...probed.addresses);
+    for (const port of Object.values(clients.ports))
+      ranked[(isHere ? 0 : 2) + (isDecisive(probed, port) ? 0 : 1)]!.push(servicePortOf(port));
+  }
+  const watch = { addresses, ports: ranked.flat(), ignored: addresses.length === 0 ? [] : clusterAddresses(context) };
+  if (isDeepEqual(watch, state.watch)) return;
+  state.watch = watch;
+  out.push({ kind: 'watch-clients', ...watch });
+}
+
+export function recordReadings(
+  context: ReachabilityContext,
+  { isCounting, ports }: Extract<ProbeInput, { kind: 'clients-counted' }>,
+): void {
+  const { env, state, now } = context;
+  if (isCounting !== state.isCounting)
+    for (const { clients } of Object.values(state.packages)) {
+      for (const port of Object.values(clients.ports)) port.counts = freshCounts();
+      clients.dueAt = now;
+    }
+  state.isCounting = isCounting;
+  for (const reading of ports) {
+    const known = state.packages[virtualIps(env.cluster).byAddress.get(reading.address)?.name ?? ''];
+    if (known === undefined) continue;
+    const { active, clients } = known;
+    const isCounted = isCounting && active?.node === env.self.name;
+    let port: PortState | null | undefined = clients.ports[portKey(reading)];
+    if (port === undefined && isCounted && provesPort(reading)) {
+      port = notePort(clients, reading, now);
+      state.isWatchStale ||= port !== null;
+    }
+    if (!port) continue;
+    if (port.isListening !== reading.isListening) port.listenerChangedAt = now;
+    port.isListening = reading.isListening;
+    // A relay delivers clients whom the network would not, so that they prove nothing about this node.
+    if (isCounted && active.relay !== 'forwarding') count(port, reading, now);
+    clients.dueAt = now;
+    if (port.counts.starved !== null || port.failure !== null || known.facts.isVerifying) requestRound(context);
+  }
+}
+
+/** Progress without a listener is what IPVS direct routing looks like, whose answers never pass this node. */
+function provesPort({ answered, hasProgress, isListening }: PortReading): boolean {
+  return answered > 0 || (hasProgress && isListening === true);
+}
+
+function count(port: PortState, reading: PortReading, now: Ms): void {
+  const { counts } = port;
+  const { attempts, replies, answered, hasProgress, isListening } = reading;
+  const isServed = answered > 0 || hasProgress;
+  if (attempts === 0 && replies === 0 && !isServed) return;
+  counts.window.push({ at: now, attempts, answered, isServed });
+  counts.waitingClients = reading.waitingClients;
+  counts.starved = isServed ? null : extend(counts.starved, attempts, now);
+  counts.unreplied = replies > 0 ? null : extend(counts.unreplied, attempts, now);
+  port.isProven ||= provesPort(reading);
+  if (isServed) counts.servedAt = now;
+  // Established connections outlive their listener, so only a new one shows that the port needs none.
+  if (isServed && isListening === true) port.hadListener = true;
+  else if (answered > 0 && isListening === false && now - port.listenerChangedAt > 2000) port.hadListener = false;
+}
+
+function extend(series: Unanswered | null, attempts: number, now: Ms): Unanswered | null {
+  if (attempts === 0) return series;
+  return { since: series?.since ?? now, lastAt: now, readings: (series?.readings ?? 0) + 1 };
+}
+
+export function expireCounts({ counts }: PortState, now: Ms): void {
+  while (counts.window.length > 0 && now - counts.window[0]!.at >= WINDOW_MS) counts.window.shift();
+  for (const series of ['starved', 'unreplied'] as const)
+    if (now - (counts[series]?.lastAt ?? now) >= WINDOW_MS) counts[series] = null;
+}

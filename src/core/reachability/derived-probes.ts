@@ -1,0 +1,63 @@
+/**
+ * Weighs the failure of a probe that baton has derived, a ping or a repeated local check, against the real clients. The
+ * active node reports the outcome in place of `fails`, so that a coordinator of any version moves a package only on proof.
+ */
+import type { Ms } from '../input.js';
+import type { ProbeResult } from '../wire/reachability-report.js';
+import { requestRound } from './attempts.js';
+import { WINDOW_MS } from './client-counts.js';
+import { isDerived, pingsOf, type CheckProbe, type PingProbe, type ProbedPackage } from './plan.js';
+import { observersResult } from './port-observer.js';
+import { isDecisive, portKey, type PortState } from './port-state.js';
+import type { OwnAttempts, ReachabilityContext } from './state.js';
+
+/** A reading up to this long after a probe has failed may still describe the time before the fault. */
+const READING_LAG_MS: Ms = 1500;
+
+export function weighDerivedProbes(context: ReachabilityContext, probed: ProbedPackage): void {
+  const { env, state, now } = context;
+  const { active, clients } = state.packages[probed.pkg.name]!;
+  if (active?.node !== env.self.name) return;
+  for (const probe of probed.probes) {
+    const { own } = state.probes[probe.index]!;
+    // The clients' word stands while the probe keeps failing, so that a quiet night does not move the package.
+    if (own.result !== 'fails' || !isDerived(probe) || (own.weighed === 'overruled' && probe.kind === 'ping')) continue;
+    const ports = Object.values(clients.ports);
+    const isProven = probe.kind === 'check' && isPortFailing(context, probed, probe);
+    let weighed = isProven ? 'fails' : weighClients(own, ports, now);
+    weighed ??= probe.kind === 'ping' ? weighSilence(context, probed, probe, ports) : 'unproven';
+    if (weighed === own.weighed) continue;
+    own.weighed = weighed;
+    own.weighedAt = now;
+    requestRound(context);
+  }
+}
+
+function isPortFailing({ env, state }: ReachabilityContext, probed: ProbedPackage, { listener }: CheckProbe): boolean {
+  const port = listener && state.packages[probed.pkg.name]!.clients.ports[portKey(listener)];
+  return port?.failure?.node === env.self.name && isDecisive(probed, port);
+}
+
+/** Returns null if no client has been answered lately. */
+function weighClients(own: OwnAttempts, ports: readonly PortState[], now: Ms): ProbeResult | null {
+  const servedAt = ports.reduce((latest, { counts }) => Math.max(latest, counts.servedAt), -Infinity);
+  if (own.weighed === 'overruled' || servedAt > own.changedAt + READING_LAG_MS) return 'overruled';
+  return now - servedAt < WINDOW_MS ? 'suspect' : null;
+}
+
+/** A failing ping is proof if nothing else answers on its address either. */
+function weighSilence(
+  context: ReachabilityContext,
+  probed: ProbedPackage,
+  { address }: PingProbe,
+  allPorts: readonly PortState[],
+): ProbeResult {
+  const { state } = context;
+  const pings = pingsOf(probed, address).map(({ index }) => state.probes[index]!.own.result);
+  if (pings.includes('passes')) return 'unproven';
+  const ports = allPorts.filter((port) => port.address === address);
+  const observed = ports.map((port) => observersResult(context, probed, port));
+  if (observed.includes('passes')) return 'unproven';
+  if (observed.includes('pending') || pings.includes('suspect')) return 'suspect';
+  return ports.some(({ isProven }, i) => isProven && observed[i] === null) ? 'unproven' : 'fails';
+}

@@ -1,0 +1,85 @@
+/**
+ * Lets the observers connect to a port, which tells a banned client or a SYN flood from a fault of the service. They
+ * connect once to establish a baseline, and otherwise only at the active node's request and with a back-off, because
+ * some servers ban a host that keeps connecting without logging in.
+ */
+import { backOffDelayMs } from '../back-off.js';
+import type { Ms } from '../input.js';
+import type { ConnectionResult } from '../wire/port-report.js';
+import { observersOf } from './active-placement.js';
+import { requestRound } from './attempts.js';
+import { checksOf, type ProbedPackage } from './plan.js';
+import { freshConnections, isDecisive, type PortState } from './port-state.js';
+import { resultOnNode } from './reports.js';
+import type { ReachabilityContext } from './state.js';
+
+const TIMEOUT_MS: Ms = 1000;
+const MISSES_TO_FAIL = 2;
+const BACK_OFF_FIRST_MS: Ms = 2000;
+/** A failing attempt does not reach the server, and its first success ends an alarm, so it is repeated more often. */
+const BACK_OFF_MAX_MS = { failing: 10_000, other: 600_000 };
+
+const mayConnect = ({ pkg }: ProbedPackage, { protocol }: PortState): boolean =>
+  protocol === 'tcp' && pkg.reachability?.checks?.length !== 0;
+
+/** Returns what the observers have found at the active node's request, or null if none can test the port. */
+export function observersResult(
+  context: ReachabilityContext,
+  probed: ProbedPackage,
+  port: PortState,
+): ConnectionResult | null {
+  const { state, membership } = context;
+  const active = state.packages[probed.pkg.name]!.active!;
+  const check = checksOf(probed, port).map(({ index }) => state.probes[index]!)[0];
+  const results = observersOf(context, probed, active.node).flatMap((node): ConnectionResult | [] => {
+    if (port.protocol === 'udp') {
+      const { result } = (check?.isVerified && resultOnNode(context, check, node, active)) || {};
+      if (result === undefined) return [];
+      return result === 'passes' || result === 'fails' ? result : 'pending';
+    }
+    if (!mayConnect(probed, port) || !membership.peers[node]?.abilities.observesPorts) return [];
+    return port.told[node]?.tag === active.tag ? port.told[node].connection : 'pending';
+  });
+  return (['passes', 'pending', 'fails'] as const).find((result) => results.includes(result)) ?? null;
+}
+
+/** Starts this node's connection to the port if one is due. Returns the time of the next one, or null. */
+export function connectIfDue(
+  context: ReachabilityContext,
+  probed: ProbedPackage,
+  port: PortState,
+  isObserver: boolean,
+): Ms | null {
+  const { state, now, out } = context;
+  const checks = checksOf(probed, port);
+  port.hasBaseline ||= checks.some(({ index }) => state.probes[index]!.isVerified);
+  const isAsked = isObserver && port.view?.asksObservers === true;
+  if (isAsked !== port.connections.isAsked) port.connections = { ...freshConnections(now), isAsked };
+  const { connections } = port;
+  const needsBaseline =
+    !port.hasBaseline &&
+    isDecisive(probed, port) &&
+    port.view?.verdict === 'fine' &&
+    (connections.tries === 0 || port.view.isServed);
+  if (!isObserver || !mayConnect(probed, port) || !(isAsked || needsBaseline) || connections.id !== null) return null;
+  if (now < connections.dueAt || state.credit.check < 1) return connections.dueAt;
+  state.credit.check--;
+  const id = (connections.id = --state.lastId);
+  const check = { kind: 'tcp', host: port.address, port: port.port } as const;
+  out.push({ kind: 'run-check', id, package: probed.pkg.name, check, withinMs: TIMEOUT_MS });
+  state.portChecks[id] = probed.pkg.name;
+  return null;
+}
+
+/** `passes` is null if the attempt gave no result. */
+export function recordConnection(context: ReachabilityContext, port: PortState, passes: boolean | null): void {
+  const { connections } = port;
+  connections.id = null;
+  if (passes !== null) connections.misses = passes ? 0 : connections.misses + 1;
+  port.hasBaseline ||= passes === true;
+  requestRound(context);
+  if (connections.isAsked && passes === false && connections.misses < MISSES_TO_FAIL) return;
+  if (connections.isAsked && passes !== null) connections.result = passes ? 'passes' : 'fails';
+  const maxMs = BACK_OFF_MAX_MS[connections.result === 'fails' ? 'failing' : 'other'];
+  connections.dueAt = context.now + backOffDelayMs(connections.tries++, BACK_OFF_FIRST_MS, maxMs);
+}

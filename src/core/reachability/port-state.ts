@@ -1,0 +1,199 @@
+/** Defines what a node knows about the ports of a package's virtual IPs, and keeps the list of those ports. */
+import type { Ms } from '../input.js';
+import type { ServicePort } from '../probe-io.js';
+import type { PortEvidence, PortFault, PortStatus } from '../status-details.js';
+import { NEVER } from '../health/state.js';
+import type { ConnectionResult, PortReportEntry, PortVerdict } from '../wire/port-report.js';
+import type { ProbedPackage } from './plan.js';
+
+/** The limit of the ports that are noted on one address, only because they have answered clients. */
+const NOTED_MAX = 8;
+
+/** The active node's judgment of one port under the current placement. */
+export interface PortView {
+  verdict: PortVerdict;
+  fault: PortFault | null;
+  /** Whether a client has been answered in the last ten seconds, and whether that has happened steadily. */
+  isServed: boolean;
+  isBusy: boolean;
+  /** Whether attempts go unanswered, and the verdict on them is still open. */
+  isSuspect: boolean;
+  asksObservers: boolean;
+  attempts: number;
+  answered: number;
+  isListening: boolean | null;
+}
+
+/** A series of readings whose attempts were not answered. */
+export interface Unanswered {
+  since: Ms;
+  lastAt: Ms;
+  readings: number;
+}
+
+/** What the active node has counted under the current placement. */
+export interface ClientCounts {
+  /** The readings of the last ten seconds. */
+  window: { at: Ms; attempts: number; answered: number; isServed: boolean }[];
+  servedAt: Ms;
+  /** The attempts since a client was last answered or made progress. */
+  starved: Unanswered | null;
+  /** The attempts since a reply last left the node. */
+  unreplied: Unanswered | null;
+  waitingClients: number;
+  /** Whether an observer has failed to connect during the present failure, so that its success ends the failure. */
+  hasObserverFailed: boolean;
+}
+
+/** An observer's connections to one port. */
+export interface OwnConnections {
+  result: ConnectionResult;
+  isAsked: boolean;
+  /** The attempts since `isAsked` last changed, and the consecutive failures among them. */
+  tries: number;
+  misses: number;
+  dueAt: Ms;
+  /** The ID of the attempt in progress. */
+  id: number | null;
+}
+
+export interface PortState extends ServicePort {
+  origin: PortStatus['origin'];
+  /** Whether a client has ever been answered on the port, on any node. */
+  isProven: boolean;
+  /** Whether a socket listened on the port when it last answered a client. */
+  hadListener: boolean;
+  /** Whether an observer has ever connected. Until then, an allow-list may explain its failure. */
+  hasBaseline: boolean;
+  /** Whether a socket listens on this node, and the time at which that last changed. */
+  isListening: boolean | null;
+  listenerChangedAt: Ms;
+  /** The last time at which the port was known to serve, or at which it was noted. */
+  usedAt: Ms;
+  counts: ClientCounts;
+  connections: OwnConnections;
+  /** The last entry from each peer. */
+  told: Record<string, PortReportEntry>;
+  /** It is null while the package is active nowhere, or on a node that reports no ports. */
+  view: PortView | null;
+  /** The last failure. It stands through a move and a restart, until there is new evidence. */
+  failure: { node: string; fault: PortFault; since: Ms; lagMs: Ms } | null;
+  /** How the port worked on `facts.servedOn`, or null if it did not. */
+  expected: { node: string; hasListener: boolean; isBusy: boolean } | null;
+}
+
+/** The conclusions about all ports of a package, which the rounds read without visiting the ports. */
+export interface PortSummary {
+  /** The decisive ports that fail, and the estimated start of the first failure. */
+  failing: PortEvidence[];
+  failingSince: Ms;
+  /** The decisive ports whose clients may be failing. */
+  doubtful: PortEvidence[];
+  /** The faults that do not affect the package's state. */
+  warnings: PortEvidence[];
+  serving: PortEvidence[];
+  isDecisivePortServing: boolean;
+  hasLocalFault: boolean;
+  /** Whether any port has served clients on the last node, so that a move can be verified by it. */
+  hasServed: boolean;
+  /** Whether a verdict on a port that served clients on another node is expected soon. */
+  isAwaited: boolean;
+  lost: PortEvidence[];
+  missingListeners: Record<string, ServicePort[]>;
+}
+
+export interface PackageClients {
+  ports: Record<string, PortState>;
+  summary: PortSummary;
+  /** The entries that this node reports. */
+  report: PortReportEntry[];
+  /** The time of the next judgment. Ports without traffic need none. */
+  dueAt: Ms;
+  /** The run of the local check that precedes a verdict against a port. `passes` is null until it has a result. */
+  control: { id: number | null; passes: boolean | null; dueAt: Ms } | null;
+  /** The keys of the ports that have failed in the present outage. */
+  failedPorts: string[];
+}
+
+export const portKey = ({ address, protocol, port }: ServicePort): string => `${address} ${port}/${protocol}`;
+
+export const servicePortOf = ({ address, protocol, port }: ServicePort): ServicePort => ({ address, protocol, port });
+
+export function freshCounts(): ClientCounts {
+  return { window: [], servedAt: NEVER, starved: null, unreplied: null, waitingClients: 0, hasObserverFailed: false };
+}
+
+export function freshConnections(now: Ms): OwnConnections {
+  return { result: 'pending', isAsked: false, tries: 0, misses: 0, dueAt: now, id: null };
+}
+
+function newPort(port: ServicePort, origin: PortState['origin'], now: Ms): PortState {
+  return {
+    ...servicePortOf(port),
+    origin,
+    isProven: false,
+    hadListener: false,
+    hasBaseline: false,
+    isListening: null,
+    listenerChangedAt: now,
+    usedAt: now,
+    counts: freshCounts(),
+    connections: freshConnections(now),
+    told: {},
+    view: null,
+    failure: null,
+    expected: null,
+  };
+}
+
+export function emptySummary(): PortSummary {
+  return {
+    failing: [],
+    failingSince: NEVER,
+    doubtful: [],
+    warnings: [],
+    serving: [],
+    isDecisivePortServing: false,
+    hasLocalFault: false,
+    hasServed: false,
+    isAwaited: false,
+    lost: [],
+    missingListeners: {},
+  };
+}
+
+/** Lists the ports that the configuration names. The ports in `before` keep their history, as noted ones if necessary. */
+export function initialClients({ ports, addresses }: ProbedPackage, now: Ms, before?: PackageClients): PackageClients {
+  const clients: PackageClients = {
+    ports: {},
+    summary: emptySummary(),
+    report: [],
+    dueAt: now,
+    control: null,
+    failedPorts: before?.failedPorts ?? [],
+  };
+  for (const { origin, ...port } of ports) {
+    const old = before?.ports[portKey(port)];
+    clients.ports[portKey(port)] = old ? { ...old, origin } : newPort(port, origin, now);
+  }
+  for (const [key, old] of Object.entries(before?.ports ?? {}))
+    if (old.isProven && addresses.includes(old.address)) clients.ports[key] ??= { ...old, origin: 'observed' };
+  return clients;
+}
+
+/** Adds a port on which clients have been answered, in place of the longest idle one if the address has too many. */
+export function notePort({ ports }: PackageClients, port: ServicePort, now: Ms): PortState | null {
+  const noted = Object.values(ports).filter(({ origin, address }) => origin === 'observed' && address === port.address);
+  if (noted.length >= NOTED_MAX) {
+    const [oldest] = noted.filter(({ view }) => !view?.isServed).sort((a, b) => a.usedAt - b.usedAt);
+    if (oldest === undefined) return null;
+    delete ports[portKey(oldest)];
+  }
+  return (ports[portKey(port)] = newPort(port, 'observed', now));
+}
+
+/** A UDP service may be one-way, and the port of a check may be a mere health port, until it has answered a client. */
+export function isDecisive({ pkg }: ProbedPackage, { origin, protocol, isProven }: PortState): boolean {
+  if (origin === 'configured') return protocol === 'tcp' || isProven;
+  return origin === 'check' && isProven && pkg.ports === undefined;
+}

@@ -1,0 +1,93 @@
+/** Condenses the verdicts on a package's ports for the finding and the facts, and lists them for the status. */
+import type { Ms } from '../input.js';
+import type { PortEvidence, PortStatus } from '../status-details.js';
+import type { PortVerdict } from '../wire/port-report.js';
+import type { ProbedPackage } from './plan.js';
+import { emptySummary, isDecisive, servicePortOf } from './port-state.js';
+import type { PackageClients, PortState, PortSummary } from './port-state.js';
+import { COMPARISON_MS, type ReachabilityContext } from './state.js';
+
+/** After a move, the time for the first reading of a port, and for the first client of a port that was busy. */
+const FIRST_READING_WAIT_MS: Ms = 2500;
+/** After a move, the time for a verdict on attempts that go unanswered. */
+const VERDICT_WAIT_MS: Ms = 10_000;
+
+const STATES: Readonly<Record<PortVerdict, PortStatus['state']>> = {
+  unknown: 'unknown',
+  fine: 'idle',
+  'one-way': 'never-answered',
+  'never-answered': 'never-answered',
+  local: 'doubtful',
+  doubtful: 'doubtful',
+  failing: 'failing',
+};
+
+function stateOf({ view, failure }: PortState): Pick<PortStatus, 'state' | 'fault'> {
+  if (failure !== null) return { state: 'failing', fault: failure.fault };
+  if (view?.verdict === 'fine' && view.isServed) return { state: 'serving' };
+  return { state: STATES[view?.verdict ?? 'unknown'], ...(view?.fault && { fault: view.fault }) };
+}
+
+export function portStatuses(probed: ProbedPackage, { ports }: PackageClients): PortStatus[] {
+  return Object.values(ports).map((port) => ({
+    ...servicePortOf(port),
+    origin: port.origin,
+    ...stateOf(port),
+    isDecisive: isDecisive(probed, port),
+    attempts: port.view?.attempts ?? 0,
+    answered: port.view?.answered ?? 0,
+    isListening: port.view?.isListening ?? null,
+  }));
+}
+
+export function summarize(context: ReachabilityContext, probed: ProbedPackage): PortSummary {
+  const { active, clients } = context.state.packages[probed.pkg.name]!;
+  const summary = emptySummary();
+  for (const port of Object.values(clients.ports)) {
+    const { view, failure } = port;
+    const node = failure?.node ?? active?.node;
+    summary.hasServed ||= port.expected !== null;
+    if (node === undefined) continue;
+    const evidence: PortEvidence = { ...servicePortOf(port), node, ...stateOf(port) };
+    const decides = isDecisive(probed, port);
+    if (failure !== null && decides) {
+      if (summary.failing.push(evidence) === 1 || failure.since < summary.failingSince)
+        summary.failingSince = failure.since;
+    } else if (view?.verdict === 'local') summary.hasLocalFault = true;
+    else if (evidence.state === 'serving') {
+      summary.serving.push(evidence);
+      summary.isDecisivePortServing ||= decides && !view!.isSuspect;
+    } else if (evidence.fault !== undefined && view?.verdict !== 'one-way')
+      (decides ? summary.doubtful : summary.warnings).push(evidence);
+    if (active !== null) compareWithLastNode(context, probed, port, summary);
+  }
+  return summary;
+}
+
+/** Holds the active node, and the standby nodes' listeners, against the way in which the port last worked. */
+function compareWithLastNode(
+  { env, state, membership, now }: ReachabilityContext,
+  { pkg }: ProbedPackage,
+  port: PortState,
+  summary: PortSummary,
+): void {
+  const { view, expected, failure } = port;
+  const { active, changedAt } = state.packages[pkg.name]!;
+  const { node } = active!;
+  if (expected === null) return;
+  for (const other of expected.hasListener ? pkg.nodes : []) {
+    const told = port.told[other];
+    const isMissing = other === env.self.name ? port.isListening === false : told?.isListenerKnown && !told.isListening;
+    if (other !== node && isMissing) (summary.missingListeners[other] ??= []).push(servicePortOf(port));
+  }
+  const elapsedMs = now - changedAt;
+  if (expected.node === node || elapsedMs >= COMPARISON_MS || (view?.isServed && !view.isSuspect)) return;
+  const isReporting = node === env.self.name || membership.peers[node]?.abilities.observesPorts === true;
+  if (failure?.node === node)
+    summary.lost.push({ ...servicePortOf(port), node, state: 'failing', fault: failure.fault });
+  else if (expected.hasListener && view?.isListening === false)
+    summary.lost.push({ ...servicePortOf(port), node, state: 'doubtful', fault: 'no-listener' });
+  else if (view?.isSuspect) summary.isAwaited ||= elapsedMs < VERDICT_WAIT_MS;
+  else if (isReporting && (view === null || (expected.isBusy && view.verdict === 'fine')))
+    summary.isAwaited ||= elapsedMs < FIRST_READING_WAIT_MS;
+}

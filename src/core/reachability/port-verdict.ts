@@ -1,0 +1,144 @@
+/** Judges one port on the active node. `docs/reference/internals/decisions.md` has the rules as a table. */
+import { NEVER } from '../health/state.js';
+import type { Ms } from '../input.js';
+import type { PortFault } from '../status-details.js';
+import type { PortVerdict } from '../wire/port-report.js';
+import { WINDOW_MS } from './client-counts.js';
+import { pingsOf, type ProbedPackage } from './plan.js';
+import { observersResult } from './port-observer.js';
+import { isDecisive, type PortState, type PortView, type Unanswered } from './port-state.js';
+import type { ReachabilityContext } from './state.js';
+
+/** Attempts must go unanswered in this many readings and for this long, which a scan or a short restart does not cause. */
+const LASTING = { readings: 3, ms: 2900 };
+/** This many clients that all fail cannot be explained by a ban. */
+const WAITING_CLIENTS_TO_FAIL = 3;
+/** A port is busy if it has answered clients in this many of the last ten readings. */
+const BUSY_READINGS = 5;
+/** The time for which a listener may be missing while no client tries. */
+export const LISTENER_WAIT_MS: Ms = 10_000;
+
+interface Judgment {
+  verdict: PortVerdict;
+  fault: PortFault | null;
+  /** Whether the verdict may change with the next readings, or with an observer's result. */
+  isOpen?: boolean;
+}
+
+const FINE: Judgment = { verdict: 'fine', fault: null };
+const OPEN: Judgment = { ...FINE, isOpen: true };
+
+function isLasting(series: Unanswered | null): boolean {
+  return series !== null && series.readings >= LASTING.readings && series.lastAt - series.since >= LASTING.ms;
+}
+
+/** Returns the view that the counts support. A verdict against the port still needs the control of the local check. */
+export function judgePort(context: ReachabilityContext, probed: ProbedPackage, port: PortState): PortView {
+  const { state, now } = context;
+  const { counts, isListening } = port;
+  const pings = pingsOf(probed, port.address).map(({ index }) => state.probes[index]!.own.result);
+  const isPingFailing = pings.includes('fails') && !pings.includes('passes');
+  const { verdict, fault, isOpen } = judge(context, probed, port, isPingFailing);
+  const isServed = now - counts.servedAt < WINDOW_MS;
+  const isUnanswered = isLasting(counts.starved) || isLasting(counts.unreplied);
+  const isExpectedToAnswer = port.isProven || isDecisive(probed, port);
+  return {
+    verdict,
+    fault,
+    isServed: isServed && verdict !== 'failing',
+    isBusy: counts.window.filter((it) => it.isServed).length >= BUSY_READINGS,
+    isSuspect: isOpen === true,
+    asksObservers: verdict === 'failing' || (isUnanswered && isExpectedToAnswer) || (isPingFailing && !isServed),
+    attempts: counts.window.reduce((sum, { attempts }) => sum + attempts, 0),
+    answered: counts.window.reduce((sum, { answered }) => sum + answered, 0),
+    isListening,
+  };
+}
+
+function judge(context: ReachabilityContext, probed: ProbedPackage, port: PortState, isPingFailing: boolean): Judgment {
+  const { env, state, now } = context;
+  const { counts, expected } = port;
+  const standing = standingFailure(context, probed, port, isPingFailing);
+  if (!state.isCounting) return standing ?? { verdict: 'unknown', fault: null };
+  if (!port.isProven && !isDecisive(probed, port)) return judgeUnproven(probed, port);
+  if (isLasting(counts.starved)) {
+    const judgment = judgeStarved(context, probed, port, isPingFailing);
+    return judgment.verdict === 'failing' ? judgment : (standing ?? judgment);
+  }
+  if (standing !== null) return standing;
+  const hasHadNoClient = counts.servedAt === NEVER && counts.window.length === 0;
+  if (isPingFailing && hasHadNoClient && expected?.isBusy && expected.node !== env.self.name)
+    return { verdict: 'failing', fault: 'no-attempts' };
+  // Established connections make progress, but new ones get no reply.
+  if (port.isProven && port.protocol === 'tcp' && isLasting(counts.unreplied)) {
+    const observed = observersResult(context, probed, port);
+    if (observed === 'pending') return OPEN;
+    return observed === 'passes'
+      ? FINE
+      : { verdict: 'doubtful', fault: lacksListener(port) ? 'no-listener' : 'no-reply' };
+  }
+  const missingMs = now - Math.max(port.listenerChangedAt, state.packages[probed.pkg.name]!.changedAt);
+  if (isDecisive(probed, port) && port.hadListener && port.isListening === false && missingMs >= LISTENER_WAIT_MS)
+    return { verdict: 'doubtful', fault: 'no-listener' };
+  return counts.starved === null ? FINE : OPEN;
+}
+
+/** Clients that give up do not end a failure. It ends when a client is answered, or when its cause is seen to end. */
+function standingFailure(
+  context: ReachabilityContext,
+  probed: ProbedPackage,
+  port: PortState,
+  isPingFailing: boolean,
+): Judgment | null {
+  const { failure, counts } = port;
+  if (failure?.node !== context.env.self.name) return null;
+  const observed = observersResult(context, probed, port);
+  counts.hasObserverFailed ||= observed === 'fails';
+  const pings = pingsOf(probed, port.address).map(({ index }) => context.state.probes[index]!.own.result);
+  const hasEnded =
+    counts.servedAt > failure.since + failure.lagMs ||
+    (counts.hasObserverFailed && observed === 'passes') ||
+    (failure.fault === 'no-listener' && port.isListening === true) ||
+    (failure.fault === 'no-attempts' && !isPingFailing && pings.includes('passes'));
+  if (!hasEnded) return { verdict: 'failing', fault: failure.fault };
+  // The attempts that went unanswered during the failure must not prove another one.
+  Object.assign(counts, { starved: null, unreplied: null, hasObserverFailed: false });
+  return null;
+}
+
+/** A port that has never answered may be a one-way service. That of a check is not, because the check gets answers. */
+function judgeUnproven({ checkedPorts }: ProbedPackage, port: PortState): Judgment {
+  const { counts } = port;
+  if (!isLasting(counts.starved) || !isLasting(counts.unreplied) || counts.servedAt !== NEVER) return FINE;
+  const isChecked = checkedPorts.has(`${port.port}/${port.protocol}`);
+  const fault = port.isListening === false ? 'no-listener' : 'no-reply';
+  return { verdict: isChecked ? 'never-answered' : 'one-way', fault };
+}
+
+/** A port that DNAT or IPVS serves has no listener, so a missing one matters only if the port has not worked without. */
+function lacksListener({ isListening, hadListener, isProven, counts }: PortState): boolean {
+  return isListening === false && (hadListener || (!isProven && counts.servedAt === NEVER));
+}
+
+function judgeStarved(
+  context: ReachabilityContext,
+  probed: ProbedPackage,
+  port: PortState,
+  isPingFailing: boolean,
+): Judgment {
+  const { counts } = port;
+  const observed = observersResult(context, probed, port);
+  const isConfirmed = observed === 'fails' && (port.hasBaseline || isPingFailing);
+  if (!isLasting(counts.unreplied)) {
+    // Replies that complete no handshake are also what a SYN flood causes.
+    if (observed === 'pending') return OPEN;
+    if (observed === 'passes' || port.protocol === 'udp') return FINE;
+    if (counts.unreplied !== null) return OPEN;
+    return isConfirmed || isPingFailing ? { verdict: 'failing', fault: 'replies-lost' } : FINE;
+  }
+  if (lacksListener(port)) return { verdict: 'failing', fault: 'no-listener' };
+  if (counts.waitingClients >= WAITING_CLIENTS_TO_FAIL || isConfirmed) return { verdict: 'failing', fault: 'no-reply' };
+  if (observed === 'passes') return FINE;
+  const isOpen = observed === 'pending' || context.now - counts.servedAt < WINDOW_MS;
+  return isOpen ? OPEN : { verdict: 'doubtful', fault: 'no-reply' };
+}
