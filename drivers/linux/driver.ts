@@ -122,11 +122,7 @@ export class LinuxDriver implements Driver {
     this.#options = options;
     this.#wake = new WakeTimer(options.timing.pollMs / 2, (forMs) => this.#deliver({ kind: 'stalled', forMs }));
     this.#wire = this.#openWire();
-    this.#clients = new ClientWatcher(
-      options.gate?.clientRules,
-      (input) => this.#receive(input),
-      (reason) => this.#drop(reason),
-    );
+    this.#clients = new ClientWatcher(options.gate?.clientRules, (input) => this.#receive(input));
     this.#serial = options.serial
       ? new SerialFrameChannel(options.serial, (reason, count) => this.#drop(reason, count))
       : null;

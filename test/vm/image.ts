@@ -21,16 +21,8 @@ const MODULES = [
   ...['dummy', 'ifb', 'tun', 'vrf', 'sch_netem', 'sch_tbf', 'sch_ingress', 'cls_u32', 'act_mirred', 'act_gact'],
   ...['nf_tables', 'nfnetlink', 'nft_fib', 'nft_fib_ipv4', 'nft_fib_ipv6', 'nft_fib_inet', 'nft_ct', 'nft_nat'],
   ...['nft_masq', 'nf_conntrack_netlink', 'br_netfilter', 'ip_vs', 'ip_vs_rr'],
-  ...[
-    'nft_chain_nat',
-    'nft_limit',
-    'nft_reject_inet',
-    'nft_dup_netdev',
-    'nft_fwd_netdev',
-    'inet_diag',
-    'tcp_diag',
-    'udp_diag',
-  ],
+  ...['nft_chain_nat', 'nft_limit', 'nft_reject_inet', 'nft_dup_netdev', 'nft_fwd_netdev'],
+  ...['inet_diag', 'tcp_diag', 'udp_diag'],
 ];
 /** These modules create a device on their own unless a parameter prevents it. */
 const MODULE_OPTIONS = 'options bonding max_bonds=0\noptions dummy numdummies=0\noptions ifb numifbs=0\n';

@@ -38,7 +38,6 @@ interface WatchedPort {
 export class ClientWatcher {
   readonly #rules: ClientRulePort | undefined;
   readonly #take: (input: ProbeInput) => void;
-  readonly #drop: (reason: string) => void;
   #reader: TrafficReader | undefined;
   #timer: NodeJS.Timeout | undefined;
   #request: WatchAction | null = null;
@@ -55,10 +54,9 @@ export class ClientWatcher {
   #retry = { at: 0, afterMs: 0 };
 
   /** Without `rules`, the node has no gate, and only listeners are reported. */
-  constructor(rules: ClientRulePort | undefined, take: (input: ProbeInput) => void, drop: (reason: string) => void) {
+  constructor(rules: ClientRulePort | undefined, take: (input: ProbeInput) => void) {
     this.#rules = rules;
     this.#take = take;
-    this.#drop = drop;
   }
 
   watch(action: WatchAction): void {
@@ -121,7 +119,7 @@ export class ClientWatcher {
   /** Returns null unless the rules have been in place since the previous reading, or have just been installed. */
   async #count(): Promise<Map<PortKey, PortTraffic> | null> {
     const rules = this.#rules;
-    if (rules === undefined || monotonicMs() < this.#retry.at) return null;
+    if (!rules?.hasTable() || monotonicMs() < this.#retry.at) return null;
     try {
       const reader = (this.#reader ??= new TrafficReader());
       const isLost = this.#isCounting && !rules.isInstalled();
@@ -129,8 +127,9 @@ export class ClientWatcher {
       const traffic = this.#addresses.size > 0 ? await reader.read() : new Map<PortKey, PortTraffic>();
       this.#retry.afterMs = 0;
       return isLost || !rules.isInstalled() ? null : traffic;
-    } catch {
-      this.#drop('clients-uncounted');
+    } catch (error) {
+      // A firewall reload explains a single failure.
+      if (this.#retry.afterMs > 0) rules.logFailure(error);
       const afterMs = nextBackOffMs(this.#retry.afterMs, READING_MS / 2, RETRY_MAX_MS);
       this.#retry = { at: monotonicMs() + afterMs, afterMs };
       return null;

@@ -29,10 +29,12 @@ export interface ClientLists {
 
 /** The gate's service to `ClientWatcher`. */
 export interface ClientRulePort {
+  hasTable(): boolean;
   /** Returns false before the first write, and after the gate has rewritten its table. */
   isInstalled(): boolean;
   /** Installs the rules if necessary, and updates their lists. Rejects if the kernel refuses. */
   write(lists: ClientLists): Promise<void>;
+  logFailure(error: unknown): void;
 }
 
 /** The keys of each set that batond fills, in hex. */

@@ -65,7 +65,7 @@ export const TIMEOUT_MS = {
   acks: 3000,
   active: 2000,
   waiting: 5000,
-  recent: 3000,
+  recent: 4000,
 } as const satisfies Record<string, Ms>;
 type DynamicSet = keyof typeof TIMEOUT_MS;
 

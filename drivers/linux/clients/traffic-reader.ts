@@ -18,6 +18,8 @@ const TRIAL_TABLE: NftTable = { family: 'inet', name: 'baton_trial' };
 /** Two attempts of a client are separate if they are at least this far apart. */
 const REPEAT_MS: Ms = 500;
 const WAITING_WINDOW_MS: Ms = 10_000;
+/** After a reading without traffic, the kernel is not asked for this long, which halves the cost of an idle node. */
+const QUIET_MS: Ms = 1500;
 
 export interface PortTraffic extends Record<Counter, number> {
   /** The time at which the port was last put into `active`, or null if it is not there. */
@@ -48,6 +50,7 @@ export class TrafficReader {
   readonly #counters = new Map<string, Element>();
   /** The first and the last known attempt of each client of the ports that answer nobody. */
   readonly #waiting = new Map<PortKey, Map<string, { firstAt: Ms; lastAt: Ms }>>();
+  #quietUntil: Ms = 0;
 
   /** Makes the kernel load the module nft_limit, for which the gate's thread must not wait. Rejects if that fails. */
   async loadModule(): Promise<void> {
@@ -62,12 +65,14 @@ export class TrafficReader {
     this.#waiting.clear();
   }
 
-  /** Takes a single request while there is no traffic. Throws `NetlinkError`. */
+  /** Makes at most one request while there is no traffic. Throws `NetlinkError`. */
   async read(): Promise<Map<PortKey, PortTraffic>> {
     const startedAt = monotonicMs();
     const traffic = new Map<PortKey, PortTraffic>();
-    for (const { key } of await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName('recent')))
-      await this.#readFamily(key[0] === NFPROTO_IPV4 ? IPV4 : IPV6, traffic);
+    if (startedAt < this.#quietUntil) return traffic;
+    const families = await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName('recent'));
+    if (families.length === 0) this.#quietUntil = startedAt + QUIET_MS;
+    for (const { key } of families) await this.#readFamily(key[0] === NFPROTO_IPV4 ? IPV4 : IPV6, traffic);
     for (const [name, { latest }] of this.#counters)
       if (latest + TIMEOUT_MS.attempts < startedAt) this.#counters.delete(name);
     for (const [port, clients] of this.#waiting) {

@@ -56,6 +56,8 @@ export class Gate implements FirewallGateChannel {
   #isProbeScheduled = false;
 
   readonly clientRules: ClientRulePort = {
+    logFailure: (error) => this.#logErrorOnce(`cannot count the clients of the virtual IPs: ${errorText(error)}`),
+    hasTable: () => this.#keeper.tablesExist,
     isInstalled: () => this.#keeper.tablesExist && this.#keeper.clientRules.isInstalled,
     write: (lists) =>
       this.#inTurn(() => (this.#keeper.tablesExist ? this.#keeper.clientRules.write(lists) : undefined)),

@@ -3,7 +3,9 @@
  * of them run at once. The tests share one node, and depend on their order.
  */
 import { execFileSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { TIMEOUT_MS as SET_TIMEOUT_MS } from '../../../drivers/linux/clients/rules.js';
 import type { GateInput } from '../../../drivers/linux/gate-port.js';
 import type { PortReading, ProbeInput, ServicePort } from '../../../src/core/probe-io.js';
 import { asRoot, Namespace } from './inside.js';
@@ -208,8 +210,8 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     const titles = ['a long-lived connection', 'a long-lived connection to such a port'];
     filter(node, [`tcp dport ${numberOf(titles[0]!)} drop`]);
     filter(outside, [`tcp sport ${numberOf(titles[1]!)} drop`]);
+    await sleep(2 * SET_TIMEOUT_MS.active);
     watcher.drainMessages();
-    await read(4);
     const readings = await read(3);
     expect(titles.flatMap(portsOf).flatMap((port) => readingsOf(readings, port))).toEqual([]);
   });

@@ -37,7 +37,7 @@ gate.onInput((input) => {
   if (input.kind === 'gate-lost') open();
 });
 open();
-new ClientWatcher(gate.clientRules, say, (reason) => say({ kind: 'dropped', reason })).watch(watch);
+new ClientWatcher(gate.clientRules, say).watch(watch);
 
 process.on('disconnect', () => process.exit(0));
 process.on('message', () => {

@@ -1,11 +1,12 @@
 /** Runs the clients that each IPC message lists, until the process ends. */
 import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import type { ServicePort } from '../../../../src/core/probe-io.js';
 
 export interface Client extends ServicePort {
   from: string;
-  /** `repeat` makes a new attempt several times a second, `stay` uses one connection as often, and `once` makes one attempt. */
+  /** `repeat` makes a new attempt several times a second, `stay` uses one connection as often, and `once` sends one SYN. */
   habit: 'repeat' | 'stay' | 'once';
 }
 
@@ -25,14 +26,20 @@ function attempt(client: Client): void {
   setTimeout(() => socket.close(), 2 * INTERVAL_MS);
 }
 
-function start(client: Client): void {
-  if (client.habit === 'once') return attempt(client);
+async function start(client: Client): Promise<void> {
+  if (client.habit === 'once') {
+    const socket = open(client);
+    await setImmediate();
+    return void socket.destroy();
+  }
   const socket = client.habit === 'stay' ? open(client) : null;
   setInterval(() => (socket ? socket.write('x') : attempt(client)), INTERVAL_MS);
 }
 
-process.on('disconnect', () => process.exit(0));
-process.on('message', (clients: Client[]) => {
-  clients.forEach(start);
+async function startAll(clients: Client[]): Promise<void> {
+  for (const client of clients) await start(client);
   process.send!('started');
-});
+}
+
+process.on('disconnect', () => process.exit(0));
+process.on('message', (clients: Client[]) => void startAll(clients));
