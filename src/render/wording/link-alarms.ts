@@ -51,7 +51,7 @@ function withOutcome(loss: string, outcome: LossOutcome, net: string, { self }: 
       return outcome.isActiveLossy ? `${where}, which loses frames too` : `${where}. Clients are not affected`;
     }
     case 'no-package':
-      return `${loss}. No package runs on ${self.name} now. Clients are not affected`;
+      return `${loss}. No package runs on ${self.name} now. If one has moved away without a drain, its connections were reset`;
     case 'heartbeats-only':
       return `${loss}. Heartbeats also use the other paths. Clients are not affected`;
     case 'followed':

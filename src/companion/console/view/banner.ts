@@ -1,4 +1,5 @@
 /** The banner at the top of the page: one cause, its effect on clients and its fix. Everything else is folded. */
+import { catalogEntry } from '../../../render/alarm/catalog.js';
 import { fixSentence } from '../../../render/alarm/fix.js';
 import { servicesSummary, type ServiceState } from '../../../render/alarm/service-state.js';
 import { pluralize } from '../../../render/text/words.js';
@@ -22,7 +23,9 @@ export function computeHealthBanner(
   const [first] = problems;
   if (first === undefined) return healthyBanner(snapshot, services);
   const isServed = services.length > 0 && services.every(({ state }) => state === 'up' || state === 'stopped');
-  const isHarmless = isServed && first.severity === 'warning' && first.packages === undefined;
+  // A lossy link may have moved a package, which resets its connections.
+  const isAboutQuality = first.alarm !== undefined && catalogEntry(first.alarm.code).isAboutQuality === true;
+  const isHarmless = isServed && first.severity === 'warning' && first.packages === undefined && !isAboutQuality;
   const summary = `${isHarmless ? 'Clients are not affected. ' : ''}${first.effect || servicesSummary(services)}`;
   return { tone: colorForSeverity(first.severity), text: first.title, summary, problems };
 }

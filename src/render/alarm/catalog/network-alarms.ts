@@ -55,7 +55,8 @@ export const NETWORK_ALARMS = {
     per: ['node', 'nic'],
     meaning:
       'An interface loses frames that the other interfaces do not. The alarm names the direction, the switch port if LLDP gives it, and where the traffic is now.',
-    effect: 'Clients are not affected once the traffic has moved. Until then, their transfers are slow.',
+    effect:
+      'Transfers are slow until the traffic has moved. A move to a standby interface keeps the connections. A move to another node resets them, unless the package drains.',
     action:
       'Check the cable, the transceiver and the switch port. If only full-size frames are lost, also check the MTU of that port. To see the loss on every path, run `baton links --matrix`.',
     page: 'docs/configuring/link-quality.md',

@@ -185,7 +185,7 @@ describe('without a standby interface', () => {
     await inject('loss 10% alpha.eth0 in');
     expect(await nextMove(30)).toBe('lossy-link beta');
     await wait(5);
-    expect(await alarm()).toContain('Clients are not affected');
+    expect(await alarm()).toMatch(/now\. If one has moved away without a drain, its connections were reset$/);
     const refusal = await lab.runCommand('beta', ['package', 'move', 'web', '--to', 'alpha']);
     expect(JSON.stringify(refusal)).toContain('alpha loses frames on network public');
     await heal('loss 10% alpha.eth0 in');
