@@ -64,7 +64,7 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
   },
   {
     name: 'baton_package_reachability',
-    help: 'The result of the reachability probes: 1 for the current state, 0 for the others. Absent if they are turned off.',
+    help: 'Whether clients reach the package: 1 for the current state, 0 for the others. Absent with reachability: false.',
     samples: samplesPerPackage(({ reachability }, labels) =>
       reachability ? stateSetSamples(labels, 'state', REACHABILITY_STATES, reachability.state) : [],
     ),

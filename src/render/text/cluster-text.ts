@@ -14,6 +14,7 @@ import type {
   ProgramStatus,
 } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
+import { portNotes, portTexts } from './port-text.js';
 import { failbackText, prioritiesText, priorityNotes } from './priority-text.js';
 import { drainNotes, drainText, lastDrainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
 import { unverifiedNotes } from '../diagnosis/package-findings.js';
@@ -228,6 +229,7 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
   return [
     ...formatTable(columns, rows, paint.dim),
     ...here,
+    ...portNotes(packages),
     ...drainNotes(packages),
     ...priorityNotes(packages),
     ...moveFallbackNotes(packages),
@@ -266,6 +268,7 @@ export function packageDetailText(
     `  addresses ${pkg.addresses.join(' ') || 'none'}`,
     ...(isVerbose && pkg.epoch !== null ? [`  placement decided in cluster state version ${pkg.epoch}`] : []),
     ...(service.state === 'up' ? [`  evidence  ${service.evidence}`] : []),
+    ...portTexts(pkg.ports ?? []).map((text, i) => `  ${i === 0 ? 'last 10 s' : '         '} ${text}`),
     ...(pkg.provider?.addresses ?? []).map((address) => `  provider  ${providerAddressText(address)}`),
     ...(pkg.drain === undefined ? [] : [`  draining  ${drainText(pkg.drain)}`]),
     ...(pkg.lastDrain === undefined ? [] : [`  drain     ${lastDrainText(pkg.lastDrain)}`]),

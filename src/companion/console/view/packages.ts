@@ -3,6 +3,7 @@
  * could take over.
  */
 import { serviceSentence, type ServiceState } from '../../../render/alarm/service-state.js';
+import { portTexts } from '../../../render/text/port-text.js';
 import { providerAddressText } from '../../../render/text/provider-text.js';
 import { drainText, moveFallbackText } from '../../../render/text/relay-text.js';
 import { pluralize } from '../../../render/text/words.js';
@@ -79,6 +80,7 @@ function card(snapshot: ConsoleSnapshot, pkg: PackageStatus, service: ServiceSta
       : ready.why.length === 0
         ? [statusChip({ tone: 'good', text: 'ready' })]
         : [statusChip({ tone: 'warn', text: ready.ok ? 'unhealthy' : 'not ready' }), ready.why.join(', ')];
+  const clients = portTexts(pkg.ports ?? []).map((text) => markup`<div>${text}</div>`);
   const moves =
     others.length === 0
       ? null
@@ -99,7 +101,7 @@ function card(snapshot: ConsoleSnapshot, pkg: PackageStatus, service: ServiceSta
             .join(', ') + more,
         ],
   )}
-${detailRow('Provider', providerTexts(snapshot, pkg))}${detailRow('Draining', drain ? [drainText(drain)] : [])}${detailRow('Planned moves', moveFallback ? [moveFallbackText(moveFallback)] : [])}
+${detailRow('Last 10 s', clients)}${detailRow('Provider', providerTexts(snapshot, pkg))}${detailRow('Draining', drain ? [drainText(drain)] : [])}${detailRow('Planned moves', moveFallback ? [moveFallbackText(moveFallback)] : [])}
 ${detailRow('Programs', programChips(pkg, programs))}${detailRow('Health checks', checked)}${detailRow('Standby', standby)}
 ${detailRow(
   'Banned from',
