@@ -86,7 +86,7 @@ export const PLACEMENT_CAUSES = {
   /** One of the package's programs failed to start, stop or keep running on its node. */
   'program-failed': { kind: 'failure', isMove: true, damping: 'service', mustLeave: true, isRetriedInTurn: true },
   'not-started': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned', isRetriedInTurn: true },
-  /** A reachability probe fails: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
+  /** Clients cannot reach the package: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
   'probe-failed': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned' },
   'moved-back': { kind: 'failure', isMove: true },
 

@@ -2,6 +2,7 @@
  * Defines why a package is placed as it is, and why it cannot run on a node. `render/wording/reasons.ts` has the
  * sentences. The status publishes these objects, so a released code or field keeps its meaning.
  */
+import type { ServicePort } from './probe-io.js';
 import type { Ms } from './input.js';
 import type { ReadinessTest } from './wire/health-flags.js';
 
@@ -39,6 +40,7 @@ export type Reason =
   | OnNode<'dependent-net-down', { packages: string[] }>
   | OnNode<'no-route', { family: number }>
   | OnNode<'unreachable', { package: string; detail: string }>
+  | OnNode<'no-listener', { package: string; ports: readonly ServicePort[] }>
   | OnNode<'was-unreachable' | 'provider-waiting', { package: string }>
   // Health checks and programs. `check` names a check as the status does, such as `tcp 80`.
   | OnNode<'check-failed', { check: string; isRequired: boolean }>

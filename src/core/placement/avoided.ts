@@ -4,6 +4,7 @@ import { endOf, type Avoidance } from '../avoidance.js';
 import { bansOf } from './bans.js';
 import { failoverWait } from './damping.js';
 import type { ClusterSnapshot } from './state.js';
+import { hasStoppedMoving } from './unreachable.js';
 import { movedTooOften } from './verdict.js';
 
 /** Returns what is avoided for all packages, followed by what is avoided for each one. */
@@ -33,6 +34,7 @@ export function avoidedForPackage(snapshot: ClusterSnapshot, pkg: Package): Avoi
     failoverWait(snapshot, document.orders, pkg, 'node-lost');
   if (wait !== null)
     avoided.push({ cause: wait.cause, package: name, ...endOf({ until: now + wait.leftMs, times: wait.times }, now) });
+  if (hasStoppedMoving(snapshot, pkg)) avoided.push({ cause: 'move-did-not-help', package: name, ends: 'reset' });
   if (pkg.failback !== 'automatic') return avoided;
   for (const node of pkg.nodes) {
     const times = memory.failed[`${name}@${node}`]?.times;

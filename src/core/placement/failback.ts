@@ -12,6 +12,7 @@ import { findBlocker } from './eligibility.js';
 import * as group from './group.js';
 import { priorityLead, isMoreDegraded, outrankingNodes } from './priorities.js';
 import type { ClusterSnapshot } from './state.js';
+import { findUnresolvedFailure } from './unreachable.js';
 import {
   canMoveAutomatically,
   movedTooOften,
@@ -39,7 +40,7 @@ export function moveToPreferredNode(
   const pending = preferred.map((it) => pendingFailback(inputs, it));
   const due = pending.find(({ isDue }) => isDue);
   if (due === undefined) return pending[0] === undefined ? stay : { ...stay, failback: pending[0] };
-  const suspended = whyFailbackIsSuspended(inputs);
+  const suspended = whyFailbackIsSuspended(inputs) ?? findUnresolvedFailure(snapshot, candidate, due.node);
   if (suspended !== null) return { ...stay, failback: { ...due, suspended } };
   const why: Reason = candidate.nodePriorities
     ? priorityLead(snapshot, candidate, due.node, node)

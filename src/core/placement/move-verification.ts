@@ -10,8 +10,8 @@ import { isRunningOnNode } from './request-planning.js';
 import type { ClusterSnapshot, OperatorRequestTask, PackagesState } from './state.js';
 import { failedPlannedMove, firstFailureWaitMs, providerWaitMs, sourceOfUnverifiedMove } from './unreachable.js';
 
-const MOVING_REQUESTS: readonly string[] = ['package-move', 'takeover', 'surrender', 'node-halt'];
-/** The time for a probe to fail and for the move back, without the wait between the two. */
+export const MOVING_REQUESTS: readonly string[] = ['package-move', 'takeover', 'surrender', 'node-halt'];
+/** The time for a port or a probe to fail and for the move back, without the wait between the two. */
 const VERIFICATION_MS: Ms = 17_000;
 
 /** Returns how much longer than the move itself a request may take. */

@@ -58,6 +58,8 @@ export interface OperatorRequestTask {
   waitMs?: Ms;
   /** Descriptions of the programs that were warned of the move and were not ready in time. */
   late?: string[];
+  /** The warnings about listeners that the destination nodes lacked when the request was planned. */
+  listenerWarnings?: string[];
   /** The time at which the request's conditions were met, after which only the verification of its moves remains. */
   arrivedAt?: Ms;
   /** For each package whose move has cut its clients off, the source node and the reason. */

@@ -20,6 +20,7 @@ import { describeUnrelayedMoves } from './unrelayed-moves.js';
 import { dependencyGroup } from './group.js';
 import { lockOrMaintenanceRefusal } from './lock-requests.js';
 import { maxMoveDelayByListenersMs } from './listeners.js';
+import { describeMissingListeners } from './missing-listeners.js';
 import { noteFailedMoves, verificationTimeoutMs, verifyMoves, withFailedHaltsUndone } from './move-verification.js';
 import { unmetRequestConditions } from './request-progress.js';
 import { planRequest } from './request-planning.js';
@@ -137,7 +138,7 @@ export function planNewOperatorTasks(context: PlacementStageContext, snapshot: C
       const { text, targets } = planned.plan;
       finish(context, task, {
         ok: true,
-        text: `dry run: ${text}`,
+        text: [`dry run: ${text}`, ...describeMissingListeners(snapshot, task, planned.plan)].join('\n'),
         data: { dryRun: true, targets, ...packageStopsAndStartsInPlan(snapshot, planned.plan) },
       });
     } else if (planned.plan.fence !== undefined && refusedFence(context, planned.plan.fence, task)) {
@@ -145,6 +146,8 @@ export function planNewOperatorTasks(context: PlacementStageContext, snapshot: C
     } else {
       const { text, targets, awaits = [], orders } = planned.plan;
       Object.assign(task, { text, targets, awaits });
+      const warnings = describeMissingListeners(snapshot, task, planned.plan);
+      if (warnings.length > 0) task.listenerWarnings = warnings;
       for (const [name, { to }] of Object.entries(targets)) context.state.requestedNodes[name] = to;
       beginning.orders = orders;
       beginning.tasks.push(task);
@@ -217,9 +220,9 @@ function releaseRequestedNodes({ state }: PlacementStageContext, { targets, arri
   if (arrivedAt === undefined) for (const name of Object.keys(targets)) delete state.requestedNodes[name];
 }
 
-function doneText({ targets, text, late = [] }: OperatorRequestTask): string {
+function doneText({ targets, text, late = [], listenerWarnings = [] }: OperatorRequestTask): string {
   const moved = Object.entries(targets).map(([name, { to }]) => `${name} is running on ${to}`);
-  return [moved.length === 0 ? text : moved.join(', '), ...late].join('\n');
+  return [moved.length === 0 ? text : moved.join(', '), ...late, ...listenerWarnings].join('\n');
 }
 
 /** Describes an affected package that failed to stop completely, so that the operator is not kept waiting for it. */

@@ -1,12 +1,11 @@
 /** Decides when a package moves because clients cannot reach it: back after a planned move, or on to a ready node. */
-import { backOffDelayMs } from '../back-off.js';
 import { causeTraits } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import { placementReasons } from '../membership/member.js';
 import type { Reason } from '../reason.js';
 import { findBlocker } from './eligibility.js';
-import { dependencyGroup, whyRunningGroupCannotMoveToNode } from './group.js';
+import { dependencyGroup, mayMoveAutomatically, whyRunningGroupCannotMoveToNode } from './group.js';
 import { decidePackageMoveOffNode } from './leaving.js';
 import type { ClusterSnapshot } from './state.js';
 import type { PackagePlacementInputs, PlacementVerdict } from './verdict.js';
@@ -17,8 +16,8 @@ const ANNOUNCEMENT_WAIT_MS: Ms = 2000;
 const CONVERGENCE_WAIT_MS: Ms = 8000;
 /** The time that a cloud load balancer gets to find the new node with its own health probes. */
 const LOAD_BALANCER_WAIT_MS: Ms = 40_000;
-const BACK_OFF_FIRST_MS: Ms = 300_000;
-const BACK_OFF_MAX_MS: Ms = 3_600_000;
+/** The time that a service gets to bind to an address that has arrived, while none of its clients is known to fail. */
+const LISTENER_WAIT_MS: Ms = 10_000;
 
 /** Returns the node that served the package before a planned move, until clients are known to be served after it. */
 export function sourceOfUnverifiedMove({ reachability, document }: ClusterSnapshot, name: string): string | null {
@@ -33,21 +32,35 @@ export function providerWaitMs({ providerAddresses = [] }: Package): Ms {
   return Math.max(0, ...providerAddresses.map(({ timeoutMs }) => timeoutMs));
 }
 
-/** Returns how long a probe must fail before the package first moves, or moves back. */
+/** Returns how long a failure must last before the package moves, or moves back. */
 export function firstFailureWaitMs({ probePort }: Package, isRouted: boolean): Ms {
   if (probePort !== undefined) return LOAD_BALANCER_WAIT_MS;
   return isRouted ? CONVERGENCE_WAIT_MS : ANNOUNCEMENT_WAIT_MS;
 }
 
-/** Returns the failing probe once it has failed on that node for so long that the package should leave. */
+/** Returns the failure once it has lasted on that node for so long that the package should leave. */
 function lastingFailure(snapshot: ClusterSnapshot, pkg: Package, node: string): Reason | null {
   const known = snapshot.reachability?.[pkg.name];
   if (known?.facts.failingOn !== node) return null;
-  const uselessMoves = known.facts.failedOn.length - 1;
-  const firstWaitMs = firstFailureWaitMs(pkg, snapshot.isRouted?.(pkg) === true);
-  const backOffMs = backOffDelayMs(uselessMoves - 1, BACK_OFF_FIRST_MS, BACK_OFF_MAX_MS);
-  const isDue = snapshot.lasts(`unreachable ${pkg.name}@${node}`, uselessMoves > 0 ? backOffMs : firstWaitMs);
+  const waitMs = firstFailureWaitMs(pkg, snapshot.isRouted?.(pkg) === true);
+  const isDue = snapshot.lasts(`unreachable ${pkg.name}@${node}`, waitMs);
   return isDue ? { code: 'unreachable', node, package: pkg.name, detail: known.finding.text } : null;
+}
+
+/** Returns the ports that served clients before a move, once they have had their time to do so on the new node. */
+function lastingLossOfPorts(snapshot: ClusterSnapshot, pkg: Package, node: string): Reason | null {
+  const { name } = pkg;
+  const ports = snapshot.reachability?.[name]?.facts.lostPorts.filter((port) => port.node === node) ?? [];
+  // A program that is still starting may be the one that opens the port.
+  if (ports.length === 0 || snapshot.nodes[node]?.jobs[name]?.isBusy) return null;
+  const isFailing = ports.some(({ state }) => state === 'failing');
+  const isDue =
+    snapshot.lasts(`ports-lost ${name}@${node}`, LISTENER_WAIT_MS) ||
+    (isFailing &&
+      snapshot.lasts(`ports-failing ${name}@${node}`, firstFailureWaitMs(pkg, snapshot.isRouted?.(pkg) === true)));
+  if (!isDue) return null;
+  const detail = snapshot.wording.reachability({ state: 'unreachable', code: 'clients', probes: [], ports });
+  return { code: 'unreachable', node, package: name, detail };
 }
 
 /** Returns the source node and the reason if a planned move of the package has cut its clients off. */
@@ -59,13 +72,35 @@ export function failedPlannedMove(snapshot: ClusterSnapshot, pkg: Package): { fr
   const isWaiting = snapshot.nodes[node]?.jobs[name]?.provider === 'waiting';
   if (isWaiting && snapshot.lasts(`provider ${name}@${node}`, providerWaitMs(pkg)))
     return { from, why: { code: 'provider-waiting', node, package: name } };
-  const why = lastingFailure(snapshot, pkg, node);
+  const why = lastingFailure(snapshot, pkg, node) ?? lastingLossOfPorts(snapshot, pkg, node);
   return why === null ? null : { from, why };
 }
 
 /** A move restarts programs and remounts storage, which is too high a price for an attempt, unless the file asks for it. */
 export function mayMoveOnSuspicion({ reachability }: Package, group: readonly Package[]): boolean {
   return reachability?.failover ?? group.every(({ resources }) => resources.every(({ kind }) => kind === 'address'));
+}
+
+function hasFailureFollowed({ reachability }: ClusterSnapshot, { name }: Package): boolean {
+  const facts = reachability?.[name]?.facts;
+  return facts !== undefined && facts.failingOn !== null && facts.failedOn.length > 1;
+}
+
+/** Returns whether the package is unreachable, and stays where it is only because a move has not helped. */
+export function hasStoppedMoving(snapshot: ClusterSnapshot, pkg: Package): boolean {
+  return (
+    hasFailureFollowed(snapshot, pkg) &&
+    mayMoveAutomatically(pkg, snapshot.document.orders) &&
+    mayMoveOnSuspicion(pkg, dependencyGroup(snapshot.packages, pkg))
+  );
+}
+
+/** Returns a reason if the group was unreachable on the node, and its clients have not been served since. */
+export function findUnresolvedFailure(snapshot: ClusterSnapshot, pkg: Package, node: string): Reason | null {
+  const failed = dependencyGroup(snapshot.packages, pkg).find(({ name }) =>
+    snapshot.reachability?.[name]?.facts.failedOn.includes(node),
+  );
+  return failed === undefined ? null : { code: 'was-unreachable', node, package: failed.name };
 }
 
 /** Returns null unless the package, or one that depends on it, is unreachable on `node` and should move now. */
@@ -84,8 +119,9 @@ export function moveIfUnreachable(inputs: PackagePlacementInputs, node: string):
     const failed = failedPlannedMove(snapshot, member);
     const back = failed && moveBack(inputs, failed.from, failed.why);
     if (back?.to === 'node' && back.node !== node) return back;
+    if (!mayMoveOnSuspicion(member, group) || hasFailureFollowed(snapshot, member)) continue;
     const why = lastingFailure(snapshot, member, node);
-    if (why !== null && mayMoveOnSuspicion(member, group)) return failOver(inputs, node, why);
+    if (why !== null) return failOver(inputs, node, why);
   }
   return null;
 }

@@ -1,7 +1,7 @@
 /** Explains the verdict on a package that is not fully served: what the cause is, and what ends it. */
 import { catalogEntry } from '../alarm/catalog.js';
 import { describeAlarm } from '../alarm/describe.js';
-import { hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../alarm/fix.js';
+import { fixByRequests, hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../alarm/fix.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import type { PackageNotUpReason, ServiceState } from '../alarm/service-state.js';
 import type { ClusterRequest } from '../../core/request.js';
@@ -39,7 +39,7 @@ export function verdictFacts(pkg: PackageStatus, { state, cause, blockers }: Ser
     network: netsDown ?? netsLossy,
     check: [checks?.[node ?? '']?.fails, Object.values(priorities ?? {}).map(({ failing }) => failing)],
     program: pkg.state === 'running' && programs?.map(({ name }) => name),
-    unreachable: [reachability?.code, reachability?.probes ?? reachability?.text],
+    unreachable: [reachability?.code, reachability?.probes ?? reachability?.text, reachability?.ports],
   };
   return [state, cause, node, pkg.state, cause && details[cause]];
 }
@@ -132,12 +132,25 @@ function explainUncleanStop({ pkg, service, alarms }: PackageContext): PackageCa
 }
 
 function explainUnreachable({ status, pkg, service }: PackageContext): PackageCause {
-  return {
-    why: [service.reason],
-    facts: verdictFacts(pkg, service),
-    fix: service.severity === 'critical' && pkg.obstacle?.requests ? placementFix(status, pkg) : undefined,
-    action: `Check the firewall of ${pkg.node}, and the router's route and neighbor entry for the virtual IP. If the probe was blocked on purpose, set "reachability: false" for the package.`,
-  };
+  const { name, node, reachability } = pkg;
+  const facts = verdictFacts(pkg, service);
+  const action =
+    reachability?.code === 'clients'
+      ? `Check that the service on ${node} listens on the virtual IP and replies from it, and that the firewall admits the clients.`
+      : `Check the firewall of ${node}, and the router's route and neighbor entry for the virtual IP. If the probe was blocked on purpose, set "reachability: false" for the package.`;
+  if (status.avoided?.some((it) => it.cause === 'move-did-not-help' && it.package === name))
+    return {
+      why: [service.reason, 'a move did not help, so baton has stopped trying other nodes'],
+      facts,
+      fix: fixByRequests(
+        status,
+        [{ ask: 'package-reset-failed', package: name }],
+        'If another node can serve the clients',
+      ),
+      action,
+    };
+  const fix = service.severity === 'critical' && pkg.obstacle?.requests ? placementFix(status, pkg) : undefined;
+  return { why: [service.reason], facts, fix, action };
 }
 
 /** Explains a package that is not running, or that cannot leave a node on which it does not work. */

@@ -20,7 +20,7 @@ const PLACEMENT: Readonly<Record<PlacementCause, string>> = {
   'cannot-store': 'the active node cannot write to its state directory',
   'no-answer': 'the active node no longer answers the coordinator',
   'loses-lease': 'the active node keeps losing its lease',
-  'probe-failed': 'a reachability probe fails',
+  'probe-failed': 'clients cannot reach the package',
   'lossy-link': 'the link of the active node loses frames',
   'moved-back': 'clients could not reach the package after a planned move',
   failback: 'the package is failing back to its preferred node',

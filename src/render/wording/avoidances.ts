@@ -9,6 +9,7 @@ const PHRASES: Record<Avoidance['cause'], (avoidance: Avoidance) => string> = {
   'moves-max': (it) => `failback of ${it.package}, which has reached movesMax`,
   'failover-delayed': (it) => `another failover of ${it.package}, during the back-off`,
   'failover-limit': (it) => `another failover of ${it.package}, which has reached stopAfterMoves`,
+  'move-did-not-help': (it) => `another move of ${it.package}, because the last one did not help its clients`,
   'loses-lease': (it) => `node ${it.node}, which keeps losing its lease`,
   'net-lossy': (it) => `node ${it.node}, which loses frames on network ${it.net}`,
   'net-recently-lossy': (it) => `node ${it.node}, which has recently lost frames on network ${it.net}`,

@@ -1,5 +1,7 @@
 /** Words the reasons for placements, as clauses without a capital or a period. The tables group them by subject. */
 import { asSingleLine } from '../../core/journal.js';
+import { portLabel } from '../text/port-text.js';
+import { abbreviateList } from '../text/words.js';
 import type { Reason } from '../../core/reason.js';
 import type { PeerStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
@@ -101,6 +103,8 @@ const STATEMENTS: Sentences = {
     `${prerequisite} on ${node} differs from the one on ${from}`,
   'no-route': ({ node, family }) => `${node} has no IPv${family} route to the clients`,
   unreachable: ({ node, package: name, detail }) => `clients cannot reach ${name} on ${node}: ${detail}`,
+  'no-listener': ({ node, package: name, ports }) =>
+    `while ${node} is a standby node, nothing there listens on ${abbreviateList(ports.map(portLabel))}. A move of ${name} is undone unless the service binds when the address arrives. To bind earlier, listen on all addresses, set ip_nonlocal_bind, or use dnsmasq's bind-dynamic`,
   'was-unreachable': ({ node, package: name }) => `clients could not reach ${name} on ${node}`,
   'provider-waiting': ({ node, package: name }) => `the provider has not directed the addresses of ${name} to ${node}`,
   'not-started': ({ node }) => `the package did not start on ${node}`,

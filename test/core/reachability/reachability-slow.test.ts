@@ -65,13 +65,11 @@ describe('a probe that used to succeed fails', () => {
     },
   );
 
-  test('a move that does not help is repeated only after the back-off, and the alarm stays raised', async () => {
+  test('a move that does not help is the last, and the alarm stays raised', async () => {
     const { inject, heal, wait, state, moves, alarms, web } = await start(network({}, THREE));
     for (const node of THREE) await inject(`block-service ${node}`);
-    await wait(290);
+    await wait(350);
     expect(moves()).toHaveLength(1);
-    await wait(60);
-    expect(moves()).toHaveLength(2);
     expect(alarms()).toHaveLength(3);
     for (const node of THREE) await heal(`block-service ${node}`);
     await wait(3);

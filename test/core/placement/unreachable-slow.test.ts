@@ -1,0 +1,75 @@
+/** Tests when an unreachable package moves, and how a planned move is verified, on simulated clusters with default timing. */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { packageFindings } from '../../../src/render/diagnosis/package-findings.js';
+import { serviceStates } from '../../../src/render/alarm/service-state.js';
+import { plainNetwork } from '../../bench/network.js';
+
+const VIP = '10.77.0.100';
+const ADDRESS = { address: VIP, net: 'public' };
+const NODES = ['alpha', 'beta', 'gamma'];
+
+async function start(keys: object = {}) {
+  const web = { nodes: NODES, checks: [{ tcp: 80 }], resources: [ADDRESS], ...keys };
+  const lab = new SimulatorLab();
+  onTestFinished(() => lab.destroy());
+  await lab.build(plainNetwork(NODES, [], { packages: { web } }));
+  const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
+  for (const daemon of lab.network.daemons.values()) daemon.start();
+  lab.begin();
+  await wait(15);
+  return {
+    lab,
+    wait,
+    inject: (fault: string) => lab.injectFault(parseFault(fault)),
+    heal: (fault: string) => lab.clearFault(parseFault(fault)),
+    status: async () => (await lab.status('gamma'))!,
+    run: (command: string) => lab.runCommand('beta', command.split(' ')),
+    moves: () =>
+      lab
+        .journal()
+        .flatMap(({ event, from, to, cause }) => (event === 'placed' && from && to !== 'halt' ? `${cause} ${to}` : [])),
+  };
+}
+
+describe('a move that does not help', () => {
+  const HTTP = { checks: [{ http: 'http://127.0.0.1:8081/health' }] };
+  const STOPPED = { cause: 'move-did-not-help', package: 'web', ends: 'reset' };
+
+  test.each(['manual', 'automatic'])('is the last until an operator resets it, with failback: %s', async (failback) => {
+    const { inject, wait, moves, status, run } = await start({ ...HTTP, failback });
+    for (const node of NODES) await inject(`block-service ${node}`);
+    await wait(40);
+    expect(moves()).toEqual(['probe-failed beta']);
+    const stopped = await status();
+    expect(stopped.avoided).toEqual([STOPPED]);
+    expect(packageFindings(stopped, [stopped], serviceStates(stopped))).toMatchObject([
+      { fix: { command: 'baton package reset-failed web' } },
+    ]);
+    await run('package reset-failed web');
+    await wait(25);
+    expect([moves().length, (await status()).avoided]).toEqual([2, [STOPPED]]);
+  });
+
+  test('does not prevent a move after clients have been served again', async () => {
+    const { inject, heal, wait, moves, status } = await start(HTTP);
+    for (const node of NODES) await inject(`block-service ${node}`);
+    await wait(40);
+    for (const node of NODES) await heal(`block-service ${node}`);
+    await wait(10);
+    expect((await status()).avoided).toBeUndefined();
+    await inject('block-service beta');
+    await wait(20);
+    expect(moves()).toEqual(['probe-failed beta', 'probe-failed alpha']);
+  });
+
+  test('does not prevent a failover from a dead node', async () => {
+    const { inject, wait, moves } = await start(HTTP);
+    for (const node of NODES) await inject(`block-service ${node}`);
+    await wait(40);
+    await inject('power-off beta');
+    await wait(5);
+    expect(moves()).toEqual(['probe-failed beta', expect.stringMatching(/^node-lost /)]);
+  });
+});
