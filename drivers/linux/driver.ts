@@ -30,7 +30,6 @@ import { type StateWriteCompletedInput, StateStore } from './state-store.js';
 import { monotonicMs, WakeTimer } from './wake-timer.js';
 import type { ProbeInput } from '../../src/core/probe-io.js';
 import { ClientWatcher } from './clients/client-watcher.js';
-import { HandshakeWatcher } from './handshake-watch.js';
 import { NetworkIo, type NetworkIoConfig } from './network-io.js';
 
 export type DaemonHandledAction =
@@ -101,10 +100,6 @@ export class LinuxDriver implements Driver {
   readonly #serial: SerialFrameChannel | null;
   readonly #store: StateStore | null;
   readonly #wake: WakeTimer;
-  readonly #handshakes = new HandshakeWatcher(
-    (input) => this.#receive(input),
-    (reason) => this.#drop(reason),
-  );
   readonly #clients: ClientWatcher;
   readonly #waiting: Input[] = [];
   readonly #dropped: Record<string, number> = {};
@@ -223,7 +218,6 @@ export class LinuxDriver implements Driver {
   async close(): Promise<void> {
     this.stopInputs();
     this.#wake.close();
-    this.#handshakes.close();
     this.#clients.close();
     this.#wire.close();
     // The close is not awaited, because a hung disk must not prevent the daemon from exiting.
@@ -348,8 +342,6 @@ export class LinuxDriver implements Driver {
         return this.#wire.echo.sendFrom(action.source, action.nic, action.target);
       case 'watch-clients':
         return this.#clients.watch(action);
-      case 'watch-handshakes':
-        return this.#handshakes.watch(action);
       case 'change-host':
       case 'persist':
       case 'observe':

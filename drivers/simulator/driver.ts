@@ -32,7 +32,7 @@ import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
 import { SimulatedClientCounter } from './client-counter.js';
 import type { Host } from './host.js';
 import { observeOtherDefaultRoutes, observeSimulatedNic } from './observation.js';
-import { performProbeAction, runCheck } from './probes.js';
+import { performProbeAction, runCheck, type HandshakeWatch } from './probes.js';
 import type { Random } from './random.js';
 import type { Errno } from './routes.js';
 import type { SerialPort } from './serial-wire.js';
@@ -248,7 +248,7 @@ export class SimulatorDriver implements Driver {
     const { pauseMs } = this.#options;
     for (let at = 0; at < actions.length; at++) {
       if (this.#closed) return;
-      const action = actions[at]!;
+      const action = actions[at] as Action | HandshakeWatch;
       // A pause before `watch-clients` would add no case, and would change the run of every known seed.
       const stopMs = pauseMs === undefined || action.kind === 'watch-clients' ? 0 : pauseMs('effect');
       if (stopMs > 0) this.freezeFor(stopMs);

@@ -23,9 +23,18 @@ interface Endpoint {
   port: number;
 }
 
+/** An action of version 0.4.0, whose daemons take part in simulations of mixed versions. */
+export interface HandshakeWatch {
+  kind: 'watch-handshakes';
+  id: number;
+  address: string;
+  port: number;
+  forMs: Ms;
+}
+
 export function performProbeAction(
   host: Host,
-  action: Exclude<ProbeAction, { kind: 'watch-clients' }>,
+  action: Exclude<ProbeAction, { kind: 'watch-clients' }> | HandshakeWatch,
   deliver: (input: ProbeInput) => void,
 ): void {
   if (action.kind === 'watch-handshakes') return watchHandshakes(host, action, deliver);
@@ -40,7 +49,7 @@ export function performProbeAction(
 
 function watchHandshakes(
   host: Host,
-  { id, address, port, forMs }: Extract<ProbeAction, { kind: 'watch-handshakes' }>,
+  { id, address, port, forMs }: HandshakeWatch,
   deliver: (input: ProbeInput) => void,
 ): void {
   const seen = { requested: false, accepted: false };

@@ -1,5 +1,4 @@
 /** Defines the actions and inputs of the reachability probes, which test a package as its clients use it. */
-import type { Ms } from './time.js';
 
 /** One port of a virtual IP. The address is in canonical form. */
 export interface ServicePort {
@@ -38,12 +37,7 @@ export type ProbeAction =
    * Sends an echo request from that source address. The kernel routes and filters it like a reply to a client, so `nic`
    * only gives a link-local target its scope. A reply on any interface is delivered as `ping-answered`.
    */
-  | { kind: 'ping-from'; source: string; target: string; nic: string }
-  /**
-   * Watches the TCP handshakes of a local address and port on the wire, outside the host's firewall. The result is
-   * `handshakes-watched`, after `forMs`.
-   */
-  | { kind: 'watch-handshakes'; id: number; address: string; port: number; forMs: Ms };
+  | { kind: 'ping-from'; source: string; target: string; nic: string };
 
 export type ProbeInput =
   /**
@@ -52,5 +46,5 @@ export type ProbeInput =
    */
   | { kind: 'clients-counted'; isCounting: boolean; ports: PortReading[] }
   | { kind: 'ping-answered'; source: string; target: string }
-  /** `requested` means that a SYN arrived from another host, and `accepted` that a SYN-ACK left for any other host. */
+  /** Only version 0.4.0 asks for this input, which its recordings contain. It is ignored. */
   | { kind: 'handshakes-watched'; id: number; requested: boolean; accepted: boolean };

@@ -45,7 +45,6 @@ export function suppressActionsInShadowMode(
       case 'send-echo':
       case 'ping-from':
       case 'watch-clients':
-      case 'watch-handshakes':
       case 'persist':
       case 'store-leased':
       case 'read-file':

@@ -358,7 +358,6 @@ export class TakeoverBench {
       case 'read-links':
       case 'ping-from':
       case 'watch-clients':
-      case 'watch-handshakes':
         return;
     }
   }
