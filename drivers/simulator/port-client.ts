@@ -12,10 +12,10 @@ const TRY_EVERY_MS: Ms = 500;
 
 export interface TriedPort extends ServicePort {
   source: string;
-  /** The time of the last attempt that was answered. */
-  answeredAt: Ms;
-  /** The time of the first attempt since then, or null if the latest attempt was answered. */
-  failingSince: Ms | null;
+  /** Whether any attempt has been answered. */
+  wasAnswered: boolean;
+  /** Whether the latest attempt has not been answered. */
+  isFailing: boolean;
 }
 
 export class PortClient {
@@ -56,14 +56,13 @@ export class PortClient {
   }
 
   #try(pkg: Package, source: string, port: ServicePort): void {
-    const { now } = this.#host.sim.clock;
     const key = `${source} ${port.address} ${port.port}/${port.protocol}`;
-    const tried = this.#tried.get(key) ?? { ...port, source, answeredAt: -Infinity, failingSince: null };
+    const tried = this.#tried.get(key) ?? { ...port, source, wasAnswered: false, isFailing: true };
     this.#tried.set(key, tried);
-    tried.failingSince ??= now;
+    tried.isFailing = true;
     const request = this.#request(pkg, source, port, (answer) => {
       if (answer === 'refused') return;
-      Object.assign(tried, { answeredAt: now, failingSince: null });
+      Object.assign(tried, { wasAnswered: true, isFailing: false });
       if (port.protocol === 'tcp') this.#host.send({ ...request, segment: { ...request.segment!, flag: 'data' } });
     });
     this.#host.send(request);

@@ -11,7 +11,7 @@ import type { AgentChannelInput, HealthCheckResultInput, RunHealthCheckAction } 
 import type { Host } from './host.js';
 import { runLocalCheck } from './local-check.js';
 import { isLinkLocal } from './prefix.js';
-import { clientAddressesOf, serviceOnPort } from './service-ports.js';
+import { clientAddressesOf, protocolOf, serviceOnPort } from './service-ports.js';
 import type { Packet, ServiceAnswer } from './wire.js';
 
 const ROUND_TRIP_MS: Ms = 0.1;
@@ -128,7 +128,7 @@ export function runOutsideCheck(
       what: 'segment',
       segment: { connection: `${host.name}:${id}`, flag: 'syn', isFromServer: false },
       isProbe: true,
-      check: { package: pkg.name, nth, protocol: 'tcp', port, onAnswer },
+      check: { package: pkg.name, nth, protocol: protocolOf(check), port, onAnswer },
       trace: { answered: () => {}, chance: null, counted: [] },
     });
   };

@@ -1,5 +1,5 @@
 /** Determines the addresses and ports at which the simulated clients use a package. */
-import type { Package } from '../../src/config/cluster.js';
+import type { CheckTarget, Package } from '../../src/config/cluster.js';
 import { endpointOfCheck, loopbackAddresses } from '../../src/config/model/check-endpoint.js';
 import { memoizeByObject } from '../../src/core/computed-once.js';
 import type { ServicePort } from '../../src/core/probe-io.js';
@@ -21,6 +21,10 @@ const checkedPortsOf = memoizeByObject(({ checks = [] }: Package): (number | und
   checks.map(({ target }) => endpointOfCheck(target)?.port),
 );
 
+export function protocolOf({ kind }: CheckTarget): ServicePort['protocol'] {
+  return kind === 'dns' ? 'udp' : 'tcp';
+}
+
 /** Returns the number (from 1) of the first health check that tests the port's service, or 0 if none does. */
 export function serviceOnPort(pkg: Package, port: number): number {
   return checkedPortsOf(pkg).indexOf(port) + 1;
@@ -30,10 +34,11 @@ export function serviceOnPort(pkg: Package, port: number): number {
  * Returns the package's declared ports, or else the port of its first local health check. A weighted check does not
  * count, because the package is meant to work while it fails.
  */
-export const clientPortsOf = memoizeByObject(({ checks = [] }: Package): readonly ClientPort[] => {
+export const clientPortsOf = memoizeByObject(({ ports, checks = [] }: Package): readonly ClientPort[] => {
+  if (ports !== undefined) return ports;
   for (const { target, weight } of checks) {
     const endpoint = weight === undefined ? endpointOfCheck(target) : null;
-    if (endpoint && loopbackAddresses(endpoint.host)) return [{ protocol: 'tcp', port: endpoint.port }];
+    if (endpoint && loopbackAddresses(endpoint.host)) return [{ protocol: protocolOf(target), port: endpoint.port }];
   }
   return [];
 });

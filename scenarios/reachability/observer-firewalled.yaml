@@ -1,4 +1,4 @@
-# beta cannot use the service, but alpha sees no failed connection. The nodes only warn.
+# beta cannot use the service, but alpha sees that its clients are answered. The nodes only warn.
 #
 #      router ── left ─┬─ alpha
 #                      ├─ beta
@@ -37,7 +37,8 @@ steps:
     fault: block-checks beta
     expect:
       within: 12s
-      alarms: { alpha: [unreachable], beta: [unreachable] }
+      alarms: { alpha: [probe-overruled], beta: [probe-overruled] }
+      noAlarms: { alpha: [unreachable], beta: [unreachable] }
   - at: 30s
     heal: block-checks beta
     expect:

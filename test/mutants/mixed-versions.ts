@@ -40,6 +40,8 @@ export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
     edits: [
       // The outage that follows a rejected file on the last release would violate L1.
       { file: 'src/simulation/explorer/aim/files-left.ts', find: 'share: 0.03,', replace: 'isByNameOnly: true,' },
+      // The last release does not count a port's clients.
+      { file: 'src/simulation/explorer/aim/service-ports.ts', find: 'share: 0.05,', replace: 'isByNameOnly: true,' },
       {
         file: 'drivers/simulator/daemon.ts',
         find: nodeImport,

@@ -25,6 +25,7 @@ import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { ROUTED_STRATEGIES } from './aim/routed.js';
 import { SHORT_SILENCE_STRATEGIES } from './aim/short-silence.js';
 import { SLOW_ARBITER_STRATEGIES } from './aim/slow-arbiter.js';
+import { SERVICE_PORT_STRATEGIES } from './aim/service-ports.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
 import { SOLE_VOTER_STRATEGIES } from './aim/sole-voter.js';
 import { STORAGE_STRATEGIES } from './aim/storage.js';
@@ -54,6 +55,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...SHORT_SILENCE_STRATEGIES,
   ...PROCEDURE_STRATEGIES,
   ...FILES_LEFT_STRATEGIES,
+  ...SERVICE_PORT_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -6,7 +6,9 @@ import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { Host } from '../../../drivers/simulator/host.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Macvlan } from '../../../drivers/simulator/macvlan.js';
-import { clientAddressesOf } from '../../../drivers/simulator/service-ports.js';
+import type { TriedPort } from '../../../drivers/simulator/port-client.js';
+import { clientAddressesOf, clientPortsOf, serviceOnPort } from '../../../drivers/simulator/service-ports.js';
+import { isLinkLocal } from '../../../drivers/simulator/prefix.js';
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../../core/computed-once.js';
 import type { Ms } from '../../core/input.js';
@@ -88,18 +90,40 @@ export class ClientExperience {
     return probers.flatMap((prober) => (prober.address === address ? prober.report().gaps : []));
   }
 
+  /** Returns what each address of each client has experienced on the ports of the address. */
+  triedPorts(address: string): TriedPort[] {
+    return [...this.#lab.network.clients.values()].flatMap(({ ports }) =>
+      ports.tried.filter((it) => it.address === address),
+    );
+  }
+
   #isServed(pkg: Package): boolean {
     const addresses = addressesOf(pkg);
     const node = this.#facts.answering(addresses[0] ?? '')[0] ?? '';
     const host = this.#lab.network.hosts.get(node);
     if (host === undefined || !addresses.every((address) => this.#leadsTo(host, address))) return false;
     if (pkg.checks && !actualServiceState(this.#lab, node, pkg, 'serving').isOn) return false;
+    if (!this.#arePortsOpen(host, pkg)) return false;
     if (this.#faults.some((it) => it.fault.startsWith('program-') && 'package' in it && it.package === pkg.name))
       return false;
     const programs = programsOfPackage(this.#lab.network.daemons.get(node)!.cluster, pkg.name);
     return programs.every(
       ({ id, kind }) => kind === 'script' || host.keeper.runningPrograms(pkg.name).some((run) => run.program === id),
     );
+  }
+
+  /** One banned address is no outage. Neither are blocked pings, unless the package has no port to judge it by. */
+  #arePortsOpen({ name, services }: Host, pkg: Package): boolean {
+    const ports = clientPortsOf(pkg);
+    if (!ports.every(({ port }) => services.listensForClients(pkg.name, serviceOnPort(pkg, port)))) return false;
+    let banned = 0;
+    for (const fault of this.#faults) {
+      if (fault.fault === 'block-pings' && fault.node === name && ports.length === 0) return false;
+      if (fault.fault !== 'ban-client' || fault.node !== name) continue;
+      const { addresses } = this.#lab.network.clients.get(fault.client)!.nic;
+      banned += addresses.filter(({ local }) => !isLinkLocal(local)).length;
+    }
+    return banned <= 1;
   }
 
   #leadsTo(host: Host, address: string): boolean {
@@ -124,7 +148,9 @@ export class ClientExperience {
 /** Returns whether the fault lies on the path of some client to these NICs. Clients may be on any switch. */
 function mayAffectClients(fault: Fault, node: string, nics: readonly (string | undefined)[]): boolean {
   if ('at' in fault && fault.at !== undefined) return fault.at.node === node && nics.includes(fault.at.nic);
-  if (fault.fault === 'block-service' || fault.fault === 'remove-route') return fault.node === node;
+  if (fault.fault === 'ban-client' || fault.fault === 'syn-flood') return false;
+  if (['block-service', 'block-port', 'unbind-service', 'remove-route'].includes(fault.fault))
+    return 'node' in fault && fault.node === node;
   const isEverywhere = ['loss', 'corrupt', 'delay', 'router-off'].includes(fault.fault);
   return isEverywhere || 'switch' in fault || 'trunk' in fault || 'client' in fault || 'host' in fault;
 }

@@ -10,7 +10,7 @@ import type { DaemonRun } from '../../uptime/timeline.js';
 import { PackageAvailabilityLogger } from '../../uptime/watch.js';
 import { maxPromptCheckDetectionMs } from './bounds.js';
 import type { ClientExperience } from './client-experience.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 /** A verdict may pass through `down` during a move or a restart. It counts once it has lasted this long. */
 const LASTING_MS: Ms = 3000;
@@ -32,7 +32,8 @@ interface ObservedDaemon {
 
 /**
  * Rule S24: no node reports downtime for a period in which clients were served throughout. That covers each outage in
- * its availability report, and a lasting verdict of `down`. A report may lag behind a real outage.
+ * its availability report, a lasting verdict that it is down or partly unreachable, and a move for unreachability. A
+ * report may lag behind a real outage.
  */
 export class NoFalseDowntimeInvariant implements Invariant {
   readonly name = 'S24';
@@ -51,6 +52,14 @@ export class NoFalseDowntimeInvariant implements Invariant {
 
   changed(touched: ReadonlySet<string>): void {
     this.#clients.update(touched.size > 0);
+  }
+
+  journalled({ event, node, package: name, cause }: NodeEvent): void {
+    if (event !== 'placed' || (cause !== 'probe-failed' && cause !== 'moved-back')) return;
+    const pkg = this.#clients.packages.find((it) => it.name === name);
+    const now = this.#facts.now();
+    if (pkg && this.#wasServed(pkg, now, now))
+      this.#violated(`${node} moved package ${name} as unreachable (${cause})`);
   }
 
   stepping(node: string, _input: Input, machine: Node, at: Ms): void {
@@ -104,8 +113,9 @@ export class NoFalseDowntimeInvariant implements Invariant {
       const before = daemon.downSince;
       daemon.downSince = new Map();
       const status = served.size > 0 && this.#lab.network.daemons.get(node)!.status();
-      for (const { name, state, reason } of status ? serviceStates(status) : []) {
-        if (state !== 'down' || !served.has(name)) continue;
+      for (const { name, state, cause, reason } of status ? serviceStates(status) : []) {
+        const isDown = state === 'down' || (state === 'degraded' && cause === 'unreachable');
+        if (!isDown || !served.has(name)) continue;
         const since = before.get(name) ?? now;
         if (now - since < LASTING_MS) daemon.downSince.set(name, since);
         else this.#violated(`${node} keeps calling package ${name} down (${reason})`);

@@ -5,12 +5,15 @@ import { serviceStates } from '../../render/alarm/service-state.js';
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { pingTargetsOf } from '../../core/routed.js';
+import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { maxPromptCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 const WITHIN_MS: Ms = 10_000;
+/** Fewer clients than this may all be banned, which baton assumes for 10 s after the port's last answer. */
+const FEW_CLIENTS = { below: 3, withinMs: 12_000 };
 /** After this time of undisturbed service, every probe of a package has succeeded and all nodes know that. */
 const VERIFIED_AFTER_MS: Ms = 3000;
 /** The faults that send a virtual IP's packets astray, while the node's own address still works. */
@@ -23,11 +26,15 @@ const PATH_FAULTS: readonly Fault['fault'][] = [
 ];
 /** The other faults that leave the active node's control pings working. */
 const NODE_FAULTS: readonly Fault['fault'][] = ['drift', 'power-off', 'kill', 'stop', 'freeze', 'block-checks'];
+/** The faults that close a port, while the pings and the health checks pass. */
+const PORT_FAULTS: readonly Fault['fault'][] = ['block-port', 'unbind-service'];
 
 interface OutageCause {
   text: string;
   /** Whether no node answers for one of the package's addresses. */
   isUnanswered?: true;
+  /** The time limit, if it differs from the usual one. */
+  withinMs?: Ms;
 }
 
 /**
@@ -64,7 +71,9 @@ export class OutageNoticedInvariant implements Invariant {
     }
     if (outage === undefined || outage.isNoticed) return;
     if (event === 'reachability' && to === 'unreachable') outage.isNoticed = true;
-    const isBlocked = this.#lab.activeFaults.some((it) => it.fault === 'block-service' && it.node === node);
+    const isBlocked = this.#lab.activeFaults.some(
+      (it) => (it.fault === 'block-service' || PORT_FAULTS.includes(it.fault)) && 'node' in it && it.node === node,
+    );
     if (event === 'package' && to === 'running' && isBlocked) outage.since = at;
   }
 
@@ -79,11 +88,15 @@ export class OutageNoticedInvariant implements Invariant {
       if (this.#faultFreeSince < from && this.#clients.wasServedThroughout(pkg, from, now))
         this.#witnesses.set(pkg.name, this.#awakeSince(from));
       const seen = this.#causeSeenByProbes(pkg, faults);
-      const cause = seen === null ? this.#causeSeenLocally(pkg) : { text: seen };
+      const cause =
+        seen === null ? (this.#causeSeenByClients(pkg, faults) ?? this.#causeSeenLocally(pkg)) : { text: seen };
       const known = this.#outages.get(pkg.name);
       if (cause === null) this.#outages.delete(pkg.name);
       else if (known?.text !== cause.text) this.#outages.set(pkg.name, { ...cause, since: now });
-      else if (now - known.since >= Math.max(WITHIN_MS, maxPromptCheckDetectionMs(pkg.checks) + nodeTimeoutMs))
+      else if (
+        now - known.since >=
+        Math.max(cause.withinMs ?? WITHIN_MS, maxPromptCheckDetectionMs(pkg.checks) + nodeTimeoutMs)
+      )
         overdue.set(pkg.name, `clients have been cut off for ${(now - known.since).toFixed(0)} ms: ${cause.text}`);
     }
     if (overdue.size === 0) return;
@@ -119,8 +132,7 @@ export class OutageNoticedInvariant implements Invariant {
     if (causes.length === 0 || !causes.every(({ fault }) => fault === 'block-service' || PATH_FAULTS.includes(fault)))
       return null;
     const now = this.#facts.now();
-    // No daemon stores that a probe has succeeded, so one that saw it must still run.
-    if (!this.#awakeSince(now).some((node) => this.#witnesses.get(pkg.name)?.includes(node))) return null;
+    if (!this.#hasWitness(pkg)) return null;
     const isChecked = causes.length === faults.length && hasOutsideCheck(pkg);
     for (const address of addressesOf(pkg)) {
       const isObservable = (fault: Fault): boolean =>
@@ -129,6 +141,31 @@ export class OutageNoticedInvariant implements Invariant {
         return `${address} is unreachable (${faults.map(({ fault }) => fault).join(', ')})`;
     }
     return null;
+  }
+
+  /** Returns the port that has answered clients before, and on which all of them fail. Only the gate counts them. */
+  #causeSeenByClients(pkg: Package, faults: readonly Fault[]): OutageCause | null {
+    const causes = faults.filter(({ fault }) => !NODE_FAULTS.includes(fault));
+    if (causes.length === 0 || !causes.every(({ fault }) => PORT_FAULTS.includes(fault))) return null;
+    if (!usesGate(this.#facts.cluster) || !this.#hasWitness(pkg)) return null;
+    for (const address of addressesOf(pkg).filter((it) => this.#facts.floating.includes(it))) {
+      const [active] = this.#facts.answering(address);
+      if (!causes.some((fault) => 'node' in fault && fault.node === active)) continue;
+      const tried = this.#clients.triedPorts(address);
+      for (const { protocol, port, wasAnswered } of tried) {
+        const others = tried.filter((it) => it.protocol === protocol && it.port === port);
+        if (!wasAnswered || !others.every(({ isFailing }) => isFailing)) continue;
+        const hasObserver = protocol === 'tcp' && pkg.nodes.length > 1 && causes.length === faults.length;
+        const withinMs = others.length < FEW_CLIENTS.below && !hasObserver ? FEW_CLIENTS.withinMs : WITHIN_MS;
+        return { text: `port ${port}/${protocol} of ${address} answers nobody`, withinMs };
+      }
+    }
+    return null;
+  }
+
+  /** No daemon stores that a probe has succeeded or that a port has answered, so one that saw it must still run. */
+  #hasWitness(pkg: Package): boolean {
+    return this.#awakeSince(this.#facts.now()).some((node) => this.#witnesses.get(pkg.name)?.includes(node));
   }
 
   /** Returns whether every node has a ping target whose replies to the address would meet the fault. */

@@ -12,7 +12,8 @@ const RECONNECT_MS: Ms = 1500;
 /** The faults whose whole effect is that a process does not run, or that a clock drifts. */
 const PROCESS_FAULTS: readonly Fault['fault'][] = ['power-off', 'kill', 'stop', 'freeze', 'arbiter-off', 'drift'];
 /** The faults that touch neither heartbeats nor votes. */
-const SERVICE_FAULTS = /^(?:program-|fence-|claim|service-off|add-address|client-off|block-service|bgp-off)/;
+const SERVICE_FAULTS =
+  /^(?:program-|fence-|claim|service-off|add-address|client-off|block-service|block-port|unbind-service|bgp-off)/;
 
 interface Condition {
   /** Whether the voter is dead, hung or without any link. */

@@ -13,7 +13,7 @@ import { generateRoutedCluster } from './routed.js';
 
 /** The probes have succeeded by this time, even if a provider moves the address. */
 const VERIFIED_BY_MS: Ms = 7000;
-const LASTING_MS: Ms = 13_000;
+export const LASTING_MS: Ms = 13_000;
 const NETWORKS = ['bridged', 'bridged', 'routed', 'routed', 'provider'] as const;
 const CAUSES = ['path', 'path', 'path', 'firewall', 'service', 'probes'] as const;
 
@@ -58,7 +58,7 @@ function generateFaults(random: Random, drawn: GeneratedCluster, network: Networ
 }
 
 /** Generates a move or a node's failure. A stale neighbor entry or route does harm only after one of them. */
-function generateChange(random: Random, { nodes }: GeneratedCluster, at: Ms, isMild: boolean): Injection {
+export function generateChange(random: Random, { nodes }: GeneratedCluster, at: Ms, isMild: boolean): Injection {
   const node = chance(random, 0.6) ? HOLDER : pick(random, nodes);
   if (isMild || chance(random, 0.4)) {
     const request = { ask: 'package-move', package: 'web', to: pick(random, nodes.slice(1)) } as const;

@@ -1,0 +1,48 @@
+# Both derived probes have passed before, and then fail. The answered clients outrank them.
+#
+#      router ── left ─┬─ alpha
+#                      ├─ beta
+#                      └─ gamma (only a voter)
+title: the pings and the health URL are blocked while clients are served, and nothing moves
+labs: [simulator]
+why: only the simulator can refuse the health URL
+topology:
+  switches: [left]
+  nodes:
+    alpha: { eth0: left }
+    beta: { eth0: left }
+    gamma: { eth0: left }
+  clients:
+    router: { switch: left, addresses: [10.77.0.254/24], probes: [10.77.0.100], stuck: true }
+cluster:
+  nets:
+    public: { heartbeat: public, targets: [10.77.0.254] }
+  nodes:
+    alpha:
+      public: { primary: eth0, address: 10.77.0.1/24 }
+    beta:
+      public: { primary: eth0, address: 10.77.0.2/24 }
+    gamma:
+      public: { primary: eth0, address: 10.77.0.3/24 }
+  packages:
+    web:
+      nodes: [alpha, beta]
+      resources: [{ address: 10.77.0.100, net: public }]
+      checks: [{ http: 'http://127.0.0.1:8080/' }]
+steps:
+  - at: 0s
+    expect:
+      within: 5s
+      holder: { web: alpha }
+      answers: [10.77.0.100]
+  - at: 8s
+    fault: block-pings alpha
+  - at: 8s
+    fault: deny-health-url alpha
+    expect:
+      within: 20s
+      throughout: true
+      noAlarms: { alpha: [unreachable], beta: [unreachable] }
+until: 29s
+always:
+  unmoved: true
