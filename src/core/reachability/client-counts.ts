@@ -6,11 +6,24 @@ import { requestRound } from './attempts.js';
 import { clusterAddresses } from './cluster-addresses.js';
 import { probedPackages, virtualIps } from './plan.js';
 import { freshCounts, isDecisive, notePort, portKey, servicePortOf } from './port-state.js';
-import type { PortState, Unanswered } from './port-state.js';
+import type { ClientCounts, PortState, Unanswered } from './port-state.js';
 import type { ReachabilityContext } from './state.js';
 
 /** The time for which a reading counts. */
 export const WINDOW_MS: Ms = 10_000;
+/** A port is busy if it has answered clients in this many of the last ten readings. */
+const BUSY_READINGS = 5;
+/** A busy port that has answered nobody for this long has lost its clients. */
+const BUSY_SILENCE_MS: Ms = 3500;
+
+export function isBusy({ window }: ClientCounts): boolean {
+  return window.filter(({ isServed }) => isServed).length >= BUSY_READINGS;
+}
+
+/** Returns whether the port has answered so recently that its silence may be a pause between two clients. */
+export function isClientExpected({ servedAt, wasBusy }: ClientCounts, now: Ms): boolean {
+  return now - servedAt < (wasBusy ? BUSY_SILENCE_MS : WINDOW_MS);
+}
 
 export function updateWatch(context: ReachabilityContext): void {
   const { env, state, out } = context;
@@ -78,7 +91,7 @@ function count(port: PortState, reading: PortReading, now: Ms): void {
   counts.starved = isServed ? null : extend(counts.starved, attempts, now);
   counts.unreplied = replies > 0 ? null : extend(counts.unreplied, attempts, now);
   port.isProven ||= provesPort(reading);
-  if (isServed) counts.servedAt = now;
+  if (isServed) Object.assign(counts, { servedAt: now, wasBusy: isBusy(counts) });
   // Established connections outlive their listener, so only a new one shows that the port needs none.
   if (isServed && isListening === true) port.hadListener = true;
   else if (answered > 0 && isListening === false && now - port.listenerChangedAt > 2000) port.hadListener = false;

@@ -5,7 +5,7 @@
 import type { Ms } from '../input.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
 import { requestRound } from './attempts.js';
-import { WINDOW_MS } from './client-counts.js';
+import { isClientExpected } from './client-counts.js';
 import { isDerived, pingsOf, type CheckProbe, type PingProbe, type ProbedPackage } from './plan.js';
 import { observersResult } from './port-observer.js';
 import { isDecisive, portKey, type PortState } from './port-state.js';
@@ -42,7 +42,7 @@ function isPortFailing({ env, state }: ReachabilityContext, probed: ProbedPackag
 function weighClients(own: OwnAttempts, ports: readonly PortState[], now: Ms): ProbeResult | null {
   const servedAt = ports.reduce((latest, { counts }) => Math.max(latest, counts.servedAt), -Infinity);
   if (own.weighed === 'overruled' || servedAt > own.changedAt + READING_LAG_MS) return 'overruled';
-  return now - servedAt < WINDOW_MS ? 'suspect' : null;
+  return ports.some(({ counts }) => isClientExpected(counts, now)) ? 'suspect' : null;
 }
 
 /** A failing ping is proof if nothing else answers on its address either. */

@@ -36,6 +36,8 @@ export interface ClientCounts {
   /** The readings of the last ten seconds. */
   window: { at: Ms; attempts: number; answered: number; isServed: boolean }[];
   servedAt: Ms;
+  /** Whether the port was busy at that time. */
+  wasBusy: boolean;
   /** The attempts since a client was last answered or made progress. */
   starved: Unanswered | null;
   /** The attempts since a reply last left the node. */
@@ -120,7 +122,15 @@ export const portKey = ({ address, protocol, port }: ServicePort): string => `${
 export const servicePortOf = ({ address, protocol, port }: ServicePort): ServicePort => ({ address, protocol, port });
 
 export function freshCounts(): ClientCounts {
-  return { window: [], servedAt: NEVER, starved: null, unreplied: null, waitingClients: 0, hasObserverFailed: false };
+  return {
+    window: [],
+    servedAt: NEVER,
+    wasBusy: false,
+    starved: null,
+    unreplied: null,
+    waitingClients: 0,
+    hasObserverFailed: false,
+  };
 }
 
 export function freshConnections(now: Ms): OwnConnections {

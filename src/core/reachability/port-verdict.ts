@@ -3,7 +3,7 @@ import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PortFault } from '../status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
-import { WINDOW_MS } from './client-counts.js';
+import { isBusy, isClientExpected, WINDOW_MS } from './client-counts.js';
 import { pingsOf, type ProbedPackage } from './plan.js';
 import { observersResult } from './port-observer.js';
 import { isDecisive, type PortState, type PortView, type Unanswered } from './port-state.js';
@@ -13,8 +13,6 @@ import type { ReachabilityContext } from './state.js';
 const LASTING = { readings: 3, ms: 2900 };
 /** This many clients that all fail cannot be explained by a ban. */
 const WAITING_CLIENTS_TO_FAIL = 3;
-/** A port is busy if it has answered clients in this many of the last ten readings. */
-const BUSY_READINGS = 5;
 /** The time for which a listener may be missing while no client tries. */
 export const LISTENER_WAIT_MS: Ms = 10_000;
 
@@ -46,9 +44,12 @@ export function judgePort(context: ReachabilityContext, probed: ProbedPackage, p
     verdict,
     fault,
     isServed: isServed && verdict !== 'failing',
-    isBusy: counts.window.filter((it) => it.isServed).length >= BUSY_READINGS,
+    isBusy: isBusy(counts),
     isSuspect: isOpen === true,
-    asksObservers: verdict === 'failing' || (isUnanswered && isExpectedToAnswer) || (isPingFailing && !isServed),
+    asksObservers:
+      verdict === 'failing' ||
+      (isUnanswered && isExpectedToAnswer) ||
+      (isPingFailing && !isClientExpected(counts, now)),
     attempts: counts.window.reduce((sum, { attempts }) => sum + attempts, 0),
     answered: counts.window.reduce((sum, { answered }) => sum + answered, 0),
     isListening,
