@@ -68,6 +68,8 @@ export interface ReachabilityEvidence {
   probes: ProbeEvidence[];
   /** The ports that fail or, if the package is reachable, those that answer clients. */
   ports?: PortEvidence[];
+  /** It is set if the package is reachable, but a configured check has not passed since batond started. */
+  hasUnprovenCheck?: true;
 }
 
 /**

@@ -12,6 +12,8 @@ import { onlineNodeNames } from '../../render/alarm/heard.js';
 import {
   hasNodeAlarm,
   isOutageOver,
+  proofToEndOutage,
+  type OutageProof,
   serviceStates,
   servicesSummary,
   type ServiceState,
@@ -40,6 +42,8 @@ export interface Condition extends NotificationContent {
   cause?: string | undefined;
   /** Whether this is the outage of a package, as opposed to an alarm about it. */
   isOutage?: true;
+  /** What must work again before the problem counts as over. */
+  proof?: OutageProof;
 }
 
 type Naming = Pick<Condition, 'event' | 'key' | 'eventKey'> & Partial<Condition>;
@@ -71,6 +75,9 @@ export function currentConditions(status: NodeStatus): Condition[] {
   const translate = (fact: Fact, advice: Advice, isAlarm: boolean, effect?: string): Condition[] => {
     const naming = nameOf(status, services, fact, isAlarm);
     if (naming === null) return [];
+    const isAboutClients = naming.event === 'package-down' || naming.event === 'unreachable';
+    const pkg = isAboutClients ? status.packages.find(({ name }) => name === fact.about.package) : undefined;
+    const proof = pkg && proofToEndOutage(pkg);
     const condition: Condition = {
       severity: fact.severity,
       subject: fact.subject,
@@ -82,6 +89,7 @@ export function currentConditions(status: NodeStatus): Condition[] {
       package: fact.about.package,
       isShared: true,
       since: fact.since ?? status.now,
+      ...(proof && { proof }),
       ...naming,
     };
     return [{ ...condition, countsAfterMs: graceForWork(status, condition) ?? condition.countsAfterMs }];
@@ -241,4 +249,11 @@ export function packagesNotYetServed(status: NodeStatus): Set<string> {
   if (hasNodeAlarm(status, 'node-removed')) return new Set();
   const services = serviceStates(status).filter((service, i) => !isOutageOver(service, status.packages[i]!));
   return new Set(services.map(({ name }) => name));
+}
+
+/** Returns whether the package's clients were cut off, and nothing has shown since that they are served again. */
+export function awaitsProof(status: NodeStatus, name: string | undefined, proof: OutageProof | undefined): boolean {
+  const index = proof === undefined ? -1 : status.packages.findIndex((pkg) => pkg.name === name);
+  if (index < 0 || hasNodeAlarm(status, 'node-removed')) return false;
+  return !isOutageOver(serviceStates(status)[index]!, status.packages[index]!, proof);
 }

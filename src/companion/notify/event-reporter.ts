@@ -11,6 +11,7 @@ import {
   FAILOVER_TAKES_MS,
   lastNodeOutage,
   LAST_NODE_KEY,
+  awaitsProof,
   packagesNotYetServed,
   PLANNED_TAKES_MS,
   type Condition,
@@ -45,6 +46,7 @@ interface TrackedCondition {
   countsAfterMs?: Ms;
   /** The packages that were down when the problem was reported. It is not over until they are served again. */
   awaits?: string[];
+  proof?: Condition['proof'];
   /** The node that reported the problem or is responsible for doing so. It is null if there is none yet. */
   teller: string | null;
 }
@@ -196,7 +198,10 @@ export class EventReporter {
     return Object.entries(this.#tracked).flatMap(([key, entry]) => {
       const timers = this.#timers.get(key) ?? { seenAt: now, goneAt: null, leftAt: -Infinity };
       this.#timers.set(key, timers);
-      const lasts = present.some((it) => it.eventKey === key) || this.#awaitsService(key, entry, unserved);
+      const lasts =
+        present.some((it) => it.eventKey === key) ||
+        this.#awaitsService(key, entry, unserved) ||
+        (entry.teller !== null && awaitsProof(status, entry.news.package, entry.proof));
       timers.goneAt = lasts ? null : (timers.goneAt ?? now);
       const messages =
         timers.goneAt === null ? this.#raise(entry, timers, status) : this.#end(key, timers.goneAt, status, wall);
@@ -271,6 +276,7 @@ export class EventReporter {
       key: _key,
       cause: _cause,
       isOutage: _,
+      proof,
       ...news
     } = condition;
     const known = this.#tracked[key];
@@ -279,6 +285,7 @@ export class EventReporter {
     const beganAt = known?.beganAt ?? Math.round(wallAtZero + since);
     const id = known?.id ?? this.#newId(key, isShared, beganAt);
     const entry: TrackedCondition = { id, beganAt, news, isShared, over, teller: null };
+    if (proof !== undefined) entry.proof = proof;
     if (countsAfterMs !== undefined) entry.countsAfterMs = countsAfterMs;
     if (news.severity === 'critical') entry.awaits = unserved.filter((name) => isCriticalFor(news, name));
     // A failed file copy both logs an event and raises an alarm. If the event has already been reported, the alarm's

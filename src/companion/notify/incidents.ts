@@ -7,7 +7,7 @@ import { SEVERITIES, type Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isNodeOnline, onlineNodeNames } from '../../render/alarm/heard.js';
-import { packagesNotYetServed } from './conditions.js';
+import { awaitsProof, packagesNotYetServed } from './conditions.js';
 import { CAUSES, raisedWording, recoveredWording } from './incident-text.js';
 import type { Incident, IncidentInput, IncidentMember, IncidentReport } from './incident.js';
 import { createMessage, hashId, type MessageOrigin, type NotificationMessage } from './message.js';
@@ -184,7 +184,7 @@ export class IncidentTracker {
     const wasCritical = known !== undefined && isCritical(known);
     const member: IncidentMember = { since, goneAt: null, counts: true, times: 0, totalMs: 0, ...known, ...input };
     if (known?.goneAt !== null) {
-      Object.assign(member, { since, goneAt: input.over ? null : now, times: member.times + 1 });
+      Object.assign(member, { since, goneAt: input.over ? null : now, times: member.times + 1, proof: input.proof });
       incident.changedAt = now;
     }
     if (known?.severity === 'info' && input.severity !== 'info') member.isReported = false;
@@ -205,7 +205,7 @@ export class IncidentTracker {
     now: number,
   ): boolean {
     const { event, node, package: name = '' } = member;
-    if (this.#view.isStartingUp(now)) return false;
+    if (this.#view.isStartingUp(now) || awaitsProof(status, name, member.proof)) return false;
     if (event === 'package-down') return !unserved.has(name);
     if (!incident.isShared || (event === 'nic-down' && node === status.node)) return true;
     const isUnobserved = status.peers.some((it) => it.node === node && !isNodeOnline(status, node));

@@ -124,11 +124,13 @@ export function findingOf(
   const [unconfirmed] = failuresOf(context, probed, 'doubtful');
   if (unconfirmed !== undefined) return byProbe('doubtful', unconfirmed);
   if (hasLocalFault) return unverified('inconclusive', now);
-  if (serving.length > 0) return byClients('reachable', serving, now);
+  const isUnproven = probed.probes.some((probe) => !isDerived(probe) && !state.probes[probe.index]!.isVerified);
+  const caveat = isUnproven ? { hasUnprovenCheck: true as const } : {};
+  if (serving.length > 0) return { ...byClients('reachable', serving, now), ...caveat };
   const examples = ['check', 'ping'].flatMap((kind) => passing.find(({ probe }) => probe.kind === kind) ?? []);
   if (examples[0] === undefined) return unverified(whyUnverified(probed.probes, active, judged), now);
   const code = examples[0].probe.kind === 'check' ? 'probed' : 'address-only';
-  return { state: 'reachable', code, probes: examples.map((it) => evidenceOf(env, it)), since: now };
+  return { state: 'reachable', code, probes: examples.map((it) => evidenceOf(env, it)), since: now, ...caveat };
 }
 
 export const unverified = (code: Finding['code'], since: Ms): Finding => ({

@@ -8,6 +8,8 @@ import type { ProbedPackage } from './plan.js';
 
 /** The limit of the ports that are noted on one address, only because they have answered clients. */
 const NOTED_MAX = 8;
+/** A noted port gives way to another only after this time without service. */
+const NOTED_KEPT_MS: Ms = 5000;
 
 /** The active node's judgment of one port under the current placement. */
 export interface PortView {
@@ -195,9 +197,9 @@ export function initialClients({ ports, addresses }: ProbedPackage, now: Ms, bef
 export function notePort({ ports }: PackageClients, port: ServicePort, now: Ms): PortState | null {
   const noted = Object.values(ports).filter(({ origin, address }) => origin === 'observed' && address === port.address);
   if (noted.length >= NOTED_MAX) {
-    const [oldest] = noted.filter(({ view }) => !view?.isServed).sort((a, b) => a.usedAt - b.usedAt);
-    if (oldest === undefined) return null;
-    delete ports[portKey(oldest)];
+    const [oldest] = noted.sort((a, b) => a.usedAt - b.usedAt);
+    if (now - oldest!.usedAt < NOTED_KEPT_MS) return null;
+    delete ports[portKey(oldest!)];
   }
   return (ports[portKey(port)] = newPort(port, 'observed', now));
 }

@@ -208,7 +208,8 @@ function setFinding(context: ReachabilityContext, name: string, finding: Finding
   const known = state.packages[name]!;
   const { state: from, since } = known.finding;
   const { state: to, code, probes, ports } = finding;
-  const isSame = to === from && code === known.finding.code;
+  const isSame =
+    to === from && code === known.finding.code && finding.hasUnprovenCheck === known.finding.hasUnprovenCheck;
   if (isSame && isDeepEqual(probes, known.finding.probes) && isDeepEqual(ports, known.finding.ports)) return;
   const text = env.wording.reachability(finding);
   known.finding = { ...finding, text, ...(to === from && { since }) };

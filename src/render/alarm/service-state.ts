@@ -118,15 +118,35 @@ export function isPackagePossiblyDown({ state, severity }: ServiceState): boolea
   return severity === 'critical' && state !== 'degraded';
 }
 
+/** What must be seen to work before an outage counts as over, because the reachability stage had found it failing. */
+export type OutageProof = 'address' | 'clients' | 'check';
+
+export function proofToEndOutage({ reachability }: PackageStatus): OutageProof | undefined {
+  if (reachability?.state !== 'unreachable' && reachability?.state !== 'partial') return undefined;
+  if (reachability.code === 'clients') return 'clients';
+  return reachability.probes?.[0]?.kind === 'check' ? 'check' : 'address';
+}
+
+function hasProof({ reachability, ports = [] }: PackageStatus, proof: OutageProof): boolean {
+  if (reachability === undefined || reachability.code === 'no-probes') return true;
+  if (reachability.state !== 'reachable' || (proof === 'check' && reachability.hasUnprovenCheck)) return false;
+  if (proof !== 'clients' || ports.every(({ origin }) => origin === 'observed')) return true;
+  return reachability.code === 'probed' || ports.some(({ isDecisive, state }) => isDecisive && state === 'serving');
+}
+
 /**
  * Returns whether an outage of the package has ended, because it is served again or an operator has stopped it. An
- * unknown state does not end it, and neither does a restart of batond, which forgets the results of the health checks.
+ * unknown state does not end it, and neither does a restart of batond, which forgets the results of the health checks
+ * and of the probes, and which ports have answered clients.
  */
 export function isOutageOver(
   { state, severity, cause }: ServiceState,
-  { checks, priorities, node }: PackageStatus,
+  pkg: PackageStatus,
+  proof?: OutageProof,
 ): boolean {
+  const { checks, priorities, node } = pkg;
   if (state === 'unknown') return cause === 'address';
+  if (state !== 'stopped' && proof !== undefined && !hasProof(pkg, proof)) return false;
   const isUnverified = checks?.[node ?? '']?.passes === null || priorities?.[node ?? '']?.isServiceUnverified === true;
   return state === 'stopped' || (severity !== 'critical' && !isUnverified);
 }

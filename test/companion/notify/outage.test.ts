@@ -55,3 +55,31 @@ test('an outage without an alarm is reported, and is not over while the state is
   expect(raised).toBe('[shop] CRITICAL web is DOWN');
   expect(over).toBe('[shop] OK web is up on beta after an outage of 40 s');
 });
+
+const PORT = { address: '10.77.0.100', protocol: 'tcp', port: 80, origin: 'check' };
+const IDLE = [{ ...PORT, state: 'idle', isDecisive: false }];
+const SERVING = [{ ...PORT, state: 'serving', isDecisive: true }];
+
+test.each([
+  ['clients', { code: 'clients' }, { state: 'reachable', code: 'address-only' }, IDLE],
+  ['pings', { code: 'probed', probes: [{ kind: 'ping' }] }, { state: 'unverified', code: 'never-passed' }, IDLE],
+  [
+    'a configured check',
+    { code: 'probed', probes: [{ kind: 'check' }] },
+    { state: 'reachable', code: 'clients', hasUnprovenCheck: true },
+    SERVING,
+  ],
+])('an outage seen by %s is not over because batond has restarted and forgotten it', (_, failure, forgotten, known) => {
+  const web = (reachability: object, ports: object[]): NodeStatus => {
+    const status = statusOf('alpha', 0, 0, { coordinator: 'alpha' });
+    const finding = { text: 'no reply', since: 0, ...reachability };
+    Object.assign(status.packages[0]!, { addresses: ['10.77.0.100'], reachability: finding, ports });
+    return status;
+  };
+  const messages = messagesFor(
+    web({ state: 'unreachable', ...failure }, IDLE),
+    web(forgotten, known),
+    web({ state: 'reachable', code: 'clients' }, SERVING),
+  );
+  expect(messages).toMatchObject([[{ event: 'package-down', state: 'raised' }], [], [{ state: 'over' }]]);
+});
