@@ -109,6 +109,9 @@ const TO_RELEASE = {
   'ansible-playbook': 'ansible-core',
   patchelf: 'patchelf',
   unbound: 'unbound',
+  'redis-server': 'redis-server',
+  'fail2ban-server': 'fail2ban',
+  nmap: 'nmap',
   wrk: 'wrk',
 };
 
