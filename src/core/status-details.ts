@@ -80,6 +80,12 @@ export interface ReachabilityEvidence {
  */
 export type PortFault = 'no-listener' | 'no-reply' | 'replies-lost' | 'no-attempts';
 
+/** The attempts and answers that one node has counted on a port since it learned of the port. */
+export interface PortTotals {
+  attempts: number;
+  answered: number;
+}
+
 /** What clients outside the cluster get from one port of a virtual IP, as the active node sees it. */
 export interface PortStatus extends ServicePort {
   /** The package's `ports` name it, a check uses it, or it has only been seen to answer clients. */
@@ -100,6 +106,8 @@ export interface PortStatus extends ServicePort {
   /** The connection attempts or datagrams of the last ten seconds, and how many of them were answered. */
   attempts: number;
   answered: number;
+  /** Unlike the other fields, these are the counts of the node that reports the status. */
+  totals: PortTotals;
   /** Whether a socket listens on the port, or null if that is unknown. DNAT and IPVS need none. */
   isListening: boolean | null;
 }

@@ -7,6 +7,7 @@ import { failingWeightedCheck, serviceStates } from '../../render/alarm/service-
 import { causeTraits } from '../../core/placement-causes.js';
 import { needsManualFencing } from '../../core/membership/exclusive.js';
 import type { PackageStatus, ProgramStatus } from '../../core/status.js';
+import type { PortTotals } from '../../core/status-details.js';
 import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSample } from './status-metric.js';
 
 const PACKAGE_STATES = ['running', 'starting', 'halting', 'halted', 'failed', 'unclean'] as const;
@@ -26,6 +27,15 @@ function samplesPerProgram(
 ): StatusMetric['samples'] {
   return samplesPerPackage(({ programs = [] }, labels) =>
     programs.flatMap((program) => getSamples(program, { ...labels, program: program.name })),
+  );
+}
+
+function samplesPerPort(count: keyof PortTotals): StatusMetric['samples'] {
+  return samplesPerPackage(({ ports = [] }, labels) =>
+    ports.map(({ address, protocol, port, totals }) => [
+      { ...labels, address, protocol, port: String(port) },
+      totals[count],
+    ]),
   );
 }
 
@@ -68,6 +78,16 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
     samples: samplesPerPackage(({ reachability }, labels) =>
       reachability ? stateSetSamples(labels, 'state', REACHABILITY_STATES, reachability.state) : [],
     ),
+  },
+  {
+    name: 'baton_port_attempts_total',
+    help: 'Number of TCP connection attempts or UDP datagrams from outside the cluster that this node received on a port of a virtual IP.',
+    samples: samplesPerPort('attempts'),
+  },
+  {
+    name: 'baton_port_answered_total',
+    help: 'Number of those attempts that were answered: completed TCP handshakes, or UDP replies.',
+    samples: samplesPerPort('answered'),
   },
   {
     name: 'baton_package_state',

@@ -69,6 +69,8 @@ export function recordReadings(
     if (!port) continue;
     if (port.isListening !== reading.isListening) port.listenerChangedAt = now;
     port.isListening = reading.isListening;
+    port.totals.attempts += reading.attempts;
+    port.totals.answered += reading.answered;
     // A relay delivers clients whom the network would not, so that they prove nothing about this node.
     if (isCounted && active.relay !== 'forwarding') count(port, reading, now);
     clients.dueAt = now;

@@ -11,7 +11,7 @@ import type { ReachabilityContext, ReachabilityFacts } from './state.js';
 const FIRST_ATTEMPT_WAIT_MS: Ms = 2000;
 /** The avoidance of a node doubles up to this many `movesWindow`s, because each failback to it interrupts the service. */
 const LONGEST_WINDOWS = 128;
-/** The back-off has reached its limit after this many moves. */
+/** Bounds the list for a package that keeps moving for other causes during one outage. */
 const FAILED_NODES_KEPT = 8;
 
 export const NO_FACTS: ReachabilityFacts = {
@@ -49,6 +49,9 @@ export function nextFacts(
   const failingHere = isFailing ? active!.node : null;
   const failingOn = isStoppedForDependency(membership, pkg.name) ? known.facts.failingOn : failingHere;
   const arePortsOpen = clients.summary.isAwaited || lost.length > 0;
+  // A node that the package has left without its ports is avoided, or a failback that was undone would be repeated.
+  const lostOn = known.facts.lostPorts[0]?.node;
+  if (lostOn !== undefined && lostOn !== active?.node && !failedOn.includes(lostOn)) failedOn = [...failedOn, lostOn];
   if (failingOn !== null) {
     // The failure of other ports is another outage, in which a move may help.
     const isSameOutage = failingPorts.some((key) => clients.failedPorts.includes(key));

@@ -1,7 +1,7 @@
 /** Defines what a node knows about the ports of a package's virtual IPs, and keeps the list of those ports. */
 import type { Ms } from '../input.js';
 import type { ServicePort } from '../probe-io.js';
-import type { PortEvidence, PortFault, PortStatus } from '../status-details.js';
+import type { PortEvidence, PortFault, PortStatus, PortTotals } from '../status-details.js';
 import { NEVER } from '../health/state.js';
 import type { ConnectionResult, PortReportEntry, PortVerdict } from '../wire/port-report.js';
 import type { ProbedPackage } from './plan.js';
@@ -75,6 +75,7 @@ export interface PortState extends ServicePort {
   /** The last time at which the port was known to serve, or at which it was noted. */
   usedAt: Ms;
   counts: ClientCounts;
+  totals: PortTotals;
   connections: OwnConnections;
   /** The last entry from each peer. */
   told: Record<string, PortReportEntry>;
@@ -150,6 +151,7 @@ function newPort(port: ServicePort, origin: PortState['origin'], now: Ms): PortS
     listenerChangedAt: now,
     usedAt: now,
     counts: freshCounts(),
+    totals: { attempts: 0, answered: 0 },
     connections: freshConnections(now),
     told: {},
     view: null,

@@ -36,6 +36,7 @@ export function portStatuses(probed: ProbedPackage, { ports }: PackageClients): 
     isDecisive: isDecisive(probed, port),
     attempts: port.view?.attempts ?? 0,
     answered: port.view?.answered ?? 0,
+    totals: { ...port.totals },
     isListening: port.view?.isListening ?? null,
   }));
 }

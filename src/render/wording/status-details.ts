@@ -12,6 +12,7 @@ import type {
 } from '../../core/status-details.js';
 import type { AlarmWords } from '../../core/status.js';
 import { advised } from '../alarm/entry.js';
+import { portLabel } from '../text/port-text.js';
 
 const FORCE = 'baton cluster run --force';
 
@@ -122,9 +123,7 @@ const PORT_FAULTS: Readonly<Record<PortFault | 'none', (ports: string, node: str
 export function describePorts(ports: readonly PortEvidence[]): string {
   const clauses = [...new Set(ports.map(({ fault }) => fault))].map((fault) => {
     const alike = ports.filter((it) => it.fault === fault);
-    const names = alike.map(
-      ({ address, port, protocol }) => `${address.includes(':') ? `[${address}]` : address}:${port}/${protocol}`,
-    );
+    const names = alike.map(portLabel);
     const listed = names.length > 4 ? `${names.slice(0, 3).join(', ')} and other ports` : names.join(', ');
     return PORT_FAULTS[fault ?? 'none'](listed, alike[0]!.node);
   });

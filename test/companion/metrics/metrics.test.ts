@@ -62,6 +62,17 @@ test('a node without packages exports no series for unknown values, and reports 
   expect(series.filter((line) => /^baton_(?:quorum|term|coordinator|lease|arbiter)/.test(line))).toEqual([]);
 });
 
+test("each port has counters of this node's attempts and answers", async () => {
+  const port = { address: '10.0.0.100', protocol: 'udp', port: 53, origin: 'check', state: 'serving' } as const;
+  const counts = { attempts: 5, answered: 5, totals: { attempts: 90, answered: 80 } };
+  const ports = [{ ...port, ...counts, isDecisive: true, isListening: true }];
+  const series = await scrape({ packages: [{ ...web, ports }] });
+  expect(series.filter((line) => line.startsWith('baton_port_'))).toEqual([
+    'baton_port_attempts_total{package="web",address="10.0.0.100",protocol="udp",port="53"} 90',
+    'baton_port_answered_total{package="web",address="10.0.0.100",protocol="udp",port="53"} 80',
+  ]);
+});
+
 test.each([
   ['is gone', () => Promise.reject(new Error('batond hung up'))],
   ['hangs', () => new Promise<never>(() => undefined)],

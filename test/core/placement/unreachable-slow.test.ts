@@ -18,7 +18,8 @@ async function start(keys: object = {}) {
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   for (const daemon of lab.network.daemons.values()) daemon.start();
   lab.begin();
-  await wait(15);
+  lab.network.clients.get('client')!.ports.use([VIP]);
+  await wait(12);
   return {
     lab,
     wait,
@@ -40,7 +41,7 @@ describe('a move that does not help', () => {
   test.each(['manual', 'automatic'])('is the last until an operator resets it, with failback: %s', async (failback) => {
     const { inject, wait, moves, status, run } = await start({ ...HTTP, failback });
     for (const node of NODES) await inject(`block-service ${node}`);
-    await wait(40);
+    await wait(25);
     expect(moves()).toEqual(['probe-failed beta']);
     const stopped = await status();
     expect(stopped.avoided).toEqual([STOPPED]);
@@ -55,7 +56,7 @@ describe('a move that does not help', () => {
   test('does not prevent a move after clients have been served again', async () => {
     const { inject, heal, wait, moves, status } = await start(HTTP);
     for (const node of NODES) await inject(`block-service ${node}`);
-    await wait(40);
+    await wait(25);
     for (const node of NODES) await heal(`block-service ${node}`);
     await wait(10);
     expect((await status()).avoided).toBeUndefined();
@@ -67,9 +68,55 @@ describe('a move that does not help', () => {
   test('does not prevent a failover from a dead node', async () => {
     const { inject, wait, moves } = await start(HTTP);
     for (const node of NODES) await inject(`block-service ${node}`);
-    await wait(40);
+    await wait(25);
     await inject('power-off beta');
     await wait(5);
     expect(moves()).toEqual(['probe-failed beta', expect.stringMatching(/^node-lost /)]);
+  });
+});
+
+describe('a planned move is verified by its ports', () => {
+  const MOVE = 'package move web --to beta';
+
+  test('it succeeds promptly and without a warning if all is well, and both nodes have counted clients', async () => {
+    const { lab, run } = await start();
+    const before = lab.now();
+    expect(await run(MOVE)).toMatchObject({ code: 0, stdout: 'web is running on beta\n' });
+    expect(lab.now() - before).toBeLessThan(3000);
+    const hasCounted = async (node: string) => (await lab.status(node))!.packages[0]!.ports![0]!.totals.answered > 0;
+    expect(await Promise.all(NODES.map(hasCounted))).toEqual([true, true, false]);
+  });
+
+  test.each([MOVE, 'node halt alpha'])('%s warns of a missing listener, and is undone', async (command) => {
+    const { inject, wait, run, moves } = await start();
+    await inject('unbind-service beta');
+    await wait(3);
+    const dryRun = await run(`${command} --dry-run`);
+    expect([dryRun.code, dryRun.stdout]).toEqual([0, expect.stringMatching(/Warning: .*:80\/tcp.*ip_nonlocal_bind/)]);
+    expect((await run('package move web --to gamma --dry-run')).stdout).not.toContain('Warning');
+    const { code, stderr } = await run(command);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/bind-dynamic.* was moved back to alpha/)]);
+    expect(moves().slice(1)).toEqual(['moved-back alpha']);
+  });
+
+  test('it stands if the service binds when the address arrives', async () => {
+    const { lab, inject, heal, wait, run, moves } = await start();
+    await inject('unbind-service beta');
+    await wait(3);
+    lab.network.sim.clock.after(2000, () => void heal('unbind-service beta'));
+    expect(await run(MOVE)).toMatchObject({ code: 0, stdout: expect.stringContaining('Warning') });
+    await wait(15);
+    expect(moves()).toEqual(['operator beta']);
+  });
+
+  test('a failback that loses a listener is undone although no client tries, and is not repeated', async () => {
+    const { inject, wait, run, moves } = await start({ failback: 'automatic', reachability: { ping: false } });
+    await run('node halt alpha');
+    await inject('unbind-service alpha');
+    await wait(3);
+    await inject('client-off client');
+    await run('node run alpha');
+    await wait(35);
+    expect(moves().slice(1)).toEqual(['failback alpha', 'moved-back beta']);
   });
 });

@@ -12,6 +12,7 @@ const IDLE: PortStatus = {
   isDecisive: true,
   attempts: 0,
   answered: 0,
+  totals: { attempts: 0, answered: 0 },
   isListening: true,
 };
 
