@@ -73,6 +73,7 @@ export function recordReadings(
     port.totals.answered += reading.answered;
     // A relay delivers clients whom the network would not, so that they prove nothing about this node.
     if (isCounted && active.relay !== 'forwarding') count(port, reading, now);
+    else if (isCounted && (reading.answered > 0 || reading.hasProgress)) port.answeredInRelayAt = now;
     clients.dueAt = now;
     if (port.counts.starved !== null || port.failure !== null || known.facts.isVerifying) requestRound(context);
   }

@@ -74,6 +74,8 @@ export interface PortState extends ServicePort {
   listenerChangedAt: Ms;
   /** The last time at which the port was known to serve, or at which it was noted. */
   usedAt: Ms;
+  /** The last time at which this node answered a client while a relay was forwarding. */
+  answeredInRelayAt: Ms;
   counts: ClientCounts;
   totals: PortTotals;
   connections: OwnConnections;
@@ -150,6 +152,7 @@ function newPort(port: ServicePort, origin: PortState['origin'], now: Ms): PortS
     isListening: null,
     listenerChangedAt: now,
     usedAt: now,
+    answeredInRelayAt: NEVER,
     counts: freshCounts(),
     totals: { attempts: 0, answered: 0 },
     connections: freshConnections(now),

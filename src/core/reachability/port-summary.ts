@@ -89,6 +89,9 @@ function compareWithLastNode(
   else if (expected.hasListener && view?.isListening === false)
     summary.lost.push({ ...servicePortOf(port), node, state: 'doubtful', fault: 'no-listener' });
   else if (view?.isSuspect) summary.isAwaited ||= elapsedMs < VERDICT_WAIT_MS;
-  else if (isReporting && (view === null || view.verdict === 'unknown' || view.isListening === null || expected.isBusy))
+  else if (
+    isReporting &&
+    (view === null || view.verdict === 'unknown' || view.isListening === null || (expected.isBusy && !view.isBusy))
+  )
     summary.isAwaited ||= elapsedMs < FIRST_READING_WAIT_MS;
 }

@@ -16,6 +16,9 @@ const WAITING_CLIENTS_TO_FAIL = 3;
 /** The time for which a listener may be missing while no client tries. */
 export const LISTENER_WAIT_MS: Ms = 10_000;
 
+/** The time for which an answer to a relayed client shows that the port is busy. */
+const RELAYED_ANSWER_MS: Ms = 3000;
+
 interface Judgment {
   verdict: PortVerdict;
   fault: PortFault | null;
@@ -44,7 +47,8 @@ export function judgePort(context: ReachabilityContext, probed: ProbedPackage, p
     verdict,
     fault,
     isServed: isServed && verdict !== 'failing',
-    isBusy: isBusy(counts),
+    // A port that has just answered relayed clients works here, so a planned move need not wait for its next client.
+    isBusy: isBusy(counts) || now - port.answeredInRelayAt < RELAYED_ANSWER_MS,
     isSuspect: isOpen === true,
     asksObservers:
       verdict === 'failing' ||

@@ -82,7 +82,7 @@ describe('a planned move is verified by its ports', () => {
     const { lab, run } = await start();
     const before = lab.now();
     expect(await run(MOVE)).toMatchObject({ code: 0, stdout: 'web is running on beta\n' });
-    expect(lab.now() - before).toBeLessThan(3000);
+    expect(lab.now() - before).toBeLessThan(2300);
     const hasCounted = async (node: string) => (await lab.status(node))!.packages[0]!.ports![0]!.totals.answered > 0;
     expect(await Promise.all(NODES.map(hasCounted))).toEqual([true, true, false]);
   });
