@@ -56,7 +56,7 @@ export const REACHABILITY_MUTANTS: readonly Mutant[] = [
     ],
     caughtBy: ['L12'],
     aim: 'service-ports',
-    seed: 26,
+    seed: 45,
   },
   {
     name: 'banned-client-believed',
