@@ -323,7 +323,7 @@ function parseSourceNode(value: unknown): MoveSource | null {
 }
 
 /**
- * Parses the placement reasons. No decision depends on them, so an invalid entry is skipped without rejecting the
+ * Parses the placement reasons. Safety does not depend on them, so an invalid entry is skipped without rejecting the
  * cluster state.
  */
 function parseReasons(value: unknown): Record<string, PlacementReason> | undefined {

@@ -10,6 +10,8 @@ import { clusterStateBytesMax } from './cluster-state-size.js';
 import { isListed } from '../lookup.js';
 
 const TEXT_MAX = 200;
+/** The evidence for these moves ends when the package stops, so without its reason it would start again on the same node. */
+const CAUSES_THAT_CONTINUE_A_MOVE: readonly string[] = ['probe-failed', 'moved-back'];
 
 const roomFor = memoizeByObject((cluster: Cluster) => clusterStateBytesMax(cluster));
 
@@ -49,8 +51,32 @@ export function withPlacementReasons(
   const whole = pruneUnusedReasons({ ...next, placements, reasons: known });
   if (fits(cluster, whole)) return whole;
   // If not all reasons fit, keep the newest, because operators ask about them most.
-  const newest = pruneUnusedReasons({ ...whole, placements: without(placements, (name) => !isListed(changed, name)) });
-  return fits(cluster, newest) ? newest : pruneUnusedReasons({ ...whole, placements: without(placements, () => true) });
+  const isMoving = (name: string): boolean => isStoppingForMove(whole, name);
+  const keeping = (document: ClusterState, isKept: (name: string) => boolean): ClusterState =>
+    pruneUnusedReasons({ ...document, placements: without(document.placements, (name) => !isKept(name)) });
+  const newest = keeping(whole, (name) => isListed(changed, name) || isMoving(name));
+  if (fits(cluster, newest)) return newest;
+  const brief = withoutTexts(newest, isMoving);
+  if (fits(cluster, brief)) return brief;
+  const least = keeping(brief, isMoving);
+  return fits(cluster, least) ? least : keeping(whole, () => false);
+}
+
+function isStoppingForMove(document: ClusterState, name: string): boolean {
+  if (document.placements[name]?.state !== 'halt') return false;
+  return CAUSES_THAT_CONTINUE_A_MOVE.includes(placementReasons(document, name)[0]?.cause ?? '');
+}
+
+/** Removes the texts from the reasons of the chosen packages, so that they can share their entries. */
+function withoutTexts(document: ClusterState, isChosen: (name: string) => boolean): ClusterState {
+  const reasons = { ...document.reasons };
+  const keyOf = reasonKeys(reasons);
+  const placements = { ...document.placements };
+  for (const name of Object.keys(placements).filter(isChosen)) {
+    const why = placementReasons(document, name).map((reason) => keyOf({ ...reason, text: '...' }));
+    placements[name] = { ...placements[name]!, why };
+  }
+  return pruneUnusedReasons({ ...document, placements, reasons });
 }
 
 function toStoredReason(

@@ -82,6 +82,17 @@ describe('placement reasons', () => {
     }
   });
 
+  it.each(['probe-failed', 'moved-back'])('packages that stop for the cause %s keep it when room is short', (cause) => {
+    const names = Array.from({ length: 60 }, (_, i) => `p${i}`);
+    let document = documentWith(Object.fromEntries(names.map((name) => [name, 'alpha'])));
+    for (const name of names)
+      document = moved(document, { [name]: 'alpha' }, { cause, text: `${name} ${'x'.repeat(500)}` }, 'halt');
+    document = moved(document, { p0: 'beta' }, LOST);
+    expect(JSON.stringify(document).length).toBeLessThanOrEqual(clusterStateBytesMax(clusterOf(names)));
+    expect(placementReasons(document, 'p0')).toEqual([{ ...LOST, from: 'alpha' }]);
+    for (const name of names.slice(1)) expect(placementReasons(document, name)).toMatchObject([{ cause }]);
+  });
+
   it('a malformed placement reason is ignored without affecting the placement, and a cluster state without reasons is still readable', () => {
     const document = moved(documentWith({ web: 'alpha', mail: 'alpha' }), { web: 'beta' }, LOST);
     expect(parseClusterState(JSON.parse(JSON.stringify(document)))).toEqual(document);
