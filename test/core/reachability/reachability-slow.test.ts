@@ -17,7 +17,7 @@ function network(keys: object = {}, nodes = ['alpha', 'beta']) {
   return plainNetwork(nodes, [], { ...(nodes.length === 2 && { quorum: 'none' }), packages: { web } });
 }
 
-async function start(scenario: Scenario, faultAtStart?: string) {
+async function start(scenario: Scenario, { faultAtStart = '', isIdle = false } = {}) {
   const probes: Action[] = [];
   const lab = new SimulatorLab({
     stepped: (_node, _input, actions) =>
@@ -31,6 +31,7 @@ async function start(scenario: Scenario, faultAtStart?: string) {
   if (faultAtStart) await inject(faultAtStart);
   for (const daemon of lab.network.daemons.values()) daemon.start();
   lab.begin();
+  if (!isIdle) lab.network.clients.get('client')?.ports.use([VIP]);
   await wait(10);
   const web = async (node = 'alpha') => (await lab.status(node))!.packages[0]!;
   return {
@@ -141,17 +142,18 @@ describe('a probe that used to succeed fails', () => {
 
 describe('nothing moves', () => {
   test.each([
-    [['alpha', 'beta'], 'doubtful'],
-    [THREE, 'reachable'],
-  ])('if the fault is on an observer, with nodes %j', async (nodes, expected) => {
-    const { inject, wait, moves, state } = await start(network({}, nodes));
+    [['alpha', 'beta'], true, 'doubtful'],
+    [['alpha', 'beta'], false, 'reachable'],
+    [THREE, true, 'reachable'],
+  ])('if the fault is on an observer, with nodes %j and idle: %s', async (nodes, isIdle, expected) => {
+    const { inject, wait, moves, state } = await start(network({}, nodes), { isIdle });
     await inject('block-checks beta');
     await wait(60);
     expect([await state(), moves()]).toEqual([expected, []]);
   });
 
   test('if the probes have never succeeded, and a planned move then succeeds', async () => {
-    const { wait, moves, state, alarms, run } = await start(network(), 'block-probes');
+    const { wait, moves, state, alarms, run } = await start(network(), { faultAtStart: 'block-probes', isIdle: true });
     await wait(60);
     expect(await run('package move web')).toMatchObject({ code: 0 });
     await wait(60);
