@@ -85,8 +85,8 @@ export interface PortState extends ServicePort {
   view: PortView | null;
   /** The last failure. It stands through a move and a restart, until there is new evidence. */
   failure: { node: string; fault: PortFault; since: Ms; lagMs: Ms } | null;
-  /** How the port worked on `facts.servedOn`, or null if it did not. */
-  expected: { node: string; hasListener: boolean; isBusy: boolean } | null;
+  /** How the port worked on `facts.servedOn`, or null if it did not. `hadPings` is false if a ping failed there. */
+  expected: { node: string; hasListener: boolean; isBusy: boolean; hadPings: boolean } | null;
 }
 
 /** The conclusions about all ports of a package, which the rounds read without visiting the ports. */

@@ -37,8 +37,11 @@ function isLasting(series: Unanswered | null): boolean {
 export function judgePort(context: ReachabilityContext, probed: ProbedPackage, port: PortState): PortView {
   const { state, now } = context;
   const { counts, isListening } = port;
-  const pings = pingsOf(probed, port.address).map(({ index }) => state.probes[index]!.own.result);
-  const isPingFailing = pings.includes('fails') && !pings.includes('passes');
+  const pings = pingsOf(probed, port.address).map(({ index }) => state.probes[index]!.own);
+  // A ping that clients have overruled is filtered, and confirms nothing.
+  const isPingFailing =
+    pings.some(({ result, weighed }) => result === 'fails' && weighed !== 'overruled') &&
+    !pings.some(({ result }) => result === 'passes');
   const { verdict, fault, isOpen } = judge(context, probed, port, isPingFailing);
   const isServed = now - counts.servedAt < WINDOW_MS;
   const isUnanswered = isLasting(counts.starved) || isLasting(counts.unreplied);
@@ -72,7 +75,7 @@ function judge(context: ReachabilityContext, probed: ProbedPackage, port: PortSt
   }
   if (standing !== null) return standing;
   const hasHadNoClient = counts.servedAt === NEVER && counts.window.length === 0;
-  if (isPingFailing && hasHadNoClient && expected?.isBusy && expected.node !== env.self.name)
+  if (isPingFailing && hasHadNoClient && expected?.isBusy && expected.hadPings && expected.node !== env.self.name)
     return { verdict: 'failing', fault: 'no-attempts' };
   // Established connections make progress, but new ones get no reply.
   if (port.isProven && port.protocol === 'tcp' && isLasting(counts.unreplied)) {

@@ -9,7 +9,7 @@ import type { Ms } from '../input.js';
 import { observersOf } from './active-placement.js';
 import { announceAgain, requestRound } from './attempts.js';
 import { expireCounts } from './client-counts.js';
-import { localPortOf, type ProbedPackage } from './plan.js';
+import { localPortOf, pingsOf, type ProbedPackage } from './plan.js';
 import { connectIfDue, recordConnection } from './port-observer.js';
 import { reportEntries, viewOfEntry } from './port-reports.js';
 import { portKey, type PortState, type PortView } from './port-state.js';
@@ -44,7 +44,7 @@ export function judgePortsIfDue(context: ReachabilityContext, probed: ProbedPack
     const { view, counts } = port;
     trackFailure(context, probed, port);
     if (view?.isServed) port.usedAt = now;
-    if (view && active!.node === facts.servedOn) port.expected = expectationOf(port, view, active!.node);
+    if (view && active!.node === facts.servedOn) port.expected = expectationOf(context, probed, port, view);
     const isChanging =
       counts.window.length > 0 ||
       now - changedAt <= (port.expected?.node === active?.node ? FAILURE_KEPT_MS : COMPARISON_MS) + INTERVAL_MS ||
@@ -67,10 +67,17 @@ export function judgePortsIfDue(context: ReachabilityContext, probed: ProbedPack
   state.isPortReportStale = true;
 }
 
-function expectationOf(port: PortState, view: PortView, node: string): PortState['expected'] {
+function expectationOf(
+  { state }: ReachabilityContext,
+  probed: ProbedPackage,
+  port: PortState,
+  view: PortView,
+): PortState['expected'] {
   const isRetired = port.hadListener && view.isListening === false;
   if (!port.isProven || isRetired || view.fault !== null) return null;
-  return { node, hasListener: port.hadListener, isBusy: view.isBusy };
+  const { node } = state.packages[probed.pkg.name]!.active!;
+  const hadPings = pingsOf(probed, port.address).every(({ index }) => state.probes[index]!.failure === null);
+  return { node, hasListener: port.hadListener, isBusy: view.isBusy, hadPings };
 }
 
 function trackFailure(context: ReachabilityContext, { pkg }: ProbedPackage, port: PortState): void {

@@ -6,6 +6,7 @@ import { bridgedNetConfig } from '../../core/health/bridged.js';
 import { parseKeeperRefusal } from '../../../drivers/agent/user.js';
 import type { CheckFailure, Input, ProgramRun } from '../../core/input.js';
 import { findStandbyFaults } from '../../core/health/readiness.js';
+import { NO_FACTS } from '../../core/reachability/facts.js';
 import type { Hold } from '../../core/avoidance.js';
 import { FIRST_HOLD_FRACTION } from '../../core/health/flap.js';
 import { FIRST_HOLD_MS } from '../../core/health/quality/judge.js';
@@ -26,6 +27,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   }
   convertHolds(state, options);
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
+  for (const known of Object.values(state.reachability.packages)) known.facts = { ...NO_FACTS, ...known.facts };
   for (const session of Object.values(state.health.sessions)) fillMissing(session, newSession());
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
   if (state.membership.election.role === 'coordinator')

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { probedPackages } from '../../../src/core/reachability/plan.js';
+import { decodePortReport, encodePortReport } from '../../../src/core/wire/port-report.js';
 import { decodeReachabilityReport, encodeReachabilityReport } from '../../../src/core/wire/reachability-report.js';
 
 const cluster = (keys: string) =>
@@ -75,4 +76,49 @@ test('a report has eight bytes for each probe', () => {
   expect([...bytes]).toEqual([0, 1, 2, 0, 7, 3, 1, 44]);
   expect(decodeReachabilityReport(bytes)).toEqual(entries);
   expect(decodeReachabilityReport(bytes.subarray(1))).toBeNull();
+});
+
+test('ports apply to every virtual IP, and the checks add theirs', () => {
+  const keys = "ports: [443, 53/udp, 443/tcp], checks: [{ tcp: 8080 }, { tcp: 443 }, { tcp: '10.0.0.9:25' }]";
+  const named = [
+    { protocol: 'tcp', port: 443, origin: 'configured' },
+    { protocol: 'udp', port: 53, origin: 'configured' },
+    { protocol: 'tcp', port: 8080, origin: 'check' },
+  ];
+  expect(probedPackages(cluster(keys))[0]!.ports).toEqual(
+    ['10.0.0.100', 'fd00::100'].flatMap((address) => named.map((port) => ({ address, ...port }))),
+  );
+  expect(cluster('').packages[0]).not.toHaveProperty('ports');
+});
+
+test.each(['[]', '[0]', '[65536]', '[53/sctp]', '[80-90]'])('ports: %s is refused', (ports) => {
+  expect(() => cluster(`ports: ${ports}`)).toThrow(/ports/);
+});
+
+test('a report about ports keeps its wire format, and a truncated one is refused', () => {
+  const bytes = Uint8Array.from(
+    Buffer.from('000001' + '0035' + '0407' + '0102' + '06020202' + '000009000003' + '012c', 'hex'),
+  );
+  const entries = decodePortReport(bytes)!;
+  expect(entries).toMatchObject([
+    {
+      address: 1,
+      port: 53,
+      isUdp: true,
+      isActive: true,
+      isProven: true,
+      isServed: false,
+      asksObservers: true,
+      tag: 258,
+      verdict: 'failing',
+      fault: 'no-reply',
+      failedOn: 2,
+      connection: 'fails',
+      attempts: 9,
+      answered: 3,
+      lagMs: 3000,
+    },
+  ]);
+  expect(encodePortReport(entries).bytes).toEqual(bytes);
+  expect(decodePortReport(bytes.subarray(1))).toBeNull();
 });

@@ -249,6 +249,17 @@ describe('baton must not act', () => {
     expect([pair.alarms('beta'), pair.known('beta').facts.failedOn]).toEqual([['probe-overruled'], []]);
   });
 
+  test('a filtered ping confirms neither a SYN flood nor a pause of the clients after a move', () => {
+    const pair = started(TCP, SERVED);
+    pair.run(15, { readings: [SERVED], ping: false });
+    pair.run(15, { readings: [HALF_OPEN], ping: false, observer: 'offline' });
+    pair.run(10, { readings: [SERVED], ping: false });
+    expect(pair.known('alpha').facts).toMatchObject({ failedOn: [], servedOn: 'alpha' });
+    pair.moveTo('beta');
+    pair.run(15, { readings: [{}], ping: false });
+    expect(pair.known('alpha').facts).toMatchObject({ failedOn: [], servedOn: 'beta' });
+  });
+
   test('a restart of two seconds raises nothing', () => {
     const pair = started('ports: [80]', SERVED);
     pair.run(2, { readings: [UNBOUND], observer: 'blocked' });
