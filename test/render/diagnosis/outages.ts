@@ -162,7 +162,10 @@ export const OUTAGES: Outage[] = [
     title: 'the package is unreachable on every node',
     web: { checks: HTTP_CHECKS },
     steps: ['wait 3', 'block-service beta', 'block-service alpha', 'wait 20'],
-    cause: /DOWN: .*10\.77\.0\.100/,
+    cause: /DOWN: .*10\.77\.0\.100.*baton has stopped trying/,
+    command: 'baton package reset-failed web',
+    condition: /another node can serve/,
+    repair: ['heal block-service alpha'],
   },
   {
     title: 'both nodes are unplugged',
