@@ -104,7 +104,7 @@ describe('a planned move is verified by its ports', () => {
     await inject('unbind-service beta');
     await wait(3);
     lab.network.sim.clock.after(2000, () => void heal('unbind-service beta'));
-    expect(await run(MOVE)).toMatchObject({ code: 0, stdout: expect.stringContaining('Warning') });
+    expect(await run(MOVE)).toMatchObject({ code: 0, stdout: expect.stringContaining('Warning') as string });
     await wait(15);
     expect(moves()).toEqual(['operator beta']);
   });
