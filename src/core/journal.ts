@@ -73,7 +73,10 @@ export function clearAlarm(context: Context, key: string, evidence?: object): vo
   const known = hasAlarms(state) ? state.alarms[key] : undefined;
   if (known === undefined) return;
   delete state.alarms[key];
-  logEvent(context, alarmEvent('alarm-cleared', now, known, { ...evidence, forMs: now - known.since }));
+  logEvent(
+    context,
+    alarmEvent('alarm-cleared', now, known, { ...evidence, text: known.text, forMs: now - known.since }),
+  );
 }
 
 const SUBJECT_FIELDS = new Set(['package', 'node', 'net', 'nic', 'address', 'program']);
