@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { waitForConfigProbationEnd } from '../../src/cli/probation-wait.js';
 import { Control, Unresponsive } from '../../src/client/control.js';
 import { SOCKET_NAME } from '../../src/client/protocol.js';
+import { emptyNodeStatus } from './bare-status.js';
 
 async function listen(
   ...timers: ('setTimeout' | 'clearTimeout' | 'setInterval' | 'clearInterval' | 'performance')[]
@@ -31,7 +32,7 @@ async function nextRequest(server: Server): Promise<Socket> {
 }
 
 const statusLine = (number: number): string =>
-  `${JSON.stringify({ id: 1, status: { status: { now: 0, alarms: [], file: { number, state: 'settled' } } } })}\n`;
+  `${JSON.stringify({ id: 1, status: { status: { ...emptyNodeStatus, file: { number, state: 'settled' } } } })}\n`;
 
 test('reading the event log fails if the daemon stays silent', async () => {
   const control = await Control.connect((await listen('setTimeout', 'clearTimeout')).runDir);

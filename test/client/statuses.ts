@@ -1,5 +1,6 @@
 /** Builds the part of a node's status from which the client detects moves. */
 import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/core/status.js';
+import { emptyNodeStatus } from '../cli/bare-status.js';
 
 /**
  * Returns gamma's status. `web` gives that package's state, node and cause, as in `running beta operator`. `db` runs on
@@ -11,8 +12,9 @@ export function nodeStatusWithWeb(web: string, alpha: Partial<PeerStatus> = {}):
     return { name, state, node, reasons: [{ cause, text: '' }] } as PackageStatus;
   };
   return {
+    ...emptyNodeStatus,
     node: 'gamma',
     peers: [{ node: 'alpha', health: 'alive', since: 0, ...alpha }],
     packages: [one('web', web), one('db', 'running alpha'), one('mail', 'running gamma')],
-  } as NodeStatus;
+  };
 }

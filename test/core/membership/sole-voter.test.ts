@@ -79,7 +79,7 @@ describe('the last node with `quorum: none`', () => {
 
   const withoutProbes = (cluster: Cluster): Cluster => ({
     ...cluster,
-    nets: [{ ...cluster.nets[0]!, name: 'public', probeBeforeClaim: false }],
+    nets: [{ ...cluster.nets[0]!, name: 'public', targets: [], probeBeforeClaim: false }],
   });
   const withProbePort = (cluster: Cluster): Cluster => ({
     ...cluster,

@@ -15,6 +15,7 @@ import {
   REQUESTS_IN_FLIGHT_MAX,
   USER_LIMITS,
 } from '../../../src/daemon/control/quota.js';
+import { emptyNodeStatus } from '../../cli/bare-status.js';
 
 const peers = vi.hoisted((): object[] => []);
 vi.mock('../../../drivers/linux/peer-credentials.js', () => ({ readPeerCredentials: () => peers.shift() }));
@@ -30,7 +31,7 @@ const USERS = {
 };
 type User = keyof typeof USERS;
 const DONE = { ok: true, text: 'done' } as const;
-const STATUS = { version: '1' } as DaemonStatus;
+const STATUS = { version: '1', status: emptyNodeStatus } as DaemonStatus;
 
 let runDir: string;
 let server: ControlServer;
@@ -180,7 +181,7 @@ test.each([
   expect(waiting).toHaveLength(limit);
   handler.status = () => Promise.resolve(STATUS);
   for (const answer of waiting) answer();
-  expect((await answers).match(/"status"/g)).toHaveLength(limit + 5);
+  expect((await answers).match(/"version"/g)).toHaveLength(limit + 5);
 });
 
 test("operators cannot fill the queue that root's orders need", async () => {

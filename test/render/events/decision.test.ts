@@ -7,12 +7,13 @@ function linesOf(
   text: string,
   cause: DecisionExplanation['cause'],
   evidence: DecisionExplanation['evidence'],
+  state: Pick<DecisionExplanation, 'to'> = {},
 ): string[] {
-  return decisionText({ at: 0, subject: 'web', text, cause, evidence }, 2000, noColors, true);
+  return decisionText({ at: 0, subject: 'web', text, cause, evidence, ...state }, 2000, noColors, true);
 }
 
 test('`baton why` prints a state change of a package as a sentence', () => {
-  expect(linesOf('halting → halted', 'done', { leftMs: 948.051 })).toEqual([
+  expect(linesOf('halting → halted', 'done', { leftMs: 948.051 }, { to: 'halted' })).toEqual([
     'web has stopped on this node (2 s ago)',
     '  cause: the operation has finished [done]',
     '  evidence:',
