@@ -18,7 +18,7 @@ import {
   type ConfigFileCommand,
   type MoveNotification,
 } from './protocol.js';
-import { isUnknownRequest, upgradeEvent, upgradeStatus } from './released-status.js';
+import { isReleasedVersion, isUnknownRequest, upgradeEvent, upgradeStatus } from './released-status.js';
 
 /** Thrown if no daemon answers on the control socket. The message names the socket path and suggests a fix. */
 export class NoDaemon extends Error {
@@ -112,7 +112,10 @@ export class Control {
   async status(): Promise<DaemonStatus> {
     const answer = await this.#singleRequest({ ask: 'status' });
     if (!('status' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
-    return this.#sanitize({ ...answer.status, status: upgradeStatus(answer.status.status) });
+    const { version, status } = answer.status;
+    return this.#sanitize(
+      isReleasedVersion(version) ? { ...answer.status, status: upgradeStatus(status) } : answer.status,
+    );
   }
 
   async clusterFile(): Promise<ConfigFileText> {

@@ -19,6 +19,9 @@ const ADDRESS = /^(?:\d+(?:\.\d+){3}|[\da-f]*:[\da-f:]+)$/;
 const ADVICE = /\. (?:To \w+|If (?:you|the|nothing)|Only if|Fix the|Once that|Stop (?:it|what)|Check) .*$/s;
 const FINAL_COMMAND = /: ((?:baton|etcdctl|systemctl) [^:;]*)$/;
 
+/** Returns whether a daemon of that version needs this adapter. */
+export const isReleasedVersion = (version: string): boolean => /^0\.[1-4]\./.test(version);
+
 /** Returns the status with the fields of this version. What a daemon has reported itself is kept. */
 export function upgradeStatus(status: NodeStatus): NodeStatus {
   const membership = status.membership && { ...quorumWaitOf(status.membership.waiting ?? ''), ...status.membership };
