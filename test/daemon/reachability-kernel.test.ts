@@ -1,5 +1,5 @@
 /** Tests the reachability probes of real daemons against real firewalls and neighbor entries, with default settings. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
@@ -49,25 +49,39 @@ async function start(ip: { address: string; mac?: string }, rulesOfAllHosts: str
   await expectOnBoth(
     rulesOfAllHosts.length > 0 ? /^alpha unverified: no probe/ : /^alpha reachable: the check .* answers pings/,
   );
-  return { lab, on, drop, expectOnBoth, expectServed, causes };
+  const startClient = async () => {
+    const loop = `while :; do curl -gsfm1 --noproxy '*' -o /dev/null '${url}'; sleep 0.3; done`;
+    const client = spawn('ip', ['netns', 'exec', lab.namespaceOf('client'), 'sh', '-c', loop], { stdio: 'ignore' });
+    onTestFinished(() => void client.kill());
+    const code = async () => (await lab.status('beta'))!.packages[0]!.reachability?.code;
+    await expect.poll(code, { timeout: 20_000 }).toBe('clients');
+  };
+  return { lab, on, drop, expectOnBoth, expectServed, causes, startClient };
 }
 
 describe.skipIf(reason !== null)(`reachability ${reason ?? ''}`, { timeout: 120_000 }, () => {
   for (const ip of [IPV4, IPV6, { ...IPV4, mac: '02:00:5e:00:01:07' }])
     it(`${JSON.stringify(ip)} leaves a node whose firewall blocks the service`, ip === IPV4 ? {} : SLOW, async () => {
-      const { drop, expectOnBoth, expectServed, causes } = await start(ip);
+      const { drop, expectOnBoth, expectServed, causes, startClient } = await start(ip);
+      await startClient();
       drop('alpha', 'input', 'iifname != lo tcp dport 8081');
-      await expectOnBoth(/^beta reachable: the check/);
+      await expectOnBoth(/^beta reachable/);
       expectServed();
       expect(causes('placed')).toEqual(['first-placement', 'probe-failed']);
     });
 
   it.each([IPV4, IPV6])('a move of %j that the router does not follow is undone', SLOW, async (ip) => {
-    const { lab, on, expectOnBoth, expectServed } = await start(ip);
+    const { lab, on, expectOnBoth, expectServed, startClient } = await start(ip);
+    await startClient();
+    // Clients that never arrive on the new node are missed only on a port that has been busy for some seconds.
+    await sleep(6000);
     const mac = on('alpha', 'cat', '/sys/class/net/eth0/address').trim();
     on('client', 'ip', 'neigh', 'replace', ip.address, 'lladdr', mac, 'dev', 'eth0', 'nud', 'permanent');
     const { code, stderr } = await lab.runCommand('alpha', ['package', 'move', 'web']);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/but not from the virtual IP.*moved back to alpha/s)]);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/clients cannot reach web on beta.*moved back to alpha/s),
+    ]);
     expectServed();
     await expectOnBoth(/^alpha reachable/);
   });

@@ -16,6 +16,9 @@ const BUSY_READINGS = 5;
 /** A busy port that has answered nobody for this long has lost its clients. */
 const BUSY_SILENCE_MS: Ms = 3500;
 
+/** After a relay has ended, its clients can still appear for this long in the counts of a reading, and in its progress. */
+export const RELAY_ECHO_MS = { counts: 1100, progress: 3100 } as const satisfies Record<string, Ms>;
+
 export function isBusy({ window }: ClientCounts): boolean {
   return window.filter(({ isServed }) => isServed).length >= BUSY_READINGS;
 }
@@ -59,7 +62,7 @@ export function recordReadings(
   for (const reading of ports) {
     const known = state.packages[virtualIps(env.cluster).byAddress.get(reading.address)?.name ?? ''];
     if (known === undefined) continue;
-    const { active, clients } = known;
+    const { active, clients, forwardedUntil } = known;
     const isCounted = isCounting && active?.node === env.self.name;
     let port: PortState | null | undefined = clients.ports[portKey(reading)];
     if (port === undefined && isCounted && provesPort(reading)) {
@@ -72,7 +75,10 @@ export function recordReadings(
     port.totals.attempts += reading.attempts;
     port.totals.answered += reading.answered;
     // A relay delivers clients whom the network would not, so that they prove nothing about this node.
-    if (isCounted && active.relay !== 'forwarding') count(port, reading, now);
+    const sinceRelayMs = active?.relay === null ? now - forwardedUntil : Infinity;
+    const isRelayed = active?.relay === 'forwarding' || sinceRelayMs < RELAY_ECHO_MS.counts;
+    const hasProgress = reading.hasProgress && sinceRelayMs >= RELAY_ECHO_MS.progress;
+    if (isCounted && !isRelayed) count(port, { ...reading, hasProgress }, now);
     else if (isCounted && (reading.answered > 0 || reading.hasProgress)) port.answeredInRelayAt = now;
     clients.dueAt = now;
     if (port.counts.starved !== null || port.failure !== null || known.facts.isVerifying) requestRound(context);

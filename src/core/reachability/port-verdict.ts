@@ -3,7 +3,7 @@ import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PortFault } from '../status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
-import { isBusy, isClientExpected, WINDOW_MS } from './client-counts.js';
+import { isBusy, isClientExpected, RELAY_ECHO_MS, WINDOW_MS } from './client-counts.js';
 import { pingsOf, type ProbedPackage } from './plan.js';
 import { observersResult } from './port-observer.js';
 import { isDecisive, type PortState, type PortView, type Unanswered } from './port-state.js';
@@ -75,8 +75,12 @@ function judge(context: ReachabilityContext, probed: ProbedPackage, port: PortSt
   }
   if (standing !== null) return standing;
   const hasHadNoClient = counts.servedAt === NEVER && counts.window.length === 0;
-  if (isPingFailing && hasHadNoClient && expected?.isBusy && expected.hadPings && expected.node !== env.self.name)
-    return { verdict: 'failing', fault: 'no-attempts' };
+  if (isPingFailing && hasHadNoClient && expected?.isBusy && expected.hadPings && expected.node !== env.self.name) {
+    // Clients on established connections show only in the first reading after the relay's progress has faded.
+    const { forwardedUntil } = state.packages[probed.pkg.name]!;
+    const isEarly = now >= forwardedUntil && now - forwardedUntil < RELAY_ECHO_MS.progress + RELAY_ECHO_MS.counts;
+    return isEarly ? OPEN : { verdict: 'failing', fault: 'no-attempts' };
+  }
   // Established connections make progress, but new ones get no reply.
   if (port.isProven && port.protocol === 'tcp' && isLasting(counts.unreplied)) {
     const observed = observersResult(context, probed, port);

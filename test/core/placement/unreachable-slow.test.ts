@@ -99,6 +99,13 @@ describe('a planned move is verified by its ports', () => {
     expect(moves().slice(1)).toEqual(['moved-back alpha']);
   });
 
+  test('it is undone if only the relay has brought clients to the new node', async () => {
+    const { inject, run, moves } = await start();
+    await inject(`static-neighbor client ${VIP}`);
+    expect(await run(MOVE)).toMatchObject({ code: 1 });
+    expect(moves()).toEqual(['operator beta', 'moved-back alpha']);
+  });
+
   test('it stands if the service binds when the address arrives', async () => {
     const { lab, inject, heal, wait, run, moves } = await start();
     await inject('unbind-service beta');
