@@ -38,14 +38,15 @@ const verdict = async (cluster: SimulatedCluster, node: string) => serviceStates
 test('a confirmed outage stays in the report when the only observer is lost', async () => {
   const web = { checks: [{ http: 'http://127.0.0.1/' }], reachability: { failover: false } };
   const cluster = await start(PAIR, { web });
+  cluster.lab.network.clients.get('client')!.ports.use([WEB_ADDRESS]);
   await cluster.pass(6000, false);
   await cluster.lab.injectFault({ fault: 'block-service', node: 'alpha' });
   await cluster.pass(10_000, false);
   expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'down', cause: 'unreachable' });
   await cluster.lab.injectFault({ fault: 'stop', node: 'beta' });
   await cluster.pass(4000, false);
-  expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'unknown', cause: 'unreachable' });
-  expect(cluster.report('alpha').packages[0]!.outMs).toBeGreaterThan(8000);
+  expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'down', cause: 'unreachable' });
+  expect(cluster.report('alpha').packages[0]!.outMs).toBeGreaterThan(10_000);
 });
 
 test('S24: a node without quorum does not call a package down that a peer may serve without hearing it', async () => {
