@@ -59,5 +59,7 @@ function weighSilence(
   const observed = ports.map((port) => observersResult(context, probed, port));
   if (observed.includes('passes')) return 'unproven';
   if (observed.includes('pending') || pings.includes('suspect')) return 'suspect';
-  return ports.some(({ isProven }, i) => isProven && observed[i] === null) ? 'unproven' : 'fails';
+  // A port that clients use and no observer can test, such as one of UDP, may still answer.
+  const isUsed = ({ isProven, origin }: PortState): boolean => isProven || origin === 'configured';
+  return ports.some((port, i) => isUsed(port) && observed[i] === null) ? 'unproven' : 'fails';
 }

@@ -125,6 +125,14 @@ describe('baton must not act', () => {
     ],
     ['only the ping fails on an idle service', TCP, [], { ping: false }, 'doubtful probed', ['unreachable']],
     [
+      'the ping fails, and a declared UDP port is idle',
+      'ports: [53/udp]',
+      [],
+      { ping: false },
+      'doubtful probed',
+      ['unreachable'],
+    ],
+    [
       'only the repeated check fails on an idle service',
       HTTP,
       [],
