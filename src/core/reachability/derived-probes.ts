@@ -59,7 +59,8 @@ function weighSilence(
   const observed = ports.map((port) => observersResult(context, probed, port));
   if (observed.includes('passes')) return 'unproven';
   if (observed.includes('pending') || pings.includes('suspect')) return 'suspect';
-  // A port that clients use and no observer can test, such as one of UDP, may still answer.
-  const isUsed = ({ isProven, origin }: PortState): boolean => isProven || origin === 'configured';
+  // A port that no observer can test may still answer. The TCP port of a check is often a mere health port.
+  const isUsed = ({ isProven, origin, protocol }: PortState): boolean =>
+    isProven || origin === 'configured' || protocol === 'udp';
   return ports.some((port, i) => isUsed(port) && observed[i] === null) ? 'unproven' : 'fails';
 }
