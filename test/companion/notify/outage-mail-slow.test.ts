@@ -34,7 +34,7 @@ const SUBJECTS: Record<string, [outage: string[], recovery: string]> = {
   'the standby interface is locked': [[ALPHA_UNPLUGGED], upOn('alpha')],
   'an interface is administratively down': [[ALPHA_UNPLUGGED], upOn('alpha')],
   'a package with programs is unreachable': [[UNREACHABLE], upOn('beta')],
-  'the package is unreachable on every node': [[UNREACHABLE], upOn('beta')],
+  'the package is unreachable on every node': [[UNREACHABLE], upOn('alpha')],
   'both nodes are unplugged': [[ALPHA_UNPLUGGED], upOn('alpha')],
   'the only node is dead': [[ALPHA_DEAD], upOn('alpha')],
   'the halted standby is unplugged too': [[ALPHA_DEAD], upOn('alpha')],
