@@ -44,7 +44,7 @@ export const CONFIGURATION_ALARMS = {
     text: (facts) =>
       advised(
         `this node serves with an older file, because it ${describeUnloadable(facts)}`,
-        "Start a node that has the revision. To replace the revision with this node's file for good, run",
+        "Start a node that has the revision. To replace the revision with this node's file permanently, run",
         'baton apply',
       ),
   },

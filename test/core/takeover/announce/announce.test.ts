@@ -22,7 +22,7 @@ function nic(name: string, forwarding = '0'): NicObservation {
  * Returns an environment with only the fields that the announcer may read. It has two networks, of which `slow` can have a
  * rate limit.
  */
-function makeWorld(rate?: number, host = { eth0: nic('eth0'), eth1: nic('eth1') }): NodeEnvironment {
+function makeEnvironment(rate?: number, host = { eth0: nic('eth0'), eth1: nic('eth1') }): NodeEnvironment {
   const nets = [{ name: 'public' }, { name: 'slow', ...(rate === undefined ? {} : { announceRate: rate }) }];
   return { cluster: { nets, nodes: [] }, self: { name: 'alpha' }, host } as unknown as NodeEnvironment;
 }
@@ -69,7 +69,7 @@ class AnnouncerBench {
   now = 0;
   stillOurs: announcer.AddressOwnershipPredicate = always;
 
-  constructor(public env: NodeEnvironment = makeWorld()) {}
+  constructor(public env: NodeEnvironment = makeEnvironment()) {}
 
   announce(address: string, nicName = 'eth1', net = 'public'): void {
     announcer.startAnnouncementBurst(this.state, this.now, { net, nic: nicName, address, cause: 'carrier' });
@@ -132,7 +132,7 @@ describe('an announcement burst', () => {
   });
 
   test('a host that forwards sets the router flag in its neighbor advertisements (RFC 4861 4.4)', () => {
-    const bench = new AnnouncerBench(makeWorld(undefined, { eth0: nic('eth0'), eth1: nic('eth1', '1') }));
+    const bench = new AnnouncerBench(makeEnvironment(undefined, { eth0: nic('eth0'), eth1: nic('eth1', '1') }));
     bench.announce(V6);
     expect(bench.sent.map((sent) => sent.router)).toEqual([true]);
   });
@@ -160,7 +160,7 @@ describe('an announcement burst', () => {
   test('each announcement carries the MAC that the NIC has at the time of sending', () => {
     const bench = new AnnouncerBench();
     bench.announce(V4);
-    bench.env = makeWorld(undefined, { eth0: nic('eth0'), eth1: { ...nic('eth1'), mac: '02:00:00:00:00:99' } });
+    bench.env = makeEnvironment(undefined, { eth0: nic('eth0'), eth1: { ...nic('eth1'), mac: '02:00:00:00:00:99' } });
     bench.runUntil(200);
     expect(bench.sent.map((sent) => sent.mac)).toEqual([
       MACS['eth1'],
@@ -233,7 +233,7 @@ describe('checking that the node still owns an announced address', () => {
   test('no announcement is sent from a NIC that no longer exists', () => {
     const bench = new AnnouncerBench();
     bench.announce(V4);
-    bench.env = makeWorld(undefined, { eth0: nic('eth0') } as never);
+    bench.env = makeEnvironment(undefined, { eth0: nic('eth0') } as never);
     bench.runUntil(60_000);
     expect(bench.sent).toHaveLength(2);
     expect(bench.state.dropped).toEqual({ 'announcement-nic-missing': 1 });
@@ -279,7 +279,7 @@ describe('announceRate', () => {
   });
 
   test('announceRate limits the frames per second, and sends first rounds before repeats, oldest first', () => {
-    const bench = new AnnouncerBench(makeWorld(3));
+    const bench = new AnnouncerBench(makeEnvironment(3));
     for (const address of addresses)
       announcer.startAnnouncementBurst(bench.state, 0, { net: 'slow', nic: 'eth1', address, cause: 'carrier' });
     bench.collectFrames();
@@ -298,7 +298,7 @@ describe('announceRate', () => {
   });
 
   test('the announceRate of one network does not delay another network', () => {
-    const bench = new AnnouncerBench(makeWorld(1));
+    const bench = new AnnouncerBench(makeEnvironment(1));
     bench.announce('10.78.0.1', 'eth0', 'slow');
     bench.announce(V4, 'eth1', 'public');
     expect(bench.sent.map((sent) => `${sent.form} ${sent.address}`)).toEqual([
@@ -309,14 +309,14 @@ describe('announceRate', () => {
   });
 
   test('an announceRate below one frame per second is respected', () => {
-    const bench = new AnnouncerBench(makeWorld(0.5));
+    const bench = new AnnouncerBench(makeEnvironment(0.5));
     bench.announce(V6, 'eth1', 'slow');
     bench.runUntil(60_000);
     expect(bench.sent.map((sent) => sent.at)).toEqual([0, 2000, 4000, 6000, 8000]);
   });
 
   test('the announceRate limit carries over from one burst to the next', () => {
-    const bench = new AnnouncerBench(makeWorld(1));
+    const bench = new AnnouncerBench(makeEnvironment(1));
     bench.announce(V6, 'eth1', 'slow');
     announcer.cancelAnnouncements(bench.state, 'slow', V6);
     bench.announce('fd77::2', 'eth1', 'slow');
@@ -343,7 +343,7 @@ const move: fc.Arbitrary<Move> = fc.oneof(
 test('property: only the NIC that owns an address announces it, and every burst ends', () => {
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), fc.integer({ min: 1, max: 6 }), (moves, rate) => {
-      const bench = new AnnouncerBench(makeWorld(rate));
+      const bench = new AnnouncerBench(makeEnvironment(rate));
       /** Maps network and address to the NIC that owns the address. The sent frames are checked against this map. */
       const holder = new Map<string, string>();
       let seen = 0;
@@ -381,7 +381,7 @@ test('property: no one-second window contains more frames than the announceRate 
   const slowMove = move.map((step) => (step.do === 'wait' ? step : { ...step, net: 'slow' }));
   fc.assert(
     fc.property(fc.array(slowMove, { maxLength: 60 }), fc.integer({ min: 1, max: 6 }), (moves, rate) => {
-      const bench = new AnnouncerBench(makeWorld(rate));
+      const bench = new AnnouncerBench(makeEnvironment(rate));
       for (const step of moves) {
         if (step.do === 'wait') bench.runUntil(bench.now + step.ms);
         else if (step.do === 'announce') bench.announce(step.address, step.nic, step.net);
