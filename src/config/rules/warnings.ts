@@ -10,6 +10,8 @@ import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
 import { checkAdvertisedPrefixLengths, warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
 import { isRoutedNet } from '../../core/routed.js';
+import { findNfsWarnings } from './nfs-rules.js';
+import { warnStorageOrder } from './storage-order.js';
 import { findStorageWarnings } from './storage-rules.js';
 import { checkPackageCount } from './size-limits.js';
 
@@ -214,6 +216,8 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnMacAging(cluster),
     ...warnMacFollowWithoutStandby(cluster),
     ...findStorageWarnings(cluster),
+    ...warnStorageOrder(cluster),
+    ...findNfsWarnings(cluster),
     ...warnChecksThatPassOnReplicas(cluster),
     ...warnUnusableDrains(cluster),
     ...warnUnusedFailbackDelays(cluster),

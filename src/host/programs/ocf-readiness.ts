@@ -4,11 +4,14 @@ import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import type { Package, PackageProgram } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import { unknownNameMessage } from '../../config/problem.js';
+import { isPathWithin } from '../../config/rules/copy-rules.js';
+import { dataDirectoriesOf } from '../../config/rules/storage-order.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/journal.js';
 import { ocfEnvironment } from '../../core/placement/ocf.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { secretValues } from '../../core/secret.js';
-import { readFileOrNull } from '../host-files.js';
+import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
+import { checkAgentSettings } from './agent-settings.js';
 import { checkOcfAgentCompatibility } from './ocf-compatibility.js';
 import type { ProgramFinding } from './program-finding.js';
 import { shellWord } from '../../config/shell-quote.js';
@@ -37,14 +40,30 @@ const TIMED_ACTIONS = [
 ] as const;
 
 export async function checkOcfResource(pkg: Package, program: PackageProgram): Promise<ProgramFinding[]> {
-  const found = await collectFindings(pkg, program);
+  const settings = checkAgentSettings(program);
+  // An agent would only repeat a known error, without saying how to correct it.
+  const mayValidate = settings.every(({ severity }) => severity !== 'error') && !lacksItsData(pkg, program);
+  const found = [...settings, ...(await collectFindings(pkg, program, { mayValidate }))];
   return found.map((finding) => ({
     ...finding,
     text: `resource ${program.name} of package ${pkg.name}: ${finding.text}`,
   }));
 }
 
-async function collectFindings(pkg: Package, program: PackageProgram): Promise<ProgramFinding[]> {
+/** Returns whether the program's data is on a file system that its package mounts, and is absent, as on every standby node. */
+function lacksItsData(pkg: Package, program: PackageProgram): boolean {
+  // The nfsserver agent validates only its programs.
+  if (program.ocf!.type === 'nfsserver') return false;
+  const mounts = programsInStartOrder(pkg).flatMap(({ mountPoint }) => mountPoint ?? []);
+  const isUnmounted = (mount: string): boolean => listDirectoryOrEmpty(mount).length === 0;
+  return dataDirectoriesOf(program).some((path) => mounts.some((it) => isPathWithin(path, it) && isUnmounted(it)));
+}
+
+async function collectFindings(
+  pkg: Package,
+  program: PackageProgram,
+  { mayValidate }: { mayValidate: boolean },
+): Promise<ProgramFinding[]> {
   const path = program.commands.start[0]!;
   const { type, parameters } = program.ocf!;
   const run = (action: string, given: Record<string, string>, more = {}): ReturnType<typeof runConfiguredCommand> => {
@@ -80,7 +99,7 @@ async function collectFindings(pkg: Package, program: PackageProgram): Promise<P
   const errors = wrongNames(parameters, metadata).map((text) => finding('error', text));
   warnings.push(...suspiciousValues(parameters, metadata).map((text) => finding('warning', text)));
   warnings.push(...checkOcfTimeouts(program, metadata));
-  if (errors.length > 0 || !metadata.actions.includes('validate-all')) return [...errors, ...warnings];
+  if (errors.length > 0 || !mayValidate || !metadata.actions.includes('validate-all')) return [...errors, ...warnings];
 
   const { outcome, output } = await run(
     'validate-all',
