@@ -29,7 +29,7 @@ export type Reason =
   | OnNode<'node-health', { health: 'unheard' | 'alive' | 'suspect' | 'lost' | 'left' }>
   | OnNode<'no-answer', { isOnline: boolean }>
   | OnNode<'node-restarting' | 'node-stopping' | 'being-fenced' | 'storage-fenced' | 'cannot-store' | 'state-behind'>
-  | OnNode<'loses-lease' | 'needed-for-quorum' | 'preferred-node-healthy'>
+  | OnNode<'loses-lease' | 'needed-for-quorum' | 'no-fencing' | 'preferred-node-healthy'>
   | OnNode<'test-failed', { test: ReadinessTest }>
   | OnNode<'prerequisite-missing', { prerequisite: string }>
   | OnNode<'prerequisite-differs', { prerequisite: string; from: string }>

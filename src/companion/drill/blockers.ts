@@ -36,6 +36,8 @@ export function drillBlockers(status: NodeStatus, name: string): string[] {
   const pkg = findPackageStatus(status, name);
   if (pkg?.state !== 'running') return [`${name} is not running`];
   const { membership, maintenance, file, locks = [], nics, peers, packages, halted } = status;
+  // A drill is a planned move, which needs no fencing.
+  const unready = pkg.ready?.why.filter((_, i) => pkg.ready!.blockers[i]?.code !== 'no-fencing') ?? [];
   return [
     !membership?.quorum && 'the cluster has no quorum',
     maintenance === true && 'the cluster is in maintenance mode',
@@ -44,7 +46,7 @@ export function drillBlockers(status: NodeStatus, name: string): string[] {
       `revision ${file.number} of the configuration is still being applied`,
     pkg.provider?.state === 'waiting' && `the provider has not verified the address of ${name}`,
     !pkg.enabled && `failover is disabled for ${name}`,
-    pkg.ready !== undefined && pkg.ready.why.length > 0 && `no standby is ready: ${pkg.ready.why.join(', ')}`,
+    unready.length > 0 && `no standby is ready: ${unready.join(', ')}`,
     ...locks.map((lock) => `${lock.what} ${lock.name} is locked by ${lock.owner}`),
     ...nics.map((nic) => nic.locked !== undefined && `interface ${nic.name} is locked by ${nic.locked.owner}`),
     ...alarmsBlockingDrill(status),

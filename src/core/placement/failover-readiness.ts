@@ -97,14 +97,15 @@ function predictForPackage(
   for (const view of isByHand ? [snapshot] : progressivelyRelaxedSnapshots(snapshot)) {
     const to = bestIn(view);
     if (to === undefined) continue;
-    // Make no prediction if the package has a standby, but would start there only after an operator confirms that its
-    // current node is off.
-    if (needsOperator) return null;
+    // With `failover: manual`, the package is meant to wait for an operator.
+    if (needsOperator && isByHand) return null;
     const drawback = whyNot(to) ?? findFailedTest(snapshot, pkg, to);
+    const drawbacks = drawback === null ? [] : [drawback];
+    if (needsOperator) return { ok: false, blockers: [{ code: 'no-fencing', node: from }, ...drawbacks] };
     left[name] = { node: to, state: 'run' };
     // A node starts a package only after it has stored the placement.
     const ok = !snapshot.nodes[to]?.failedTests?.includes('disk');
-    return { ok, blockers: drawback === null ? [] : [drawback] };
+    return { ok, blockers: drawbacks };
   }
   const reasons = allowed.map((node) => whyNot(node)!);
   // Make no prediction if a standby fails only the check for being the service's leader, because other software decides

@@ -18,6 +18,10 @@ export const STATE_KINDS = {
   'package-unknown': { ...PACKAGE, news: ['The state of {package} is unknown', '{package} is up'] },
   'package-stopped': { ...PACKAGE, isOrdered: true, news: ['{package} is stopped', '{package} is up again'] },
   'no-standby': { scope: 'cluster', news: ['{package} has no healthy standby', '{package} has a standby again'] },
+  'no-fencing': {
+    scope: 'cluster',
+    news: ['{package} cannot fail over without fencing', '{package} no longer lacks fencing'],
+  },
   'no-spare-vote': {
     scope: 'cluster',
     news: ['One more failure would stop {package}', 'The quorum of {package} is no longer at risk'],

@@ -20,18 +20,25 @@ export function standbyFindings(status: NodeStatus, services: readonly ServiceSt
       pkg.ready?.ok === false || (pkg.ready && hasArbiter) ? needed.filter((node) => node !== pkg.node) : [];
     const also = pkg.ready?.ok === false ? 'also ' : '';
     const stop = `${pkg.name} would ${also}stop if ${others.join(' or ')} failed now, because the cluster would lose its quorum`;
-    const finding = (kind: 'no-standby' | 'no-spare-vote', text: string, blockers: Reason[]): Finding => ({
+    const finding = (
+      kind: 'no-standby' | 'no-fencing' | 'no-spare-vote',
+      text: string,
+      blockers: Reason[],
+    ): Finding => ({
       ...createFact(status.node, kind, { package: pkg.name }, text),
       isOrdered: !pkg.enabled || blockers.every((blocker) => followsFromOrder(status, blocker)),
-      title: `Package ${pkg.name} has no healthy standby`,
+      title: `Package ${pkg.name} ${kind === 'no-fencing' ? 'cannot fail over without fencing' : 'has no healthy standby'}`,
       ...advise(status, pkg),
       causedBy: blockers.flatMap((blocker) => causesOf(status, blocker)),
     });
-    const findings = noHealthyStandbyWarnings(pkg).map((text) => finding('no-standby', text, pkg.ready!.blockers));
+    const kind = pkg.ready?.blockers.some(isLackOfFencing) ? 'no-fencing' : 'no-standby';
+    const findings = noHealthyStandbyWarnings(pkg).map((text) => finding(kind, text, pkg.ready!.blockers));
     if (others.length === 0) return findings;
     return [...findings, finding('no-spare-vote', stop, [{ code: 'needed-for-quorum', node: others[0]! }])];
   });
 }
+
+const isLackOfFencing = ({ code }: Reason): boolean => code === 'no-fencing';
 
 function followsFromOrder(status: NodeStatus, { code }: Reason): boolean {
   if (code !== 'needed-for-quorum') return ['node-halted', 'node-removed', 'node-restarting', 'locked'].includes(code);
@@ -47,6 +54,10 @@ function advise(status: NodeStatus, { name, enabled, ready, barred }: PackageSta
   const reset = { ask: 'package-reset-failed', package: name } as const;
   if (barred || blockers.some(({ code }) => code === 'failover-limit' || code === 'was-unreachable'))
     return { fix: fixByRequests(status, [reset], 'When you have fixed the cause of the failures') };
+  if (blockers.some(isLackOfFencing))
+    return {
+      action: 'Add a fence agent that cuts the power or the storage, or set `onLeaseLoss: reboot` with a watchdog.',
+    };
   return { action: `For details, run \`baton why ${name}\`.` };
 }
 
@@ -55,7 +66,7 @@ function causesOf({ node: self, peers }: NodeStatus, blocker: Reason): Topic[] {
     return [`node ${self}`, ...peers.map(({ node }): Topic => `node ${node}`), 'alarm arbiter-unreachable'];
   if (blocker.code === 'locked') return [`lock ${blocker.what} ${blocker.name}`];
   if (isReasonAbout('program', blocker)) return ['alarm program-failed'];
-  if (!('node' in blocker)) return [];
+  if (!('node' in blocker) || isLackOfFencing(blocker)) return [];
   return [isReasonAbout('network', blocker) ? `nics ${blocker.node}` : `node ${blocker.node}`];
 }
 

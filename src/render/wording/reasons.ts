@@ -96,6 +96,7 @@ const STATEMENTS: Sentences = {
   'state-behind': ({ node }) => `${node} has not saved the latest cluster state yet`,
   'loses-lease': ({ node }) => `${node} keeps losing its lease`,
   'needed-for-quorum': ({ node }) => `the cluster would have no quorum without ${node}`,
+  'no-fencing': ({ node }) => `no fence agent can cut the power or the storage access of ${node}`,
   'preferred-node-healthy': ({ node }) => `${node} is its preferred node and is healthy again`,
   'test-failed': ({ node, test }) => FAILED_TESTS[test](node),
   'prerequisite-missing': ({ node, prerequisite }) => `${prerequisite} is missing or unusable on ${node}`,

@@ -5,6 +5,8 @@
 import { describe, expect, test } from 'vitest';
 import type { ProgramRun } from '../../../src/core/input.js';
 import { monitorResult, commandResult, interpretProgramProbe } from '../../../src/core/takeover/program/result.js';
+import { drillBlockers } from '../../../src/companion/drill/blockers.js';
+import { diagnose } from '../../../src/render/diagnosis/diagnose.js';
 import { ADDRESS, filesystemResource, execResource, withFenceAgents, NODES, startProgramLab } from './program-lab.js';
 
 const DB = { exclusive: true, resources: [filesystemResource(), ADDRESS, execResource('db')] };
@@ -33,6 +35,24 @@ describe('X1: failover of an exclusive package from an offline node', () => {
       expect(it.mounted()).toBe('beta');
     },
   );
+
+  test.each([
+    ['no fence agent', {}, {}, true],
+    ['an agent that only cuts ports', {}, withFenceAgents('ports'), true],
+    ['an agent that cuts the power', {}, withFenceAgents('power'), false],
+    ['a watchdog', { onLeaseLoss: 'reboot' }, WATCHDOG, false],
+    ['failover: manual', { failover: 'manual' }, {}, false],
+    ['a single node', { nodes: ['alpha'] }, {}, false],
+  ])('the list of problems judges an exclusive package with %s', async (_, keys, setup, lacksFencing) => {
+    const it = await startProgramLab({ ...DB, ...keys }, setup);
+    await it.wait(6000);
+    for (const node of NODES) {
+      const status = (await it.lab.status(node))!;
+      expect(status.packages[0]).toMatchObject({ state: 'running', node: 'alpha' });
+      expect(diagnose(status).map(({ kind }) => kind)).toEqual(lacksFencing ? ['no-fencing'] : []);
+      expect(drillBlockers(status, 'web')).toEqual([]);
+    }
+  });
 
   test('a node whose daemon stops with the disk still mounted is fenced', async () => {
     const it = await startProgramLab(DB, withFenceAgents('power'));
