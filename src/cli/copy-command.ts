@@ -21,7 +21,9 @@ import { readTrustedClusterFile } from './trusted-file.js';
 export const packageArg = { package: Args.string({ description: 'Name of the package', required: true }) };
 
 export const copySelectionFlags = {
-  path: Flags.string({ description: 'Select only the copy job for this directory' }),
+  path: Flags.string({
+    description: 'Select only the copy job for this directory or, if several share it, for this included path',
+  }),
   to: Flags.string({ description: 'Select only this standby node' }),
 };
 
@@ -34,7 +36,7 @@ interface CopySelection {
 }
 
 export interface CopyResults {
-  copies: (CopyOutcome & { package: string; path: string })[];
+  copies: (CopyOutcome & { package: string; path: string; include: string[] })[];
 }
 
 export abstract class FileReplicationCommand extends BatonCommand {
@@ -56,7 +58,7 @@ export abstract class FileReplicationCommand extends BatonCommand {
       await runInterruptible(async (signal) => {
         for (const task of tasks) {
           if (signal.aborted) throw new CommandFailure('the command was canceled');
-          const { path } = task.job;
+          const { path, include } = task.job;
           line.show(`${path}: scanning files`);
           const progress = (to: string, changes: number): void =>
             line.show(`${path} to ${to}: ${formatCount(changes)}`);
@@ -64,7 +66,7 @@ export abstract class FileReplicationCommand extends BatonCommand {
             .catch(rethrowAsFailure)
             .finally(() => line.end());
           for (const outcome of outcomes) {
-            copies.push({ package: name, path, ...outcome });
+            copies.push({ package: name, path, include, ...outcome });
             for (const text of copyOutcomeLines(task, outcome, options.does, colorizerFor(process.stdout)))
               this.log(text);
           }
@@ -108,7 +110,11 @@ export async function activeCopyTasks(control: Control, selection: CopySelection
   );
 }
 
-function selectTasks(all: readonly CopyTask[], name: string, { path, to }: CopySelection): CopyTask[] {
+export function selectTasks(
+  all: readonly CopyTask[],
+  name: string,
+  { path, to }: Pick<CopySelection, 'path' | 'to'>,
+): CopyTask[] {
   const requireKnown = (what: string, value: string | undefined, known: string[]): void => {
     if (value !== undefined && !known.includes(value))
       throw new CommandFailure(unknownNameMessage(what, value, [...new Set(known)]), EXIT.usage);
@@ -117,12 +123,16 @@ function selectTasks(all: readonly CopyTask[], name: string, { path, to }: CopyS
   const tasks = all.filter((task) => task.package === name);
   const packages = all.map((task) => task.package);
   requireKnown('package with copy jobs on this node', name, packages);
-  const paths = tasks.map(({ job }) => job.path);
+  const includedBy = ({ job, isPart }: CopyTask): string[] =>
+    isPart ? job.include.map((it) => `${job.path}/${it}`) : [job.path];
+  const paths = tasks.flatMap((task) => [task.job.path, ...includedBy(task)]);
   requireKnown('path', folder, paths);
   const others = tasks[0]!.targets.map(({ node }) => node);
   if (others.length === 0) throw new CommandFailure(`${name} has no standby node to copy files to`);
   requireKnown('standby node', to, others);
-  return tasks
-    .filter(({ job }) => folder === undefined || job.path === folder)
-    .map((task) => ({ ...task, targets: task.targets.filter(({ node }) => to === undefined || node === to) }));
+  const named = tasks.filter((task) => folder === undefined || includedBy(task).includes(folder));
+  return (named.length > 0 ? named : tasks.filter(({ job }) => job.path === folder)).map((task) => ({
+    ...task,
+    targets: task.targets.filter(({ node }) => to === undefined || node === to),
+  }));
 }

@@ -1,6 +1,7 @@
 /** Copies the active node's files to one other node, unless that would lose changes on that node. */
 import { pluralize } from '../../render/text/words.js';
-import { BACKUP_DIR_NAME } from './endpoint-script.js';
+import { BACKUP_DIR_NAME } from '../../config/rules/copy-overlap.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { CopyEndpoint } from './endpoint.js';
 import {
   MISSING_DIRECTORY_SUMMARY,
@@ -11,7 +12,7 @@ import {
   type ReplicaState,
 } from './marker.js';
 import { runRsync } from './rsync.js';
-import type { FileDifference, CopyOutcome, CopyTarget, CopyTask } from './task.js';
+import { selectorOf, type FileDifference, type CopyOutcome, type CopyTarget, type CopyTask } from './task.js';
 import type { OwnershipWatcher } from './ownership.js';
 
 export interface CopyOptions {
@@ -155,12 +156,13 @@ function comparisonResult(changes: FileDifference[], conflict: string | undefine
 }
 
 function refusalResult(
-  { package: name, job }: CopyTask,
+  task: CopyTask,
   { node }: CopyTarget,
   replicaState: ReplicaState,
   changes: FileDifference[],
 ): TargetCopyResult {
-  const overwrite = `baton copy run ${name} --path ${job.path} --to ${node} --overwrite`;
+  const name = task.package;
+  const overwrite = `baton copy run ${name} --path ${shellWord(selectorOf(task))} --to ${node} --overwrite`;
   if (replicaState === 'displaced') {
     const text = `${CONFLICTS[replicaState]}, so nothing was copied. Mount the missing file system on ${node} or, if the change is intended, run: ${overwrite}`;
     return { result: 'refused', text, changes };

@@ -2,15 +2,14 @@
  * The shell script that runs at each endpoint of a copy. It is sent over SSH, so the other node needs neither batond
  * nor the same version of baton.
  *
- * Its arguments are the job's state directory, the job's path, the seconds to wait for the lock, and rsync's filter
- * options. It holds the lock until its input ends or is idle for a minute. Each input line is a command, whose response
+ * Its arguments are the job's state directory, its lock directory, its path, the seconds to wait for the lock, and rsync's
+ * filter options. It holds the lock until its input ends or is idle for a minute. Each input line is a command, whose response
  * ends with `=ok`. Any failure ends the script.
  */
+import { BACKUP_DIR_NAME } from '../../config/rules/copy-overlap.js';
 
-/** The subdirectory of the job's directory that keeps the files that an operator chose to overwrite. */
-export const BACKUP_DIR_NAME = '.baton-kept';
 /**
- * A lock file in the state directory. The receiving rsync holds it, because that process may briefly outlive the
+ * A file in the lock directory. The receiving rsync holds it, because that process may briefly outlive the
  * script.
  */
 export const RSYNC_RECEIVER_LOCK_FILE = 'receiver.lock';
@@ -21,15 +20,15 @@ export const COPY_ENDPOINT_SHELL_SCRIPT = String.raw`
 set -euo pipefail
 export LC_ALL=C
 umask 077
-state=$1 path=$2 patience=$3
-shift 3
+state=$1 locks=$2 path=$3 patience=$4
+shift 4
 fail() { echo "$1" >&2; exit 1; }
 
 command -v rsync >/dev/null || fail "rsync is not installed"
-mkdir -p "$state"
-exec 9>>"$state/lock"
+mkdir -p "$state" "$locks"
+exec 9>>"$locks/lock"
 flock -E ${EXIT_LOCKED} -w "$patience" 9
-flock -E ${EXIT_LOCKED} -w "$patience" "$state/${RSYNC_RECEIVER_LOCK_FILE}" true
+flock -E ${EXIT_LOCKED} -w "$patience" "$locks/${RSYNC_RECEIVER_LOCK_FILE}" true
 
 # rsync names what the job covers, with \#012 for odd characters. A file that vanishes meanwhile is left out.
 listing() {

@@ -34,9 +34,9 @@ export class CopyEndpoint {
   readonly #where: keyof typeof LOCK_WAIT_S;
 
   /** Opens the endpoint on `host`, or on this node if `host` is null. */
-  constructor({ job, stateFolder }: CopyTask, host: string | null, signal: AbortSignal) {
+  constructor({ job, stateFolder, lockFolder = stateFolder }: CopyTask, host: string | null, signal: AbortSignal) {
     this.#where = host === null ? 'here' : 'there';
-    const args = [stateFolder, job.path, LOCK_WAIT_S[this.#where], ...rsyncFilterOptions(job)];
+    const args = [stateFolder, lockFolder, job.path, LOCK_WAIT_S[this.#where], ...rsyncFilterOptions(job)];
     const shell = ['bash', '--norc', '-c', COPY_ENDPOINT_SHELL_SCRIPT, 'baton-copy', ...args];
     this.#child = spawnCopySubprocess(
       host === null ? shell : [...sshCommand(job), host, shell.map(shellQuote).join(' ')],

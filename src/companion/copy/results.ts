@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Control } from '../../client/control.js';
 import { replaceFile } from '../../config/replace-file.js';
 import { makeFolder } from '../../host/folder.js';
-import { isCopyProblem, type CopyOutcome, type CopyTask } from './task.js';
+import { isCopyProblem, labelOf, type CopyOutcome, type CopyTask } from './task.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 export interface StoredCopyResult extends Omit<CopyOutcome, 'changes'> {
@@ -39,11 +39,8 @@ export function readCopyResults(task: CopyTask): StoredCopyResult[] {
   }
 }
 
-export function copyOutcomeSentence(
-  { package: name, job }: CopyTask,
-  { to, text }: Pick<CopyOutcome, 'to' | 'text'>,
-): string {
-  return `copy of ${job.path} (package ${name}): ${to} ${text}`;
+export function copyOutcomeSentence(task: CopyTask, { to, text }: Pick<CopyOutcome, 'to' | 'text'>): string {
+  return `copy of ${labelOf(task)} (package ${task.package}): ${to} ${text}`;
 }
 
 /**

@@ -1,9 +1,10 @@
 /** Builds the rsync and ssh command lines for a copy job, and parses rsync's output. */
 import { join } from 'node:path';
 import type { CopyJob } from '../../config/model/copy-job.js';
+import { BACKUP_DIR_NAME } from '../../config/rules/copy-overlap.js';
 import { shellQuote } from '../../config/shell-quote.js';
 import { spawnCopySubprocess } from './child.js';
-import { BACKUP_DIR_NAME, RSYNC_RECEIVER_LOCK_FILE } from './endpoint-script.js';
+import { RSYNC_RECEIVER_LOCK_FILE } from './endpoint-script.js';
 import type { FileDifference, CopyTask } from './task.js';
 
 /** The paths that are never copied. `.~tmp~` is where rsync collects files until all have arrived. */
@@ -56,7 +57,10 @@ export interface RsyncOptions {
   progress?: (changes: number) => void;
 }
 
-function rsyncCommand({ job, stateFolder }: CopyTask, { host, dryRun, keepIn }: RsyncOptions): string[] {
+function rsyncCommand(
+  { job, stateFolder, lockFolder = stateFolder }: CopyTask,
+  { host, dryRun, keepIn }: RsyncOptions,
+): string[] {
   // rsync splits this command into arguments itself. Inside quotes, a quote is escaped by doubling it.
   const ssh = sshCommand(job).map((arg) => `'${arg.replaceAll("'", "''")}'`);
   return [
@@ -64,7 +68,7 @@ function rsyncCommand({ job, stateFolder }: CopyTask, { host, dryRun, keepIn }: 
     // Compare times to the nanosecond, or a file that is rewritten within the same second would never be copied.
     ...['--modify-window=-1', '--delay-updates', '--timeout=60', '-s', '-8', '--out-format=%i %n'],
     `--rsh=${ssh.join(' ')}`,
-    `--rsync-path=flock -n ${shellQuote(join(stateFolder, RSYNC_RECEIVER_LOCK_FILE))} rsync`,
+    `--rsync-path=flock -n ${shellQuote(join(lockFolder, RSYNC_RECEIVER_LOCK_FILE))} rsync`,
     ...(dryRun ? ['--dry-run', '--delete'] : job.delete ? ['--delete-delay'] : []),
     ...(keepIn === undefined ? [] : ['--backup', `--backup-dir=${keepIn}`]),
     ...(job.bandwidth === undefined ? [] : [`--bwlimit=${job.bandwidth}`]),

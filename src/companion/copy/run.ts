@@ -11,7 +11,7 @@ import { copyToTarget, type TargetCopyResult, type CopySource, type CopyOptions 
 import { CopyLockedError, CopyEndpoint } from './endpoint.js';
 import { updateSourceReplicationState, whySourceFilesAreSuspect, type DirectoryScan } from './marker.js';
 import { recordCopyOutcomes } from './results.js';
-import { errorMessage, type CopyOutcome, type CopyTarget, type CopyTask } from './task.js';
+import { errorMessage, selectorOf, type CopyOutcome, type CopyTarget, type CopyTask } from './task.js';
 import {
   wasRecentlyMovedHere,
   PackageLeftNodeError,
@@ -121,7 +121,7 @@ function sourceBlocker(scan: DirectoryScan, { task, does, trustSource }: CopyRun
   const exists = scan.mount !== '';
   if (problem === null || (exists && (trustSource === true || does === 'compare'))) return null;
   const fix = exists
-    ? `; if this is intended, run: baton copy run ${task.package} --path ${shellWord(task.job.path)} --trust-source`
+    ? `; if this is intended, run: baton copy run ${task.package} --path ${shellWord(selectorOf(task))} --trust-source`
     : '';
   return { result: 'refused', text: `was not updated: ${problem}${fix}` };
 }

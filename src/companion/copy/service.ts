@@ -12,7 +12,7 @@ import type { NodeStatus } from '../../core/status.js';
 import { runCopyWorker, copySocketDirectory } from './launch.js';
 import { readCopyResults, copyOutcomeSentence } from './results.js';
 import { CopySchedule } from './schedule.js';
-import { isCopyProblem, errorMessage, copyTasksForNode, type CopyTask } from './task.js';
+import { isCopyProblem, errorMessage, copyTasksForNode, labelOf, type CopyTask } from './task.js';
 import { localPackageOwnershipPeriod } from './ownership.js';
 
 const POLL_INTERVAL_MS = 1000;
@@ -41,7 +41,7 @@ class ScheduledTask {
     if (!this.#isRunning && this.#schedule.isDue(situation, performance.now(), Date.now()))
       void this.#run(runDir, signal);
     if (tenure === null) return [];
-    if (this.#error !== null) return [`copy of ${task.job.path} (package ${task.package}) failed: ${this.#error}`];
+    if (this.#error !== null) return [`copy of ${labelOf(task)} (package ${task.package}) failed: ${this.#error}`];
     return readCopyResults(task)
       .filter((it) => it.tenure === tenure && isCopyProblem(it) && task.targets.some(({ node }) => node === it.to))
       .map((it) => copyOutcomeSentence(task, it));

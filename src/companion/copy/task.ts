@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import type { Cluster } from '../../config/cluster.js';
 import type { CopyJob } from '../../config/model/copy-job.js';
-import { nodeAddressOnNet } from '../../config/rules/copy-rules.js';
+import { isPathWithin, nodeAddressOnNet } from '../../config/rules/copy-rules.js';
 
 export interface CopyTarget {
   node: string;
@@ -16,8 +16,15 @@ export interface CopyTask {
   package: string;
   /** The other nodes of the package. */
   targets: CopyTarget[];
-  /** The directory that holds the job's replication state, locks and results. Its path is the same on all nodes. */
+  /** The directory that holds the job's replication state and results. Its path is the same on all nodes. */
   stateFolder: string;
+  /**
+   * The directory of the locks, by default `stateFolder`. Jobs under one directory take turns, because each would
+   * otherwise see the other's temporary files.
+   */
+  lockFolder?: string;
+  /** Set if another job has the same `path`, so that this one is known by its `include` list. */
+  isPart?: true;
 }
 
 /** One file in which the target node differs. `extra` means that only the target has the file. */
@@ -45,20 +52,42 @@ export interface CopyOutcome {
 }
 
 export function copyTasksForNode(cluster: Cluster, node: string, stateDir: string): CopyTask[] {
-  return cluster.packages
+  // A directory's name depends only on what is copied, so that the stored replication state survives renaming the
+  // package or reordering its jobs.
+  const folderFor = (...paths: string[]): string =>
+    join(resolve(stateDir), 'copy', createHash('sha256').update(paths.join('\0')).digest('hex').slice(0, 16));
+  const copying = cluster.packages.filter(({ copy }) => copy !== undefined);
+  return copying
     .filter(({ nodes }) => nodes.includes(node))
     .flatMap(({ name, nodes, copy = [] }) =>
-      copy.map((job) => ({
-        job,
-        package: name,
-        targets: nodes
-          .filter((other) => other !== node)
-          .map((other) => ({ node: other, host: (job.net && nodeAddressOnNet(cluster, other, job.net)) ?? other })),
-        // The directory's name depends only on the copied path, so that the stored replication state survives renaming
-        // the package or reordering its jobs.
-        stateFolder: join(resolve(stateDir), 'copy', createHash('sha256').update(job.path).digest('hex').slice(0, 16)),
-      })),
+      copy.map((job): CopyTask => {
+        const enclosing = copying
+          .filter((other) => other.nodes.some((it) => nodes.includes(it)))
+          .flatMap((other) => other.copy!.filter((it) => it !== job && isPathWithin(job.path, it.path)))
+          .map(({ path }) => path);
+        const isPart = job.include.length > 0 && enclosing.includes(job.path);
+        return {
+          job,
+          package: name,
+          targets: nodes
+            .filter((other) => other !== node)
+            .map((other) => ({ node: other, host: (job.net && nodeAddressOnNet(cluster, other, job.net)) ?? other })),
+          stateFolder: folderFor(job.path, ...(isPart ? job.include.toSorted() : [])),
+          ...(enclosing.length > 0 && { lockFolder: folderFor(enclosing.sort()[0]!) }),
+          ...(isPart && { isPart }),
+        };
+      }),
     );
+}
+
+/** Returns the value of `--path` that selects only this job. */
+export const selectorOf = ({ job, isPart }: CopyTask): string => (isPart ? `${job.path}/${job.include[0]}` : job.path);
+
+/** Returns the job's name in messages, such as `/srv/www` or `/etc/{passwd,shadow}`. */
+export function labelOf(task: CopyTask): string {
+  const { path, include } = task.job;
+  if (!task.isPart || include.length === 1) return selectorOf(task);
+  return `${path}/{${include.slice(0, 3).join(',')}${include.length > 3 ? ',...' : ''}}`;
 }
 
 export const isCopyProblem = ({ result }: Pick<CopyOutcome, 'result'>): boolean =>

@@ -1,6 +1,7 @@
 /** Checks the packages' copy jobs against the rest of the configuration. */
 import type { Cluster, Package } from '../cluster.js';
 import { unknownNameMessage, type ConfigFinding } from '../problem.js';
+import { findCommonPath } from './copy-overlap.js';
 
 /** Returns whether `path` is the directory `folder` or lies below it. */
 export function isPathWithin(path: string, folder: string): boolean {
@@ -19,16 +20,17 @@ export function checkCopyJobs(cluster: Cluster): ConfigFinding[] {
     const add = (key: string, text: string | null): void => {
       if (text !== null) found.push({ path: ['packages', pkg.name, 'copy', i, key], text });
     };
-    // Two jobs must not overlap, because they would not wait for each other and might copy in opposite directions.
-    const overlapping = jobs
-      .slice(0, k)
-      .filter((other) => other.pkg.nodes.some((node) => pkg.nodes.includes(node)))
-      .find((other) => isPathWithin(job.path, other.job.path) || isPathWithin(other.job.path, job.path));
-    if (overlapping)
+    // Two jobs must not copy the same file, because each would take the other's copy for a local change.
+    for (const other of jobs.slice(0, k)) {
+      if (!isPathWithin(job.path, other.job.path) && !isPathWithin(other.job.path, job.path)) continue;
+      const common = other.pkg.nodes.some((node) => pkg.nodes.includes(node)) ? findCommonPath(other.job, job) : null;
+      if (common === null) continue;
       add(
         'path',
-        `package ${overlapping.pkg.name} already copies ${overlapping.job.path}, which overlaps ${job.path}; choose directories that do not contain each other`,
+        `package ${other.pkg.name} already copies ${other.job.path}, and both jobs could copy ${common}; give the jobs include lists that do not overlap, or exclude that path from one of them, without a trailing slash`,
       );
+      break;
+    }
     add('path', onSharedStorage(cluster, job.path));
     if (job.net !== undefined) add('net', checkCopyNet(cluster, pkg, job.net));
     return found;

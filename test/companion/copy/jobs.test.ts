@@ -6,7 +6,8 @@ import { parseCluster } from '../../../src/config/parse.js';
 import { eventCauseForCopyOutcome, recordCopyOutcomes, readCopyResults } from '../../../src/companion/copy/results.js';
 import { parseRsyncChange } from '../../../src/companion/copy/rsync.js';
 import { CopySchedule } from '../../../src/companion/copy/schedule.js';
-import { copyTasksForNode } from '../../../src/companion/copy/task.js';
+import { selectTasks } from '../../../src/cli/copy-command.js';
+import { copyTasksForNode, labelOf, selectorOf } from '../../../src/companion/copy/task.js';
 import { localPackageOwnershipPeriod } from '../../../src/companion/copy/ownership.js';
 import { checkCopyPreconditions } from '../../../src/host/programs/copy-programs.js';
 import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
@@ -43,6 +44,41 @@ describe('copy job configuration', () => {
     ['{ path: /mnt/shared/www }', '/mnt/shared, which package web mounts only on its active node'],
   ])('the invalid copy job %s is rejected', (jobs, why) => {
     expect(() => parseCluster(configWithCopyJobs(jobs))).toThrow(why);
+  });
+
+  test.each([
+    ['include: [passwd, shadow]', 'include: [nginx, "php/*/fpm"]', null],
+    ['include: [passwd, shadow]', 'exclude: [/passwd, shadow]', null],
+    ['include: "*.conf"', 'include: "*.d"', null],
+    ['include: "php/*/fpm"', 'include: "php/*/cli"', null],
+    ['include: ["passwd*", ssh/keys]', 'exclude: ["/pass*", ssh/]', null],
+    ['include: ssh/keys', 'include: ssh, exclude: /ssh/keys', null],
+    ['include: [passwd, shadow]', 'exclude: passwd', '/etc/shadow'],
+    ['include: nginx', 'include: nginx/conf.d', '/etc/nginx/conf.d'],
+    ['include: "a*"', 'include: "*b"', '/etc/*b'],
+    ['include: "[gs]hadow"', 'include: shadow', '/etc/shadow'],
+    ['include: "php/*/fpm"', 'include: php/8', '/etc/php/*/fpm'],
+    ['include: "passwd*"', 'exclude: "passwd?"', '/etc/passwd*'],
+    ['include: ssh/keys', 'exclude: /keys', '/etc/ssh/keys'],
+    ['include: nginx', 'exclude: nginx/', '/etc/nginx'],
+    ['exclude: a', 'exclude: b', '/etc'],
+  ])('the jobs { %s } and { %s } for one directory have this path in common: %s', (first, second, common) => {
+    const parse = () => parseCluster(configWithCopyJobs(`{ path: /etc, ${first} }, { path: /etc, ${second} }`));
+    if (common === null) expect(parse().packages[0]!.copy).toHaveLength(2);
+    else expect(parse).toThrow(`both jobs could copy ${common};`);
+  });
+
+  test('jobs under one directory share a lock, and each has its own state and its own value of --path', () => {
+    const tasksOf = (jobs: string) => copyTasksForNode(parseCluster(configWithCopyJobs(jobs)), 'alpha', '/s');
+    const tasks = tasksOf(
+      '{ path: /etc, include: [passwd, shadow] }, { path: /etc/ssh }, { path: /etc, exclude: [passwd, shadow, /ssh] }',
+    );
+    const alone = tasksOf('{ path: /etc, include: passwd }')[0]!.stateFolder;
+    expect(alone).toBe('/s/copy/2824684de3d1a193');
+    expect(tasks.map(({ lockFolder }) => lockFolder)).toEqual([alone, alone, alone]);
+    expect(new Set(tasks.map(({ stateFolder }) => stateFolder)).size).toBe(3);
+    expect(tasks.map(labelOf)).toEqual(['/etc/{passwd,shadow}', '/etc/ssh', '/etc']);
+    for (const task of tasks) expect(selectTasks(tasks, 'web', { path: selectorOf(task) })).toEqual([task]);
   });
 
   test('the command arguments of a copy job are redacted from recordings and the displayed configuration', () => {

@@ -14,7 +14,7 @@ import { copyTasksForNode } from '../../../src/companion/copy/task.js';
 import { waitUpToAMinute } from '../../daemon/systemd.js';
 import { configWithCopyJobs } from './cluster-file.js';
 
-function pair(keys: object, files: string[]) {
+function pair(keys: object, files: string[], otherJobs: object[] = []) {
   const folder = fs.mkdtempSync(join(tmpdir(), 'baton-rounds-'));
   onTestFinished(() => fs.rmSync(folder, { recursive: true }));
   const at = (node: string, name = ''): string => join(folder, node, 'www', name);
@@ -29,12 +29,10 @@ function pair(keys: object, files: string[]) {
   const broken = join(folder, 'broken');
   // While this file exists, rsync does its work but exits as if it had skipped a file.
   const script = `${enter} && if [ -e ${broken} ] && [ "\${1%% *}" = flock ]; then sh -c "$*"; exit 23; fi; exec sh -c "$*"`;
-  const job = { path: at('here'), ssh: ['/usr/bin/unshare', '-m', 'sh', '-c', script, 'sh'], ...keys };
-  const task = copyTasksForNode(
-    parseCluster(configWithCopyJobs(JSON.stringify(job))),
-    'alpha',
-    join(folder, 'here/state'),
-  )[0]!;
+  const ssh = ['/usr/bin/unshare', '-m', 'sh', '-c', script, 'sh'];
+  const jobs = [keys, ...otherJobs].map((job) => JSON.stringify({ path: at('here'), ssh, ...job }));
+  const tasks = copyTasksForNode(parseCluster(configWithCopyJobs(jobs.join())), 'alpha', join(folder, 'here/state'));
+  const task = tasks[0]!;
   const web = {
     name: 'web',
     state: 'running',
@@ -56,7 +54,7 @@ function pair(keys: object, files: string[]) {
     return `${outcome!.result}: ${outcome!.text}`;
   };
   const there = () => (fs.readdirSync(at('there'), { recursive: true }) as string[]).sort();
-  return { at, write, run, there, causes, task, web, peer, broken };
+  return { at, write, run, there, causes, task, tasks, web, peer, broken };
 }
 
 describe.skipIf(!canCreateNamespaces() || !fs.existsSync('/usr/bin/rsync'))(
@@ -77,6 +75,26 @@ describe.skipIf(!canCreateNamespaces() || !fs.existsSync('/usr/bin/rsync'))(
       fs.rmSync(at('here', 'b.conf'));
       expect(await run()).toBe('done: was updated (files: 1 deleted)');
       expect(there()).toEqual(['a.conf', 'own', 'php', 'php/8', 'php/8/fpm', 'php/8/fpm/x']);
+    });
+
+    test("two jobs for one directory can start together, and neither touches the other's files", async () => {
+      const rest = { exclude: ['/passwd', '/shadow'], delete: true };
+      const files = ['passwd', 'shadow', 'hosts', 'old'];
+      const { at, write, run, there, tasks } = pair({ include: ['passwd', 'shadow'], delete: true }, files, [rest]);
+      const runBoth = () => Promise.all(tasks.map((task) => run({ task })));
+      expect(await runBoth()).toEqual([expect.stringMatching(/^done/), expect.stringMatching(/^done/)]);
+      write('here', 'passwd', 'two');
+      write('here', 'hosts', 'two');
+      fs.rmSync(at('here', 'old'));
+      expect(await run()).toBe('done: was updated (files: 1 changed)');
+      expect([fs.readFileSync(at('there', 'hosts'), 'utf8'), there()]).toEqual(['one', files.toSorted()]);
+      expect(await runBoth()).toEqual(['same: is up to date', 'done: was updated (files: 1 changed, 1 deleted)']);
+      write('there', 'shadow', 'edited');
+      write('here', 'hosts', 'three');
+      expect(await runBoth()).toEqual([
+        expect.stringMatching(/^refused: .*--path \S+\/www\/passwd --to beta --overwrite/),
+        'done: was updated (files: 1 changed)',
+      ]);
     });
 
     test('file replication deletes nothing by default, and logs only once that the destination has drifted from the source', async () => {

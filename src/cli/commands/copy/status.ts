@@ -1,7 +1,7 @@
 import { escapeControlCharacters } from '../../../config/reading/characters.js';
 import { parseCluster } from '../../../config/parse.js';
 import { readCopyResults, type StoredCopyResult } from '../../../companion/copy/results.js';
-import { copyTasksForNode, type CopyTask } from '../../../companion/copy/task.js';
+import { copyTasksForNode, labelOf, type CopyTask } from '../../../companion/copy/task.js';
 import { localPackageOwnershipPeriod } from '../../../companion/copy/ownership.js';
 import type { NodeStatus } from '../../../core/status.js';
 import { BatonCommand, CommandFailure } from '../../command.js';
@@ -13,6 +13,9 @@ import { formatTimeSpan } from '../../../render/text/words.js';
 interface Row extends Partial<Pick<StoredCopyResult, 'result' | 'triedAt' | 'goodAt'>> {
   package: string;
   path: string;
+  include: string[];
+  /** The path, with the `include` list if another job has the same path. */
+  label: string;
   schedule: string;
   /** The node to which files are copied. It is absent if this node is not copying now, and `text` then gives the reason. */
   to?: string;
@@ -40,7 +43,7 @@ export default class CopyStatus extends BatonCommand {
     const ago = (time?: string): string =>
       time === undefined ? '-' : `${formatTimeSpan(Date.now() - Date.parse(time))} ago`;
     const cells = jobs.map((it) =>
-      [it.package, it.path, it.schedule, it.to ?? '-', ago(it.goodAt), ago(it.triedAt), it.text].map(
+      [it.package, it.label, it.schedule, it.to ?? '-', ago(it.goodAt), ago(it.triedAt), it.text].map(
         escapeControlCharacters,
       ),
     );
@@ -51,7 +54,8 @@ export default class CopyStatus extends BatonCommand {
 }
 
 function rowsForTask(task: CopyTask, status: NodeStatus): Row[] {
-  const job = { package: task.package, path: task.job.path, schedule: copyScheduleText(task.job) };
+  const { path, include } = task.job;
+  const job = { package: task.package, path, include, label: labelOf(task), schedule: copyScheduleText(task.job) };
   const held = localPackageOwnershipPeriod(status, task.package);
   if (held.tenure === null) return [{ ...job, text: held.why }];
   const results = readResults(task).filter(({ tenure }) => tenure === held.tenure);
