@@ -1,6 +1,17 @@
 /** The released versions of baton. Each is built once from this repository's history into `node_modules/.cache`, with today's dependencies. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
@@ -66,22 +77,39 @@ function bundle(home: string, sources: string[]): void {
   execFileSync(process.execPath, ['--input-type=module', '-e', script, ...sources], { cwd: home });
 }
 
-/** Returns the path of the release's `baton` command. */
-export function buildRelease(release: Release = '0.1.0'): string {
-  const home = join(ROOT, `node_modules/.cache/baton-${COMMITS[release]}`);
-  const program = join(home, 'bin/baton.js');
-  if (existsSync(join(home, 'built'))) return program;
-  rmSync(home, { recursive: true, force: true });
-  mkdirSync(join(home, 'build/Release'), { recursive: true });
+function buildInto(directory: string, release: Release): void {
+  mkdirSync(join(directory, 'build/Release'), { recursive: true });
   const parts = ['bin', 'src', 'drivers', 'binding.gyp', 'package.json', 'tsconfig.json'];
-  execFileSync('tar', ['-x'], { cwd: home, input: git('archive', COMMITS[release], ...parts) });
-  const sources = readdirSync(home, { recursive: true, encoding: 'utf8' }).filter((it) => /(?<!\.d)\.ts$/.test(it));
-  const layout = { absWorkingDir: home, outdir: 'dist', outbase: '.' };
+  execFileSync('tar', ['-x'], { cwd: directory, input: git('archive', COMMITS[release], ...parts) });
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+  const sources = files.filter((it) => /(?<!\.d)\.ts$/.test(it));
+  const layout = { absWorkingDir: directory, outdir: 'dist', outbase: '.' };
   buildSync({ ...layout, entryPoints: sources.map((it) => `./${it}`), format: 'esm', tsconfig: 'tsconfig.json' });
-  cpSync(join(home, 'src/config/reference.yaml'), join(home, 'dist/src/config/reference.yaml'));
-  compileC(home);
-  if (release !== '0.1.0') bundle(home, sources);
-  writeFileSync(join(home, 'built'), '');
+  cpSync(join(directory, 'src/config/reference.yaml'), join(directory, 'dist/src/config/reference.yaml'));
+  compileC(directory);
+  if (release !== '0.1.0') bundle(directory, sources);
+}
+
+/**
+ * Returns the path of the release's `baton` command. Several test files can ask for a release at once, so each builds in
+ * its own directory, and the first to finish renames it.
+ */
+export function buildRelease(release: Release = '0.1.0'): string {
+  const home = join(ROOT, `node_modules/.cache/baton-release-${COMMITS[release]}`);
+  const program = join(home, 'bin/baton.js');
+  if (existsSync(home)) return program;
+  mkdirSync(dirname(home), { recursive: true });
+  const scratch = mkdtempSync(`${home}-unfinished-`);
+  try {
+    // The processes that drop their privileges must be able to read the release.
+    chmodSync(scratch, 0o755);
+    buildInto(scratch, release);
+    renameSync(scratch, home);
+  } catch (error) {
+    if (!existsSync(home)) throw error;
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
   return program;
 }
 
