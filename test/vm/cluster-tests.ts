@@ -50,6 +50,10 @@ export function describeClusterOn(version: KernelVersion): void {
       expect(seen.link?.ports, seen.diagnostics).toMatchObject({ eth0: port('alpha-eth0'), eth1: port('alpha-eth1') });
     });
 
+    it('the active node counts the clients that a port answers', () => {
+      expect(seen.countedAddresses, seen.diagnostics).toEqual(['10.77.0.100', 'fd77::100']);
+    });
+
     it('S1: another node takes over from a hung daemon, and two nodes never answer at once', () => {
       expect(seen.hang, seen.diagnostics).toEqual({
         ...handover('beta', 'alpha'),

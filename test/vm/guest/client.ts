@@ -17,11 +17,11 @@ import {
   buildNetwork,
   CLIENT_NIC,
   DAEMONS,
-  linkDetailsOfAlpha,
   movePackage,
   nodeWithMac,
   SERVER_PORT,
   startNodes,
+  statusOfAlpha,
 } from './cluster.js';
 
 const REPLY_WITHIN_MS = 3000;
@@ -48,6 +48,8 @@ export interface Observations {
   /** `stillConfigured` tells whether the hung node still had the address, so that only its gate kept it silent. */
   hang?: Transition & { whileHung: string[]; stillConfigured: boolean[] };
   link?: LinkDetails | undefined;
+  /** The virtual IPs on which the active node has counted answered clients. */
+  countedAddresses?: string[];
   /** The error that ended the run early, if any, and the end of each daemon's log. */
   diagnostics: string;
 }
@@ -138,6 +140,17 @@ async function hang(observer: AddressOwnerObserver): Promise<{ whileHung: string
   return { whileHung, stillConfigured };
 }
 
+async function countClients(): Promise<string[]> {
+  let counted: string[] = [];
+  await until('alpha has counted clients', async () => {
+    await serversOf(ADDRESSES.plain);
+    const { ports = [] } = (await statusOfAlpha()).packages.find(({ name }) => name === 'plain')!;
+    counted = ports.filter(({ port, answered }) => port === SERVER_PORT && answered > 0).map(({ address }) => address);
+    return counted.length === ADDRESSES.plain.length;
+  });
+  return counted.sort();
+}
+
 const observations: Observations = { release: release(), diagnostics: '' };
 try {
   await buildNetwork();
@@ -149,7 +162,8 @@ try {
   observations.move = await observe(ADDRESSES.plain, move);
   observations.drain = await observe(ADDRESSES.drained, drain);
   observations.hang = await observe(ADDRESSES.plain, hang);
-  observations.link = await linkDetailsOfAlpha();
+  observations.link = (await statusOfAlpha()).nics[0]?.link;
+  observations.countedAddresses = await countClients();
 } catch (error) {
   observations.diagnostics = String((error as Error).stack);
 }

@@ -10,7 +10,7 @@ import { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';
 import { createLags } from '../../../drivers/namespaces/lag.js';
 import { runIpBatch } from '../../../drivers/namespaces/shell.js';
 import { Control } from '../../../src/client/control.js';
-import type { LinkDetails } from '../../../src/core/link-status.js';
+import type { NodeStatus } from '../../../src/core/status.js';
 import { CHASSIS, lldpFrame, TTL_120 } from '../../core/wire/lldp-frames.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
@@ -108,11 +108,11 @@ export function advertiseSwitchPorts(): void {
   }
 }
 
-export async function linkDetailsOfAlpha(): Promise<LinkDetails | undefined> {
+export async function statusOfAlpha(): Promise<NodeStatus> {
   const control = await Control.connect(`${FOLDER}/alpha/run`);
   const { status } = await control.status();
   control.close();
-  return status.nics[0]?.link;
+  return status;
 }
 
 /** Sends the request of `baton package move`, which spares the emulator a start of Node.js. */
