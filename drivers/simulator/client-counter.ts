@@ -29,6 +29,8 @@ export class SimulatedClientCounter {
   #addresses: ReadonlySet<string> = new Set();
   #ignored: ReadonlySet<string> = new Set();
   #ports = new Map<string, CountedPort>();
+  /** The ports that other nodes have tried since the last reading, or null if they are not reported. */
+  #probed: Set<ServicePort> | null = null;
   #wasCounting: boolean | null = null;
   #isReading = false;
 
@@ -38,10 +40,11 @@ export class SimulatedClientCounter {
     this.#packages = packages;
   }
 
-  watch({ addresses, ports, ignored }: Watch, deliver: (input: ProbeInput) => void): void {
+  watch({ addresses, ports, ignored, reportsProbed }: Watch, deliver: (input: ProbeInput) => void): void {
     this.#deliver = deliver;
     this.#addresses = new Set(addresses);
     this.#ignored = new Set(ignored);
+    this.#probed = reportsProbed ? (this.#probed ?? new Set()) : null;
     const before = this.#ports;
     this.#ports = new Map();
     for (const port of ports) {
@@ -64,12 +67,17 @@ export class SimulatedClientCounter {
   readonly #count = ({ source, destination, segment, check }: Packet): void => {
     if (segment === undefined || check === undefined) return;
     const [address, client] = segment.isFromServer ? [source, destination] : [destination, source];
-    if (!this.#addresses.has(address) || this.#ignored.has(client)) return;
+    if (!this.#addresses.has(address)) return;
     const { gate, sim } = this.#host;
     if (!gate.isInstalled || gate.relays.some((it) => it.step === 'forwarding' && it.addresses.includes(address)))
       return;
     const counted = this.#ports.get(keyOf({ ...check, address }));
     if (counted === undefined || segment.flag === 'rst') return;
+    if (this.#ignored.has(client)) {
+      if (segment.flag === 'syn' && !segment.isFromServer && !this.#addresses.has(client))
+        this.#probed?.add(counted.port);
+      return;
+    }
     const { now } = sim.clock;
     if (segment.isFromServer) counted.replies++;
     else if (segment.flag === 'syn') {
@@ -105,9 +113,11 @@ export class SimulatedClientCounter {
       Object.assign(counted, { attempts: 0, replies: 0, answered: 0, wasListening: isListening });
     }
     const isCounting = this.#host.gate.isInstalled;
-    if (ports.length === 0 && isCounting === this.#wasCounting) return;
+    const probed = [...(this.#probed ?? [])];
+    this.#probed?.clear();
+    if (ports.length + probed.length === 0 && isCounting === this.#wasCounting) return;
     this.#wasCounting = isCounting;
-    this.#deliver({ kind: 'clients-counted', isCounting, ports });
+    this.#deliver({ kind: 'clients-counted', isCounting, ports, ...(probed.length > 0 && { probed }) });
   }
 
   #isListening({ address, port }: ServicePort): boolean | null {

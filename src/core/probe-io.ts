@@ -30,9 +30,10 @@ export type ProbeAction =
   /**
    * Replaces what `clients-counted` reports. Clients are counted on `addresses`, the virtual IPs that are active on
    * this node, unless their source is in `ignored`. Listeners are reported for all `ports`, which are in order of
-   * importance. Another port of these addresses is reported for a minute after it has answered a client.
+   * importance. Another port of these addresses is reported for a minute after it has answered a client. With
+   * `reportsProbed`, the readings also name the ports at which an attempt from an ignored source has arrived.
    */
-  | { kind: 'watch-clients'; addresses: string[]; ports: ServicePort[]; ignored: string[] }
+  | { kind: 'watch-clients'; addresses: string[]; ports: ServicePort[]; ignored: string[]; reportsProbed?: true }
   /**
    * Sends an echo request from that source address. The kernel routes and filters it like a reply to a client, so `nic`
    * only gives a link-local target its scope. A reply on any interface is delivered as `ping-answered`.
@@ -44,7 +45,7 @@ export type ProbeInput =
    * Lists the ports that had traffic or whose listener has changed, and all ports after `watch-clients`. It arrives at
    * most once a second, and only with news. While `isCounting` is false, the absence of traffic means nothing.
    */
-  | { kind: 'clients-counted'; isCounting: boolean; ports: PortReading[] }
+  | { kind: 'clients-counted'; isCounting: boolean; ports: PortReading[]; probed?: ServicePort[] }
   | { kind: 'ping-answered'; source: string; target: string }
   /** Only version 0.4.0 asks for this input, which its recordings contain. It is ignored. */
   | { kind: 'handshakes-watched'; id: number; requested: boolean; accepted: boolean };

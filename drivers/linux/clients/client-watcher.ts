@@ -47,6 +47,8 @@ export class ClientWatcher {
   #listeners: Listeners = {};
   #listenersAt: Ms = -Infinity;
   #requestedAt: Ms = 0;
+  /** The time from which the attempts of other nodes are reported, or null if they are not. */
+  #probedSince: Ms | null = null;
   #isWritten = false;
   #isModuleLoaded = false;
   #isCounting = false;
@@ -61,6 +63,7 @@ export class ClientWatcher {
 
   watch(action: WatchAction): void {
     this.#request = action;
+    this.#probedSince = action.reportsProbed ? (this.#probedSince ?? monotonicMs()) : null;
     this.#timer ??= setInterval(() => void this.#readUnlessBusy(), READING_MS);
   }
 
@@ -95,9 +98,17 @@ export class ClientWatcher {
     }
     if (hasListeners) this.#discover(unwatched);
     const isCounting = counted !== null;
-    const hasNews = request !== null || ports.length > 0 || isCounting !== this.#isCounting;
+    const probed = isCounting ? await this.#readProbed() : [];
+    const hasNews = request !== null || ports.length + probed.length > 0 || isCounting !== this.#isCounting;
     this.#isCounting = isCounting;
-    if (hasNews) this.#take({ kind: 'clients-counted', isCounting, ports });
+    if (hasNews) this.#take({ kind: 'clients-counted', isCounting, ports, ...(probed.length > 0 && { probed }) });
+  }
+
+  async #readProbed(): Promise<ServicePort[]> {
+    if (this.#probedSince === null) return [];
+    // The next reading of the counters meets the same error, and reports it.
+    const keys = await this.#reader!.readProbed(this.#probedSince).catch(() => []);
+    return keys.map(decodePortKey);
   }
 
   #adopt({ addresses, ports, ignored }: WatchAction): void {

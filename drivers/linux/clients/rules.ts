@@ -12,6 +12,7 @@
  *   active                    ports with progress or UDP replies, whose segments need no further inspection, and
  *                             unwatched ports that are in use
  *   waiting                   the clients of ports that are not active
+ *   probed                    the watched ports that another node of the cluster has tried
  *   recent                    the IP versions that have anything to read
  *
  * Every element that a packet adds has a timeout, and either belongs to a watched port or is subject to a rate limit.
@@ -65,6 +66,7 @@ export const TIMEOUT_MS = {
   acks: 3000,
   active: 2000,
   waiting: 5000,
+  probed: 2000,
   recent: 4000,
 } as const satisfies Record<string, Ms>;
 type DynamicSet = keyof typeof TIMEOUT_MS;
@@ -132,9 +134,9 @@ function chainsOfFamily(ip: IpFamily): NftChain[] {
     { do: 'remember', set: nameOf(set), forMs: TIMEOUT_MS[set], from, counts: COUNTERS.some((it) => it === set) },
   ];
   const goTo = (chain: string): Rule => [{ do: 'goto', chain: nameOf(chain) }];
-  const skipUnlessOutside = (nic: number, client: NftPayloadField): Rule[] => [
+  const skipUnlessOutside = (nic: number, client: NftPayloadField, ifInside: Rule = []): Rule[] => [
     [meta(nic), isNotIn('nic'), ...back],
-    [...ip.inInet, client, isIn(nameOf('ignored')), ...back],
+    [...ip.inInet, client, isIn(nameOf('ignored')), ...ifInside, ...back],
   ];
   const markRecent: Rule = [
     meta(NFT_META_KEY.nfproto),
@@ -183,7 +185,7 @@ function chainsOfFamily(ip: IpFamily): NftChain[] {
     ]),
     attempt: [
       ...ofFamily([...lacks('watched', asked), ...back]),
-      ...skipUnlessOutside(NFT_META_KEY.inNic, ip.source),
+      ...skipUnlessOutside(NFT_META_KEY.inNic, ip.source, add('probed', asked)),
       ...ofFamily(
         [...add('attempts', asked), ...markRecent],
         [...has('active', asked), ...back],
@@ -215,7 +217,7 @@ function setsOfFamily(ip: IpFamily): NftSet[] {
   const port = [address, TYPE.protocol, TYPE.port];
   const flow = [address, address, TYPE.port, TYPE.port];
   const filledByRules = [
-    ...[...COUNTERS, 'active'].map((name) => setOf(name, port)),
+    ...[...COUNTERS, 'active', 'probed'].map((name) => setOf(name, port)),
     ...['offered', 'completed'].map((name) => setOf(name, [TYPE.mark, TYPE.port, TYPE.port])),
     setOf('flows', flow),
     setOf('acks', [TYPE.mark, ...flow]),

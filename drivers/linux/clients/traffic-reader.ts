@@ -85,6 +85,12 @@ export class TrafficReader {
     return traffic;
   }
 
+  /** Returns the ports that another node has tried after that time, and within the last two seconds. */
+  async readProbed(since: Ms): Promise<PortKey[]> {
+    const elements = [...(await this.#dump('probed', IPV4)), ...(await this.#dump('probed', IPV6))];
+    return elements.filter(({ earliest }) => earliest > since).map(({ key }) => key);
+  }
+
   async #readFamily(ip: IpFamily, traffic: Map<PortKey, PortTraffic>): Promise<void> {
     const trafficOf = (key: PortKey): PortTraffic => traffic.get(key) ?? traffic.set(key, { ...NO_TRAFFIC }).get(key)!;
     for (const counter of COUNTERS)
@@ -113,7 +119,7 @@ export class TrafficReader {
     return isNew ? element.packets : element.packets - before.packets;
   }
 
-  async #dump(set: Counter | 'active' | 'waiting', ip: IpFamily): Promise<Element[]> {
+  async #dump(set: Counter | 'active' | 'waiting' | 'probed', ip: IpFamily): Promise<Element[]> {
     const startedAt = monotonicMs();
     const elements = await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName(set, ip));
     const endedAt = monotonicMs();

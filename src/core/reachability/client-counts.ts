@@ -30,7 +30,8 @@ export function isClientExpected({ servedAt, wasBusy }: ClientCounts, now: Ms): 
 
 export function updateWatch(context: ReachabilityContext): void {
   const { env, state, out } = context;
-  if (!state.isWatchStale) return;
+  const reportsProbed = state.probes.some(({ own }) => own.arrivals !== undefined);
+  if (!state.isWatchStale && reportsProbed === (state.watch.reportsProbed ?? false)) return;
   state.isWatchStale = false;
   const addresses: string[] = [];
   const ranked: ServicePort[][] = [[], [], [], []];
@@ -42,7 +43,8 @@ export function updateWatch(context: ReachabilityContext): void {
     for (const port of Object.values(clients.ports))
       ranked[(isHere ? 0 : 2) + (isDecisive(probed, port) ? 0 : 1)]!.push(servicePortOf(port));
   }
-  const watch = { addresses, ports: ranked.flat(), ignored: addresses.length === 0 ? [] : clusterAddresses(context) };
+  const ignored = addresses.length === 0 ? [] : clusterAddresses(context);
+  const watch = { addresses, ports: ranked.flat(), ignored, ...(reportsProbed && { reportsProbed }) };
   if (isDeepEqual(watch, state.watch)) return;
   state.watch = watch;
   out.push({ kind: 'watch-clients', ...watch });

@@ -3,19 +3,31 @@
  * as a rule in its firewall, so the active node tries to confirm each failure.
  *
  * For a repeated local check, it runs the original. Its result is `inconclusive` if that fails too, and otherwise `fails`,
- * which `derived-probes.ts` then weighs. It confirms a configured check if the check's port answers no client or, where
- * clients are not counted, if the check also fails on the active node.
+ * which `derived-probes.ts` then weighs. It confirms a configured check if attempts arrive at the check's port and no
+ * client is answered there or, where clients are not counted, if the check also fails on the active node.
  */
 import type { CheckTarget } from '../../config/cluster.js';
+import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
+import type { ServicePort } from '../probe-io.js';
 import { observersOf } from './active-placement.js';
-import { announceAgain, freshAttempts, recordMiss, recordSuccess, setResult, takeWithinRateLimit } from './attempts.js';
-import { probedPackages, type CheckProbe } from './plan.js';
+import {
+  announceAgain,
+  freshAttempts,
+  recordMiss,
+  recordSuccess,
+  requestRound,
+  setResult,
+  takeWithinRateLimit,
+} from './attempts.js';
+import { checksOf, probedPackages, type CheckProbe } from './plan.js';
 import { portKey } from './port-state.js';
 import { resultOnNode } from './reports.js';
 import type { OwnAttempts, ReachabilityContext } from './state.js';
 
 const CONFIRMATION_PAUSE_MS: Ms = 2000;
+/** The driver needs one reading to adopt a request, and another to report an attempt. */
+const ARRIVAL_LAG_MS: Ms = 2500;
 /** The number of failing checks that are repeated ahead of the routine ones. */
 const RETRIES_FIRST_MAX = 5;
 
@@ -41,7 +53,8 @@ export function runDueOutsideChecks(context: ReachabilityContext): void {
       const isWanted =
         active.node === env.self.name ? observers.some(isReportedFailing) : observers.includes(env.self.name);
       const { own } = probe;
-      if (!isWanted && (own.result !== 'pending' || own.askedAt !== null)) probe.own = freshAttempts(now, active.tag);
+      const isStarted = own.result !== 'pending' || own.askedAt !== null || own.arrivals !== undefined;
+      if (!isWanted && isStarted) probe.own = freshAttempts(now, active.tag);
       if (!isWanted) continue;
       state.isUrgent ||= probe.isVerified && own.misses > 0;
       if (own.askedAt === null && now >= own.dueAt) due.push({ name, check, own });
@@ -62,7 +75,35 @@ function begin(context: ReachabilityContext, it: OwnCheck): void {
   if (check.control) return run(context, it, check.control);
   if (check.listener === undefined || !state.isCounting) return run(context, it, check.target);
   const view = clients.ports[portKey(check.listener)]?.view;
-  confirm(context, it, view?.isServed === true && !view.asksObservers);
+  if (view?.isServed && !view.asksObservers) return confirm(context, it, true);
+  if (view && view.attempts > 0) return confirm(context, it, false);
+  confirmByArrivals(context, it);
+}
+
+/** Without clients, the failure is this node's only if the observers' attempts arrive here. */
+function confirmByArrivals(context: ReachabilityContext, it: OwnCheck): void {
+  const { now } = context;
+  const { name, check, own } = it;
+  if (own.result === 'pending' && own.arrivals === undefined) announceAgain(context, name);
+  const arrivals = (own.arrivals ??= { since: now, lastAt: NEVER });
+  const withinMs = check.retryMs + check.timeoutMs + ARRIVAL_LAG_MS;
+  if (now - arrivals.lastAt < withinMs) confirm(context, it, false);
+  else if (now - arrivals.since >= withinMs) confirm(context, it, true);
+  else Object.assign(own, { askedAt: null, dueAt: arrivals.since + withinMs });
+}
+
+/** Records the ports at which the attempts of other nodes have arrived. */
+export function recordArrivals(context: ReachabilityContext, ports: readonly ServicePort[]): void {
+  const { env, state, now } = context;
+  for (const probed of probedPackages(env.cluster))
+    for (const { index } of ports.flatMap((port) => checksOf(probed, port))) {
+      const { own } = state.probes[index]!;
+      if (own.arrivals === undefined) continue;
+      own.arrivals.lastAt = now;
+      if (own.result === 'fails') continue;
+      own.dueAt = now;
+      requestRound(context);
+    }
 }
 
 function run({ state, out }: ReachabilityContext, { name, check, own }: OwnCheck, target: CheckTarget): void {
@@ -92,7 +133,8 @@ export function handleOutsideResult(context: ReachabilityContext, id: number, pa
 }
 
 function confirm(context: ReachabilityContext, { name, check, own }: OwnCheck, passes: boolean): void {
-  if (own.result === 'pending' && (passes || !check.control)) announceAgain(context, name);
+  if (own.result === 'pending' && own.arrivals === undefined && (passes || !check.control))
+    announceAgain(context, name);
   Object.assign(own, { askedAt: null, dueAt: context.now + Math.max(CONFIRMATION_PAUSE_MS, check.retryMs) });
   if (check.control) setResult(context, own, passes ? 'fails' : 'inconclusive');
   else setResult(context, own, passes ? 'passes' : 'fails');

@@ -21,7 +21,7 @@ import { publishOwnAddresses, readOwnAddresses } from './cluster-addresses.js';
 import { weighDerivedProbes } from './derived-probes.js';
 import { nextFacts, NO_FACTS } from './facts.js';
 import { findingOf, judgeProbes, overruledProbe, unverified, type Finding } from './finding.js';
-import { handleOutsideResult, runDueOutsideChecks } from './outside-check.js';
+import { handleOutsideResult, recordArrivals, runDueOutsideChecks } from './outside-check.js';
 import { probedPackages, type Probe, type ProbedPackage } from './plan.js';
 import { forgetPortReports, publishPorts, readPortReport } from './port-reports.js';
 import { initialClients } from './port-state.js';
@@ -139,7 +139,10 @@ export function recordProbeResult(context: ReachabilityContext, input: Input): v
     handlePingReply(context, input.source, input.target);
     recordReplyOfSilentNode(context, input.target);
   }
-  if (input.kind === 'clients-counted') recordReadings(context, input);
+  if (input.kind === 'clients-counted') {
+    recordReadings(context, input);
+    if (input.probed) recordArrivals(context, input.probed);
+  }
   if (input.kind !== 'check-answered') return;
   const passes = input.result === 'unknown' ? null : input.result === 'passes';
   if (!handlePortCheckResult(context, input.id, passes)) handleOutsideResult(context, input.id, passes);

@@ -45,6 +45,8 @@ export interface OwnAttempts extends NodeResult {
   weighedAt?: Ms;
   /** The ID of the check in progress. */
   id?: number;
+  /** On the active node: since when it waits for the observers' attempts, and when the last one arrived. */
+  arrivals?: { since: Ms; lastAt: Ms };
 }
 
 /** The result of one probe over all nodes. `doubtful` is a failure that proves no outage. */
@@ -124,7 +126,7 @@ export interface ReachabilityState {
   /** The position from which the next report continues, if the results do not fit in one. */
   reportCursor: number;
   /** The content of the last `watch-clients` action, and whether it must be computed again. */
-  watch: { addresses: string[]; ports: ServicePort[]; ignored: string[] };
+  watch: { addresses: string[]; ports: ServicePort[]; ignored: string[]; reportsProbed?: true };
   isWatchStale: boolean;
   /** Whether the driver counts clients. */
   isCounting: boolean;

@@ -152,6 +152,19 @@ describe('nothing moves', () => {
     expect([await state(), moves()]).toEqual([expected, []]);
   });
 
+  test("if an observer's own firewall blocks a configured check of an idle port", async () => {
+    const configured = network({ reachability: { checks: [{ http: `http://${VIP}:8081/health` }] } });
+    const { inject, heal, wait, moves, state } = await start(configured, { isIdle: true });
+    await inject('block-checks beta');
+    await wait(60);
+    expect([await state(), moves()]).toEqual(['doubtful', []]);
+    await heal('block-checks beta');
+    await wait(20);
+    await inject('block-port alpha 8081');
+    await wait(20);
+    expect(moves()).toEqual(['probe-failed beta']);
+  });
+
   test('if the probes have never succeeded, and a planned move then succeeds', async () => {
     const { wait, moves, state, alarms, run } = await start(network(), { faultAtStart: 'block-probes', isIdle: true });
     await wait(60);

@@ -96,7 +96,8 @@ packages:
           ...NO_TRAFFIC,
           ...it,
         }));
-        this.deliver(active, { kind: 'clients-counted', isCounting, ports }, conditions);
+        const probed = observer === 'refused' ? [{ address: VIP, protocol: 'tcp' as const, port: 80 }] : [];
+        this.deliver(active, { kind: 'clients-counted', isCounting, ports, probed }, conditions);
       }
       for (const name of observer === 'offline' ? [active] : NODES) {
         this.#hearPeer(name, observer !== 'offline');

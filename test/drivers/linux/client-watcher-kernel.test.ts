@@ -86,6 +86,7 @@ const SETTING: WatcherSetting = {
     addresses: Object.values(PREFIXES).map((prefix) => prefix + HOST.virtual),
     ports: ROWS.filter(({ isRequested }) => isRequested !== false).map(({ port }) => port),
     ignored: Object.values(PREFIXES).flatMap((prefix) => [prefix + HOST.node, prefix + HOST.peer]),
+    reportsProbed: true,
   },
   servers: ROWS.flatMap(({ server, family, prefix, port }) => {
     if (server === 'none') return [];
@@ -197,6 +198,11 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
 
   it('an IPv6-only socket does not listen on an IPv4 address', () => {
     expect(portsOf('an IPv6-only listener').map((port) => summarize(first, port)?.isListening)).toEqual([false, true]);
+  });
+
+  it("another node's attempts are reported apart from those of the clients", async () => {
+    watcher.drainMessages();
+    expect((await nextInput(true)).probed).toEqual(portsOf('another node as the only client'));
   });
 
   it('a connection counts once, however many segments it has', () => {
