@@ -4,14 +4,14 @@
  *
  *   engine ──run-agent, end-agent─▶ main      several at a time
  *          ◀──────agent-exited────            also agents-described, once, for the installed agents
- *          ──run-check─▶  ◀──check-answered──      also services-vanished, for watched checks
+ *          ──run-check─▶  ◀──check-answered──      also services-vanished, for watched checks and programs
  *          ──run-program, end-program, forget-program─▶  ◀──program-changed──      main forwards these to the keeper
  *          ──feed-watchdog, disarm-watchdog─▶  ◀──watchdog-changed──      same channel, so no start overtakes them
  */
 import type { Action, KeeperAction, WatchdogAction } from '../../src/core/action.js';
 import type { Input, KeeperInput, Ms } from '../../src/core/input.js';
 
-/** The interval at which a driver looks for the listener or process behind a watched check. */
+/** The interval at which a driver looks for the listener or process behind a watched check or program. */
 export const SERVICE_WATCH_MS: Ms = 250;
 
 export type FenceAgentAction = Extract<Action, { kind: 'run-agent' | 'end-agent' }>;

@@ -11,6 +11,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LineSplitter } from '../../src/client/lines.js';
 import type { Ms } from '../../src/core/input.js';
+import { readPeerCredentials } from '../linux/peer-credentials.js';
+import { findDaemonsOfRun } from './run-processes.js';
 import { keeperExecutablePath, forbidManualStopOfOldKeepers, startKeeperUnit } from './unit.js';
 
 /**
@@ -34,6 +36,8 @@ export interface KeeperConnection {
    */
   alive: string[];
   send(fields: readonly string[]): void;
+  /** Returns the PIDs of the daemons that a run has left behind. */
+  findDaemons(id: string): number[];
   /**
    * Registers the callbacks, and must be called only once. `closed` is called when the keeper (the process supervisor)
    * is gone.
@@ -80,7 +84,9 @@ async function connectAndAwaitGreeting(folder: string): Promise<KeeperConnection
   });
   if (greeting === null) return null;
   let pipe: Socket;
+  let pid: number;
   try {
+    ({ pid } = readPeerCredentials(socket));
     const fd = openSync(join(folder, 'news'), constants.O_RDONLY | constants.O_NONBLOCK);
     pipe = new Socket({ fd, readable: true, writable: false });
   } catch (error) {
@@ -88,14 +94,23 @@ async function connectAndAwaitGreeting(folder: string): Promise<KeeperConnection
     throw error;
   }
   socket.once('close', () => pipe.destroy());
+  const alive = greeting.split(' ').slice(2);
+  // The greeting names the newest run first.
+  const oldestFirst = new Set([...alive].reverse());
   return {
-    alive: greeting.split(' ').slice(2),
+    alive,
+    findDaemons: (id) => findDaemonsOfRun(pid, oldestFirst, id),
     send(fields) {
+      if (fields[0] === 'run') oldestFirst.add(fields[1]!);
       const request = fields.map((field) => `${field}\0`).join('');
       socket.write(`${String(Buffer.byteLength(request)).padStart(8, '0')}${request}`);
     },
     listen(onEvent, closed) {
-      eachLine(pipe, onEvent);
+      eachLine(pipe, (line) => {
+        const [id, report] = line.split(' ', 2);
+        if (report === 'gone') oldestFirst.delete(id!);
+        onEvent(line);
+      });
       socket.once('close', closed);
     },
     close: () => void socket.destroy(),

@@ -8,8 +8,10 @@ import { setImmediate } from 'node:timers/promises';
 import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
 import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/secret.js';
+import { hasMonitorPassed } from '../../src/core/takeover/program/result.js';
 import { cleanEnvironment } from '../agent/runner.js';
 import { programPathOnThisHost } from '../agent/program-path.js';
+import type { ServiceWatch } from '../agent/service-watch.js';
 import { wrapCommandForUser, refusalOfCommand, whyRunAsUserWasRefused } from '../agent/user.js';
 import { monotonicMs } from '../linux/wake-timer.js';
 import { connectKeeper, type KeeperConnection } from './connection.js';
@@ -18,13 +20,14 @@ import {
   parseOutcomeFromKeeperReport,
   readRecord,
   readRecords,
+  recordFirstPass,
   recordMountedDevice,
   removeRecord,
   applyKeeperReport,
   writeProgramRunRecord,
   type ProgramRecord,
 } from './records.js';
-import { takeInactivePeriod, wrapSystemctlCommandInScript } from './systemd-unit.js';
+import { takeUnitFact, wrapSystemctlCommandInScript } from './systemd-unit.js';
 import type { Refusal } from '../agent/trust.js';
 
 const RETRY_MS: Ms = 10_000;
@@ -37,6 +40,8 @@ export interface KeeperOptions {
   /** Whether batond runs as a systemd service. */
   asUnit: boolean;
   take: (input: KeeperInput) => void;
+  /** Watches the processes of the programs with crash detection. */
+  watch?: Pick<ServiceWatch, 'renewProgram' | 'forgetProgram'>;
   /** Receives each line of a program's output. */
   said: (run: ProgramRun, line: string) => void;
   /** Receives the reason why the keeper (the process supervisor) is unavailable, or null once it is connected. */
@@ -176,6 +181,7 @@ export class KeeperClient {
       ...(undo && { undo }),
       ...(ocf && { ocf }),
       ...(user && { user }),
+      ...(action.watch && { watch: true }),
       isTaken: false,
     };
     this.#records.set(run.id, record);
@@ -239,6 +245,7 @@ export class KeeperClient {
 
   #forget(id: string): void {
     this.#records.delete(id);
+    this.#options.watch?.forgetProgram(id);
     removeRecord(this.#folder, id);
   }
 
@@ -250,7 +257,7 @@ export class KeeperClient {
     const refusal = record.user && whyRunAsUserWasRefused(parseOutcomeFromKeeperReport(report), record.saidLast);
     if (refusal) run.outcome ??= refusal;
     if (said !== undefined) {
-      if (takeInactivePeriod(run, said)) return;
+      if (takeUnitFact(record, said)) return;
       run.lastLine = redactSecrets(
         said,
         [...secretValues(record.ocf ?? {}), ...(record.secrets ?? [])],
@@ -267,7 +274,18 @@ export class KeeperClient {
   #reportChange(record: ProgramRecord, ...reports: string[]): void {
     for (const report of reports) applyKeeperReport(record, report);
     if (record.run.outcome !== null && record.run.isBegun) this.#noteDevice(record);
+    if (record.watch && record.run.isGone) this.#renewWatch(record);
     this.#options.take({ kind: 'program-changed', run: { ...record.run } });
+  }
+
+  #renewWatch({ run, mainPids = [] }: ProgramRecord): void {
+    const start = this.#findStartRecord(run);
+    if (start === undefined) return;
+    const { id } = start.run;
+    if (!hasMonitorPassed(run)) return this.#options.watch?.renewProgram(id, []);
+    const pids = run.kind === 'systemd' ? mainPids : (this.#connection?.findDaemons(id) ?? []);
+    if (pids.length > 0) recordFirstPass(this.#folder, start);
+    this.#options.watch?.renewProgram(id, pids);
   }
 }
 

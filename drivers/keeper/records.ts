@@ -14,7 +14,7 @@ import { parseKeeperRefusal } from '../agent/user.js';
 const FORMAT = 1;
 const ID = /^[0-9a-f]+-\d+$/;
 
-export interface ProgramRecord extends Pick<RunProgramAction, 'undo' | 'user' | 'mount'> {
+export interface ProgramRecord extends Pick<RunProgramAction, 'undo' | 'user' | 'mount' | 'watch'> {
   run: ProgramRun;
   /**
    * The environment variables of an OCF agent. They are needed to stop it after it is removed from the configuration
@@ -32,6 +32,8 @@ export interface ProgramRecord extends Pick<RunProgramAction, 'undo' | 'user' | 
   saidLast?: string;
   /** This is set if the program's mount was found but has no block device of its own. It is kept only in memory. */
   hasNoDevice?: true;
+  /** The main processes that the monitor of a systemd unit has named. They are kept only in memory. */
+  mainPids?: number[];
 }
 
 /** Creates the file that records a program run, and writes its first line. Throws if the directory is not writable. */
@@ -53,6 +55,17 @@ export function recordMountedDevice(
   } catch {
     // The device cannot be saved because the run directory is full. After a restart, batond finds it in the mount table
     // again.
+  }
+}
+
+/** Notes in the record of a start command that the program's monitor has passed. */
+export function recordFirstPass(folder: string, { run }: ProgramRecord): void {
+  if (run.hasPassed) return;
+  run.hasPassed = true;
+  try {
+    appendFileSync(join(folder, run.id), 'passed\n');
+  } catch {
+    // The run directory is full. After a restart, batond gives the program time to get ready again.
   }
 }
 
@@ -95,6 +108,7 @@ export function applyKeeperReport(record: ProgramRecord, report: string): void {
   run.outcome ??= parseOutcomeFromKeeperReport(report);
   if (keyword === 'begun') run.isBegun = true;
   if (keyword === 'device') run.device = { number: rest[0]!, diskseq: rest[1]!, path: decodeURI(rest[2]!) };
+  if (keyword === 'passed') run.hasPassed = true;
   if (keyword === 'stuck') run.isStuck = true;
   if (keyword === 'ended' || keyword === 'lost') run.endedBy ??= keyword === 'ended' ? 'order' : 'loss';
   if (keyword !== 'gone') return;

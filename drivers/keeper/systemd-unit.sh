@@ -9,18 +9,25 @@
 #
 # Exit codes:
 #   start, halt   the exit code of systemctl
-#   monitor       0: running or restarting; 3: failed; 75: systemd does not answer, but no failure is known
+#   monitor       0: running, or an administrator is restarting it; 3: failed; 75: systemd is restarting it after a crash, or
+#                 does not answer while no failure is known
 #   look          0: part of the unit is still present; 3, with the last line `inactive` or `failed`: it is gone
 #   kill          0: no process is left
+#
+# A monitor also prints these lines, which systemd-unit.ts takes out of the output:
+#   main-process PID              a process whose exit calls for another monitor
+#   inactive-period FROM UNTIL    when the unit was last down, in microseconds of CLOCK_MONOTONIC
+#   unit-state changing|stopped   a stop or restart is in progress, or the unit has ended without an error
 action=$1 unit=$2 is_exclusive=$3 start_ms=$4 stop_ms=$5 patience_ms=$6 daemon=$7
 
-NOT_RUNNING=3 NO_ANSWER=75
+NOT_RUNNING=3 NO_ANSWER=75 RECOVERING=75
 # A unit that systemd restarts this often within this time is in a crash loop.
 LOOP_RESTARTS=3 LOOP_WINDOW_MS=60000
 STATE=/run/baton/units
 DROP_IN=zz-baton-blocked.conf
 PROPERTIES=Id,Type,ActiveState,SubState,Job,NRestarts,ControlGroup,ConditionResult,ConditionTimestampMonotonic
 PROPERTIES=$PROPERTIES,ConsistsOf,Wants,Requires,BindsTo,Upholds,TriggeredBy,UpheldBy,RefuseManualStop
+PROPERTIES=$PROPERTIES,MainPID,Result,Restart,RestartUSec
 PROPERTIES=$PROPERTIES,ActiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
 CGROUPS=/sys/fs/cgroup
 [ ! -d $CGROUPS/systemd ] || CGROUPS=$CGROUPS/systemd
@@ -68,7 +75,7 @@ inspect() {
   # In lists, systemctl quotes names that contain a backslash.
   case $answer in *\"*) answer=$(say "$answer" | sed '/"/ { s/"//g; s/\\\\/\\/g; }') ;; esac
   id= type= active= sub= job= restarts=0 group= condition= condition_at=0 parts= pulls= triggers= upholders= refuses_stop=
-  left_at=0 entered_at=0 launched_at=0
+  left_at=0 entered_at=0 launched_at=0 main=0 result=success policy=no restart_delay=0
   while IFS='=' read -r key value; do
     case $key in
       Id) id=$value ;;
@@ -77,6 +84,10 @@ inspect() {
       SubState) sub=$value ;;
       Job) job=${value#0} ;;
       NRestarts) restarts=$value ;;
+      MainPID) main=$value ;;
+      Result) result=$value ;;
+      Restart) policy=$value ;;
+      RestartUSec) restart_delay=$value ;;
       ControlGroup) group=${value%/} ;;
       ConditionResult) condition=$value ;;
       ConditionTimestampMonotonic) condition_at=$value ;;
@@ -247,20 +258,55 @@ do_halt() {
   while find_processes $groups; do sleep 0.1; done
 }
 
-# Prints when the unit was last down, for the uptime log. The keeper takes this line out of the output.
 report_inactive_period() {
   # A forking daemon may answer long before its start command returns, as Debian's PostgreSQL does by two seconds.
   if [ "$type:$active" = forking:active ]; then entered_at=$launched_at; fi
   [ "$left_at" = 0 ] || say "inactive-period $left_at $entered_at"
 }
 
-# Sets $fault if the unit has failed, and $transition if somebody is restarting it.
+# Sets $ms to a time span that systemctl has printed, such as `1min 30s` or `1.500000s`. A day or more counts as one day.
+parse_span() {
+  ms=0
+  for span in $1; do
+    number=${span%%[!0-9]*}
+    case $span in
+      0 | *us) ;;
+      *ms) ms=$((ms + number)) ;;
+      *[0-9]min) ms=$((ms + number * 60000)) ;;
+      *[0-9]h) ms=$((ms + number * 3600000)) ;;
+      *.*s) ms=$((ms + number * 1000 + 1000)) ;;
+      *[0-9]s) ms=$((ms + number * 1000)) ;;
+      *) ms=86400000 ;;
+    esac
+  done
+}
+
+# Judges a unit that has crashed, and that Restart= is bringing back. A delay beyond baton's start timeout is no repair.
+judge_recovery() {
+  parse_span "$restart_delay"
+  if [ "$action" != monitor ]; then
+    fault="$subject$active after a crash"
+  elif [ $ms -gt "$start_ms" ]; then
+    fault="$subject$active after a crash, and RestartSec=$restart_delay is longer than startTimeout"
+  else
+    transition=$active recovery="$subject$active after a crash; systemd is restarting it"
+    [ $ms -le $delay_ms ] || delay_ms=$ms
+  fi
+}
+
+# Sets $fault if the unit has failed, and $transition if systemd or an administrator is restarting it.
 judge() {
   contains "$required" "$name" || return 0
   all_restarts=$((all_restarts + restarts))
   [ "$action" != monitor ] || report_inactive_period
   if [ -n "$group" ] && [ "$sub" = running ]; then running_groups="$running_groups $group"; fi
-  case $active in active | reloading | refreshing) return 0 ;; esac
+  case $active in active | reloading | refreshing)
+    [ "$main" = 0 ] || [ "$action" != monitor ] || say "main-process $main"
+    # systemd handles the exit of the main process only after the reload.
+    case $active:$type:$main in reloading:oneshot:0 | reloading::0) ;; reloading:*:0) is_unsettled=1 ;; esac
+    return 0
+    ;;
+  esac
   subject=
   if [ "$name" != "$unit" ]; then
     subject="its member $id is "
@@ -268,8 +314,14 @@ judge() {
     case $active:$job:$type:$condition:$condition_at in inactive::oneshot:* | inactive::*:no:[1-9]*) return 0 ;; esac
   fi
   # A restart by an administrator has a job, and resets the counter of automatic restarts.
-  case $active:$sub:$restarts:$job in
-    *:auto-restart* | activating:*:[1-9]*:*) fault="$subject$active after a crash" ;;
+  case $active:$sub:$restarts:$policy:$job in
+    *:auto-restart* | activating:*:[1-9]*:*:*) judge_recovery ;;
+    deactivating:*:no: | inactive:*: | failed:*:)
+      fault=$subject$active
+      [ "$result" != success ] || stopped=$fault
+      ;;
+    # systemd first stops what is left of a crashed unit, and only then decides whether to restart it.
+    deactivating:*:) judge_recovery ;;
     *:) fault=$subject$active ;;
     *) transition=$active ;;
   esac
@@ -289,7 +341,7 @@ monitor_without_systemd() {
 }
 
 do_monitor() {
-  fault= transition= running_groups= all_restarts=0 is_bounded=1
+  fault= transition= recovery= stopped= is_unsettled= delay_ms=0 running_groups= all_restarts=0 is_bounded=1
   recall
   survey judge || {
     [ $? = $NO_ANSWER ] && all_restarts=0 && monitor_without_systemd || { say "$answer"; return 1; }
@@ -298,20 +350,31 @@ do_monitor() {
   if [ -z "$transition" ]; then
     restart_until=0 known_groups=$running_groups
   elif [ "$restart_until" = 0 ]; then
-    restart_until=$((now + start_ms))
+    restart_until=$((now + delay_ms + start_ms))
     [ "$transition" = activating ] || restart_until=$((restart_until + stop_ms))
   elif [ "$now" -ge "$restart_until" ]; then
     : "${fault:=still $transition; its restart has exceeded the timeout}"
   fi
   crashes=$((all_restarts - window_restarts))
   if [ "$window_at" != 0 ] && [ $crashes -ge $LOOP_RESTARTS ]; then
-    : "${fault:=in a crash loop; systemd has restarted it $crashes times in $(((now - window_at) / 1000)) s}"
+    : "${fault:=in a crash loop; systemd has restarted it $crashes times in quick succession}"
+  fi
+  # The window stays open for a while after each crash, or slow restarts would hide a crash loop.
+  if [ -n "$recovery" ] && [ "$window_at" != 0 ]; then
+    earliest=$((now + LOOP_WINDOW_MS / LOOP_RESTARTS - LOOP_WINDOW_MS))
+    [ "$window_at" -ge $earliest ] || window_at=$earliest
   fi
   if [ "$window_at" = 0 ] || [ $crashes -lt 0 ] || [ $((now - window_at)) -ge $LOOP_WINDOW_MS ]; then
     window_at=$now window_restarts=$all_restarts
   fi
   remember
-  [ -z "$fault" ] || { say "$fault"; return $NOT_RUNNING; }
+  if [ -n "$fault" ]; then
+    [ "$fault" != "$stopped" ] || say 'unit-state stopped'
+    say "$fault"
+    return $NOT_RUNNING
+  fi
+  [ -z "$transition$is_unsettled" ] || say 'unit-state changing'
+  [ -z "$recovery" ] || { say "$recovery"; return $RECOVERING; }
   # A unit that was started by an earlier release, or has gained a member, is not yet ordered for shutdown.
   [ -n "$transition" ] || { order_shutdown; remove_drop_ins; }
   say "${transition:-active}"

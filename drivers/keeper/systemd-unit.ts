@@ -8,6 +8,7 @@ import type { RunProgramAction } from '../../src/core/action.js';
 import type { Ms, ProgramRun } from '../../src/core/input.js';
 import { programTimeoutMs } from '../../src/core/placement/programs.js';
 import { packageRoot } from '../../src/config/version.js';
+import type { ProgramRecord } from './records.js';
 
 /**
  * The longest time that a status check or kill of a unit waits for systemd, before it relies on the unit's control
@@ -41,16 +42,18 @@ export function wrapSystemctlCommandInScript(
   ];
 }
 
-/**
- * Stores the period in the run if the line is a monitor's `inactive-period`, and returns whether it is. The line gives
- * the microseconds of CLOCK_MONOTONIC at which the unit last stopped and last started.
- */
-export function takeInactivePeriod(run: ProgramRun, line: string): boolean {
-  const match = run.kind === 'systemd' && /^inactive-period (\d+) (\d+)$/.exec(line);
-  if (!match) return false;
-  const [since, until] = [Number(match[1]) / 1000, Number(match[2]) / 1000];
-  // An umbrella unit has a line for each member.
-  if (since > (run.inactive?.since ?? 0)) run.inactive = { since, ...(until > since && { until }) };
+/** Stores the fact in the record if the line is one of those that systemd-unit.sh prints for batond, and returns whether it is. */
+export function takeUnitFact(record: Pick<ProgramRecord, 'run' | 'mainPids'>, line: string): boolean {
+  const { run } = record;
+  if (run.kind !== 'systemd') return false;
+  const [keyword, first, second] = line.split(' ');
+  // An umbrella unit has these lines for each member.
+  if (keyword === 'main-process') (record.mainPids ??= []).push(Number(first));
+  else if (keyword === 'inactive-period') {
+    const [since, until] = [Number(first) / 1000, Number(second) / 1000];
+    if (since > (run.inactive?.since ?? 0)) run.inactive = { since, ...(until > since && { until }) };
+  } else if (keyword === 'unit-state' && (first === 'changing' || first === 'stopped')) run.unitState = first;
+  else return false;
   return true;
 }
 

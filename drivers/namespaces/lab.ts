@@ -447,6 +447,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'kernel-slow':
       case 'keeper-forget':
       case 'program-monitor-hang':
+      case 'program-restart':
       case 'program-stray':
       case 'program-mount-held':
       case 'ifdown':

@@ -150,6 +150,7 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
     case 'program-hang':
     case 'program-slow':
     case 'program-die':
+    case 'program-restart':
     case 'keeper-kill':
     case 'keeper-forget':
     case 'program-monitor-hang':

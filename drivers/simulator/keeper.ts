@@ -9,6 +9,9 @@ import type { PackageProgram } from '../../src/config/cluster.js';
 import type { ProgramFault } from '../scenario/fault.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
 import { OCF_EXIT_CODE } from '../../src/core/placement/ocf.js';
+import { programTimeoutMs } from '../../src/core/placement/programs.js';
+import { hasMonitorPassed } from '../../src/core/takeover/program/result.js';
+import { SERVICE_WATCH_MS, type ServicesVanishedInput } from '../agent/agent-port.js';
 import { applyKeeperReport, type ProgramRecord } from '../keeper/records.js';
 import type { Clock } from './clock.js';
 import type { Random } from './random.js';
@@ -25,7 +28,7 @@ const keyOf = (run: ProgramRun): string => `${run.package} ${run.program}`;
 
 export class SimulatedKeeper {
   /** Delivers the reports of the simulated keeper (the process supervisor) to the connected daemon. */
-  onInput: (input: KeeperInput) => void = () => {};
+  onInput: (input: KeeperInput | ServicesVanishedInput) => void = () => {};
   /** Notifies the invariant checkers that a command is about to run. */
   onRun: (action: RunProgramAction) => void = () => {};
   hadStrays = false;
@@ -39,6 +42,11 @@ export class SimulatedKeeper {
    * `SharedDiskMountTracker` does not count them.
    */
   readonly #strays = new WeakSet<ProgramRun>();
+  /** The start commands whose process the connected daemon watches, and those whose exit its next poll will find. */
+  readonly #watched = new Set<ProgramRun>();
+  readonly #exited = new Set<ProgramRun>();
+  /** The start commands whose program is down until somebody else has restarted it, with the time at which it ended. */
+  readonly #restarting = new Map<ProgramRun, Ms>();
   readonly #faults = new Set<CommandFault>();
   /** The programs that mount a file system. */
   readonly #mounting = new Set<string>();
@@ -66,6 +74,8 @@ export class SimulatedKeeper {
       this.#records.clear();
     }
     this.#losesRecords = false;
+    this.#watched.clear();
+    this.#exited.clear();
     return this.runs;
   }
 
@@ -111,12 +121,13 @@ export class SimulatedKeeper {
   post(action: KeeperAction): void {
     if (action.kind === 'run-program') this.#run(action);
     else if (action.kind === 'end-program') this.#end(action.id, action.graceMs);
-    else this.#records.delete(action.id);
+    else this.#forget(action.id);
   }
 
   injectFault(fault: Exclude<ProgramFault, { fault: 'program-stray' }>): HealFault | null {
     if (fault.fault === 'keeper-kill') for (const { run } of [...this.#records.values()]) this.#terminate(run, 'lost');
     else if (fault.fault === 'program-die') this.#die(this.runningPrograms(fault.package)[fault.nth - 1]);
+    else if (fault.fault === 'program-restart') this.#restart(this.runningPrograms(fault.package)[fault.nth - 1], fault.afterMs);
     else if (fault.fault === 'keeper-forget') this.#losesRecords = true;
     else if (fault.fault === 'program-mount-held') return this.#startContainer(fault.package);
     else {
@@ -129,8 +140,15 @@ export class SimulatedKeeper {
   powerOff(): void {
     this.#records.clear();
     this.#alive.clear();
+    this.#restarting.clear();
     this.#heldByContainer.clear();
     this.#storage.powerOff(this.#host);
+  }
+
+  #forget(id: string): void {
+    const run = this.#records.get(id)?.run;
+    if (run) this.#watched.delete(run);
+    this.#records.delete(id);
   }
 
   #run(action: RunProgramAction): void {
@@ -140,7 +158,7 @@ export class SimulatedKeeper {
     // If the program was already started outside baton, the start command adopts that instance.
     for (const stray of run.does === 'start' ? this.strays(run.package) : [])
       if (stray.program === run.program) this.#alive.delete(stray);
-    this.#records.set(run.id, { run, isTaken: true });
+    this.#records.set(run.id, { run, isTaken: true, ...(action.watch && { watch: true }) });
     if (action.command?.[0]?.endsWith('/Filesystem')) this.#mounting.add(keyOf(run));
     const { tookMs, failure } = this.#planOutcome(run, run.does);
     const mounts = run.does === 'start' && this.#mounting.has(keyOf(run));
@@ -216,9 +234,16 @@ export class SimulatedKeeper {
 
   #finish(run: ProgramRun, failure: string | null): void {
     const start = [...this.#alive].find((other) => keyOf(other) === keyOf(run));
-    if (failure === null && (run.does === 'halt' || run.does === 'kill')) this.#die(start);
+    const [restarting, downSince] = [...this.#restarting].find(([other]) => keyOf(other) === keyOf(run)) ?? [];
+    if (failure === null && (run.does === 'halt' || run.does === 'kill')) {
+      this.#die(start);
+      if (restarting) this.#restarting.delete(restarting);
+    }
+    // A unit's monitor knows of a restart in progress, and waits for it until the start timeout.
+    const isAwaited = run.kind === 'systemd' && this.#clock.now < (downSince ?? -Infinity) + programTimeoutMs(run, 'start');
+    if (run.does === 'monitor' && failure === null && isAwaited) run.unitState = 'changing';
     if (run.does === 'look') run.lastLine = start ? 'active' : 'inactive';
-    const end = failure ?? `exited ${start ? 0 : this.#exitCodeIfNotRunning(run)}`;
+    const end = failure ?? `exited ${start || run.unitState ? 0 : this.#exitCodeIfNotRunning(run)}`;
     if (start === run && this.#isKept(run)) this.#report(run, end);
     else this.#report(run, end, 'gone');
   }
@@ -243,10 +268,41 @@ export class SimulatedKeeper {
   #die(start: ProgramRun | undefined): void {
     if (start === undefined) return;
     this.#alive.delete(start);
+    if (this.#watched.delete(start)) {
+      this.#exited.add(start);
+      // The real watch polls, and notices after half an interval on average.
+      this.#clock.after(SERVICE_WATCH_MS / 2, () => this.#reportExit(start));
+    }
     if (this.#mounting.has(keyOf(start)) && !this.#heldByContainer.has(start.package))
       this.#storage.unmount(this.#host, start.package);
     if (start.kind === 'service') this.#report(start, 'killed 9', 'gone');
     else if (start.outcome !== null) this.#report(start, 'gone');
+  }
+
+  /** The new process is no descendant of the keeper, so only a `service` cannot be restarted in this way. */
+  #restart(start: ProgramRun | undefined, afterMs: Ms): void {
+    this.#die(start);
+    if (start === undefined || start.kind === 'service' || this.#mounting.has(keyOf(start))) return;
+    this.#restarting.set(start, this.#clock.now);
+    this.#clock.after(afterMs, () => {
+      if (this.#restarting.delete(start)) this.#alive.add(start);
+    });
+  }
+
+  #reportExit(start: ProgramRun): void {
+    if (!this.#exited.delete(start) || !this.#records.has(start.id)) return;
+    this.#clock.after(0, () => this.onInput({ kind: 'services-vanished', ids: [], programs: [start.id] }));
+  }
+
+  /** The process of a program is known if systemd names it, or if it descends from the start command. */
+  #renewWatch(monitor: ProgramRun): void {
+    const record = [...this.#records.values()].find(({ run }) => run.does === 'start' && keyOf(run) === keyOf(monitor));
+    if (record === undefined) return;
+    const start = record.run;
+    this.#reportExit(start);
+    if (!hasMonitorPassed(monitor) || !this.#alive.has(start) || (start.isGone && start.kind !== 'systemd')) return;
+    applyKeeperReport(record, 'passed');
+    this.#watched.add(start);
   }
 
   /** Ends all processes of the run. */
@@ -265,6 +321,7 @@ export class SimulatedKeeper {
     const record = this.#records.get(run.id);
     if (record === undefined || run.isGone) return;
     for (const report of reports) applyKeeperReport(record, report);
+    if (record.watch && record.run.isGone) this.#renewWatch(run);
     const snapshot = { ...run };
     this.#clock.after(0, () => this.onInput({ kind: 'program-changed', run: snapshot }));
   }

@@ -149,6 +149,11 @@ export interface PackageProgram {
   /** Whether the program starts only after all others, once the package answers clients. */
   deferred: boolean;
   everyMs: Ms;
+  /**
+   * If set, the exit of the program's process makes its monitor run at once. It is set for a monitored `systemd`, `exec` or
+   * `ocf` program that does not state `every`, and is not part of the digest.
+   */
+  detectsCrash?: true;
   /** The default timeout for the program's commands, and also the time from SIGTERM to SIGKILL. */
   timeoutMs: Ms;
   startTimeoutMs?: Ms;

@@ -20,7 +20,7 @@ import { buildHealthCheckFromConfig, withCrashDetection, withImpliedPreference }
 import { buildCopyJobFromConfig } from './schema/copy-schema.js';
 import { buildHookFromConfig } from './schema/hook-schema.js';
 import { buildNotificationFromConfig } from './schema/notify-schema.js';
-import { buildProgramFromConfig, isStorageResource } from './schema/program-schema.js';
+import { buildProgramFromConfig, isStorageResource, withProgramCrashDetection } from './schema/program-schema.js';
 import { buildProviderAddressFromConfig } from './schema/provider-schema.js';
 import type { ParsedClusterConfig, ParsedNodeNetSection } from './schema/schema.js';
 import { withDefaultTimingSettings, TIMING_PROFILES } from './timing.js';
@@ -215,7 +215,10 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
     const checks = pkg.checks?.map((check, i) =>
       withCrashDetection(withImpliedPreference(check, written[i]!), written[i]!, content.nodes),
     );
-    return checks === undefined ? pkg : { ...pkg, checks };
+    const resources = pkg.resources?.map((resource, i) =>
+      resource.kind === 'address' ? resource : withProgramCrashDetection(resource, file.packages[pkg.name]!.resources![i]!),
+    );
+    return { ...pkg, ...(checks && { checks }), ...(resources && { resources }) };
   });
   return { ...content, fenceAgents, packages, digest: computeConfigDigest(content) };
 }

@@ -120,6 +120,8 @@ export interface RunProgramAction {
    * setting).
    */
   killsHolders?: true;
+  /** If set, the driver watches the program's processes after this monitor has passed, and reports an exit with `services-vanished`. */
+  watch?: true;
 }
 
 export type WatchdogAction =

@@ -281,6 +281,13 @@ export interface ProgramRun {
   /** For the monitor of a systemd unit, the latest period in which the unit was not active. Only the uptime log uses it. */
   inactive?: { since: Ms; until?: Ms };
   /**
+   * For the monitor of a systemd unit that is not simply active or failed. `changing` means that a stop or restart is in
+   * progress, and `stopped` that the unit has ended without an error.
+   */
+  unitState?: 'changing' | 'stopped';
+  /** For the start command of a program with crash detection, whether its monitor has passed since. */
+  hasPassed?: true;
+  /**
    * For a start command, the block device that the program has mounted. For a probe, the device that must be free,
    * which is checked instead of running a monitor command. `number` is `MAJOR:MINOR`. `diskseq` distinguishes disks
    * that had the same number, and is empty if the kernel has none.
@@ -401,8 +408,11 @@ export type Input =
   | ProbeInput
   /** The result of `run-agent`. `output` is the tail of the combined stdout and stderr, with secrets masked. */
   | { kind: 'agent-exited'; id: string; outcome: AgentOutcome; output: string; tookMs: Ms }
-  /** The listeners or processes behind these passed runs of `run-check` have disappeared. */
-  | { kind: 'services-vanished'; ids: number[] }
+  /**
+   * The listeners or processes behind these passed runs of `run-check` have disappeared. `programs` lists the start commands of
+   * the watched programs of which a process has exited.
+   */
+  | { kind: 'services-vanished'; ids: number[]; programs?: string[] }
   /**
    * The result of `run-check`. `unknown` means that the checker itself was stalled. A run with
    * `watch` has `isGone` if the connection was refused or the process does not exist.

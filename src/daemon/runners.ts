@@ -43,6 +43,7 @@ export class MainThreadActionRunner {
     this.keeper = new KeeperClient({
       ...options,
       asUnit: isSystemdService(),
+      watch: this.#services,
       said: (run, text) =>
         tell({
           at: monotonicMs(),

@@ -28,12 +28,13 @@ const restarted = {
   restartWindow: field.durationOfAtLeastOneSecond.default(600_000),
 };
 const watched = {
-  every: field.interval.default(10_000),
+  every: field.interval.optional(),
   ...timed,
   monitorTimeout: field.interval.optional(),
   ...restarted,
 };
 const DEFAULTS = mapping(watched).parse({});
+const DEFAULT_EVERY_MS = 10_000;
 
 /**
  * By default, a `route` or `rule` resource is checked often and restored many times. The kernel drops routes when their
@@ -98,7 +99,7 @@ export function buildProgramFromConfig(
   const { exec, systemd, script, service, hostname, route, rule, warm, reportsWithin, user } = written;
   const routeDefaults = (route ?? rule) === undefined ? {} : ROUTE_RESTART_DEFAULTS;
   const timing = { ...DEFAULTS, ...routeDefaults, ...exec, ...systemd, ...script, ...service, ...written.ocf };
-  const { every, timeout, startTimeout, stopTimeout, monitorTimeout, restarts, restartWindow } = timing;
+  const { every = DEFAULT_EVERY_MS, timeout, startTimeout, stopTimeout, monitorTimeout, restarts, restartWindow } = timing;
   const { kind, commands, ocf } = commandsOf(written);
   const mountPoint = written.mountPoint ?? (ocf?.type === 'Filesystem' ? ocf.parameters['directory'] : undefined);
   // Leave secrets out of the ID. A program whose ID changes is restarted, and a new password is no reason for that.
@@ -141,6 +142,12 @@ export function buildProgramFromConfig(
     restarts,
     restartWindowMs: restartWindow,
   };
+}
+
+export function withProgramCrashDetection(program: PackageProgram, { exec, ocf, systemd }: ProgramOfFile): PackageProgram {
+  const options = exec ?? ocf ?? systemd;
+  if (options === undefined || program.commands.monitor === undefined) return program;
+  return 'every' in options && options.every !== undefined ? program : { ...program, detectsCrash: true };
 }
 
 export function isStorageResource(resource: PackageResource): boolean {

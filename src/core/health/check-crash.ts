@@ -8,8 +8,13 @@ import type { Ms } from '../input.js';
 import type { HealthCheckState } from './state.js';
 
 /** A service that is back within this time has only restarted. With `SERVICE_WATCH_MS`, a failover still fits in a second. */
-const RESTART_GRACE_MS: Ms = 600;
+export const RESTART_GRACE_MS: Ms = 600;
 const RETRY_MS: Ms = 200;
+
+/** Returns the time between two attempts to find a service. One crash can affect hundreds of packages. */
+export function crashRetryMs(cluster: Cluster): Ms {
+  return RETRY_MS + 10 * batchIntervalMs(cluster);
+}
 
 /** Records that the attempt which began at `startedAt` found no service, and returns whether that confirms a crash. */
 export function confirmsCrash(checkState: HealthCheckState, startedAt: Ms): boolean {
@@ -23,8 +28,7 @@ export function confirmsCrash(checkState: HealthCheckState, startedAt: Ms): bool
  */
 export function retrySoonIfGone(cluster: Cluster, check: HealthCheck, checkState: HealthCheckState, now: Ms): void {
   if (checkState.goneSince === undefined || now >= checkState.goneSince + check.fall * check.everyMs) return;
-  // One crash can affect the checks of hundreds of packages.
-  const retryAt = now + RETRY_MS + 10 * batchIntervalMs(cluster);
+  const retryAt = now + crashRetryMs(cluster);
   const verdictAt = checkState.passes ? Math.max(now, checkState.goneSince + RESTART_GRACE_MS) : Infinity;
   checkState.dueAt = Math.min(checkState.dueAt, retryAt, verdictAt);
 }

@@ -247,6 +247,7 @@ const INPUTS_FORCING_EVALUATION: ReadonlySet<Input['kind']> = new Set([
   'stop-asked',
   'program-changed',
   'program-unsent',
+  'services-vanished',
   'watchdog-changed',
 ]);
 

@@ -126,6 +126,7 @@ function requestRun(
     },
     withinMs: isService ? null : programTimeoutMs(subject, does),
     leaves: does === 'start' && !isService,
+    ...(does === 'monitor' && program?.detectsCrash && { watch: true }),
     ...(start?.exclusive && !isReadOnly && { awaitsStuck: true }),
     ...(run.exclusive && servingPermission.leaseEnd !== null && { until: servingPermission.leaseEnd }),
     ...(does === 'start' && program && { undo: program.commands }),

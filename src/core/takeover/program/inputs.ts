@@ -7,6 +7,7 @@ import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
+import { monitorVanishedPrograms } from './crash.js';
 import { markProgramsToProbeAtStartup } from './stop-verification.js';
 import { findLeftoverProgram } from './leftovers.js';
 import {
@@ -36,6 +37,8 @@ export function applyInputToPrograms(context: TakeoverContext, input: Input): vo
     case 'program-unsent':
       for (const programState of Object.values(programs)) removeRun(programState, input.id);
       return;
+    case 'services-vanished':
+      return monitorVanishedPrograms(context, input.programs ?? []);
     case 'watchdog-changed':
       return handleWatchdogStatus(context, input.trouble);
     case 'stalled':

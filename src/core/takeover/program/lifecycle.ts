@@ -45,7 +45,7 @@ import type { PackageProgramState, TrackedProgramRun } from './state.js';
 import { stopStrayProgramInstances } from './strays.js';
 import { addressesByStartPosition } from './start-order.js';
 import { feedWatchdog } from './watchdog.js';
-import { updateDegradedAlarm, runDueMonitor } from './monitoring.js';
+import { nextMonitorAt, updateDegradedAlarm, runDueMonitor } from './monitoring.js';
 import { findPackage } from '../../lookup.js';
 
 /** The minimum time for which a restarted daemon leaves programs alone, unless a coordinator places them elsewhere. */
@@ -255,7 +255,7 @@ export function nextProgramDeadline(context: TakeoverContext): Ms | null {
     wait(programState.probeAt ?? 0);
     if (programState.runs.length > 0) wait(programStopDeferredUntil(context, name));
     for (const run of programState.runs) {
-      wait(run.monitorAt ?? 0);
+      wait(nextMonitorAt(run));
       wait(run.reportBy ?? 0);
       wait(nextDeviceCheckAt(run));
     }

@@ -7,6 +7,7 @@ import type { Ms } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { runProgramCommand } from './commands.js';
+import { dropNeedlessEarlyMonitor, reviewEarlyMonitor, scheduleFirstEarlyMonitor } from './crash.js';
 import { monitorResult } from './result.js';
 import { isRunInProgress, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
@@ -32,18 +33,31 @@ export function runDueMonitor(
   delete programState.monitorsWaitUntil;
   const stack = programStartRunsOldestFirst(programState);
   for (const start of stack) {
-    const { commands, everyMs, reportsWithinMs } = programs[start.rank]!;
+    const { commands, everyMs, reportsWithinMs, detectsCrash } = programs[start.rank]!;
+    if (detectsCrash && start.monitorAt === undefined) scheduleFirstEarlyMonitor(context.env.cluster, start, now);
+    dropNeedlessEarlyMonitor(start, programs[start.rank]!);
     if (commands.monitor !== undefined) start.monitorAt ??= now + everyMs;
     if (reportsWithinMs !== undefined) start.reportBy ??= now + reportsWithinMs;
   }
   const [first] = stack
-    .filter((start) => (start.monitorAt ?? Infinity) <= now && !findRunForProgram(programState, start, 'monitor'))
-    .sort((a, b) => a.monitorAt! - b.monitorAt!);
+    .filter((start) => nextMonitorAt(start) <= now && !findRunForProgram(programState, start, 'monitor'))
+    .sort((a, b) => nextMonitorAt(a) - nextMonitorAt(b));
   if (first === undefined) return;
   const program = programs[first.rank]!;
-  first.monitorAt = now + program.everyMs;
+  const { early } = first;
   programState.monitorsWaitUntil = now + MONITOR_QUEUE_WAIT_MAX_MS;
-  runProgramCommand(context, programState, first, 'monitor', nextCheckLevel(context, first, program));
+  runProgramCommand(context, programState, first, 'monitor', early ? 0 : nextCheckLevel(context, first, program));
+  if (early === undefined) first.monitorAt = now + program.everyMs;
+  else {
+    early.askedAt = now;
+    // This time applies only if the result is discarded.
+    early.dueAt = now + MONITOR_QUEUE_WAIT_MAX_MS;
+    delete early.isOutdated;
+  }
+}
+
+export function nextMonitorAt({ early, monitorAt }: TrackedProgramRun): Ms {
+  return early?.dueAt ?? monitorAt ?? Infinity;
 }
 
 /** Returns the deepest OCF check level that is due. */
@@ -67,14 +81,15 @@ function nextCheckLevel({ now }: TakeoverContext, start: TrackedProgramRun, { oc
  * that has just ended, if there is one.
  */
 export function detectProgramFailure(
-  { env, now }: TakeoverContext,
+  context: TakeoverContext,
   start: TrackedProgramRun,
   monitor: TrackedProgramRun | undefined,
 ): string | null {
+  const { env, now } = context;
   if (start.reportedFailure !== undefined) return start.reportedFailure;
   if (now >= (start.reportBy ?? Infinity))
     return `${start.name} did not send a report within the time set by reportsWithin`;
-  if (!monitor?.isGone || monitor.endedBy === 'order') return null;
+  if (!monitor?.isGone || monitor.endedBy === 'order' || !reviewEarlyMonitor(context, start, monitor)) return null;
   const finding = monitorResult(monitor);
   start.silences = finding === 'silent' ? (start.silences ?? 0) + 1 : 0;
   setDegradedReason(start, 'monitor', finding === 'degraded' ? env.wording.runEnd(monitor) : null);
@@ -94,7 +109,8 @@ export function clearProgramHealthReportState(start: TrackedProgramRun): void {
 export function adoptMonitoringSettings(start: TrackedProgramRun, before: PackageProgram, after: PackageProgram): void {
   if (after.reportsWithinMs !== before.reportsWithinMs) delete start.reportBy;
   if (after.reportsWithinMs === undefined) setDegradedReason(start, 'report', null);
-  if (after.commands.monitor === undefined || after.everyMs !== before.everyMs) delete start.monitorAt;
+  const hasNewSchedule = after.everyMs !== before.everyMs || after.detectsCrash !== before.detectsCrash;
+  if (after.commands.monitor === undefined || hasNewSchedule) delete start.monitorAt;
   if (after.commands.monitor === undefined) setDegradedReason(start, 'monitor', null);
 }
 

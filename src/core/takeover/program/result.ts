@@ -6,10 +6,10 @@ import type { ProgramProbeResult } from './state.js';
 /** The exit codes with which LSB init scripts and OCF agents report "not running". */
 const NOT_RUNNING: readonly number[] = [3, OCF_EXIT_CODE.notRunning];
 /**
- * The exit code of a unit's monitor that got no answer from systemd and found no sign of a failure
- * (drivers/keeper/systemd-unit.sh).
+ * The exit code of a unit's monitor if systemd is restarting the unit after a crash, or does not answer while there is no sign
+ * of a failure (drivers/keeper/systemd-unit.sh).
  */
-const SYSTEMD_UNREACHABLE = 75;
+const UNIT_DEGRADED = 75;
 /** Exit codes from this one up come from the shell, which could not run the command or saw it killed. */
 const FIRST_SHELL_EXIT_CODE = 126;
 
@@ -34,8 +34,13 @@ export function commandResult({ kind, outcome }: ProgramRun): CommandResult {
 export function monitorResult({ kind, outcome }: ProgramRun): 'well' | 'degraded' | 'ill' | 'silent' {
   if (outcome?.how !== 'exited') return 'silent';
   if (kind === 'ocf' && OCF_DEGRADED_CODES.includes(outcome.code)) return 'degraded';
-  if (kind === 'systemd' && outcome.code === SYSTEMD_UNREACHABLE) return 'degraded';
+  if (kind === 'systemd' && outcome.code === UNIT_DEGRADED) return 'degraded';
   return outcome.code === 0 || (kind === 'ocf' && outcome.code === OCF_EXIT_CODE.promoted) ? 'well' : 'ill';
+}
+
+/** Returns whether a finished monitor command has found its program working, and not in the middle of a restart. */
+export function hasMonitorPassed(monitor: ProgramRun): boolean {
+  return monitor.unitState !== 'changing' && ['well', 'degraded'].includes(monitorResult(monitor));
 }
 
 /**

@@ -33,6 +33,8 @@ export interface TrackedProgramRun extends ProgramRun {
    */
   monitorAt?: Ms;
   silences?: number;
+  /** On the record of a start command: the early monitors, which replace the regular ones while this is set. */
+  early?: EarlyMonitors;
   /**
    * On the record of a start command: the time at which the program's monitor is next due at each OCF check level, and
    * the level of its last monitor.
@@ -65,6 +67,18 @@ export interface TrackedProgramRun extends ProgramRun {
    * has stopped.
    */
   deviceCheck?: ProgramProbeRecord;
+}
+
+/** The monitors that follow a program's start or the exit of its process, until it is known to work or to have failed. */
+export interface EarlyMonitors {
+  since: Ms;
+  dueAt: Ms;
+  /** The time at which the latest of these monitors began. */
+  askedAt?: Ms;
+  /** The time at which the first of the consecutive failed monitors began. */
+  goneSince?: Ms;
+  /** Whether a process has exited since the latest monitor began. */
+  isOutdated?: true;
 }
 
 /**

@@ -1,0 +1,71 @@
+/**
+ * Schedules the early monitors with which a crashed program is noticed before its regular monitor is due. As for a health
+ * check, the driver watches the program's processes after each pass. An exit only makes the monitor run, and the monitor decides.
+ *
+ *   started or adopted ──▶ early monitors ──pass──▶ watched ──a process exits──▶ early monitors ──▶ watched or failed
+ */
+import type { Cluster, PackageProgram } from '../../../config/cluster.js';
+import { batchIntervalMs } from '../../batching.js';
+import { RESTART_GRACE_MS, crashRetryMs } from '../../health/check-crash.js';
+import type { Ms } from '../../input.js';
+import type { TakeoverContext } from '../context.js';
+import { hasMonitorPassed, monitorResult } from './result.js';
+import { findProgramOfRun } from './stack.js';
+import type { TrackedProgramRun } from './state.js';
+
+/** Early monitors slow down to this interval during a long start or restart. */
+const SLOWEST_RETRY_MS: Ms = 750;
+
+/** Schedules the monitor whose pass starts the watch. In a large cluster, it leaves the CPU to the other packages' starts. */
+export function scheduleFirstEarlyMonitor(cluster: Cluster, start: TrackedProgramRun, now: Ms): void {
+  start.early ??= { since: now, dueAt: now + crashRetryMs(cluster) + 40 * batchIntervalMs(cluster) };
+}
+
+/** Makes the monitors of these programs due, and invalidates those in progress. `ids` are those of the start commands. */
+export function monitorVanishedPrograms({ env, state, now }: TakeoverContext, ids: readonly string[]): void {
+  const vanished = new Set(ids);
+  for (const { runs } of Object.values(state.programs))
+    for (const start of runs)
+      if (vanished.has(start.id) && findProgramOfRun(env.cluster, start)?.detectsCrash)
+        start.early = { since: now, dueAt: now, isOutdated: true };
+}
+
+/** Cancels the early monitors of a program that has no process to watch, such as a file system. */
+export function dropNeedlessEarlyMonitor(start: TrackedProgramRun, program: PackageProgram): void {
+  if (!program.detectsCrash || (start.isGone && !isKnownToBeReady(start))) delete start.early;
+}
+
+/** An `exec` or `ocf` program may become ready only some time after its start command has returned. */
+function isKnownToBeReady(start: TrackedProgramRun): boolean {
+  return start.kind === 'systemd' || start.hasPassed === true;
+}
+
+/** Schedules or ends the early monitors after a monitor has ended, and returns whether its result counts. */
+export function reviewEarlyMonitor(
+  { env: { cluster }, now }: TakeoverContext,
+  start: TrackedProgramRun,
+  monitor: TrackedProgramRun,
+): boolean {
+  const program = findProgramOfRun(cluster, start);
+  if (!program?.detectsCrash) return true;
+  if (start.early?.isOutdated) return false;
+  if (hasMonitorPassed(monitor)) {
+    start.hasPassed = true;
+    delete start.early;
+  }
+  if (monitor.unitState === 'changing') start.early ??= { since: now, dueAt: now };
+  const { early } = start;
+  if (early === undefined) return true;
+  const askedAt = early.askedAt ?? now;
+  early.dueAt = now + Math.max(crashRetryMs(cluster), Math.min((now - early.since) / 4, SLOWEST_RETRY_MS));
+  if (!isKnownToBeReady(start)) return askedAt >= early.since + program.everyMs;
+  if (monitorResult(monitor) !== 'ill') {
+    delete early.goneSince;
+    return true;
+  }
+  // systemd knows whether the unit has crashed. Any other program may be between an administrator's stop and start.
+  if (start.kind === 'systemd' && monitor.unitState !== 'stopped') return true;
+  early.goneSince ??= askedAt;
+  early.dueAt = early.goneSince + RESTART_GRACE_MS;
+  return askedAt >= early.dueAt;
+}
