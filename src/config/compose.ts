@@ -215,10 +215,10 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
     const checks = pkg.checks?.map((check, i) =>
       withCrashDetection(withImpliedPreference(check, written[i]!), written[i]!, content.nodes),
     );
-    const resources = pkg.resources?.map((resource, i) =>
+    const resources = pkg.resources.map((resource, i) =>
       resource.kind === 'address' ? resource : withProgramCrashDetection(resource, file.packages[pkg.name]!.resources![i]!),
     );
-    return { ...pkg, ...(checks && { checks }), ...(resources && { resources }) };
+    return { ...pkg, ...(checks && { checks }), resources };
   });
   return { ...content, fenceAgents, packages, digest: computeConfigDigest(content) };
 }

@@ -387,7 +387,7 @@ packages:
       # exec.start: The command that starts the program.
       # exec.stop: The command that stops the program.
       # exec.monitor: A command that exits with 0 while the program is working. Default: the program is not monitored.
-      # KIND.every: How often baton monitors the program. Default: `10s`.
+      # KIND.every: How often baton monitors the program. Setting it turns crash detection off. Default: `10s`.
       # KIND.timeout: The time limit for each of the program's commands. Default: `60s`.
       # KIND.startTimeout: The time limit for starting the program. Default: the value of `timeout`.
       # KIND.stopTimeout: The time limit for stopping the program. Default: the value of `timeout`.

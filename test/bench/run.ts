@@ -12,6 +12,7 @@ import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
 import { crashBench } from './crash.js';
+import { unitCrashBench } from './unit-crash.js';
 import { idleGrowthBench } from './idle-growth.js';
 import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
@@ -45,6 +46,7 @@ const BENCHES: Record<string, Bench> = {
   outages: outagesBench,
   'link-quality': linkQualityBench,
   crash: crashBench,
+  'unit-crash': unitCrashBench,
   moves: movesBench,
   routed: routedBench,
   cutover: cutoverBench,

@@ -22,6 +22,7 @@ const UNITS: Record<string, string> = {
   'always.service': `[Service]\n${SLEEP}\nRestart=always\nRestartSec=0`,
   'healing.service': `[Unit]\nStartLimitIntervalSec=0\n[Service]\n${SLEEP}\nRestart=always\nRestartSec=0`,
   'pending.service': `[Service]\n${SLEEP}\nRestart=always\nRestartSec=1h`,
+  'delayed.service': `[Service]\n${SLEEP}\nRestart=always\nRestartSec=1.5\nExecStartPre=${waitFor('may-recover')}\nExecStopPost=${waitFor('may-clean')}`,
   'upheld.service': `[Service]\n${SLEEP}`,
   'upholder.target': '[Unit]\nUpholds=upheld.service',
   'listener.service': `[Service]\n${SLEEP}`,
@@ -156,7 +157,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
       expect(await monitor('pending.service')).toBe('well: active');
       await crash('pending.service');
       await reaches('pending.service', 'auto-restart');
-      expect(await monitor('pending.service')).toBe('ill: activating after a crash');
+      expect(await monitor('pending.service')).toBe('ill: activating after a crash, and RestartSec=1h is longer than startTimeout');
       expect(await probe('pending.service')).toBe('there');
       await succeeds('kill', 'pending.service', { exclusive });
       expect(await probe('pending.service')).toBe('gone');
@@ -256,6 +257,28 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
       ...Array<string>(3).fill('well: active'),
       expect.stringMatching(/^ill: in a crash loop/),
     ]);
+  });
+
+  test('a unit that Restart= is bringing back gets its restart delay and the start timeout, and no more', async () => {
+    const recovering = (state: string): string => `degraded: ${state} after a crash; systemd is restarting it`;
+    await sh('touch /run/may-recover');
+    await succeeds('start', 'delayed.service');
+    await sh('rm /run/may-recover');
+    await crash('delayed.service');
+    expect(await monitor('delayed.service')).toBe(recovering('deactivating'));
+    await sh('touch /run/may-clean');
+    await reaches('delayed.service', 'start-pre');
+    expect(await monitor('delayed.service')).toBe(recovering('activating'));
+    await sh('touch /run/may-recover');
+    await reaches('delayed.service', 'running');
+    expect(await monitor('delayed.service')).toBe('well: active');
+
+    await sh('rm /run/may-recover');
+    await crash('delayed.service');
+    const crashedAt = performance.now();
+    await waitUpToAMinute('the restart times out', async () => /^ill: .*exceeded/.test(await monitor('delayed.service', 2000)));
+    expect(performance.now() - crashedAt).toBeGreaterThan(3500);
+    await sh('touch /run/may-recover');
   });
 
   test('starting and stopping a unit survive systemctl daemon-reexec', async () => {

@@ -20,11 +20,13 @@ export interface SystemdOptions {
   log: string;
   /** The network namespace to run in. If it is absent, a new one is created. */
   namespace?: string;
+  /** The unit to boot into, instead of batond's. */
+  unit?: string;
   /** Shell commands that run before systemd starts. */
   prepare: string;
 }
 
-const bootScript = ({ daemon, log, prepare }: SystemdOptions): string => `
+const bootScript = ({ daemon, log, prepare, unit = 'batond.service' }: SystemdOptions): string => `
 mount -t tmpfs none /run; mkdir -p /run/systemd/system/batond.service.d
 # A unit with default dependencies would start these, and they would empty the host's /tmp. Masked, such a unit fails instead.
 for unit in sysinit.target systemd-tmpfiles-setup.service systemd-tmpfiles-setup-dev.service systemd-tmpfiles-clean.service; do
@@ -43,7 +45,7 @@ StandardError=append:${log}
 StateDirectory=
 END
 ${prepare}
-exec ${SYSTEMD} --system --unit=batond.service`;
+exec ${SYSTEMD} --system --unit=${unit}`;
 
 /** A host that can run units with default dependencies, because its root is an overlay in memory. It starts none of this host's units. */
 export interface OverlaySystemdOptions {

@@ -1,6 +1,6 @@
 /** Tests the exchange of uptime entries over a lossy link, and the report that is computed from them. */
 import { expect, test } from 'vitest';
-import { takeInactivePeriod } from '../../drivers/keeper/systemd-unit.js';
+import { takeUnitFact } from '../../drivers/keeper/systemd-unit.js';
 import type { ProgramRun } from '../../src/core/input.js';
 import { UPTIME_DATAGRAM } from '../../src/daemon/logging/uptime-sharing.js';
 import { computeReport } from '../../src/uptime/compute-report.js';
@@ -73,7 +73,7 @@ test("the outage of a systemd unit is dated by systemd's own timestamps", () => 
   const tracker = new RecoveryWithoutFailoverTracker();
   const monitor = (line: string) => {
     const run = { kind: 'systemd', package: 'db', name: 'redis' } as ProgramRun;
-    expect([takeInactivePeriod(run, line), takeInactivePeriod(run, 'active')]).toEqual([true, false]);
+    expect([takeUnitFact({ run }, line), takeUnitFact({ run }, 'active')]).toEqual([true, false]);
     return tracker.readMonitor(run, 9000);
   };
   expect(monitor('inactive-period 2000000 3500000')).toMatchObject({ cause: 'restart', since: 2000, until: 3500 });

@@ -8,19 +8,19 @@ import { runCheck } from '../../../drivers/agent/check-runner.js';
 import { ServiceWatch } from '../../../drivers/agent/service-watch.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
 
-const reports: number[][] = [];
+const reports: (number | string)[][] = [];
 let watch: ServiceWatch;
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
-  watch = new ServiceWatch(({ ids }) => reports.push(ids));
+  watch = new ServiceWatch(({ ids, programs = [] }) => reports.push([...ids, ...programs]));
 });
 afterEach(() => {
   watch.close();
   vi.useRealTimers();
 });
 
-function poll(times = 3): number[][] {
+function poll(times = 3): (number | string)[][] {
   vi.advanceTimersByTime(times * SERVICE_WATCH_MS);
   return reports.splice(0);
 }
@@ -111,4 +111,43 @@ test('a process that exits is gone, and one that is stopped is not', async () =>
   await once(shell, 'exit');
   expect(poll()).toEqual([[1]]);
   expect(await runCheck(action)).toMatchObject({ result: 'fails', isGone: true });
+});
+
+function startProcess(): { pid: number; end: () => Promise<unknown> } {
+  const child = spawn('sleep', ['60']);
+  onTestFinished(() => void child.kill());
+  return { pid: child.pid!, end: () => (child.kill(), once(child, 'exit')) };
+}
+
+test("the exit of a program's process is reported once, however long ago its monitor passed", async () => {
+  const [crashing, other, stopped] = [startProcess(), startProcess(), startProcess()];
+  watch.renewProgram('a', [other.pid, crashing.pid]);
+  watch.renewProgram('b', [other.pid]);
+  watch.renewProgram('c', [stopped.pid]);
+  watch.forgetProgram('c');
+  expect(poll(100)).toEqual([]);
+  await Promise.all([crashing.end(), stopped.end()]);
+  expect(poll()).toEqual([['a']]);
+});
+
+test('an exit during a monitor is reported when that monitor ends', async () => {
+  const [master, worker] = [startProcess(), startProcess()];
+  watch.renewProgram('a', [master.pid]);
+  await master.end();
+  watch.renewProgram('a', [worker.pid]);
+  expect(poll(0)).toEqual([['a']]);
+});
+
+test('neither short-lived nor invisible processes keep a monitor running', async () => {
+  const [daemon, first, second] = [startProcess(), startProcess(), startProcess()];
+  watch.renewProgram('busy', [daemon.pid, first.pid]);
+  watch.renewProgram('hidden', [first.pid]);
+  await first.end();
+  expect(poll()).toEqual([['busy', 'hidden']]);
+  watch.renewProgram('busy', [daemon.pid, second.pid]);
+  watch.renewProgram('hidden', [first.pid]);
+  await second.end();
+  expect(poll()).toEqual([]);
+  await daemon.end();
+  expect(poll()).toEqual([['busy']]);
 });

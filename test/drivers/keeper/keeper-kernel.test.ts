@@ -16,18 +16,21 @@ let runDir: string;
 let keeper: KeeperClient;
 let inputs: KeeperInput[];
 let said: string[];
+let watched: Map<string, readonly number[]>;
 let count = 0;
 
 /** Connects to the keeper as a newly started daemon does. */
 function connect(): void {
   inputs = [];
   said = [];
+  watched = new Map();
   keeper = new KeeperClient({
     runDir,
     asUnit: false,
     take: (input) => inputs.push(input),
     said: (_, line) => said.push(line),
     onError: () => {},
+    watch: { renewProgram: (id, pids) => watched.set(id, pids), forgetProgram: (id) => watched.delete(id) },
   });
   keeper.open();
 }
@@ -103,6 +106,23 @@ describe('a command run by the keeper', () => {
     expect((await waitForRun(run(script, { withinMs: 400 }))).outcome).toEqual({ how: 'timed-out' });
     expect(performance.now() - begunAt).toBeGreaterThan(350);
     expect(processes('environ')).toEqual([]);
+  });
+
+  test('a monitor that passes finds the daemon of its own program among other runs, also after a restart of batond', async () => {
+    const daemons = new Map<string, number[]>();
+    for (const program of ['a', 'b', 'c']) {
+      const id = run('sleep 60 & echo $!', { run: { ...newRun('start'), program }, leaves: true, undo: { start: [] } });
+      daemons.set(id, [Number((await waitForRun(id, ({ outcome }) => outcome)).lastLine)]);
+      await waitForRun(run('true'));
+      run('sleep 60');
+    }
+    for (const _ of ['before', 'after']) {
+      for (const program of ['c', 'a', 'b']) await waitForRun(run('true', { run: { ...newRun('monitor'), program }, watch: true }));
+      expect(watched).toEqual(daemons);
+      keeper.close();
+      connect();
+    }
+    expect(keeper.runs.filter(({ hasPassed }) => hasPassed)).toHaveLength(3);
   });
 
   test('the process supervisor logs the first 200 lines of 1 GiB of output and reports how many bytes it omitted', async () => {

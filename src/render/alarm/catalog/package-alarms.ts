@@ -132,8 +132,8 @@ export const PACKAGE_ALARMS = {
     title: 'Program degraded',
     news: ['A program of {package} is degraded on {node}', 'No program of {package} is degraded on {node}'],
     meaning:
-      'A program is running, but its OCF monitor or its own report says that it is degraded. baton does not restart or move it.',
-    effect: 'The package is still served, possibly more slowly or with less redundancy.',
+      'An OCF monitor or a program\'s own report says that the program is degraded, or systemd is restarting a crashed unit. baton does not restart or move it.',
+    effect: 'The package may be slower or have less redundancy. A crashed unit serves no client until it has restarted.',
     action: "Check the program's own log. The alarm ends when the program reports that it is healthy.",
     page: 'docs/configuring/services.md',
     rootCause: { program: 3 },
