@@ -128,6 +128,7 @@ export class ServiceWatch {
       clearInterval(this.#timer);
       this.#timer = undefined;
     }
-    if (ids.length + programs.length > 0) this.#report({ kind: 'services-vanished', ids, ...(programs.length > 0 && { programs }) });
+    if (ids.length + programs.length > 0)
+      this.#report({ kind: 'services-vanished', ids, ...(programs.length > 0 && { programs }) });
   }
 }

@@ -55,7 +55,10 @@ export function runningProgramPids(namespace: string, name: string): Promise<num
 export async function injectProgramFault(
   prefix: string,
   namespace: string,
-  fault: Exclude<ProgramFault, { fault: 'keeper-forget' | `program-${'monitor-hang' | 'restart' | 'stray' | 'mount-held'}` }>,
+  fault: Exclude<
+    ProgramFault,
+    { fault: 'keeper-forget' | `program-${'monitor-hang' | 'restart' | 'stray' | 'mount-held'}` }
+  >,
 ): Promise<UndoFault | null> {
   if (fault.fault === 'keeper-kill') signalAll(await processesWith(namespace, 'comm', 'baton-keeper'), 'SIGKILL');
   else if (fault.fault === 'program-die')

@@ -297,7 +297,12 @@ const FAULTS = {
    * Ends the process of the package's n-th running program, and starts it again after the given time, as an administrator
    * or a unit's Restart= does. It works only in the simulator.
    */
-  'program-restart': [node, pack, requiredArg('nth', positiveIntegerParser('the number of the program')), requiredArg('afterMs', parseDurationArg)],
+  'program-restart': [
+    node,
+    pack,
+    requiredArg('nth', positiveIntegerParser('the number of the program')),
+    requiredArg('afterMs', parseDurationArg),
+  ],
   /** Makes the monitor of the package's n-th program hang forever. It works only in the simulator. */
   'program-monitor-hang': [node, pack, requiredArg('nth', positiveIntegerParser('the number of the program'))],
   /**

@@ -127,7 +127,8 @@ export class SimulatedKeeper {
   injectFault(fault: Exclude<ProgramFault, { fault: 'program-stray' }>): HealFault | null {
     if (fault.fault === 'keeper-kill') for (const { run } of [...this.#records.values()]) this.#terminate(run, 'lost');
     else if (fault.fault === 'program-die') this.#die(this.runningPrograms(fault.package)[fault.nth - 1]);
-    else if (fault.fault === 'program-restart') this.#restart(this.runningPrograms(fault.package)[fault.nth - 1], fault.afterMs);
+    else if (fault.fault === 'program-restart')
+      this.#restart(this.runningPrograms(fault.package)[fault.nth - 1], fault.afterMs);
     else if (fault.fault === 'keeper-forget') this.#losesRecords = true;
     else if (fault.fault === 'program-mount-held') return this.#startContainer(fault.package);
     else {
@@ -240,7 +241,8 @@ export class SimulatedKeeper {
       if (restarting) this.#restarting.delete(restarting);
     }
     // A unit's monitor knows of a restart in progress, and waits for it until the start timeout.
-    const isAwaited = run.kind === 'systemd' && this.#clock.now < (downSince ?? -Infinity) + programTimeoutMs(run, 'start');
+    const isAwaited =
+      run.kind === 'systemd' && this.#clock.now < (downSince ?? -Infinity) + programTimeoutMs(run, 'start');
     if (run.does === 'monitor' && failure === null && isAwaited) run.unitState = 'changing';
     if (run.does === 'look') run.lastLine = start ? 'active' : 'inactive';
     const end = failure ?? `exited ${start || run.unitState ? 0 : this.#exitCodeIfNotRunning(run)}`;

@@ -216,7 +216,9 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
       withCrashDetection(withImpliedPreference(check, written[i]!), written[i]!, content.nodes),
     );
     const resources = pkg.resources.map((resource, i) =>
-      resource.kind === 'address' ? resource : withProgramCrashDetection(resource, file.packages[pkg.name]!.resources![i]!),
+      resource.kind === 'address'
+        ? resource
+        : withProgramCrashDetection(resource, file.packages[pkg.name]!.resources![i]!),
     );
     return { ...pkg, ...(checks && { checks }), resources };
   });

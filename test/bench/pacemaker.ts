@@ -64,7 +64,13 @@ install -o hacluster -g haclient -m 600 ${cibFile} /var/lib/pacemaker/cib/cib.xm
 cp ${corosyncFile} /etc/corosync/; mkdir /run/resource-agents /run/systemd/system/corosync.service.d
 printf '[Service]\\nPrivateTmp=no\\n' > /run/systemd/system/corosync.service.d/test.conf`;
     const namespace = site.lab.namespaceOf(node);
-    const machine = new IsolatedSystemd({ daemon: '/bin/false', log: '/dev/null', unit: 'pacemaker.service', namespace, prepare });
+    const machine = new IsolatedSystemd({
+      daemon: '/bin/false',
+      log: '/dev/null',
+      unit: 'pacemaker.service',
+      namespace,
+      prepare,
+    });
     site.machines.set(node, machine);
     await machine.booted();
   }

@@ -117,18 +117,21 @@ describe('a valid configuration file', () => {
     expect(clusters.map(({ packages }) => packages[0]!.checks![0]!.detectsCrash)).toEqual([true, undefined, undefined]);
   });
 
-  test.each(['systemd: { unit: a.service', 'exec: { start: /a, stop: /b, monitor: /c', "ocf: { agent: 'ocf:heartbeat:nginx'"])(
-    'stating every in "%s" turns crash detection off, and keeps the configuration digest',
-    (program) => {
-      const path = fileURLToPath(new URL('../../docs/samples/checks.yaml', import.meta.url));
-      const head = readFileSync(path, 'utf8').split(/^packages:/m)[0]!;
-      const clusters = ['', ', every: 10s'].map((keys) =>
-        parseCluster(`${head}packages: { web: { nodes: [alpha, beta], exclusive: false, resources: [{ ${program}${keys} } }] } }`),
-      );
-      expect(clusters[0]!.digest).toBe(clusters[1]!.digest);
-      expect(clusters.map(({ packages }) => 'detectsCrash' in packages[0]!.resources[0]!)).toEqual([true, false]);
-    },
-  );
+  test.each([
+    'systemd: { unit: a.service',
+    'exec: { start: /a, stop: /b, monitor: /c',
+    "ocf: { agent: 'ocf:heartbeat:nginx'",
+  ])('stating every in "%s" turns crash detection off, and keeps the configuration digest', (program) => {
+    const path = fileURLToPath(new URL('../../docs/samples/checks.yaml', import.meta.url));
+    const head = readFileSync(path, 'utf8').split(/^packages:/m)[0]!;
+    const clusters = ['', ', every: 10s'].map((keys) =>
+      parseCluster(
+        `${head}packages: { web: { nodes: [alpha, beta], exclusive: false, resources: [{ ${program}${keys} } }] } }`,
+      ),
+    );
+    expect(clusters[0]!.digest).toBe(clusters[1]!.digest);
+    expect(clusters.map(({ packages }) => 'detectsCrash' in packages[0]!.resources[0]!)).toEqual([true, false]);
+  });
 
   test('the reference configuration parses without warnings and states the real defaults', () => {
     const path = fileURLToPath(new URL('../../src/config/reference.yaml', import.meta.url));

@@ -70,43 +70,60 @@ describe.skipIf(unavailable)(`a program with the default interval ${unavailable 
       await expectEarlyFailover(site);
     }));
 
-  test('a unit stays after a slow restart and a quick stop and start, and fails over after a stop', { tags: 'release' }, () =>
-    withWebSite(async (site) => {
-      await buildNginxCluster(site, UNIT);
-      await site.start(dropIn('ExecStartPre=/bin/sleep 2\nExecStopPost=/bin/sleep 1'));
-      await expectNoFailure(site, 'systemctl restart nginx', 'systemctl stop nginx; systemctl start nginx', 'systemctl daemon-reexec');
-      await site.measure('beta', () => runOnNode(site, 'alpha', 'systemctl stop nginx'));
-    }));
+  test(
+    'a unit stays after a slow restart and a quick stop and start, and fails over after a stop',
+    { tags: 'release' },
+    () =>
+      withWebSite(async (site) => {
+        await buildNginxCluster(site, UNIT);
+        await site.start(dropIn('ExecStartPre=/bin/sleep 2\nExecStopPost=/bin/sleep 1'));
+        await expectNoFailure(
+          site,
+          'systemctl restart nginx',
+          'systemctl stop nginx; systemctl start nginx',
+          'systemctl daemon-reexec',
+        );
+        await site.measure('beta', () => runOnNode(site, 'alpha', 'systemctl stop nginx'));
+      }),
+  );
 
   test('Restart= gets its delay and a slow start twice, and the third crash is a crash loop', { tags: 'release' }, () =>
     withWebSite(async (site) => {
       await buildNginxCluster(site, UNIT);
-      await site.start(dropIn('Restart=on-failure\nRestartSec=2\nExecStartPre=/bin/sleep 1\nExecStopPost=/bin/sleep 0.5'));
+      await site.start(
+        dropIn('Restart=on-failure\nRestartSec=2\nExecStartPre=/bin/sleep 1\nExecStopPost=/bin/sleep 0.5'),
+      );
       await expectNoFailure(site, ':', KILL_NGINX, ':', KILL_NGINX, ':');
       await site.measure('beta', () => runOnNode(site, 'alpha', KILL_NGINX));
       const failure = (await site.journal()).find(({ event, to }) => event === 'program' && to === 'failed');
       expect(failure!.evidence!['text']).toContain('crash loop');
-    }));
+    }),
+  );
 
   test.for([
     ['an exec program', EXEC],
     ['an OCF agent', AGENT],
-  ] as const)('%s stays after a reload and a binary upgrade, and fails over early after a crash', { tags: 'release' }, ([, program]) =>
-    withWebSite(async (site) => {
-      await buildNginxCluster(site, program);
-      await site.start(PREPARE_DEBIAN_NGINX);
-      await expectNoFailure(site, 'nginx -s reload');
-      await restartDaemon(site);
-      await expectNoFailure(site, UPGRADE);
-      await expectEarlyFailover(site);
-    }));
+  ] as const)(
+    '%s stays after a reload and a binary upgrade, and fails over early after a crash',
+    { tags: 'release' },
+    ([, program]) =>
+      withWebSite(async (site) => {
+        await buildNginxCluster(site, program);
+        await site.start(PREPARE_DEBIAN_NGINX);
+        await expectNoFailure(site, 'nginx -s reload');
+        await restartDaemon(site);
+        await expectNoFailure(site, UPGRADE);
+        await expectEarlyFailover(site);
+      }),
+  );
 
   test("an OCF agent's program stays after a restart by hand", { tags: 'release' }, () =>
     withWebSite(async (site) => {
       await buildNginxCluster(site, AGENT);
       await site.start(PREPARE_DEBIAN_NGINX);
       await expectNoFailure(site, ':', 'nginx -s stop; sleep 0.3; nginx > /dev/null 2>&1');
-    }));
+    }),
+  );
 
   test.skipIf(whyReleasesUnavailable()).for([
     ['a unit', UNIT],
@@ -121,7 +138,8 @@ sed 's|[^ ]*/bin/baton.js|${buildRelease('0.4.0')}|' /run/systemd/system/batond.
       await restartDaemon(site, `rm ${released}; systemctl daemon-reload`);
       expect(await runOnNode(site, 'alpha', 'readlink /proc/$(pgrep -x baton-keeper)/exe')).toContain('.cache/baton-');
       await expectEarlyFailover(site);
-    }));
+    }),
+  );
 });
 
 test.skipIf(unavailable)('a unit with an explicit every is monitored only at that interval', { tags: 'release' }, () =>

@@ -157,7 +157,9 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
       expect(await monitor('pending.service')).toBe('well: active');
       await crash('pending.service');
       await reaches('pending.service', 'auto-restart');
-      expect(await monitor('pending.service')).toBe('ill: activating after a crash, and RestartSec=1h is longer than startTimeout');
+      expect(await monitor('pending.service')).toBe(
+        'ill: activating after a crash, and RestartSec=1h is longer than startTimeout',
+      );
       expect(await probe('pending.service')).toBe('there');
       await succeeds('kill', 'pending.service', { exclusive });
       expect(await probe('pending.service')).toBe('gone');
@@ -276,7 +278,9 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     await sh('rm /run/may-recover');
     await crash('delayed.service');
     const crashedAt = performance.now();
-    await waitUpToAMinute('the restart times out', async () => /^ill: .*exceeded/.test(await monitor('delayed.service', 2000)));
+    await waitUpToAMinute('the restart times out', async () =>
+      /^ill: .*exceeded/.test(await monitor('delayed.service', 2000)),
+    );
     expect(performance.now() - crashedAt).toBeGreaterThan(3500);
     await sh('touch /run/may-recover');
   });

@@ -99,7 +99,15 @@ export function buildProgramFromConfig(
   const { exec, systemd, script, service, hostname, route, rule, warm, reportsWithin, user } = written;
   const routeDefaults = (route ?? rule) === undefined ? {} : ROUTE_RESTART_DEFAULTS;
   const timing = { ...DEFAULTS, ...routeDefaults, ...exec, ...systemd, ...script, ...service, ...written.ocf };
-  const { every = DEFAULT_EVERY_MS, timeout, startTimeout, stopTimeout, monitorTimeout, restarts, restartWindow } = timing;
+  const {
+    every = DEFAULT_EVERY_MS,
+    timeout,
+    startTimeout,
+    stopTimeout,
+    monitorTimeout,
+    restarts,
+    restartWindow,
+  } = timing;
   const { kind, commands, ocf } = commandsOf(written);
   const mountPoint = written.mountPoint ?? (ocf?.type === 'Filesystem' ? ocf.parameters['directory'] : undefined);
   // Leave secrets out of the ID. A program whose ID changes is restarted, and a new password is no reason for that.
@@ -144,7 +152,10 @@ export function buildProgramFromConfig(
   };
 }
 
-export function withProgramCrashDetection(program: PackageProgram, { exec, ocf, systemd }: ProgramOfFile): PackageProgram {
+export function withProgramCrashDetection(
+  program: PackageProgram,
+  { exec, ocf, systemd }: ProgramOfFile,
+): PackageProgram {
   const options = exec ?? ocf ?? systemd;
   if (options === undefined || program.commands.monitor === undefined) return program;
   return 'every' in options && options.every !== undefined ? program : { ...program, detectsCrash: true };

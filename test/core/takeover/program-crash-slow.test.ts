@@ -91,6 +91,9 @@ test('a crash in a locked package causes nothing until the lock ends', async () 
 
 test('a program without a process gets no early monitor', async () => {
   const parameters = { directory: '/srv' };
-  const it = await startProgramLab({ exclusive: true, resources: [{ ocf: { agent: 'ocf:heartbeat:Filesystem', parameters } }] });
+  const it = await startProgramLab({
+    exclusive: true,
+    resources: [{ ocf: { agent: 'ocf:heartbeat:Filesystem', parameters } }],
+  });
   expect(it.ran.map(({ run }) => run.does).filter((does) => does !== 'look')).toEqual(['start']);
 });

@@ -116,8 +116,9 @@ describe('a command run by the keeper', () => {
       await waitForRun(run('true'));
       run('sleep 60');
     }
-    for (const _ of ['before', 'after']) {
-      for (const program of ['c', 'a', 'b']) await waitForRun(run('true', { run: { ...newRun('monitor'), program }, watch: true }));
+    for (let round = 0; round < 2; round++) {
+      for (const program of ['c', 'a', 'b'])
+        await waitForRun(run('true', { run: { ...newRun('monitor'), program }, watch: true }));
       expect(watched).toEqual(daemons);
       keeper.close();
       connect();

@@ -132,8 +132,9 @@ export const PACKAGE_ALARMS = {
     title: 'Program degraded',
     news: ['A program of {package} is degraded on {node}', 'No program of {package} is degraded on {node}'],
     meaning:
-      'An OCF monitor or a program\'s own report says that the program is degraded, or systemd is restarting a crashed unit. baton does not restart or move it.',
-    effect: 'The package may be slower or have less redundancy. A crashed unit serves no client until it has restarted.',
+      "An OCF monitor or a program's own report says that the program is degraded, or systemd is restarting a crashed unit. baton does not restart or move it.",
+    effect:
+      'The package may be slower or have less redundancy. A crashed unit serves no client until it has restarted.',
     action: "Check the program's own log. The alarm ends when the program reports that it is healthy.",
     page: 'docs/configuring/services.md',
     rootCause: { program: 3 },
