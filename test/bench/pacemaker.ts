@@ -12,6 +12,9 @@ totem {
 system {
   sched_rr: no
 }
+resources {
+  watchdog_device: off
+}
 logging {
   to_syslog: no
 }
@@ -58,11 +61,13 @@ export async function bootPacemaker(site: WebSiteFixture, monitorIntervalS: numb
   for (const node of SITE_NODES) {
     const prepare = `${PREPARE_DEBIAN_NGINX}
 hostname ${node}
+# Pacemaker can reboot its node through this file.
+[ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger || exit
 for folder in /dev/shm /etc/corosync /var/lib/corosync /var/lib/pacemaker; do mount -t tmpfs none $folder || exit; done
 install -d -o hacluster -g haclient /var/log/pacemaker /var/lib/pacemaker/cib /var/lib/pacemaker/pengine /var/lib/pacemaker/cores
 install -o hacluster -g haclient -m 600 ${cibFile} /var/lib/pacemaker/cib/cib.xml
 cp ${corosyncFile} /etc/corosync/; mkdir /run/resource-agents /run/systemd/system/corosync.service.d
-printf '[Service]\\nPrivateTmp=no\\n' > /run/systemd/system/corosync.service.d/test.conf`;
+printf '[Service]\\nPrivateTmp=no\\n' > /run/systemd/system/corosync.service.d/tmp.conf`;
     const namespace = site.lab.namespaceOf(node);
     const machine = new IsolatedSystemd({
       daemon: '/bin/false',
