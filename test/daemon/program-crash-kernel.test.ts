@@ -54,7 +54,6 @@ async function restartDaemon(site: WebSiteFixture, meanwhile = ':'): Promise<voi
 
 async function expectEarlyFailover(site: WebSiteFixture): Promise<void> {
   const { detect } = await site.measure('beta', () => runOnNode(site, 'alpha', KILL_NGINX));
-  console.log('DETECT', detect);
   expect(detect).toBeLessThan(EARLY_MS);
   expect(await site.processes('alpha', 'nginx')).toEqual([]);
 }
