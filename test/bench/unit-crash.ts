@@ -23,6 +23,7 @@ type Setup = keyof typeof SETUPS;
 /** Each run has a new cluster, because both programs avoid a node on which nginx has failed. */
 async function measureOutage(site: WebSiteFixture, setup: Setup, phase: number): Promise<number> {
   const { phasesMs } = SETUPS[setup];
+  site.pinged = [];
   await buildNginxCluster(site, { systemd: 'nginx.service' });
   if (setup === 'baton') await site.start(PREPARE_DEBIAN_NGINX);
   else {

@@ -70,6 +70,14 @@ test.each([
   expect(it.holder()).toBe(holder);
 });
 
+test('an OCF agent is ready when its start ends, so its first monitors count', async () => {
+  const it = await start(ocf());
+  await it.strike('program-fail beta web monitor 1');
+  await it.operate('package move web');
+  await it.wait(2000);
+  expect(it.commands()).toContain('beta halt nginx');
+});
+
 test('a crash while batond is restarting is noticed as soon as it is back', async () => {
   const it = await start(exec());
   await it.strike('restart alpha');

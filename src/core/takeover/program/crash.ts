@@ -32,12 +32,13 @@ export function monitorVanishedPrograms({ env, state, now }: TakeoverContext, id
 
 /** Cancels the early monitors of a program that has no process to watch, such as a file system. */
 export function dropNeedlessEarlyMonitor(start: TrackedProgramRun, program: PackageProgram): void {
-  if (!program.detectsCrash || (start.isGone && !isKnownToBeReady(start))) delete start.early;
+  const hasNoKnownProcess = start.kind !== 'systemd' && start.isGone && !start.hasPassed;
+  if (!program.detectsCrash || hasNoKnownProcess) delete start.early;
 }
 
-/** An `exec` or `ocf` program may become ready only some time after its start command has returned. */
+/** The start of a unit or an OCF agent ends when the program is ready, but that of an `exec` program may end earlier. */
 function isKnownToBeReady(start: TrackedProgramRun): boolean {
-  return start.kind === 'systemd' || start.hasPassed === true;
+  return start.kind !== 'exec' || start.hasPassed === true;
 }
 
 /** Schedules or ends the early monitors after a monitor has ended, and returns whether its result counts. */
