@@ -109,6 +109,7 @@ const TO_RELEASE = {
   'ansible-playbook': 'ansible-core',
   patchelf: 'patchelf',
   unbound: 'unbound',
+  dig: 'bind9-dnsutils',
   'redis-server': 'redis-server',
   'fail2ban-server': 'fail2ban',
   nmap: 'nmap',

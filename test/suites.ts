@@ -65,6 +65,7 @@ export const RELEASE_ONLY = [
   'test/network/host-configuration-kernel.test.ts',
   'test/packaging/portability-kernel.test.ts',
   'test/packaging/rpm-kernel.test.ts',
+  'test/recipes/dns-kernel.test.ts',
   'test/recipes/kubernetes-kernel.test.ts',
   'test/recipes/nat-gateway-kernel.test.ts',
   'test/recipes/patroni-kernel.test.ts',

@@ -28,12 +28,12 @@ export function whyDnsCheckFails(
       if (responseCode !== null) resolve(responseCode === 0 ? null : { code: 'dns-error', responseCode });
     });
     // Like a client's, a connected socket receives only what comes from the address and port that it asked.
-    socket.once('connect', () => socket.send(encodeQuery(id, name), (error) => error && reject(error)));
+    socket.once('connect', () => socket.send(encodeDnsQuery(id, name), (error) => error && reject(error)));
     socket.connect(port, host);
   }).finally(() => socket.close());
 }
 
-function encodeQuery(id: number, name: string): Buffer {
+export function encodeDnsQuery(id: number, name: string): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt16BE(id, 0);
   header.writeUInt16BE(FLAG.recursionDesired, 2);

@@ -5,6 +5,7 @@ import type { ArbiterDiskFinding } from './quorum/disk-readiness.js';
 import type { SerialLineFinding } from './network/serial-readiness.js';
 import type { FenceAgentCheckResult } from './quorum/fence-readiness.js';
 import type { UnixGroupProblem } from './group.js';
+import type { DnsServerFinding } from './network/dns-server.js';
 import type { GateFinding } from './network/gate-readiness.js';
 import type { MacChangeSupportFinding } from './network/mac-readiness.js';
 import type { DnsNameFinding } from './network/name-readiness.js';
@@ -41,6 +42,8 @@ export interface HostCheckResult {
   macs: MacChangeSupportFinding[];
   /** DNS names of floating addresses that do not resolve to those addresses. */
   names: DnsNameFinding[];
+  /** Floating addresses on which this host's DNS server would not answer. */
+  dnsServer: DnsServerFinding[];
   /** Problems with the packages' commands and systemd units. */
   programs: ProgramFinding[];
   /** Problems with the users and privileges that commands run with. */
@@ -64,6 +67,7 @@ export function allHostFindings(
     ...networkFiles,
     ...macs,
     ...names,
+    ...checked.dnsServer,
     ...programs,
     ...checked.commands,
     ...fencing.findings,

@@ -8,6 +8,7 @@ import { checkSerialLine } from './network/serial-readiness.js';
 import { checkFenceAgents } from './quorum/fence-readiness.js';
 import { checkSocketGroup } from './group.js';
 import { checkHostInterfaces } from './host-findings.js';
+import { checkDnsServer } from './network/dns-server.js';
 import { checkGateSupport } from './network/gate-readiness.js';
 import { checkMacChangeSupport } from './network/mac-readiness.js';
 import { checkDnsNames } from './network/name-readiness.js';
@@ -53,6 +54,7 @@ export async function checkHost(cluster: Cluster, node: string | undefined): Pro
     networkFiles: checkNetworkConfigFiles(cluster, nics),
     macs: await checkMacChangeSupport(cluster, self, nics),
     names: await checkDnsNames(cluster),
+    dnsServer: await checkDnsServer(cluster, self),
     programs: await checkPackagePrograms(cluster, self),
     commands: await checkConfiguredCommands(cluster, self),
     fencing: await checkFenceAgents(cluster),

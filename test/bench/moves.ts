@@ -88,7 +88,7 @@ function showReboots(all: readonly RebootFigures[]): string[] {
       );
     }),
   );
-  const title = 'Rolling reboot of two nodes, under wrk and with downloads in progress, or under DNS queries';
+  const title = 'Rolling reboot of two nodes, under wrk and with downloads in progress';
   return ['', title, '', ...formatBenchTable([head, ...rows])];
 }
 

@@ -23,7 +23,7 @@ type Family = (typeof FAMILIES)[number];
 
 export interface RequestCounts {
   requests: number;
-  /** The socket errors, timeouts and error responses that wrk reports, or the DNS queries that failed. */
+  /** The socket errors, timeouts and error responses that wrk reports. */
   errors: number;
 }
 
@@ -98,15 +98,6 @@ function startWebLoad(startClient: StartClient, { lan }: DebianTestSite): StopLo
   };
 }
 
-function startDnsLoad(startClient: StartClient): StopLoad {
-  const stopQueries = startProgram<RequestCounts>(startClient, 'dns-queries.js');
-  return async () => {
-    const { ipv4, ipv6 } = await stopQueries();
-    const withoutTcp = { resets: 0, downloads: { complete: 0, broken: 0 } };
-    return { ipv4: { ...ipv4, ...withoutTcp }, ipv6: { ...ipv6, ...withoutTcp } };
-  };
-}
-
 /** Waits until the node could take over, as an operator would before rebooting the other node. */
 async function waitUntilStandbyReady(
   program: RebootFigures['program'],
@@ -148,7 +139,7 @@ export async function measureRollingReboot(
     await sleep(STEADY_MS);
     const order = (await holds(alpha)) ? [alpha, beta] : [beta, alpha];
 
-    const stopLoad = service === 'unbound' ? startDnsLoad(startClient) : startWebLoad(startClient, pair.site);
+    const stopLoad = startWebLoad(startClient, pair.site);
     const shutdownsMs: number[] = [];
     for (const [i, node] of order.entries()) {
       await waitUntilStandbyReady(program, service, order[1 - i]!);

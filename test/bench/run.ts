@@ -13,6 +13,7 @@ import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
 import { crashBench } from './crash.js';
 import { unitCrashBench } from './unit-crash.js';
+import { dnsBench } from './dns.js';
 import { idleGrowthBench } from './idle-growth.js';
 import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
@@ -48,6 +49,7 @@ const BENCHES: Record<string, Bench> = {
   crash: crashBench,
   'unit-crash': unitCrashBench,
   moves: movesBench,
+  dns: dnsBench,
   routed: routedBench,
   cutover: cutoverBench,
   connections: connectionsBench,

@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/config/version.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
 import type { DebianMachine } from './machine.js';
 import { PAIR_SERVICES, type PairService, type PairServiceName } from './pair-services.js';
 import { DebianTestSite } from './site.js';
@@ -34,15 +33,18 @@ packages:
       - { address: '${VIRTUAL_IPS.ipv6}', net: public }
 `;
 
-const keepalivedFile = (number: number): string => `global_defs {
+/** With `script`, keepalived gives the addresses up while that command fails. */
+export const keepalivedFile = (number: number, script?: string): string => `global_defs {
   vrrp_version 3
 }
+${script === undefined ? '' : `vrrp_script service {\n  script "${script}"\n  user root\n}`}
 vrrp_instance web {
   state BACKUP
   nopreempt
   interface eth0
   virtual_router_id 51
   priority ${200 - 50 * number}
+  ${script === undefined ? '' : 'track_script {\n    service\n  }'}
   virtual_ipaddress {
     ${VIRTUAL_IPS.ipv4}/32
   }
@@ -52,9 +54,10 @@ vrrp_instance web {
 }
 `;
 
-const interfacesFile = (number: number): string => `auto eth0
+export const interfacesFile = (number: number): string => `auto eth0
 iface eth0 inet static
   address 10.77.0.${number}/24
+  gateway 10.77.0.254
 iface eth0 inet6 static
   address fd77::${number}/64
   dad-attempts 0
@@ -112,10 +115,8 @@ export class LoadBalancerPair {
   }
 
   /** Runs `systemctl reboot` and waits until the node has shut down. Call `boot` to complete the reboot. */
-  async shutDown(node: DebianMachine): Promise<void> {
-    await node.tryAsync('systemctl reboot');
-    await waitUpToAMinute(`${node.name} shuts down`, () => !node.isOn);
-    await this.site.cutPower(node);
+  shutDown(node: DebianMachine): Promise<void> {
+    return this.site.shutDown(node);
   }
 
   async remove(): Promise<void> {

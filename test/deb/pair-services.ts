@@ -1,6 +1,6 @@
 /** Defines the services that a `LoadBalancerPair` can run behind its virtual IPs. Each comes from a Debian package. */
 
-/** The web servers pass requests for /download to this port of the gateway, and the resolver forwards queries to it. */
+/** The web servers pass requests for /download to this port of the gateway. */
 export const BACKEND = { host: '10.77.0.254', port: 8080 } as const;
 
 export interface PairService {
@@ -105,24 +105,6 @@ http {
   units: ['nginx.service'],
 };
 
-const UNBOUND: PairService = {
-  programs: { unbound: '/usr/sbin/unbound' },
-  packageKeys: ['checks: [{ tcp: 53 }]'],
-  files: {
-    'unbound/unbound.conf': `server:
-  interface-automatic: yes
-  access-control: 10.77.0.0/24 allow
-  access-control: fd77::/64 allow
-  module-config: iterator
-  infra-cache-min-rtt: 3000
-forward-zone:
-  name: .
-  forward-addr: ${BACKEND.host}@${BACKEND.port}
-`,
-  },
-  units: ['unbound.service'],
-};
-
-export const PAIR_SERVICES = { haproxy: HAPROXY, nginx: NGINX, unbound: UNBOUND };
+export const PAIR_SERVICES = { haproxy: HAPROXY, nginx: NGINX };
 
 export type PairServiceName = keyof typeof PAIR_SERVICES;

@@ -1,4 +1,4 @@
-/** Parses the quick start in README.md into instructions, so that the test runs exactly what a reader would type. */
+/** Parses a section of README.md or of a recipe into instructions, so that a test runs exactly what a reader would type. */
 
 export type Host = 'alpha' | 'beta';
 
@@ -15,21 +15,21 @@ function parsePart(part: string): QuickStartInstruction[] {
   const [header = '', ...lines] = part.trimEnd().split('\n');
   if (header === '# On a client')
     return lines.map((line) => {
-      const expected = /# prints (\w+)/.exec(line)?.[1];
-      if (expected === undefined) throw new Error(`README.md: a client's command needs a "# prints" comment: ${line}`);
+      const expected = /# prints (\S+)/.exec(line)?.[1];
+      if (expected === undefined) throw new Error(`a client's command needs a "# prints" comment: ${line}`);
       return { kind: 'request', line, expected };
     });
   const [, where = '', verb, path] = /^# On ([\w ]+)(?:, (create|append to) (\/\S+))?$/.exec(header) ?? [];
   const hosts = HOSTS[where];
-  if (hosts === undefined) throw new Error(`README.md: this line of the quick start names no known host: ${header}`);
+  if (hosts === undefined) throw new Error(`this line names no known host: ${header}`);
   if (path === undefined) return lines.map((line) => ({ kind: 'command', hosts, line }));
   return [{ kind: 'file', hosts, path, append: verb === 'append to', text: `${lines.join('\n')}\n` }];
 }
 
 /** Returns the contents of every fenced block, and every "cut the power to HOST" in the prose, in reading order. */
-export function parseQuickStart(readme: string): QuickStartInstruction[] {
-  const section = readme.split(/^## /m).find((text) => text.startsWith('Quick start'));
-  if (section === undefined) throw new Error('README.md has no "Quick start" section');
+export function parseSection(page: string, heading: string): QuickStartInstruction[] {
+  const section = page.split(/^## /m).find((text) => text.startsWith(heading));
+  if (section === undefined) throw new Error(`the page has no section "${heading}"`);
   const matches = section.matchAll(/^```\w*\n([^]*?)^```$|cut\s+the\s+power\s+to\s+(alpha|beta)/gm);
   return [...matches].flatMap(([, block, host]): QuickStartInstruction[] =>
     block === undefined ? [{ kind: 'power-off', host: host as Host }] : block.split(/^(?=# On )/m).flatMap(parsePart),

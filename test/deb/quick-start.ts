@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { packageRoot } from '../../src/config/version.js';
 import { waitUpToAMinute } from '../daemon/systemd.js';
 import { debPathPattern, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
-import { parseQuickStart, type QuickStartInstruction } from './quick-start-text.js';
+import { parseSection, type QuickStartInstruction } from './quick-start-text.js';
 import type { DebianTestSite } from './site.js';
 
 /** The README tells the reader to wait a few seconds before cutting the power. */
@@ -22,7 +22,8 @@ async function request({ lan }: DebianTestSite, line: string, expected: string):
   return `${expected} answers after ${((performance.now() - begun) / 1000).toFixed(1)} s`;
 }
 
-async function follow(site: DebianTestSite, instruction: QuickStartInstruction): Promise<string | void> {
+/** Carries out one instruction. Returns a line about the result of a client's request. */
+export async function follow(site: DebianTestSite, instruction: QuickStartInstruction): Promise<string | void> {
   switch (instruction.kind) {
     case 'command':
       for (const host of instruction.hosts) {
@@ -45,7 +46,7 @@ async function follow(site: DebianTestSite, instruction: QuickStartInstruction):
 
 export const QUICK_START_STEPS: Record<string, DebTestStep> = {
   async 'the quick start in README.md fails over when HAProxy stops and when a server loses power'(site) {
-    const instructions = parseQuickStart(readFileSync(new URL('README.md', packageRoot()), 'utf8'));
+    const instructions = parseSection(readFileSync(new URL('README.md', packageRoot()), 'utf8'), 'Quick start');
     for (const on of [site.alpha, site.beta]) {
       assert(!on.try('command -v baton || command -v haproxy').ok);
       // The reader copies the package to the server, and confirms apt's prompt.

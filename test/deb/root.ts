@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DEBIAN_DEPENDS } from '../../packaging/control.js';
 import { runTool } from '../../packaging/tools.js';
+import { packageRoot } from '../../src/config/version.js';
 
-const BUILDER = fileURLToPath(new URL('../../packaging/run.js', import.meta.url));
+const BUILDER = fileURLToPath(new URL('dist/packaging/run.js', packageRoot()));
 /** `DebianTestSite` needs these on every server, in addition to apt and baton's dependencies. */
 const ON_A_SERVER = ['systemd-sysv', 'dbus', 'openssh-server', 'sudo', 'bsdutils'];
 const CACHE = join(homedir(), '.cache/baton/debian');

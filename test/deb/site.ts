@@ -6,6 +6,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { waitUpToAMinute } from '../daemon/systemd.js';
 import { Namespace } from '../drivers/linux/inside.js';
 import { DebianMachine } from './machine.js';
 
@@ -102,6 +103,13 @@ export class DebianTestSite {
   async cutPower(machine: DebianMachine): Promise<void> {
     for (const nic of this.#nics) this.lan.ip(`link set ${machine.name}-${nic} down`);
     await machine.end();
+  }
+
+  /** Runs `systemctl reboot`, and waits until the machine has shut down. It stays off. */
+  async shutDown(machine: DebianMachine): Promise<void> {
+    await machine.tryAsync('systemctl reboot');
+    await waitUpToAMinute(`${machine.name} shuts down`, () => !machine.isOn);
+    await this.cutPower(machine);
   }
 
   /** Boots a machine after `cutPower`, with the network configuration that it had at first. */

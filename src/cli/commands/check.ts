@@ -74,6 +74,7 @@ export default class Check extends BatonCommand {
       networkFiles: [],
       macs: [],
       names: [],
+      dnsServer: [],
       programs: [],
       commands: [],
       fencing: { findings: [], setups: [], traits: [] },

@@ -2,6 +2,7 @@
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
 import { warnChecksThatPassOnReplicas } from './check-rules.js';
+import { findDnsWarnings } from './dns-rules.js';
 import { warnUnusableDrains } from './drain-rules.js';
 import { warnUnusedFailbackDelays } from './priority-rules.js';
 import { warnArbiterOnClusterNode } from './arbiter-hosts.js';
@@ -219,6 +220,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnStorageOrder(cluster),
     ...findNfsWarnings(cluster),
     ...warnChecksThatPassOnReplicas(cluster),
+    ...findDnsWarnings(cluster),
     ...warnUnusableDrains(cluster),
     ...warnUnusedFailbackDelays(cluster),
   ];

@@ -11,7 +11,7 @@ export interface UdpPortConflictFinding {
   fix: string;
 }
 
-interface UdpSocket {
+export interface UdpSocket {
   /** The local address, in canonical text form. */
   address: string;
   uid: number;
@@ -34,13 +34,17 @@ export function parseUdpSockets(table: string, port: number): UdpSocket[] {
   });
 }
 
+export function listUdpSockets(port: number): UdpSocket[] {
+  return ['udp', 'udp6'].flatMap((name) => parseUdpSockets(readFileOrNull(`/proc/net/${name}`) ?? '', port));
+}
+
 /** Reports other programs that use the port on these addresses. `own` returns whether a process is batond itself. */
 export function checkUdpPort(
   port: number,
   addresses: readonly string[],
   own: (pid: number) => boolean,
 ): UdpPortConflictFinding[] {
-  const sockets = ['udp', 'udp6'].flatMap((name) => parseUdpSockets(readFileOrNull(`/proc/net/${name}`) ?? '', port));
+  const sockets = listUdpSockets(port);
   const inTheWay = sockets.filter(({ address }) => EVERY_ADDRESS.includes(address) || addresses.includes(address));
   const holders = inTheWay.map((socket) => ({ ...socket, pid: findSocketOwner(socket.inode) }));
   const foreign = holders.filter(({ pid }) => pid === undefined || !own(pid));
@@ -70,7 +74,7 @@ function isBatond(pid: number): boolean {
  * Returns the PID that owns a socket, or undefined if it is not visible, such as another user's process for a daemon
  * without all of root's capabilities.
  */
-function findSocketOwner(inode: number): number | undefined {
+export function findSocketOwner(inode: number): number | undefined {
   const link = `socket:[${inode}]`;
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
   return pids.find((pid) => {
