@@ -1,6 +1,7 @@
 # This is the cluster from single-points.yaml with its problems fixed. It adds standby interfaces on a second switch,
 # a ping target, a second private network and an arbiter.
 # `baton audit --config docs/samples/cured.yaml` finds no single point of failure.
+# Not tested: real servers and a real etcd. This file has run only in the simulator.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

@@ -1,4 +1,5 @@
 # Two nodes replicate a file system with DRBD, and a tie-breaker has the third vote. See docs/recipes/drbd.md.
+# Not tested: DRBD 9, systemd and fence_ipmilan. The test uses DRBD 8.4 and a simulated power switch.
 cluster: files
 key: /etc/baton/cluster.key
 nets:

@@ -1,4 +1,5 @@
 # A virtual IP for the Kubernetes API, on three control plane nodes. See docs/recipes/kubernetes.md.
+# Not tested: Kubernetes itself. The test uses an HTTPS server that imitates kube-apiserver.
 cluster: kube
 key: /etc/baton/cluster.key
 nets:

@@ -1,5 +1,6 @@
 # This file is the equivalent of a Pacemaker setup with a resource group, constraints and a clone.
 # See docs/reference/equivalents.md.
+# Not tested: PHP-FPM, nginx, the stats service and the name server. This file has run only in the simulator.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

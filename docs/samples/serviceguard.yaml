@@ -1,5 +1,6 @@
 # This file is the equivalent of a Serviceguard package with a control script and a service.
 # See docs/reference/equivalents.md.
+# Not tested: nginx and the two scripts, which stand for your own. This file has run only in the simulator.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

@@ -3,6 +3,7 @@
 # - Each node has only one public interface, and that network has no ping target.
 # - There is only one private network.
 # - There is no arbiter.
+# Not tested: real servers. This file has run only in the simulator.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

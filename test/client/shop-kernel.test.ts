@@ -2,6 +2,8 @@
  * The example of docs/reference/client-api.md on the kernel: its server is a program of a package on alpha and beta, and its application runs on
  * gamma. The tests are one story, and go on from where the one before has left the package.
  * `BATON_REPEAT=25 npx vitest run test/client/shop-kernel` moves it there and back so often.
+ *
+ * Proves: docs/samples/shop-application.mjs, docs/samples/shop-server.mjs
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync, rmSync } from 'node:fs';

@@ -1,6 +1,9 @@
 /**
  * Runs docs/samples/nat-gateway.yaml and its files with Debian's conntrackd. Only paths are replaced, because both nodes
  * share one file system. Each test continues from the last.
+ *
+ * Proves: docs/recipes/nat-gateway.md, docs/samples/nat-gateway.yaml, docs/samples/nat-gateway/conntrackd-role
+ * Proves: docs/samples/nat-gateway/conntrackd.conf, docs/samples/nat-gateway/nftables.conf
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';

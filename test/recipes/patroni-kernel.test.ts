@@ -1,6 +1,8 @@
 /**
  * Runs docs/samples/patroni.yaml with Debian's Patroni, PostgreSQL and etcd, while a client keeps writing through the
  * virtual IP. `BATON_REPEAT=5 npx vitest run test/recipes/patroni` makes ten switchovers and five power losses.
+ *
+ * Proves: docs/recipes/patroni.md, docs/samples/patroni.yaml
  */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,8 @@
 /**
  * Runs docs/samples/drbd.yaml and its files with real DRBD and ext4, on the two nodes of guest/drbd-lab. Only the fence
  * agent and the paths of the block devices are replaced.
+ *
+ * Proves: docs/recipes/drbd.md, docs/samples/drbd.yaml, docs/samples/drbd/baton-drbd, docs/samples/drbd/data.res
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -118,7 +120,7 @@ export const DRBD_CASE: VmCase = {
       await runRecipe(machine, (what) => fixture.report(what));
     } catch (error) {
       const { text } = await machine.run('drbd-lab diagnose');
-      throw new Error(`${(error as Error).message}\n${text}`);
+      throw new Error(`${(error as Error).message}\n${text}`, { cause: error });
     }
   },
 };

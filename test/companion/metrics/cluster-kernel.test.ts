@@ -1,6 +1,8 @@
 /**
  * Tests what a cluster on the real kernel reports: its metrics to a real Prometheus, and the `baton support` archive.
  * The tests form one sequence, because Prometheus takes five seconds to start and one cluster serves both purposes.
+ *
+ * Proves: docs/samples/prometheus-rules.yml
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

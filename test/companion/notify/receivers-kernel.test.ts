@@ -1,4 +1,8 @@
-/** Runs three daemons on the real kernel, with a real receiver of each kind in the client namespace. */
+/**
+ * Runs three daemons on the real kernel, with a real receiver of each kind in the client namespace.
+ *
+ * Proves: docs/samples/BATON-MIB.txt
+ */
 import { createHmac } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
