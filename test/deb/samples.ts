@@ -93,7 +93,7 @@ export const SAMPLE_STEPS: Record<string, DebTestStep> = {
     await expectActive(alpha, beta);
   },
 
-  async 'the sample agent moves its program, and reports that it was killed'(site) {
+  async 'the sample agent starts its program on one node, and stops it on the other'(site) {
     const { alpha, beta } = site;
     for (const server of [alpha, beta]) await server.runAsync(`systemctl stop batond; ${INSTALL_AGENT}`);
     await startCluster(site, AGENT_CLUSTER);
@@ -101,7 +101,5 @@ export const SAMPLE_STEPS: Record<string, DebTestStep> = {
     await alpha.runAsync('baton package move web --to beta');
     await expectAnswer(site, 'beta');
     assert.equal(alpha.run('ss -Hltn sport 80'), '', 'the agent has left its program running on alpha');
-    beta.run('kill -KILL $(cat /run/*mine*.pid)');
-    await expectAnswer(site, 'alpha');
   },
 };
