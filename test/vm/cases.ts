@@ -1,6 +1,6 @@
 /** Lists all virtual machine test cases, with the fast ones first. */
 import { CARRIER_CASE } from './carrier-case.js';
-import type { VmCase } from './case.js';
+import type { RecipeCase, VmCase } from './case.js';
 import { DRBD_CASE } from './drbd-case.js';
 import { FREEZE_CASE } from './freeze-case.js';
 import { GATE_CASES } from './gate-case.js';
@@ -27,7 +27,7 @@ const boot: VmCase = {
   },
 };
 
-export const VM_CASES: readonly VmCase[] = [
+export const VM_CASES: readonly (VmCase | RecipeCase)[] = [
   boot,
   ...LAG_CASES,
   CARRIER_CASE,

@@ -7,8 +7,20 @@
  *     /baton           bin, dist, build, node_modules, scenarios
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import {
+  copyFileSync,
+  mkdirSync,
+  symlinkSync,
+  writeFileSync,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { compileProber } from '../../drivers/namespaces/prober.js';
 import { packageRoot } from '../../src/config/version.js';
@@ -79,6 +91,17 @@ export class Image {
     }
   }
 
+  /** Writes the entries into a folder of this host. */
+  writeTo(folder: string): void {
+    for (const [path, entry] of this.entries) {
+      const target = join(folder, path);
+      mkdirSync('folder' in entry ? target : dirname(target), { recursive: true });
+      if ('link' in entry) symlinkSync(entry.link, target);
+      else if ('text' in entry) writeFileSync(target, entry.text, { mode: entry.mode });
+      else if ('file' in entry) copyFileSync(entry.file, target);
+    }
+  }
+
   /** Adds kernel modules, along with their dependencies. */
   modules(kernel: GuestKernel, names: readonly string[]): void {
     for (const path of moduleFiles(kernel, names)) this.file(relative(kernel.root, path), path);
@@ -93,6 +116,10 @@ export class Image {
     }
   }
 }
+
+/** Returns the text of a file in the folder `guest`. */
+export const guestFile = (name: string): string =>
+  readFileSync(new URL(`test/vm/guest/${name}`, packageRoot()), 'utf8');
 
 /** Adds the files that only one test needs, so that the other guests stay small. */
 export type ImageExtension = (image: Image, kernel: GuestKernel) => void;
@@ -114,7 +141,7 @@ function productionPackages(root: string): string[] {
   return paths.map((path) => join(root, path)).filter(existsSync);
 }
 
-function addBaton(image: Image): void {
+export function addBaton(image: Image): void {
   const root = fileURLToPath(packageRoot()).replace(/\/$/, '');
   for (const folder of ['bin', 'scenarios', 'drivers/namespaces/prober'])
     image.tree(`baton/${folder}`, join(root, folder));
@@ -171,8 +198,8 @@ export async function buildGuestImage(target: string, kernel: GuestKernel, exten
   image.text('etc/passwd', 'root:x:0:0:root:/root:/bin/bash\n');
   image.text('etc/group', 'root:x:0:\n');
   image.text('etc/hosts', '127.0.0.1 localhost\n');
-  const init = join(fileURLToPath(packageRoot()), 'test/vm/guest/init');
-  image.text('init', readFileSync(init, 'utf8'), 0o755);
+  image.text('init', guestFile('init'), 0o755);
+  image.text('bin/command-loop', guestFile('command-loop'), 0o755);
   image.text('etc/modprobe.d/guest.conf', MODULE_OPTIONS);
   // In later kernels, counters are part of nf_tables.
   const modules = kernel.version === '5.10' ? [...MODULES, 'nft_counter'] : MODULES;

@@ -44,7 +44,7 @@ function output(program: string, args: readonly string[], cwd?: string): string 
 }
 
 /** Returns a folder of the cache. A missing one is filled under another name, so that it is never seen half complete. */
-function cached(name: string, fill: (root: string, scratch: string) => void): string {
+export function cached(name: string, fill: (root: string, scratch: string) => void): string {
   const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'baton', 'vm');
   const folder = join(cache, name);
   if (existsSync(folder)) return folder;

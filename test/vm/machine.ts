@@ -2,7 +2,7 @@
  * One virtual machine on an emulated processor. It boots from the image and takes commands over a serial port. The QEMU
  * monitor freezes it and unplugs its NICs.
  *
- *     run(command) ──▶ virtio-serial ──▶ guest/init ──▶ bash -c        do(command) ──▶ QMP ──▶ QEMU
+ *     run(command) ──▶ virtio-serial ──▶ guest/command-loop ──▶ bash -c        do(command) ──▶ QMP ──▶ QEMU
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -40,6 +40,8 @@ export interface VirtualMachineOptions {
   memoryMb?: number;
   /** The QEMU arguments that create the machine's NICs. */
   cards?: readonly string[];
+  /** The raw images of the machine's disks, /dev/vda first. Several machines can use one image at the same time. */
+  disks?: readonly string[];
   /** The network namespace in which QEMU runs, so that it can use the tap devices there. */
   namespace?: string;
 }
@@ -93,7 +95,7 @@ export class VirtualMachine {
       return new VirtualMachine(name, child, await QemuMonitor.open(monitor), socket, ready);
     } catch (error) {
       child.kill('SIGKILL');
-      throw new Error(`${name} does not boot: ${(error as Error).message}\n${consoleTail}`);
+      throw new Error(`${name} does not boot: ${(error as Error).message}\n${consoleTail}`, { cause: error });
     }
   }
 
@@ -122,7 +124,7 @@ export class VirtualMachine {
     for (;;) {
       const end = END.exec(this.#output);
       if (end) return { code: Number(end[1]), text: this.#output.slice(0, end.index).replaceAll('\r\n', '\n') };
-      if (this.#child.exitCode !== null || this.#child.signalCode !== null) throw new Error(`${this.name} is gone`);
+      if (!this.isOn) throw new Error(`${this.name} is gone`);
       if (performance.now() > until)
         throw new Error(`${this.name}: no end of "${command}" within ${withinMs / 1000} s; so far:\n${this.#output}`);
       await once(this.#port, 'data', { signal: AbortSignal.timeout(1000) }).catch(() => {});
@@ -134,10 +136,15 @@ export class VirtualMachine {
     return this.#monitor.do(command, given);
   }
 
+  /** Whether QEMU is running. It ends when the guest shuts down or reboots. */
+  get isOn(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null;
+  }
+
   async end(): Promise<void> {
     this.#monitor.close();
     this.#port.destroy();
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
+    if (!this.isOn) return;
     const gone = new Promise((resolve) => this.#child.once('exit', resolve));
     this.#child.kill('SIGKILL');
     await gone;
@@ -145,7 +152,7 @@ export class VirtualMachine {
 }
 
 function qemuArguments(
-  { kernel, image, cards = [], memoryMb = 1280, namespace }: VirtualMachineOptions,
+  { kernel, image, cards = [], disks = [], memoryMb = 1280, namespace }: VirtualMachineOptions,
   port: string,
   monitor: string,
 ): string[] {
@@ -160,6 +167,7 @@ function qemuArguments(
     ...['-object', 'rng-random,id=rng,filename=/dev/urandom', '-device', 'virtio-rng-pci,rng=rng'],
     ...['-qmp', `unix:${monitor},server=on,wait=off`],
     ...cards,
+    ...disks.flatMap((disk) => ['-drive', `file=${disk},if=virtio,format=raw,cache=unsafe,file.locking=off`]),
   ];
 }
 

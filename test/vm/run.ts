@@ -1,17 +1,21 @@
 /**
  * `npm run test:vm [NAME...]` runs the tests that the host's kernel cannot, in virtual machines with Debian 12's
- * kernel. It runs one machine at a time on an emulated processor, so that it needs no hardware virtualization.
+ * kernel. It runs one case at a time on emulated processors, so that it needs no hardware virtualization.
  */
-import type { VmCase } from './case.js';
+import type { RecipeCase, VmCase } from './case.js';
 import { VM_CASE_NAMES, VM_CASES } from './cases.js';
 import { withVmFixture } from './fixture.js';
+import { withRecipeLab } from './recipe/lab.js';
 
-async function passes({ name, title, run, extendImage }: VmCase): Promise<boolean> {
+async function passes(vmCase: VmCase | RecipeCase): Promise<boolean> {
+  const { name, title } = vmCase;
   console.log(`         ${name}: ${title}`);
   const from = performance.now();
   const elapsed = (): string => `${((performance.now() - from) / 1000).toFixed(1)} s`;
   try {
-    await withVmFixture('6.1', run, extendImage);
+    const report = (what: string): void => console.log(`    ${what} (at ${elapsed()})`);
+    if ('lab' in vmCase) await withRecipeLab(vmCase.lab, (lab) => vmCase.run(lab, report));
+    else await withVmFixture('6.1', vmCase.run, vmCase.extendImage);
     console.log(`passed   ${name} (${elapsed()})`);
     return true;
   } catch (error) {

@@ -44,12 +44,14 @@ export class VmNetwork {
     return segment;
   }
 
-  /** Returns the QEMU arguments for `count` NICs, each with the ID by which the monitor unplugs it. */
-  static cards(count: number): string[] {
-    return Array.from({ length: count }, (_, i) => [
-      ...['-netdev', `tap,id=n${i},ifname=c${i},script=no,downscript=no`],
-      ...['-device', `virtio-net-pci,id=card${i},netdev=n${i},romfile=,mac=${guestNicMac(i)}`],
-    ]).flat();
+  /** Returns the QEMU arguments for `count` NICs from tap `first` on, each with the ID by which the monitor unplugs it. */
+  static cards(count: number, first = 0): string[] {
+    return Array.from({ length: count }, (_, i) => first + i)
+      .map((i) => [
+        ...['-netdev', `tap,id=n${i},ifname=c${i},script=no,downscript=no`],
+        ...['-device', `virtio-net-pci,id=card${i},netdev=n${i},romfile=,mac=${guestNicMac(i)}`],
+      ])
+      .flat();
   }
 
   /** Adds a node on the host kernel, and attaches its eth0, eth1 and so on to these bridges in order. */
