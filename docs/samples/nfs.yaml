@@ -1,4 +1,5 @@
-# This cluster runs the kernel's NFS server, with its files on a shared disk. See docs/configuring/storage.md.
+# This cluster runs the kernel's NFS server, with its files on a shared disk. The servers need the settings in docs/recipes/nfs.md.
+# Not tested: fence_ipmilan. The test replaces it with a power switch for virtual machines.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:
@@ -18,25 +19,31 @@ packages:
     exclusive: true
     forceHalt: true
     resources:
-      # Activate the volume group. In lvm.conf, volume_list must name the host's own volume groups, but not this one.
-      # For a ZFS pool, use the ZFS agent here instead.
+      # Make this node the owner of the volume group, and activate it.
       - ocf:
           agent: ocf:heartbeat:LVM-activate
-          parameters: { vgname: files, vg_access_mode: tagging, tag: baton }
+          parameters: { vgname: files, vg_access_mode: system_id }
           timeout: 90s
-      # Check the file system, which replays its journal, and mount it.
+      # Mount the file system, which replays its journal after a power loss.
       - ocf:
           agent: ocf:heartbeat:Filesystem
-          parameters: { device: /dev/files/data, directory: /srv/files, fstype: ext4, run_fsck: force }
+          parameters: { device: /dev/files/data, directory: /srv/files, fstype: ext4 }
           depths: { 10: 1m }
           timeout: 5m
-      - { address: 10.77.0.100, net: public }
-      # Keep the NFS server's client state on the shared disk, so that the state moves with the package.
+      # The list of clients is on the shared disk, so that it moves with the package.
+      # NFS 4 clients reclaim their locks only if the server's scope is the same on every node.
       - ocf:
           agent: ocf:heartbeat:nfsserver
-          parameters: { nfs_shared_infodir: /srv/files/state }
-      # The same fsid on every node keeps the file handles of clients valid.
+          parameters: { nfs_shared_infodir: /srv/files/state, nfs_server_scope: files, nfs_no_notify: true }
+      # The fixed fsid keeps file handles valid on every node. With `async`, a power loss would lose acknowledged writes.
       - ocf:
           agent: ocf:heartbeat:exportfs
           parameters: { directory: /srv/files/export, clientspec: 10.77.0.0/24, options: 'rw,sync', fsid: 1 }
           stopTimeout: 2m
+      # The address follows the export, because a client that reaches a server without the export gets an error.
+      - { address: 10.77.0.100, net: public }
+      # Once the address answers, tell NFS 3 clients from that address to reclaim their locks.
+      - ocf:
+          agent: ocf:heartbeat:nfsnotify
+          parameters: { source_host: 10.77.0.100 }
+        deferred: true

@@ -25,6 +25,7 @@ import { interfaceFailoverBench } from './local-switch.js';
 import { keepalivedImportBench } from './keepalived-import.js';
 import { macBench } from './mac.js';
 import { activeLabs } from './outage.js';
+import { nfsBench } from './nfs.js';
 import { outagesBench } from './outages-bench.js';
 import { programsBench } from './programs.js';
 import { quorumsBench } from './quorums.js';
@@ -60,6 +61,7 @@ const BENCHES: Record<string, Bench> = {
   console: webConsoleBench,
   programs: programsBench,
   storage: storageBench,
+  nfs: nfsBench,
   mac: macBench,
   gate: gateBench,
   latency: latencyBench,

@@ -57,15 +57,15 @@ test('in the Serviceguard sample, the service is restarted once and then fails o
 });
 
 test.each([
-  ['postgresql', 'db', ['pgsql']],
-  ['nfs', 'files', ['nfsserver', 'exportfs']],
+  ['postgresql', 'db', [], ['pgsql']],
+  ['nfs', 'files', ['nfsserver', 'exportfs'], ['nfsnotify']],
 ])(
   'the %s sample starts the volume, mount, address and services in order, and stops them in reverse',
-  async (name, one, served) => {
+  async (name, one, beforeAddress, served) => {
     const it = await sample(name);
     it.commands();
     await it.operate(`package move ${one}`);
-    const order = ['LVM-activate', 'Filesystem', ...served];
+    const order = ['LVM-activate', 'Filesystem', ...beforeAddress, ...served];
     for (const { run, hasAddress } of it.ran) expect(hasAddress).toBe(served.includes(run.name));
     expect(it.commands()).toEqual([
       ...order.map((agent) => `alpha halt ${agent}`).reverse(),

@@ -1,0 +1,112 @@
+/**
+ * Tests the NFS recipe with the kernel's server and clients.
+ *
+ * Proves: docs/recipes/nfs.md, docs/samples/nfs.yaml, docs/samples/nfs-pair.yaml
+ */
+import assert from 'node:assert/strict';
+import type { RecipeCase } from '../case.js';
+import { NfsClients } from './nfs-clients.js';
+import { BATON, formatPauses, NFS_LAB, nfsPage, NfsSite, type NfsEvent } from './nfs-site.js';
+import { readDoc, replaced, stepsOf } from './page.js';
+
+/** These are ten planned moves, five power losses that hit both nodes, and a clean reboot of the active node. */
+const EVENTS: readonly NfsEvent[] = [
+  ...(['move', 'power-loss', 'there-and-back', 'power-loss', 'power-loss', 'move', 'move'] as const),
+  ...(['there-and-back', 'power-loss', 'move', 'reboot', 'there-and-back', 'power-loss'] as const),
+];
+
+const recipe: RecipeCase = {
+  name: 'nfs',
+  title: 'clients of the NFS recipe keep their files, writes and locks through moves and power losses',
+  lab: NFS_LAB,
+  run: async (lab, report) => {
+    const site = await NfsSite.start(lab, BATON, readDoc('docs/samples/nfs.yaml'));
+    const { clients } = site;
+    for (const event of EVENTS) {
+      report(`${event}: ${formatPauses(await site.cause(event))}`);
+      assert.deepEqual(clients.faults, []);
+    }
+    await clients.verify();
+    assert.deepEqual(clients.faults, []);
+    report(`all ${clients.acknowledged} acknowledged writes are intact`);
+    await clients.releaseLocks();
+  },
+};
+
+const faultsOf = ({ faults }: NfsClients, wanted: string): string[] =>
+  faults
+    .filter(({ kind }) => kind === wanted)
+    .map(({ worker }) => worker)
+    .sort();
+
+const wrongRecipe: RecipeCase = {
+  name: 'nfs-wrong',
+  title: 'the same clients notice failed calls, stolen locks and lost writes if the recipe is wrong',
+  lab: NFS_LAB,
+  run: async (lab, report) => {
+    let sample = readDoc('docs/samples/nfs.yaml');
+    sample = replaced(sample, ' nfs_server_scope: files,', '');
+    sample = replaced(sample, 'source_host: 10.77.0.100', 'notify_args: -n');
+    sample = replaced(sample, 'rw,sync', 'rw,async');
+    const site = await NfsSite.start(lab, BATON, sample);
+    const { clients } = site;
+    await site.cause('move');
+    report(`without the scope, and with notifications from the node's address: ${JSON.stringify(clients.faults)}`);
+    assert.deepEqual(faultsOf(clients, 'stolen'), ['v3-rival', 'v4.2-rival']);
+    assert.deepEqual(faultsOf(clients, 'failed'), ['v4.2-hold']);
+    await clients.verify();
+    assert.deepEqual(faultsOf(clients, 'lost'), []);
+    await site.cause('power-loss');
+    await clients.verify();
+    report(
+      `with async, a power loss loses the writes that were only in the page cache: ${faultsOf(clients, 'lost').join(', ')}`,
+    );
+    assert(faultsOf(clients, 'lost').includes('v3-hold-reader'));
+  },
+};
+
+const pair: RecipeCase = {
+  name: 'nfs-pair',
+  title: 'two NFS 3 servers back each other up, and their clients keep files and writes, but not locks',
+  lab: NFS_LAB,
+  run: async (lab, report) => {
+    await lab.follow(stepsOf(nfsPage(), 'Two servers that back each other up'));
+    await BATON.start(lab, readDoc('docs/samples/nfs-pair.yaml'));
+    const clients = await NfsClients.create(lab);
+    for (const [name, address] of Object.entries({ home: '10.77.0.100', media: '10.77.0.101' })) {
+      await clients.mount(
+        `mkdir /mnt/${name}; mount -t nfs -o hard,vers=3 ${address}:/srv/${name}/export /mnt/${name}`,
+      );
+      await clients.start(name, `/mnt/${name}`, ['hold', 'create', 'rival']);
+    }
+    const [alpha, beta] = lab.servers;
+    const move = (pkg: string, to: string): Promise<string> => lab.gamma.run(`baton package move ${pkg} --to ${to}`);
+    const step = async (what: string, cause: () => Promise<unknown>): Promise<void> => {
+      await cause();
+      report(`${what}: ${formatPauses(await clients.settle())}`);
+      assert.deepEqual(faultsOf(clients, 'failed'), [], JSON.stringify(clients.faults));
+      await lab.waitUntilHealthy();
+    };
+    await step('home moves to beta', () => move('home', 'beta'));
+    assert.deepEqual(faultsOf(clients, 'stolen'), ['home-rival'], 'the page states this limit');
+    await step('home moves back', () => move('home', 'alpha'));
+    for (const [server, pkg] of [
+      [beta, 'media'],
+      [alpha, 'home'],
+    ] as const) {
+      await step(`${server.name} loses power`, async () => {
+        await server.powerOff();
+        await clients.waitForWriters();
+        await server.powerOn();
+      });
+      await step(`${pkg} moves back`, () => move(pkg, server.name));
+    }
+    await step('beta reboots', () => beta.reboot());
+    await clients.verify();
+    assert.deepEqual(faultsOf(clients, 'lost'), []);
+    assert.deepEqual(lab.fenced, ['beta', 'alpha']);
+    report(`all ${clients.acknowledged} acknowledged writes are intact`);
+  },
+};
+
+export const NFS_CASES: readonly RecipeCase[] = [recipe, wrongRecipe, pair];
