@@ -1,7 +1,7 @@
 /** Runs the resources of an NFS sample under Pacemaker, with the same agents, parameters, order and node timeout. */
 import { parse } from 'yaml';
 import { waitUntil } from '../vm/recipe/host.js';
-import { LAB_TIMING, type RecipeLab } from '../vm/recipe/lab.js';
+import { LAB_MONITOR_INTERVAL, LAB_TIMING, type RecipeLab } from '../vm/recipe/lab.js';
 import type { ClusterManager } from '../vm/recipe/nfs-site.js';
 
 interface SampleResource {
@@ -49,7 +49,7 @@ function configuration(sample: string): string {
   const { resources } = (parse(sample) as { packages: { files: { resources: SampleResource[] } } }).packages.files;
   const group = resources.map(
     ({ address, ocf = { agent: 'ocf:heartbeat:IPaddr2', parameters: { ip: address, cidr_netmask: 24 } } }, i) =>
-      primitive(ocf.agent, ocf.parameters, `<op id="monitor-${i}" name="monitor" interval="10s"/>`),
+      primitive(ocf.agent, ocf.parameters, `<op id="monitor-${i}" name="monitor" interval="${LAB_MONITOR_INTERVAL}"/>`),
   );
   return `<configuration><crm_config/><nodes/>
     <resources>${primitive('stonith::fence_lab', { pcmk_host_list: 'alpha beta' })}<group id="files">${group.join('')}</group></resources>

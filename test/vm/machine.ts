@@ -28,7 +28,10 @@ const INSTRUCTION_CLOCK = ['-icount', 'shift=0,sleep=off', '-append', KERNEL_OPT
  * A machine with NICs must keep pace with its peers on the host. It uses only clocks whose rate the emulation can tell
  * it, because a guest that calibrates the others on a busy host is far off.
  */
-const HOST_CLOCK = ['-append', `${KERNEL_OPTIONS} clocksource=hpet tsc=unstable noapictimer no_timer_check`];
+function hostClock(counterKhz?: number): string[] {
+  const source = counterKhz ? `tsc_early_khz=${counterKhz} tsc=reliable` : 'clocksource=hpet tsc=unstable';
+  return ['-append', `${KERNEL_OPTIONS} ${source} noapictimer no_timer_check`];
+}
 const END = /\x01(\d+)\n$/; // eslint-disable-line no-control-regex -- the guest marks the end of an answer so
 
 export interface VirtualMachineOptions {
@@ -38,6 +41,8 @@ export interface VirtualMachineOptions {
   folder: string;
   name: string;
   memoryMb?: number;
+  /** The rate of the host's time stamp counter. A guest with NICs then uses that clock, which is faster to read. */
+  counterKhz?: number | undefined;
   /** The QEMU arguments that create the machine's NICs. */
   cards?: readonly string[];
   /** The raw images of the machine's disks, /dev/vda first. Several machines can use one image at the same time. */
@@ -152,7 +157,7 @@ export class VirtualMachine {
 }
 
 function qemuArguments(
-  { kernel, image, cards = [], disks = [], memoryMb = 1280, namespace }: VirtualMachineOptions,
+  { kernel, image, cards = [], disks = [], memoryMb = 1280, counterKhz, namespace }: VirtualMachineOptions,
   port: string,
   monitor: string,
 ): string[] {
@@ -161,7 +166,7 @@ function qemuArguments(
     ...[hostProgram('qemu-system-x86_64'), '-accel', 'tcg', '-smp', '1', '-m', String(memoryMb)],
     ...['-nodefaults', '-no-user-config', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
     ...['-kernel', kernel.vmlinuz, '-initrd', image],
-    ...(cards.length === 0 ? INSTRUCTION_CLOCK : HOST_CLOCK),
+    ...(cards.length === 0 ? INSTRUCTION_CLOCK : hostClock(counterKhz)),
     ...['-device', 'virtio-serial-pci', '-chardev', `socket,id=port,path=${port},server=on,wait=on`],
     ...['-device', 'virtserialport,chardev=port,name=baton'],
     ...['-object', 'rng-random,id=rng,filename=/dev/urandom', '-device', 'virtio-rng-pci,rng=rng'],

@@ -1,10 +1,10 @@
 /*
  * A client that checks an NFS server. Each record is one page that holds nothing but its own number.
  *
- *   nfs-client NAME append FILE         opens FILE once, and adds a record four times a second
+ *   nfs-client NAME append FILE         opens FILE once, and adds a record once a second
  *   nfs-client NAME hold FILE           does the same while it holds a lock on FILE
- *   nfs-client NAME create PREFIX       writes a record to a new file once a second
- *   nfs-client NAME rival FILE          asks for the lock on FILE twice a second, and ends if it gets it
+ *   nfs-client NAME create PREFIX       writes a record to a new file every two seconds
+ *   nfs-client NAME rival FILE          asks for the lock on FILE once a second, and ends if it gets it
  *   nfs-client NAME verify FILE COUNT   reads the first COUNT records of `append` or `hold` back
  *   nfs-client NAME verify-created PREFIX COUNT
  *
@@ -70,7 +70,7 @@ static void append(const char *path, bool holds_lock) {
   for (long number = 0;; number++) {
     write_record(fd, number);
     report("ok");
-    usleep(250000);
+    sleep(1);
   }
 }
 
@@ -80,7 +80,7 @@ static void create(const char *prefix) {
     write_record(fd, number);
     require(close(fd) == 0, "close");
     report("ok");
-    sleep(1);
+    sleep(2);
   }
 }
 
@@ -89,7 +89,7 @@ static void rival(const char *path) {
   while (fcntl(fd, F_SETLK, &whole_file) != 0) {
     require(errno == EAGAIN, "lock");
     report("ok");
-    usleep(500000);
+    sleep(1);
   }
   report("stolen");
 }

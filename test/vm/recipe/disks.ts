@@ -19,6 +19,14 @@ import { cached, fetchGuestTools, hostProgram, moduleFiles, type GuestKernel } f
 const MASKED = [
   ...['ssh.service', 'getty.target', 'timers.target', 'e2scrub_reap.service', 'systemd-logind.service'],
   ...['dev-hugepages.mount', 'sys-kernel-debug.mount', 'sys-kernel-tracing.mount', 'sys-fs-fuse-connections.mount'],
+  ...['dev-mqueue.mount', 'sys-kernel-config.mount', 'modprobe@.service', 'logd.service', 'nfs-blkmap.service'],
+  ...['systemd-update-utmp.service', 'systemd-update-utmp-runlevel.service', 'systemd-random-seed.service'],
+  ...['systemd-journal-flush.service', 'systemd-binfmt.service', 'systemd-sysusers.service', 'systemd-pstore.service'],
+];
+/** These generators would run at each boot and each `systemctl daemon-reload`. */
+const MASKED_GENERATORS = [
+  ...['cryptsetup', 'debug', 'getty', 'gpt-auto', 'hibernate-resume', 'integritysetup', 'rc-local', 'run'],
+  ...['system-update', 'sysv', 'veritysetup'],
 ];
 
 export interface HostIdentity {
@@ -70,6 +78,13 @@ export function hostFiles({ name, address, masked }: HostIdentity, addresses: Re
   image.text('etc/resolv.conf', '');
   image.link('etc/systemd/network/99-default.link', '/dev/null');
   for (const unit of [...MASKED, ...masked]) image.link(`etc/systemd/system/${unit}`, '/dev/null');
+  for (const generator of MASKED_GENERATORS)
+    image.link(`etc/systemd/system-generators/systemd-${generator}-generator`, '/dev/null');
+  // Of the devices that exist at boot, udev needs to see only the disks.
+  image.text(
+    'etc/systemd/system/systemd-udev-trigger.service.d/lab.conf',
+    '[Service]\nExecStart=\nExecStart=udevadm trigger --action=add --subsystem-match=block\n',
+  );
   addService(image, 'lab-network', [
     'Before=network.target network-online.target\nWants=network.target\n[Service]\nType=oneshot\nRemainAfterExit=yes',
     `ExecStart=ip address add ${address}/24 dev eth0\nExecStart=ip link set eth0 up\nExecStart=-ip link set eth1 up`,

@@ -15,7 +15,7 @@ export async function waitUntil(
   const until = performance.now() + withinMs;
   while (!(await isDone())) {
     if (performance.now() > until) throw new Error(`It took more than ${withinMs / 1000} s until ${what}.`);
-    await sleep(1000);
+    await sleep(2000);
   }
 }
 

@@ -20,6 +20,7 @@ import { debianRoot } from '../../deb/root.js';
 import { fetchGuestKernel } from '../kernel.js';
 import { VmNetwork } from '../segment.js';
 import { SLOW_GUEST_TIMING } from '../timing.js';
+import { measureCounterKhz } from './counter.js';
 import { batonDisk, hostFiles, rootDisk, writeInitramfs } from './disks.js';
 import { Container, Guest, waitUntil, type LabHost } from './host.js';
 import type { PageStep } from './page.js';
@@ -28,7 +29,17 @@ const PACKAGES = ['udev', 'kmod', 'lvm2', 'e2fsprogs', 'psmisc', 'procps', 'netb
 const ADDRESSES = { alpha: '10.77.0.1', beta: '10.77.0.2', gamma: '10.77.0.3', client: '10.77.0.253' };
 /** The number of each guest's first tap device, and how many it has. */
 const TAPS = { alpha: [0, 2], beta: [2, 2], client: [4, 1] } as const;
-export const LAB_TIMING = { ...SLOW_GUEST_TIMING, carrierPoll: '500ms', heartbeat: '500ms', nodeTimeout: '5s' };
+/** On a busy host, a guest that starts batond or runs an agent can stall for more than five seconds. */
+export const LAB_TIMING = {
+  ...SLOW_GUEST_TIMING,
+  poll: '5s',
+  carrierPoll: '5s',
+  heartbeat: '2s',
+  nodeTimeout: '20s',
+  margin: '1s',
+};
+/** The monitors of a few agents would keep an emulated processor busy at the default interval. */
+export const LAB_MONITOR_INTERVAL = '180s';
 
 export interface RecipeLabOptions {
   /** The Debian packages that the recipe needs besides LVM and the resource agents. All hosts have them. */
@@ -43,7 +54,10 @@ export interface RecipeLabOptions {
 /** Replaces a sample's fence agents with the lab's power switch, and slows its timing down for emulated processors. */
 export function labConfig(sample: string): string {
   const fenceAgents = [{ command: ['/usr/local/sbin/power-switch'], action: 'reboot', cuts: 'power' }];
-  return stringify({ ...(parse(sample) as object), fenceAgents, timing: LAB_TIMING });
+  const config = parse(sample) as { packages: Record<string, { resources: { ocf?: object }[] }> };
+  for (const { ocf } of Object.values(config.packages).flatMap(({ resources }) => resources))
+    if (ocf) Object.assign(ocf, { every: LAB_MONITOR_INTERVAL }, 'depths' in ocf && { depths: { 10: '10m' } });
+  return stringify({ ...config, fenceAgents, timing: LAB_TIMING });
 }
 
 export class RecipeLab {
@@ -78,6 +92,7 @@ export class RecipeLab {
     const { folder } = this;
     const kernel = fetchGuestKernel('6.1');
     const root = debianRoot('bookworm', [...PACKAGES, ...packages]);
+    const counterKhz = measureCounterKhz(folder);
     const shared = join(folder, 'baton');
     const disks = [batonDisk(shared)];
     for (let i = 0; i < sharedDisks; i++) {
@@ -107,6 +122,7 @@ export class RecipeLab {
         folder,
         name,
         memoryMb: 768,
+        counterKhz,
         namespace: network.namespace,
         cards: VmNetwork.cards(TAPS[name][1], TAPS[name][0]),
         disks: [disk, ...(name === 'client' ? disks.slice(0, 1) : disks)],

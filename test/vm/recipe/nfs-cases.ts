@@ -11,8 +11,8 @@ import { readDoc, replaced, stepsOf } from './page.js';
 
 /** These are ten planned moves, five power losses that hit both nodes, and a clean reboot of the active node. */
 const EVENTS: readonly NfsEvent[] = [
-  ...(['move', 'power-loss', 'there-and-back', 'power-loss', 'power-loss', 'move', 'move'] as const),
-  ...(['there-and-back', 'power-loss', 'move', 'reboot', 'there-and-back', 'power-loss'] as const),
+  ...(['move', 'power-loss', 'there-and-back', 'power-loss', 'move', 'there-and-back', 'power-loss'] as const),
+  ...(['there-and-back', 'power-loss', 'there-and-back', 'power-loss', 'reboot'] as const),
 ];
 
 const recipe: RecipeCase = {
@@ -22,6 +22,7 @@ const recipe: RecipeCase = {
   run: async (lab, report) => {
     const site = await NfsSite.start(lab, BATON, readDoc('docs/samples/nfs.yaml'));
     const { clients } = site;
+    report('the clients write');
     for (const event of EVENTS) {
       report(`${event}: ${formatPauses(await site.cause(event))}`);
       assert.deepEqual(clients.faults, []);

@@ -14,8 +14,8 @@ const LOG = '/dev/shm/clients.log';
 const ON_SECOND = 'nsenter --net=/run/netns/second --mount=/run/second.mnt --uts=/run/second.uts';
 const ADD_SECOND = `
   ip netns add second
-  ip link add link eth0 name eth0 netns second type macvlan mode bridge
-  ip -n second address add 10.77.0.252/24 dev eth0; ip -n second link set eth0 up; ip -n second link set lo up
+  ip link add link eth0 name inner netns second type macvlan mode bridge
+  ip -n second address add 10.77.0.252/24 dev inner; ip -n second link set inner up; ip -n second link set lo up
   touch /run/second.mnt /run/second.uts; mount --make-private /run
   unshare --mount=/run/second.mnt --uts=/run/second.uts hostname second
   ${ON_SECOND} sh -ec 'mount -t tmpfs none /run; mount -t tmpfs none /var/lib/nfs
