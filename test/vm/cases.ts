@@ -5,6 +5,7 @@ import { DRBD_CASE } from './drbd-case.js';
 import { FREEZE_CASE } from './freeze-case.js';
 import { GATE_CASES } from './gate-case.js';
 import { LAG_CASES } from './lag-case.js';
+import { NFS_CASES } from './recipe/nfs-cases.js';
 import { WATCHDOG_CASE } from './watchdog-case.js';
 
 const boot: VmCase = {
@@ -35,6 +36,7 @@ export const VM_CASES: readonly (VmCase | RecipeCase)[] = [
   FREEZE_CASE,
   ...GATE_CASES,
   DRBD_CASE,
+  ...NFS_CASES,
 ];
 
 /** The names that `npm run test:vm` accepts. */

@@ -39,8 +39,8 @@ describe('cpio archive', () => {
   });
 });
 
-it("the guest's init script is valid bash", () => {
-  expect(() => execFileSync('bash', ['-n', fileURLToPath(new URL('guest/init', import.meta.url))])).not.toThrow();
+it.each(['init', 'command-loop', 'power-switch'])("the guest's script %s is valid bash", (name) => {
+  expect(() => execFileSync('bash', ['-n', fileURLToPath(new URL(`guest/${name}`, import.meta.url))])).not.toThrow();
 });
 
 it('every VM case has a unique name', () => {
