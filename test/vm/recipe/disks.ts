@@ -29,6 +29,9 @@ const MASKED_GENERATORS = [
   ...['system-update', 'sysv', 'veritysetup'],
 ];
 
+/** On an emulated processor, V8's optimizing compiler would keep a guest busy for minutes after each start of batond. */
+const V8_FLAG = '--no-opt';
+
 export interface HostIdentity {
   name: string;
   address: string;
@@ -59,6 +62,9 @@ export function batonDisk(folder: string): string {
   image.file('node', realpathSync(process.execPath));
   image.tree('examples', fileURLToPath(new URL('docs/samples', packageRoot())));
   image.writeTo(folder);
+  // V8 accepts a code cache only under the flags with which it was made.
+  const precompile = `(await import('${join(folder, 'baton/bin/bundle.mjs')}')).precompile()`;
+  execFileSync(process.execPath, [V8_FLAG, '--input-type=module', '--eval', precompile]);
   makeFileSystem(folder, `${folder}.img`, '500M');
   return `${folder}.img`;
 }
@@ -91,7 +97,7 @@ export function hostFiles({ name, address, masked }: HostIdentity, addresses: Re
   ]);
   for (const unit of ['batond.service', 'baton-gate.service'])
     image.text(`usr/lib/systemd/system/${unit}`, readFileSync(new URL(`docs/${unit}`, packageRoot()), 'utf8'));
-  image.link('usr/local/bin/node', '/srv/shared/node');
+  image.text('usr/local/bin/node', `#!/bin/sh\nexec /srv/shared/node ${V8_FLAG} "$@"\n`, 0o755);
   image.link('usr/local/bin/baton', '/srv/shared/baton/bin/baton.js');
   image.link('usr/share/doc/baton/examples', '/srv/shared/examples');
   image.text('usr/local/sbin/power-switch', guestFile('power-switch'), 0o755);

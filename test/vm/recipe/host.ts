@@ -4,7 +4,7 @@ import type { DebianMachine } from '../../deb/machine.js';
 import { VirtualMachine, type GuestCommandResult, type VirtualMachineOptions } from '../machine.js';
 
 /** The time limit only ends a stuck run. */
-const PATIENCE_MS = 300_000;
+const PATIENCE_MS = 600_000;
 
 /** Polls until `isDone` returns true, and throws an error that names `what` if that takes too long. */
 export async function waitUntil(

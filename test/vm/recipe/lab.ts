@@ -5,6 +5,7 @@
  *     alpha, beta   10.77.0.1, .2   guests with eth0, eth1 and the shared disks
  *     gamma         10.77.0.3       a container on the host's kernel: the third vote, and the place to run commands quickly
  *     client        10.77.0.253     an optional guest, for clients that need a kernel of their own
+ *     second        10.77.0.252     a name for a second client in that guest
  *     router        10.77.0.254     the ping target, and the power switch that guest/power-switch asks
  */
 import { execFileSync } from 'node:child_process';
@@ -29,13 +30,13 @@ const PACKAGES = ['udev', 'kmod', 'lvm2', 'e2fsprogs', 'psmisc', 'procps', 'netb
 const ADDRESSES = { alpha: '10.77.0.1', beta: '10.77.0.2', gamma: '10.77.0.3', client: '10.77.0.253' };
 /** The number of each guest's first tap device, and how many it has. */
 const TAPS = { alpha: [0, 2], beta: [2, 2], client: [4, 1] } as const;
-/** On a busy host, a guest that starts batond or runs an agent can stall for more than five seconds. */
+/** batond needs about 30 times its usual CPU time in a guest, and on a busy host the guest gets only part of a core. */
 export const LAB_TIMING = {
   ...SLOW_GUEST_TIMING,
-  poll: '5s',
-  carrierPoll: '5s',
-  heartbeat: '2s',
-  nodeTimeout: '20s',
+  poll: '60s',
+  carrierPoll: '10s',
+  heartbeat: '4s',
+  nodeTimeout: '25s',
   margin: '1s',
 };
 /** The monitors of a few agents would keep an emulated processor busy at the default interval. */
@@ -51,10 +52,19 @@ export interface RecipeLabOptions {
   masked?: (host: string) => readonly string[];
 }
 
-/** Replaces a sample's fence agents with the lab's power switch, and slows its timing down for emulated processors. */
+interface Sample {
+  nodes: Record<string, Record<string, { standby?: string[] }>>;
+  packages: Record<string, { resources: { ocf?: object }[] }>;
+}
+
+/**
+ * Replaces a sample's fence agents with the lab's power switch. To relieve the emulated processors, it also slows down the
+ * timing and the monitors, and removes the standby interfaces.
+ */
 export function labConfig(sample: string): string {
   const fenceAgents = [{ command: ['/usr/local/sbin/power-switch'], action: 'reboot', cuts: 'power' }];
-  const config = parse(sample) as { packages: Record<string, { resources: { ocf?: object }[] }> };
+  const config = parse(sample) as Sample;
+  for (const interfaces of Object.values(config.nodes).flatMap((nets) => Object.values(nets))) delete interfaces.standby;
   for (const { ocf } of Object.values(config.packages).flatMap(({ resources }) => resources))
     if (ocf) Object.assign(ocf, { every: LAB_MONITOR_INTERVAL }, 'depths' in ocf && { depths: { 10: '10m' } });
   return stringify({ ...config, fenceAgents, timing: LAB_TIMING });
@@ -100,7 +110,7 @@ export class RecipeLab {
       execFileSync('truncate', ['--size', '512M', disks.at(-1)!]);
     }
     const filesOf = (name: keyof typeof ADDRESSES) =>
-      hostFiles({ name, address: ADDRESSES[name], masked: masked(name) }, ADDRESSES);
+      hostFiles({ name, address: ADDRESSES[name], masked: masked(name) }, { ...ADDRESSES, second: '10.77.0.252' });
 
     const network = await VmNetwork.build('recipe', Array<string>(5).fill('lan'));
     this.#cleanUps.push(() => network.destroy());

@@ -31,6 +31,7 @@ const recipe: RecipeCase = {
     assert.deepEqual(clients.faults, []);
     report(`all ${clients.acknowledged} acknowledged writes are intact`);
     await clients.releaseLocks();
+    assert.doesNotMatch(await lab.host('beta').run('baton check --host'), /^warning .*package files/m);
   },
 };
 

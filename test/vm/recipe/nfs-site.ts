@@ -1,5 +1,6 @@
 /** Sets up the NFS recipe with the commands of its page, and moves it or cuts its power under the clients. */
 import assert from 'node:assert/strict';
+import { waitUntil } from './host.js';
 import type { RecipeLab, RecipeLabOptions } from './lab.js';
 import { NfsClients } from './nfs-clients.js';
 import { readDoc, replaced, stepsOf } from './page.js';
@@ -32,7 +33,8 @@ export interface ClusterManager {
 export const BATON: ClusterManager = {
   start: async (lab, sample) => {
     await lab.installCluster(sample);
-    await lab.follow(stepsOf(nfsPage(), 'Starting the cluster'));
+    // The case `nfs` checks a host at its end, because that takes long in a guest.
+    await lab.follow(stepsOf(replaced(nfsPage(), 'baton check --host\n', ''), 'Starting the cluster'));
     await Promise.all(lab.servers.map((server) => server.run('sync')));
     await lab.waitUntilHealthy();
   },
@@ -86,7 +88,7 @@ export class NfsSite {
         break;
       case 'power-loss':
         await from.powerOff();
-        await clients.waitForWriters();
+        await waitUntil(`${from.name} is fenced`, () => lab.fenced.length > fencedBefore);
         await from.powerOn();
         break;
       case 'reboot':
