@@ -1,5 +1,8 @@
 /** Defines the actions and inputs of the reachability probes, which test a package as its clients use it. */
 
+/** By default, Linux assigns a port from this number on to a socket that does not ask for a particular one. */
+export const EPHEMERAL_PORT_MIN = 32_768;
+
 /** One port of a virtual IP. The address is in canonical form. */
 export interface ServicePort {
   address: string;

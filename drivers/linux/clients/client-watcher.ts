@@ -4,7 +4,7 @@
  */
 import { nextBackOffMs } from '../../../src/core/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
-import type { PortReading, ProbeAction, ProbeInput, ServicePort } from '../../../src/core/probe-io.js';
+import { EPHEMERAL_PORT_MIN, type PortReading, type ProbeAction, type ProbeInput, type ServicePort } from '../../../src/core/probe-io.js';
 import { monotonicMs } from '../wake-timer.js';
 import { isListening, readListeners, type Listeners } from './listeners.js';
 import { decodePortKey, encodePortKey, type PortKey } from './port-key.js';
@@ -22,8 +22,6 @@ const RETRY_MAX_MS: Ms = 600_000;
 const REQUESTED_MAX = 4096;
 /** The limits of the ports that are counted without a request, which cannot displace the requested ones. */
 const DISCOVERED = { max: 256, perAddress: 16, forMs: 60_000 };
-/** Without a listener, a port from this number on probably belongs to an outgoing connection. */
-const EPHEMERAL_PORT_MIN = 32_768;
 
 interface WatchedPort {
   port: ServicePort;
@@ -201,6 +199,7 @@ export class ClientWatcher {
       }
     }
     for (const port of unwatched) {
+      // Without a listener, such a port probably belongs to an outgoing connection.
       if (port.port >= EPHEMERAL_PORT_MIN && isListening(this.#listeners, port) !== true) continue;
       const ofAddress = discovered.filter((address) => address === port.address).length;
       if (discovered.length >= DISCOVERED.max || ofAddress >= DISCOVERED.perAddress) continue;

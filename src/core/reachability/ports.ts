@@ -6,6 +6,7 @@
 import type { CheckTarget } from '../../config/cluster.js';
 import { FAR_FUTURE } from '../health/state.js';
 import type { Ms } from '../input.js';
+import { EPHEMERAL_PORT_MIN } from '../probe-io.js';
 import { observersOf } from './active-placement.js';
 import { announceAgain, requestRound } from './attempts.js';
 import { expireCounts } from './client-counts.js';
@@ -74,7 +75,9 @@ function expectationOf(
   view: PortView,
 ): PortState['expected'] {
   const isRetired = port.hadListener && view.isListening === false;
-  if (!port.isProven || isRetired || view.fault !== null) return null;
+  // The kernel probably chose this number, as it does for the lock manager of NFS, and will choose another on the next node.
+  const isEphemeral = port.origin === 'observed' && port.port >= EPHEMERAL_PORT_MIN;
+  if (!port.isProven || isRetired || isEphemeral || view.fault !== null) return null;
   const { node } = state.packages[probed.pkg.name]!.active!;
   const hadPings = pingsOf(probed, port.address).every(({ index }) => state.probes[index]!.failure === null);
   return { node, hasListener: port.hadListener, isBusy: view.isBusy, hadPings };

@@ -35,6 +35,7 @@ export function checkAgentSettings({ ocf, warm }: PackageProgram, host: HostSett
   if (ocf === undefined || warm) return [];
   if (ocf.type === 'LVM-activate') return checkLvm(ocf.parameters, host);
   if (ocf.type === 'nfsserver') return checkNfsServer(ocf.parameters, host.root);
+  if (ocf.type === 'nfsnotify') return checkNfsNotify(ocf.parameters, host.root);
   return ocf.type === 'pgsql' ? checkPostgresql(ocf.parameters, host.root) : [];
 }
 
@@ -86,7 +87,7 @@ function readWithDropIns(path: string): string {
 function nfsSetting(root: string, section: string, key: string): string | undefined {
   const sections = readWithDropIns(join(root, 'etc/nfs.conf')).split(/^\s*\[/m);
   const text = sections.filter((it) => it.toLowerCase().startsWith(`${section}]`)).join('\n');
-  return [...text.matchAll(new RegExp(`^\\s*${key}\\s*=\\s*"?(\\w+)`, 'gim'))].at(-1)?.[1];
+  return [...text.matchAll(new RegExp(`^\\s*${key}\\s*=\\s*"?([\\w/]+)`, 'gim'))].at(-1)?.[1];
 }
 
 function checkNfsServer(parameters: Parameters, root: string): ProgramFinding[] {
@@ -119,6 +120,28 @@ function checkNfsServer(parameters: Parameters, root: string): ProgramFinding[] 
       warning(
         'nfsdcld.service keeps running after the NFS server has stopped, and keeps its database open on the shared disk',
         'add PartOf=nfs-server.service under [Unit] with: systemctl edit nfsdcld.service',
+      ),
+    );
+  return found;
+}
+
+function checkNfsNotify({ source_host: sources = '' }: Parameters, root: string): ProgramFinding[] {
+  const found: ProgramFinding[] = [];
+  const directory = '/var/lib/nfs/statd';
+  const isDebian = existsSync(join(root, 'etc/init.d/nfs-kernel-server'));
+  if (isDebian && nfsSetting(root, 'statd', 'state-directory-path') !== directory)
+    found.push(
+      warning(
+        `the agent finds no NFS 3 clients in ${directory}, so they lose their locks in a failover`,
+        `create that directory, and set state-directory-path=${directory} in the section [statd] of /etc/nfs.conf`,
+      ),
+    );
+  const known = (readFileOrNull(join(root, 'etc/hosts')) ?? '').replace(/#.*/g, '').split(/\s+/);
+  for (const source of sources.split(',').filter((it) => it !== '' && !known.includes(it)))
+    found.push(
+      warning(
+        `sm-notify looks up ${source}, so the package fails to start while DNS is unreachable`,
+        `add ${source} to /etc/hosts`,
       ),
     );
   return found;

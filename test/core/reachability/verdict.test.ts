@@ -31,6 +31,17 @@ function verdictOn(pair: StagePair, node: 'alpha' | 'beta'): string {
   return [state, code, ...ports.flatMap(({ fault }) => fault ?? [])].join(' ');
 }
 
+test.each([
+  [TCP, 2049, [2049]],
+  [TCP, 35_945, []],
+  ['ports: [35945]', 35_945, [35_945]],
+])('with %s, a move after which port %i has no listener loses the ports %j', (keys, port, lost) => {
+  const pair = started(keys, { ...SERVED, port });
+  pair.moveTo('beta');
+  pair.run(12, { readings: [{ port, isListening: false }] });
+  expect(pair.known('alpha').facts.lostPorts.map((it) => it.port)).toEqual(lost);
+});
+
 describe('an outage is proven within 15 seconds', () => {
   test.each<[string, string, Reading[], Conditions, string]>([
     ['the listener is gone', TCP, [SERVED], { readings: [UNBOUND] }, 'unreachable clients no-listener'],

@@ -61,6 +61,21 @@ test.each<[Files, RegExp | null]>([
   expect(fixesFor(ocfAgentResource('nfsserver'), { ...NFS_HOST, ...changes })).toEqual(matching(fix));
 });
 
+test.each<[Files, RegExp | null]>([
+  [{}, null],
+  [{ 'etc/nfs.conf': '' }, /state-directory-path/],
+  [{ 'etc/nfs.conf': '', 'etc/init.d/nfs-kernel-server': null }, null],
+  [{ 'etc/hosts': '10.77.0.1 alpha\n# 10.77.0.100 files\n' }, /add 10.77.0.100 to \/etc\/hosts/],
+])('a host that notifies NFS clients is judged with the changes %j', (changes, fix) => {
+  const files = {
+    ...NFS_HOST,
+    'etc/nfs.conf': '[statd]\nstate-directory-path=/var/lib/nfs/statd\n',
+    'etc/hosts': '10.77.0.100 files\n',
+    ...changes,
+  };
+  expect(fixesFor(ocfAgentResource('nfsnotify', 'source_host: 10.77.0.100'), files)).toEqual(matching(fix));
+});
+
 const INSTANCE = 'etc/postgresql/15/main';
 const POSTGRESQL_HOST: Files = {
   'usr/bin/pg_ctl': '',
