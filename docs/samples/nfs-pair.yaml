@@ -1,5 +1,5 @@
 # Two NFS 3 servers back each other up, each with its own disk and address. Locks do not survive a move. See docs/recipes/nfs.md.
-# Not tested: fence_ipmilan. The test replaces it with a power switch for virtual machines.
+# Not tested: any part of this file with the kernel's server.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

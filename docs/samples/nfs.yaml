@@ -1,5 +1,5 @@
 # This cluster runs the kernel's NFS server, with its files on a shared disk. The servers need the settings in docs/recipes/nfs.md.
-# Not tested: fence_ipmilan. The test replaces it with a power switch for virtual machines.
+# Not tested: fence_ipmilan, the standby interfaces and the default timing, which the test in virtual machines replaces.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

@@ -1,7 +1,7 @@
 /**
  * Tests the NFS recipe with the kernel's server and clients.
  *
- * Proves: docs/recipes/nfs.md, docs/samples/nfs.yaml, docs/samples/nfs-pair.yaml
+ * Proves: docs/recipes/nfs.md, docs/samples/nfs.yaml
  */
 import assert from 'node:assert/strict';
 import type { RecipeCase } from '../case.js';
