@@ -1,4 +1,5 @@
-# This cluster runs PostgreSQL, with its data on a shared disk. See docs/configuring/storage.md.
+# This cluster runs PostgreSQL, with its data on a shared disk. See docs/recipes/postgresql.md.
+# Not tested: the IPMI fence agent, for which the tests have a power switch.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:
@@ -18,11 +19,10 @@ packages:
     exclusive: true
     forceHalt: true
     resources:
-      # Activate the volume group. In lvm.conf, volume_list must name the host's own volume groups, but not this one.
-      # For a ZFS pool, use the ZFS agent here instead.
+      # Activate the volume group. LVM needs a system ID on each node.
       - ocf:
           agent: ocf:heartbeat:LVM-activate
-          parameters: { vgname: db, vg_access_mode: tagging, tag: baton }
+          parameters: { vgname: db, vg_access_mode: system_id }
           timeout: 90s
       # Check the file system, which replays its journal, and mount it.
       - ocf:

@@ -88,6 +88,9 @@ test('a file system that is mounted at boot is detected by directory or device, 
     'remove line 3',
     'run: systemctl disable srv-db.mount',
   ]);
+  writeFileSync(join(folder, 'fstab'), '/dev/mapper/my--vg-data /mnt ext4 nofail');
+  const volume = packageOf(ocfAgentResource('Filesystem', 'device: /dev/my-vg/data, directory: /srv/other'));
+  expect(checkBootMounts(volume, folder)).toHaveLength(1);
 });
 
 test("a package's prerequisites list its commands, mount points and users, but not files on its own disk", async () => {

@@ -18,6 +18,13 @@ export const isOcfTrue = (value = ''): boolean => /^(?:yes|true|1|on|ja)$/i.test
 const usesAgent = (resource: PackageResource, type: string): resource is PackageProgram =>
   isProgramResource(resource) && resource.ocf?.type === type;
 
+/** Returns the words of the resource's start command, including those of an inline shell script. */
+const startWords = (resource: PackageResource): string[] =>
+  isProgramResource(resource) ? resource.commands.start.flatMap((it) => it.split(/[\s;&|'"]+/)) : [];
+
+const runsTool = (resource: PackageResource, tool: string): boolean =>
+  startWords(resource).some((word) => basename(word) === tool);
+
 export function findNfsWarnings(cluster: Cluster): ConfigFinding[] {
   const moving = cluster.packages.filter(({ nodes }) => nodes.length > 1);
   return [
@@ -31,7 +38,7 @@ export function findNfsWarnings(cluster: Cluster): ConfigFinding[] {
 function warnStartOrder(pkg: Package): ConfigFinding[] {
   const order = resourcesInStartOrder(pkg);
   const isNfs = (resource: PackageResource): boolean =>
-    usesAgent(resource, 'exportfs') || usesAgent(resource, 'nfsserver');
+    runsTool(resource, 'exportfs') || usesAgent(resource, 'nfsserver');
   const [last, server] = [order.findLastIndex(isNfs), order.findIndex((it) => usesAgent(it, 'nfsserver'))];
   const hasLaterAddress = order.slice(last + 1).some(({ kind }) => kind === 'address');
   return order.slice(0, Math.max(last, 0)).flatMap((resource, i) => {
@@ -76,11 +83,10 @@ function warnServerState(pkg: Package): ConfigFinding[] {
 }
 
 /** Returns the source addresses of the reboot notifications that the program sends, or null if it is not known to send any. */
-function notificationSources({ ocf, commands }: PackageProgram): string[] | null {
-  if (ocf?.type === 'nfsnotify') return ocf.parameters['source_host']?.split(',') ?? [];
-  const words = commands.start.flatMap((it) => it.split(/[\s;&|'"]+/));
-  if (!words.some((word) => basename(word) === 'sm-notify')) return null;
-  return [...words.join(' ').matchAll(/ -[dfn]*v ?(\S+)/g)].map(([, source]) => source!);
+function notificationSources(program: PackageProgram): string[] | null {
+  if (program.ocf?.type === 'nfsnotify') return program.ocf.parameters['source_host']?.split(',') ?? [];
+  if (!runsTool(program, 'sm-notify')) return null;
+  return [...startWords(program).join(' ').matchAll(/ -[dfn]*v ?(\S+)/g)].map(([, source]) => source!);
 }
 
 /** NFS 3 clients reclaim their locks only after a reboot notification (sm-notify) from the address that they have mounted. */
@@ -97,7 +103,7 @@ function warnNotification({ packages }: Cluster, pkg: Package): ConfigFinding[] 
   const all = addressesBefore();
   if (all.length === 0) return [];
   const lost = 'so NFS 3 clients lose their locks in a failover';
-  const add = `add a resource that runs sm-notify -f -v ${all[0]} after the address (docs/recipes/nfs.md)`;
+  const add = `add the agent ocf:heartbeat:nfsnotify with source_host: ${all[0]} after the address (docs/recipes/nfs.md)`;
   const programs = order.filter(isProgramResource);
   const hasNotifier = programs.some((it) => notificationSources(it) !== null);
   const { nfs_no_notify: isSilent, nfs_ip: serverSource } = server.ocf!.parameters;

@@ -66,7 +66,10 @@ function canonicalDevicePath(name: string): string {
   try {
     return realpathSync(path);
   } catch {
-    return path;
+    // A logical volume has no device file while it is inactive, as on a standby node.
+    const mapped = (_: string, ...names: string[]): string =>
+      `/dev/mapper/${names.slice(0, 2).map((it) => it.replaceAll('-', '--')).join('-')}`;
+    return path.replace(/^\/dev\/(?!mapper\/)([^/]+)\/([^/]+)$/, mapped);
   }
 }
 

@@ -108,6 +108,18 @@ describe.skipIf(!asRoot)('OCF agent validation (needs root)', () => {
     expect(await findings(script, resource.replace('{', '{ user: nobody,'))).toMatch(/run by nobody$/);
   });
 
+  test('an agent is validated only where the file system with its data is mounted', async () => {
+    const mountPoint = mkdtempSync('/run/baton-mount-');
+    onTestFinished(() => rmSync(mountPoint, { recursive: true }));
+    const script = SAMPLE.replace('validate-all) validate', () => 'validate-all) echo "no data"; exit 5');
+    const resource = ocfAgentResource('mysql', `datadir: ${mountPoint}/data, command: /bin/true`);
+    const withDatadir = script.replace('<parameters>', '<parameters><parameter name="datadir"></parameter>');
+    const resources = `${resource}, { script: /bin/true, mountPoint: ${mountPoint} }`;
+    expect(await findings(withDatadir, resources)).toBe('');
+    writeFileSync(`${mountPoint}/lost+found`, '');
+    expect(await findings(withDatadir, resources)).toMatch(/no data$/);
+  });
+
   test('nginx is validated with a status URL that it accepts', async () => {
     const check = 'case $OCF_RESKEY_status10url in http://*/*) ;; *) exit 2 ;; esac';
     const script = SAMPLE.replace('validate-all) validate', () => `validate-all) ${check}`);
