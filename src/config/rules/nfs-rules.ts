@@ -86,7 +86,11 @@ function warnServerState(pkg: Package): ConfigFinding[] {
 function notificationSources(program: PackageProgram): string[] | null {
   if (program.ocf?.type === 'nfsnotify') return program.ocf.parameters['source_host']?.split(',') ?? [];
   if (!runsTool(program, 'sm-notify')) return null;
-  return [...startWords(program).join(' ').matchAll(/ -[dfn]*v ?(\S+)/g)].map(([, source]) => source!);
+  return [
+    ...startWords(program)
+      .join(' ')
+      .matchAll(/ -[dfn]*v ?(\S+)/g),
+  ].map(([, source]) => source!);
 }
 
 /** NFS 3 clients reclaim their locks only after a reboot notification (sm-notify) from the address that they have mounted. */

@@ -68,7 +68,10 @@ function canonicalDevicePath(name: string): string {
   } catch {
     // A logical volume has no device file while it is inactive, as on a standby node.
     const mapped = (_: string, ...names: string[]): string =>
-      `/dev/mapper/${names.slice(0, 2).map((it) => it.replaceAll('-', '--')).join('-')}`;
+      `/dev/mapper/${names
+        .slice(0, 2)
+        .map((it) => it.replaceAll('-', '--'))
+        .join('-')}`;
     return path.replace(/^\/dev\/(?!mapper\/)([^/]+)\/([^/]+)$/, mapped);
   }
 }

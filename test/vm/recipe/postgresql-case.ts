@@ -81,44 +81,52 @@ async function followRecipe(lab: RecipeLab, report: (what: string) => void): Pro
 }
 
 async function failOverUnderLoad(lab: RecipeLab, report: (what: string) => void): Promise<void> {
-    const writer = new Writer(lab.gamma);
-    await writer.start();
-    let [standby, active] = lab.servers;
-    /** Returns the number of commits that are lost after `cause` has taken the database away from the active node. */
-    const failOver = async (what: string, cause: (from: Guest, to: Guest) => Promise<unknown>): Promise<number> => {
-      await cause(active, standby);
-      [active, standby] = [standby, active];
-      const pause = await writer.settle();
-      await active.run('mountpoint /srv/db');
-      const lost = await writer.countLost();
-      report(`${what}, from ${standby.name} to ${active.name}: a pause of ${pause.toFixed(1)} s, and ${lost} lost commits`);
-      return lost;
-    };
-    const move = (_: Guest, to: Guest): Promise<string> => lab.gamma.run(`baton package move db --to ${to.name}`);
-    const cutPower = (from: Guest): Promise<void> => from.powerOff();
+  const writer = new Writer(lab.gamma);
+  await writer.start();
+  let [standby, active] = lab.servers;
+  /** Returns the number of commits that are lost after `cause` has taken the database away from the active node. */
+  const failOver = async (what: string, cause: (from: Guest, to: Guest) => Promise<unknown>): Promise<number> => {
+    await cause(active, standby);
+    [active, standby] = [standby, active];
+    const pause = await writer.settle();
+    await active.run('mountpoint /srv/db');
+    const lost = await writer.countLost();
+    report(
+      `${what}, from ${standby.name} to ${active.name}: a pause of ${pause.toFixed(1)} s, and ${lost} lost commits`,
+    );
+    return lost;
+  };
+  const move = (_: Guest, to: Guest): Promise<string> => lab.gamma.run(`baton package move db --to ${to.name}`);
+  const cutPower = (from: Guest): Promise<void> => from.powerOff();
 
-    for (let round = 1; round <= ROUNDS; round++) {
-      await lab.waitUntilHealthy();
-      for (let i = 0; i < 2; i++) assert.equal(await failOver('planned move', move), 0);
-      await lab.waitUntilHealthy();
-      assert.equal(await failOver('power loss', cutPower), 0);
-      assert.deepEqual(lab.fenced.slice(round - 1), [standby.name]);
-      await standby.powerOn();
-      assert(!(await standby.succeeds('test -e /dev/db/data')), 'a booted node has activated the volume');
-    }
-    report(`all ${(await writer.acknowledged()).length} acknowledged commits are stored`);
-
-    // Without fsync, the commits are only in the page cache, so this also proves that a power loss discards it.
+  for (let round = 1; round <= ROUNDS; round++) {
     await lab.waitUntilHealthy();
-    await active.run(`cd /; runuser -u postgres -- psql -c CHECKPOINT -c 'ALTER SYSTEM SET fsync = off' -c 'SELECT pg_reload_conf()'; sync`);
-    await writer.settle();
-    assert((await failOver('with fsync = off, power loss', cutPower)) > 0, 'the test misses lost commits');
+    for (let i = 0; i < 2; i++) assert.equal(await failOver('planned move', move), 0);
+    await lab.waitUntilHealthy();
+    assert.equal(await failOver('power loss', cutPower), 0);
+    assert.deepEqual(lab.fenced.slice(round - 1), [standby.name]);
+    await standby.powerOn();
+    assert(!(await standby.succeeds('test -e /dev/db/data')), 'a booted node has activated the volume');
+  }
+  report(`all ${(await writer.acknowledged()).length} acknowledged commits are stored`);
+
+  // Without fsync, the commits are only in the page cache, so this also proves that a power loss discards it.
+  await lab.waitUntilHealthy();
+  await active.run(
+    `cd /; runuser -u postgres -- psql -c CHECKPOINT -c 'ALTER SYSTEM SET fsync = off' -c 'SELECT pg_reload_conf()'; sync`,
+  );
+  await writer.settle();
+  assert((await failOver('with fsync = off, power loss', cutPower)) > 0, 'the test misses lost commits');
 }
 
 export const POSTGRESQL_CASE: RecipeCase = {
   name: 'postgresql',
   title: 'the PostgreSQL recipe loses no commit in ten moves and five power losses, unlike one without fsync',
-  lab: { packages: ['postgresql-15'], sharedDisks: 1, masked: (host) => (host === 'gamma' ? ['postgresql.service'] : []) },
+  lab: {
+    packages: ['postgresql-15'],
+    sharedDisks: 1,
+    masked: (host) => (host === 'gamma' ? ['postgresql.service'] : []),
+  },
   run: async (lab, report) => {
     await followRecipe(lab, report);
     await failOverUnderLoad(lab, report);
