@@ -130,11 +130,11 @@ export class DebianMachine {
   }
 
   /** Like `try`, without blocking this process. */
-  async tryAsync(line: string): Promise<CommandOutcome> {
+  async tryAsync(line: string, timeoutMs: number = COMMAND_OPTIONS.timeout): Promise<CommandOutcome> {
     const args = this.#enter(line);
     if (args === null) return IS_OFF;
     return new Promise((resolve) => {
-      execFile('nsenter', args, COMMAND_OPTIONS, (error, stdout, stderr) =>
+      execFile('nsenter', args, { ...COMMAND_OPTIONS, timeout: timeoutMs }, (error, stdout, stderr) =>
         resolve({ ok: error === null, text: (stdout + stderr).trim() }),
       ).stdin?.end();
     });

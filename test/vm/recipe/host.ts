@@ -93,6 +93,7 @@ export class Container extends LabHost {
   protected async runLine(line: string): Promise<GuestCommandResult> {
     const { text } = await this.machine.tryAsync(
       `set +e; export PATH=/usr/local/sbin:/usr/local/bin:$PATH; ${line}; echo " $?"`,
+      PATIENCE_MS,
     );
     const end = /(?:^| )(\d+)$/.exec(text);
     return { code: Number(end?.[1] ?? 255), text: text.slice(0, end?.index) };
