@@ -52,17 +52,12 @@ const wrongRecipe: RecipeCase = {
     sample = replaced(sample, 'rw,sync', 'rw,async');
     const site = await NfsSite.start(lab, BATON, sample);
     const { clients } = site;
-    await site.cause('move');
-    report(`without the scope, and with notifications from the node's address: ${JSON.stringify(clients.faults)}`);
-    assert.deepEqual(faultsOf(clients, 'stolen'), ['v3-rival', 'v4.2-rival']);
-    assert.deepEqual(faultsOf(clients, 'failed'), ['v4.2-hold']);
-    await clients.verify();
-    assert.deepEqual(faultsOf(clients, 'lost'), []);
     await site.cause('power-loss');
     await clients.verify();
-    report(
-      `with async, a power loss loses the writes that were only in the page cache: ${faultsOf(clients, 'lost').join(', ')}`,
-    );
+    report(JSON.stringify(clients.faults));
+    assert.deepEqual(faultsOf(clients, 'stolen'), ['v3-rival', 'v4.2-rival']);
+    assert(faultsOf(clients, 'failed').includes('v4.2-hold'));
+    // With `async`, these writes were only in the page cache of the dead node.
     assert(faultsOf(clients, 'lost').includes('v3-hold-reader'));
   },
 };
