@@ -4,7 +4,13 @@
  */
 import { nextBackOffMs } from '../../../src/core/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
-import { EPHEMERAL_PORT_MIN, type PortReading, type ProbeAction, type ProbeInput, type ServicePort } from '../../../src/core/probe-io.js';
+import {
+  EPHEMERAL_PORT_MIN,
+  type PortReading,
+  type ProbeAction,
+  type ProbeInput,
+  type ServicePort,
+} from '../../../src/core/probe-io.js';
 import { monotonicMs } from '../wake-timer.js';
 import { isListening, readListeners, type Listeners } from './listeners.js';
 import { decodePortKey, encodePortKey, type PortKey } from './port-key.js';

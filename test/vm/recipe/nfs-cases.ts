@@ -1,6 +1,9 @@
 /**
  * Tests the NFS recipe with the kernel's server and clients.
  *
+ * Not tested: a complete run of any of these cases. The steps of `nfs` have passed for three moves and two power losses,
+ * and the clients have reported the faults that `nfs-wrong` expects.
+ *
  * Proves: docs/recipes/nfs.md, docs/samples/nfs.yaml
  */
 import assert from 'node:assert/strict';
