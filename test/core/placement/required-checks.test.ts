@@ -134,14 +134,14 @@ describe('the failover prediction in the status', () => {
     expect(blockers.length === 0).toBe(beta === passes);
   });
 
-  test('the prediction promises no failover that would wait for an operator, but still reports an offline standby', () => {
+  test('the prediction promises no failover that would wait for an operator, and reports an offline standby', () => {
     const withStandby = (beta: Partial<NodeSnapshot>) =>
       predictFailoverReadiness(
         makeSnapshot({ packages: required, placements: ['web@alpha'], nodes: { alpha: passes, beta } }),
         () => false,
         () => true,
       )['web'];
-    expect(withStandby(passes)).toBeUndefined();
+    expect(withStandby(passes)).toEqual({ ok: false, blockers: [{ code: 'no-fencing', node: 'alpha' }] });
     expect(withStandby(dead)).toMatchObject({ ok: false });
   });
 
