@@ -50,8 +50,10 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
     expect(await master.runAsync(STATES)).toBe('');
     await waitUpToAMinute('keepalived has started as backup', async () => (await backup.runAsync(STATES)) === 'BACKUP');
     for (const client of clients) expect(client).toMatchObject({ lost: 0, isConnectionAlive: true });
-    await master.runAsync('systemctl stop keepalived');
-    await waitUpToAMinute('keepalived runs its script again', async () => (await master.runAsync(STATES)) === 'STOP');
+    // A stop would not do, because systemd can kill the script before it has written anything.
+    await master.runAsync('ip link set eth0 down');
+    await waitUpToAMinute('keepalived runs its script again', async () => (await master.runAsync(STATES)) !== '');
+    expect(await master.runAsync(STATES)).toBe('FAULT');
   },
 );
 
