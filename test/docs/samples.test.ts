@@ -1,6 +1,6 @@
 /**
  * baton ships no sample or recipe that has not run with its real software and a client that checks the results, unless the
- * file says so. The test that runs a file names it in a comment line that begins with `Proves:`. A file without such a
+ * file states that. The test that runs a file names it in a comment line that begins with `Proves:`. A file without such a
  * test has `Not tested:` in its first lines, followed by what was not tested.
  */
 import { expect, test } from 'vitest';

@@ -23,7 +23,7 @@ interface Variant {
   /** How the UDP queries of each address family fail. */
   ipv4: FailedQuery['kind'][];
   ipv6: FailedQuery['kind'][];
-  /** What `baton check --host` finds while the server is a standby node. */
+  /** The findings of `baton check --host` on a standby node. */
   findings: string[];
 }
 

@@ -18,7 +18,7 @@ export const isOcfTrue = (value = ''): boolean => /^(?:yes|true|1|on|ja)$/i.test
 const usesAgent = (resource: PackageResource, type: string): resource is PackageProgram =>
   isProgramResource(resource) && resource.ocf?.type === type;
 
-/** Returns the words of the resource's start command, including those of an inline shell script. */
+/** Returns the arguments of the resource's start command, including those of an inline shell script. */
 const startWords = (resource: PackageResource): string[] =>
   isProgramResource(resource) ? resource.commands.start.flatMap((it) => it.split(/[\s;&|'"]+/)) : [];
 

@@ -200,7 +200,7 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     expect(portsOf('an IPv6-only listener').map((port) => summarize(first, port)?.isListening)).toEqual([false, true]);
   });
 
-  it("another node's attempts are reported apart from those of the clients", async () => {
+  it('attempts from another node are reported separately from client attempts', async () => {
     watcher.drainMessages();
     expect((await nextInput(true)).probed).toEqual(portsOf('another node as the only client'));
   });

@@ -86,7 +86,7 @@ export function hostFiles({ name, address, masked }: HostIdentity, addresses: Re
   for (const unit of [...MASKED, ...masked]) image.link(`etc/systemd/system/${unit}`, '/dev/null');
   for (const generator of MASKED_GENERATORS)
     image.link(`etc/systemd/system-generators/systemd-${generator}-generator`, '/dev/null');
-  // Of the devices that exist at boot, udev needs to see only the disks.
+  // At boot, udev needs to process only the disks.
   image.text(
     'etc/systemd/system/systemd-udev-trigger.service.d/lab.conf',
     '[Service]\nExecStart=\nExecStart=udevadm trigger --action=add --subsystem-match=block\n',

@@ -21,7 +21,7 @@ export function scheduleFirstEarlyMonitor(cluster: Cluster, start: TrackedProgra
   start.early ??= { since: now, dueAt: now + crashRetryMs(cluster) + 40 * batchIntervalMs(cluster) };
 }
 
-/** Makes the monitors of these programs due, and invalidates those in progress. `ids` are those of the start commands. */
+/** Schedules an immediate monitor for the programs with these start command IDs, and invalidates any monitor in progress. */
 export function monitorVanishedPrograms({ env, state, now }: TakeoverContext, ids: readonly string[]): void {
   const vanished = new Set(ids);
   for (const { runs } of Object.values(state.programs))
