@@ -295,7 +295,8 @@ packages:
       # dns: Passes if the DNS server answers a UDP query for this name with the response code NOERROR.
       # server: The server that a `dns` check asks, as a port, an IP address or both. Default: `127.0.0.1:53`.
       - { dns: example.lan, server: 127.0.0.1:53 }
-      # command: Passes if this command exits with 0.
+      # command: Passes if this command exits with 0. A line that begins with a program's name, such as
+      #   `pg_isready -q`, runs in `/bin/sh`.
       # required: Whether the package must stay off every node that does not pass this check, even if no other node is
       #   available. Default: `false`.
       # leader: Marks a required check that passes only on a leader elected by other software, such as a database

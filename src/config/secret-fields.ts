@@ -26,7 +26,7 @@ export type Secrecy =
   | 'parameters'
   /** The value is a command whose arguments are secret. */
   | 'command'
-  /** The value is either a command whose arguments are secret, or just the path of a program. */
+  /** The value is a command or command line whose arguments are secret, or just the path of a program. */
   | 'program';
 
 /**

@@ -150,8 +150,15 @@ const REDACTORS: Readonly<Record<Secrecy, (value: never) => unknown>> = {
   values: (mapping: object) => Object.fromEntries(Object.keys(mapping).map((name) => [name, REDACTED_PLACEHOLDER])),
   parameters: (parameters?: Record<string, string>) => parameters && redactParameters(parameters),
   command: (command?: string[]) => command && redactArguments(command),
-  program: (program: string | string[]) => (Array.isArray(program) ? redactArguments(program) : program),
+  program: (program: string | string[]) =>
+    Array.isArray(program) ? redactArguments(program) : redactCommandLine(program),
 };
+
+/** A text that is not a path is a command line, whose first word may assign a password to a variable. */
+function redactCommandLine(text: string): string {
+  if (typeof text !== 'string' || !/^[^/]\S*\s+\S/.test(text)) return text;
+  return `${/^[\w.-]+(?=\s)/.exec(text)?.[0] ?? REDACTED_PLACEHOLDER} ${REDACTED_PLACEHOLDER}`;
+}
 
 /** Redacts everything in a URL except its origin, because many services put their token in the path. */
 function redactUrl(url: string): string {

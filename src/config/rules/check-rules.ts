@@ -2,6 +2,8 @@
 import type { Cluster, HealthCheck, Package } from '../cluster.js';
 import { loopbackAddresses } from '../model/check-endpoint.js';
 import type { ConfigFinding } from '../problem.js';
+import { formatCommandList, splitCommandLine } from '../values/command-line.js';
+import { redactSecrets, secretsInCommand } from '../../core/secret.js';
 
 /** The default ports of the databases whose read-only replicas accept connections. */
 const DATABASE_PORTS: Record<number, string | undefined> = { 5432: 'PostgreSQL', 6379: 'Redis' };
@@ -16,6 +18,20 @@ export function checkHealthCheckNodes({ packages }: Cluster): ConfigFinding[] {
         return [{ path: ['packages', name, 'checks', i, 'nodes', j], text }];
       }),
     ),
+  );
+}
+
+/** Warns about a path that is followed by arguments. A space before a further part of the path is no such sign. */
+export function warnArgumentsInCheckPaths({ packages }: Cluster): ConfigFinding[] {
+  return packages.flatMap(({ name, checks = [] }) =>
+    checks.flatMap(({ target }, i): ConfigFinding[] => {
+      const [line = '', ...args] = target.kind === 'command' ? target.command : [];
+      if (args.length > 0 || !/^\S+\s+(?!\w[\w.-]*\/)\S/.test(line)) return [];
+      const command = splitCommandLine(line);
+      const corrected = redactSecrets(formatCommandList(command), secretsInCommand(command));
+      const text = `baton takes this whole text for the path of a program; to pass arguments, write command: ${corrected}`;
+      return [{ path: ['packages', name, 'checks', i, 'command'], text }];
+    }),
   );
 }
 

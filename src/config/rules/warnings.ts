@@ -1,7 +1,7 @@
 /** Produces the warnings of `baton check`: settings that are valid but probably do not do what was intended. */
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
-import { warnChecksThatPassOnReplicas } from './check-rules.js';
+import { warnArgumentsInCheckPaths, warnChecksThatPassOnReplicas } from './check-rules.js';
 import { findDnsWarnings } from './dns-rules.js';
 import { warnUnusableDrains } from './drain-rules.js';
 import { warnUnusedFailbackDelays } from './priority-rules.js';
@@ -220,6 +220,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnStorageOrder(cluster),
     ...findNfsWarnings(cluster),
     ...warnChecksThatPassOnReplicas(cluster),
+    ...warnArgumentsInCheckPaths(cluster),
     ...findDnsWarnings(cluster),
     ...warnUnusableDrains(cluster),
     ...warnUnusedFailbackDelays(cluster),

@@ -4,8 +4,9 @@ import { z } from 'zod';
 import type { HealthCheck, CheckTarget, Cluster } from '../cluster.js';
 import { endpointOfCheck, loopbackAddresses, type CheckEndpoint } from '../model/check-endpoint.js';
 import { joinWithOr } from '../problem.js';
+import { findProgram, shellCommand } from '../values/command-line.js';
 import * as field from './value-schemas.js';
-import { interval, mapping, program, parsedString, integerInRange } from './value-schemas.js';
+import { interval, mapping, parsedString, integerInRange } from './value-schemas.js';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -39,6 +40,30 @@ const hostHeader = parsedString('a host name with an optional port, such as www.
   /^(?:\[[0-9A-Fa-f:.]+\]|\w[\w.-]{0,252})(?::\d{1,5})?$/.test(text) ? text : null,
 );
 
+/** Rejects a command without an absolute path. The message names the program only if it exists, and so is no secret. */
+function withAbsolutePath(command: string[], context: z.core.$RefinementCtx): string[] {
+  const [name = ''] = command;
+  if (name.startsWith('/')) return command;
+  const path = findProgram(name);
+  const corrected = command.length === 1 ? `command: ${path}` : `command: [${path}, ...]`;
+  const message =
+    path === null
+      ? 'the command must begin with an absolute path, or be a command line such as: dig @127.0.0.1 example.lan'
+      : `the command must begin with an absolute path; write ${corrected}`;
+  context.addIssue({ code: 'custom', input: command, ...field.multiKeyValidationOptions(message) });
+  return z.NEVER;
+}
+
+/** A text that begins with a slash has always been one path, even if it contains spaces. */
+const checkCommand = field.unionSchemaByValueType('a command line, an absolute path, or a list that begins with one', {
+  text: field.nonEmptyString.transform((text, context) =>
+    /^[^/.]\S*\s+\S/.test(text) ? shellCommand(text) : withAbsolutePath([text], context),
+  ),
+  list: z
+    .array(field.nonEmptyString, 'a list with the absolute path of a program, followed by its arguments')
+    .transform(withAbsolutePath),
+});
+
 const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile', 'interface', 'dns'] as const;
 
 const DEFAULTS = { every: 2000, fall: 3, rise: 2 };
@@ -50,7 +75,7 @@ export const check = mapping(
     tcp: port.optional(),
     http: httpUrl.optional(),
     dns: dnsName.optional(),
-    command: program.optional(),
+    command: checkCommand.optional(),
     process: field.nonEmptyString.optional(),
     file: field.absolutePath.optional(),
     noFile: field.absolutePath.optional(),

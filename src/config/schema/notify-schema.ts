@@ -18,7 +18,7 @@ import {
   type NotifyTopic,
 } from '../model/notify-events.js';
 import { closestMatch, joinWithOr } from '../problem.js';
-import { parseServerUrl } from '../values/server-url.js';
+import { escapeLogin, parseServerUrl } from '../values/server-url.js';
 import { templateProblem } from '../values/webhook-template.js';
 import * as field from './value-schemas.js';
 import { unionSchemaByValueType, choice, mapping, oneOrMore, parsedString, integerInRange } from './value-schemas.js';
@@ -28,9 +28,10 @@ const matching = (expected: string, pattern: RegExp) =>
 
 const hook = mapping({
   url: field.url,
-  proxy: parsedString('an HTTP proxy such as http://proxy.example.com:3128', (text) =>
-    /^http:\/\/[^/?#]+\/?$/.test(text) && URL.canParse(text) ? text : null,
-  ).optional(),
+  proxy: parsedString('an HTTP proxy such as http://proxy.example.com:3128', (text) => {
+    const url = escapeLogin(text);
+    return /^http:\/\/[^/?#]+\/?$/.test(url) && URL.canParse(url) ? url : null;
+  }).optional(),
   secret: field.nonEmptyString.optional(),
   headers: z
     .record(

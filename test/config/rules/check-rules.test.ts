@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
+import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
 import { newPrivilegedSettings } from '../../../src/config/privileged-settings.js';
 import type { ConfigFinding } from '../../../src/config/problem.js';
 import { findConfigWarnings } from '../../../src/config/rules/warnings.js';
@@ -11,6 +12,8 @@ const clusterWith = (text: string) => parseCluster(twoNodeConfigWith([check(text
 test.each([
   ['interface: eth9', { target: { kind: 'interface', name: 'eth9' }, everyMs: 250, fall: 1, rise: 1 }],
   ['interface: eth9, every: 1s, rise: 5', { everyMs: 1000, fall: 1, rise: 5 }],
+  ['command: dig @127.0.0.1 example.lan', { target: { command: ['/bin/sh', '-c', 'dig @127.0.0.1 example.lan'] } }],
+  ['command: /opt/My App/check', { target: { command: ['/opt/My App/check'] } }],
   ['tcp: 80, nodes: [beta]', { nodes: ['beta'], everyMs: 2000, fall: 3, rise: 2 }],
   ["http: 'http://127.0.0.1/', host: 'example.com:8080'", { target: { host: 'example.com:8080' } }],
 ])('the check { %s } is parsed', (text, expected) => {
@@ -19,6 +22,8 @@ test.each([
 
 test.each([
   ['interface: ../eth0', 'expected an interface name'],
+  ['command: [sleep, 1]', '/bin/sleep, ...]'],
+  ['command: ./check now', 'must begin with an absolute path'],
   ['tcp: 80, host: example.com', 'host applies only to an http check'],
   ["http: 'http://127.0.0.1/', host: 'http://example.com/'", 'expected a host name'],
   ['tcp: 80, nodes: []', 'at least one node'],
@@ -84,3 +89,22 @@ test.each([
 ])('a tcp check gets no warning for %s', (_, keys, resources?: string, others?: string) => {
   expect(checkWarnings(keys, resources, others)).toEqual([]);
 });
+
+test.each([
+  ['/usr/bin/dig @127.0.0.1 example.lan', ["[/usr/bin/dig, '@127.0.0.1', example.lan]"]],
+  ['/usr/bin/mysqladmin ping --password=Hunter2', ['[/usr/bin/mysqladmin, ping, --password=***]']],
+  ['/bin/ss -l | grep -q :53', ['[/bin/sh, -c, /bin/ss -l | grep -q :53]']],
+  ['/opt/My App/check', []],
+])('the path %s gets the corrections %j', (line, corrections) => {
+  const warnings = findConfigWarnings(clusterWith(`command: ${line}`)).filter(({ path }) => path.at(-1) === 'command');
+  expect(warnings.map(({ text }) => text.split('write command: ')[1])).toEqual(corrections);
+});
+
+test.each(['redis-cli -a Hunter2 ping', 'PGPASSWORD=Hunter2 psql -l'])(
+  'the line %s is masked, and stays valid',
+  (line) => {
+    const masked = textWithoutSecrets(twoNodeConfigWith([check(`command: ${line}`)]));
+    expect(masked).not.toContain('Hunter2');
+    expect(parseCluster(masked).packages[0]!.checks).toHaveLength(1);
+  },
+);
