@@ -6,6 +6,7 @@ const PROCESS_OWNERS = [
   'drivers/arbiter/disk/disk-client.ts',
   'drivers/keeper/connection.ts',
   'drivers/namespaces/{daemon-process,fuse,host-faults,prober,serial-line,services,shell}.ts',
+  'src/cli/setup/local-daemon.ts',
   'src/companion/copy/{child,launch}.ts',
   'src/host/confined-server.ts',
 ];

@@ -42,7 +42,7 @@ warn_of_other_installation() {
 print_first_steps() {
   [ ! -e /etc/baton/cluster.yaml ] && [ ! -e /etc/baton/tie-breaker.key ] || return 0
   echo "baton: batond was not started, because /etc/baton/cluster.yaml does not exist yet."
-  echo "baton: On the first node, run: baton discover --write && baton keygen"
+  echo "baton: On the first node, run: baton init ADDRESS --check CHECK"
   echo "baton: On each other node, run: baton join FIRST-NODE"
   echo "baton: On a host that only breaks ties, run: baton join FIRST-NODE --tie-breaker"
 }

@@ -10,7 +10,7 @@ export const FIRST_COMMANDS: CommandGroup = {
   title: 'Try these first',
   entries: {
     'baton demo': 'Watch a demo cluster recover from failures',
-    'baton discover': 'Print a first configuration file for this host (as root)',
+    'baton init': 'Set up a virtual IP on this host (as root)',
     'baton status': 'Show the state of the cluster, once batond is running',
   },
 };
@@ -19,6 +19,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
   {
     title: 'Set up',
     entries: {
+      init: 'Create a cluster with a virtual IP, and start batond',
       discover: "Generate a configuration file from this host's interfaces",
       keygen: 'Create or rotate the cluster key',
       join: 'Add this host to a cluster, as a node or as its tie-breaker',

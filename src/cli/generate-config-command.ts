@@ -2,16 +2,22 @@
  * The base class of the commands that generate a configuration file. They inspect this host, and never write a file
  * that `baton check` rejects.
  */
-import { Flags } from '@oclif/core';
+import { Flags, type Interfaces } from '@oclif/core';
 import { readFileSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import type { Cluster } from '../config/cluster.js';
 import { assertApplicable, parseClusterFile } from '../config/parse.js';
 import { ClusterFileError } from '../config/problem.js';
 import { makeFolder } from '../host/folder.js';
-import { listDefaultGateways, listHostNics } from '../host/host.js';
+import { listDefaultGateways, listHostNics, type HostNic } from '../host/host.js';
 import { probeLayer2Connectivity } from '../host/network/segment-probe.js';
 import { draftNewConfig, type ConfigDraft } from './setup/draft.js';
+import { protectionText, summarizeProtection, type ProtectionSummary } from './output/protection-text.js';
+import type { LocalNode } from './setup/local-daemon.js';
+import { chooseNetworks, type NetworkWishes } from './setup/network-choice.js';
+import type { PauseCause } from '../host/pause-cause.js';
+import { gatherProtectionFacts } from './setup/protection.js';
 import { withoutSilentGateways } from './setup/silent-gateways.js';
 import { isEthernet, surveyHostNetworks, whyNicIsUnusable, type HostNetworkSurvey } from './setup/survey.js';
 import { BatonCommand, CommandFailure } from './command.js';
@@ -21,6 +27,24 @@ export interface GeneratedConfigResult extends ConfigDraft {
   /** The path of the file that was written. It is null if the file was only printed. */
   written: string | null;
 }
+
+export interface SetupResult extends GeneratedConfigResult {
+  /** It is absent in a dry run, and if the command only copies the files. */
+  protection?: ProtectionSummary;
+}
+
+interface InitialConfigOptions {
+  cluster?: string | undefined;
+  wishes?: NetworkWishes;
+  pauseCause?: PauseCause | null;
+}
+
+export const interfaceFlag = (byDefault: string): Interfaces.OptionFlag<string[] | undefined> =>
+  Flags.string({
+    description: `Interface whose network the cluster uses; repeat it for several networks (default: ${byDefault})`,
+    multiple: true,
+    multipleNonGreedy: true,
+  });
 
 export const nodeFlag = Flags.string({
   description: 'Node name to use for this host',
@@ -32,15 +56,19 @@ export const nodeFlag = Flags.string({
 export abstract class GenerateConfigCommand extends BatonCommand {
   static override enableJsonFlag = true;
 
-  /** Detects the interfaces and networks of this host without changing anything. Throws `CommandFailure` if it cannot. */
-  protected async surveyHost(): Promise<HostNetworkSurvey> {
+  /**
+   * Detects the networks of this host without changing anything: all of them, unless there are `wishes`. `near` has the
+   * addresses of virtual IPs or peers. Throws `CommandFailure` if it cannot.
+   */
+  protected async surveyHost(near: readonly string[] = [], wishes?: NetworkWishes): Promise<HostNetworkSurvey> {
     let found: HostNetworkSurvey;
+    let host: HostNic[];
     try {
-      const host = await listHostNics();
+      host = await listHostNics();
       const pairs = await probeLayer2Connectivity(
         host.filter((nic) => isEthernet(nic) && whyNicIsUnusable(nic) === null),
       );
-      found = surveyHostNetworks(host, pairs, await listDefaultGateways());
+      found = surveyHostNetworks(host, pairs, await listDefaultGateways(), near);
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       throw new CommandFailure(
@@ -56,13 +84,23 @@ export abstract class GenerateConfigCommand extends BatonCommand {
           ...found.notes,
         ].join('\n'),
       );
-    return found;
+    return wishes === undefined ? found : chooseNetworks(found, host, wishes);
+  }
+
+  protected async reportProtection(cluster: Cluster, self: LocalNode): Promise<ProtectionSummary> {
+    const summary = summarizeProtection(await gatherProtectionFacts(cluster, self));
+    for (const line of protectionText(summary)) this.log(line);
+    return summary;
   }
 
   /** Generates a configuration for this host alone, with the key file in the same directory as the configuration file. */
-  protected async generateInitialConfig(config: string, node: string, cluster = node): Promise<ConfigDraft> {
-    const survey = await withoutSilentGateways(await this.surveyHost());
-    return draftNewConfig(cluster, join(dirname(resolve(config)), 'cluster.key'), node, survey);
+  protected async generateInitialConfig(
+    config: string,
+    node: string,
+    { cluster = node, wishes, pauseCause }: InitialConfigOptions = {},
+  ): Promise<ConfigDraft> {
+    const survey = await withoutSilentGateways(await this.surveyHost(wishes?.addresses, wishes));
+    return draftNewConfig(cluster, join(dirname(resolve(config)), 'cluster.key'), node, survey, pauseCause);
   }
 
   /** Throws `CommandFailure` if the generated configuration is invalid. */

@@ -30,6 +30,13 @@ export class ConfigEditor {
     this.#document.setIn(path, node);
   }
 
+  /** Adds an item to the list at a key path, and keeps its comments. `present` replaces a list that is written elsewhere. */
+  append(path: readonly string[], present: readonly string[], item: string): void {
+    const list: unknown = this.#document.getIn(path);
+    if (isSeq(list)) list.add(this.#document.createNode(item));
+    else this.set(path, [...present, item]);
+  }
+
   hasMapping(path: readonly string[]): boolean {
     return isMap(this.#document.getIn(path));
   }

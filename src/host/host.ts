@@ -39,6 +39,8 @@ export interface HostNic {
   bond?: { miimonMs: number; arpIntervalMs: number; downDelayMs: number };
   /** The parent NIC of a VLAN, macvlan or ipvlan. */
   below?: string;
+  /** This is set for a veth whose other end is in the same network namespace. */
+  isLocalPair?: true;
   admin: boolean;
   carrier: boolean;
   /** This is set if the interface does not announce its addresses, like `lo`, a dummy or a tunnel. */
@@ -117,6 +119,7 @@ export function parseHostNics(json: unknown): HostNic[] {
         ...(masterKind === undefined ? {} : { masterKind }),
         ...(bond === undefined ? {} : { bond }),
         ...(typeof it.link === 'string' && STACKED.includes(kind ?? '') ? { below: it.link } : {}),
+        ...(typeof it.link === 'string' && kind === 'veth' ? { isLocalPair: true as const } : {}),
         admin: flags.includes('UP'),
         carrier: flags.includes('LOWER_UP'),
         ...(SILENT.some((flag) => flags.includes(flag)) ? { silent: true as const } : {}),

@@ -46,8 +46,9 @@ export async function waitUntilHealthy(on: DebianMachine): Promise<void> {
 }
 
 export async function formCluster({ alpha, beta }: DebianTestSite): Promise<void> {
-  assert.match(beta.try('baton join alpha').text, /Run on that host: baton discover --write$/);
-  alpha.run('baton discover --cluster shop --write; baton keygen');
+  assert.match(beta.try('baton join alpha').text, /Run on that host: baton init ADDRESS$/);
+  // The default timing applies, even if the test runs on a virtual machine.
+  alpha.run('baton discover --cluster shop --write; baton keygen; sed -i /^timing:/d /etc/baton/cluster.yaml');
   assert.match(beta.try('baton join admin@alpha').text, /Log in as root, or add --sudo\.$/);
   assert.match(beta.try('baton join admin@alpha --sudo').text, /a password is required/);
   beta.run("echo secret | script -eqc 'baton join admin@alpha --sudo' /dev/null");

@@ -44,9 +44,21 @@ export async function follow(site: DebianTestSite, instruction: QuickStartInstru
   }
 }
 
+/** From `baton init` to the first failover, no file may be edited, and no server may need more than two commands. */
+export function assertTwoCommandsSuffice(instructions: readonly QuickStartInstruction[]): void {
+  const start = instructions.findIndex((it) => it.kind === 'command' && it.line.startsWith('baton init '));
+  const failover = instructions.filter(({ kind }) => kind === 'request')[1];
+  assert(start >= 0 && failover !== undefined, 'the text must use baton init, and show a failover');
+  assert(!instructions.some(({ kind }) => kind === 'file'), 'the text must need no editor');
+  const steps = instructions.slice(start, instructions.indexOf(failover));
+  for (const host of ['alpha', 'beta'] as const)
+    assert(steps.filter((it) => it.kind === 'command' && it.hosts.includes(host)).length <= 2, `${host} needs more`);
+}
+
 export const QUICK_START_STEPS: Record<string, DebTestStep> = {
   async 'the quick start in README.md fails over when HAProxy stops and when a server loses power'(site) {
     const instructions = parseSection(readFileSync(new URL('README.md', packageRoot()), 'utf8'), 'Quick start');
+    assertTwoCommandsSuffice(instructions);
     for (const on of [site.alpha, site.beta]) {
       assert(!on.try('command -v baton || command -v haproxy').ok);
       // The reader copies the package to the server, and confirms apt's prompt.
@@ -64,6 +76,8 @@ export const QUICK_START_STEPS: Record<string, DebTestStep> = {
       ['alpha', 'beta', 'alpha'],
       'the quick start must show two failovers',
     );
+    for (const unit of ['batond', 'baton-gate'])
+      assert.equal(site.alpha.run(`systemctl is-enabled ${unit}`), 'enabled');
     return results.join(', ');
   },
 };

@@ -48,7 +48,8 @@ export const TIE_BREAKER_STEPS: Record<string, DebTestStep> = {
     alpha.run('cat .ssh/authorized_keys > ~admin/.ssh/authorized_keys');
     for (const on of [alpha, beta, gamma]) on.run(`apt-get install -y ${debPathPattern(DEB_VERSIONS.first)}`);
     assert.deepEqual([show(gamma, 'ActiveState', UNIT), show(gamma, 'UnitFileState', UNIT)], ['inactive', 'disabled']);
-    alpha.run('baton discover --cluster shop --write; baton keygen');
+    // The default timing applies, even if the test runs on a virtual machine.
+    alpha.run('baton discover --cluster shop --write; baton keygen; sed -i /^timing:/d /etc/baton/cluster.yaml');
     beta.run('baton join alpha');
     alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml`);
     beta.run('baton join alpha');

@@ -93,6 +93,24 @@ export class DnsPair {
     await this.waitUntilReady();
   }
 
+  /** Boots the servers with addresses from a DHCP server on the router, and installs baton and the DNS server. */
+  async installOnDhcp(): Promise<void> {
+    const options = [
+      ...['--keep-in-foreground', '--conf-file=/dev/null', '--pid-file', '--leasefile-ro', '--port=0', '--no-ping'],
+      ...['--interface=lan', '--dhcp-authoritative', '--dhcp-range=10.77.0.0,static,1h'],
+      ...[1, 2].map((number) => `--dhcp-host=02:00:00:00:0${number}:00,10.77.0.${number}`),
+    ];
+    this.#spawnOnLan('dnsmasq', ...options);
+    await this.site.boot();
+    for (const node of this.nodes) {
+      await node.runAsync(`printf '[Match]\\nName=eth0\\n[Network]\\nDHCP=ipv4\\n' > /etc/systemd/network/eth0.network
+        ip address flush eth0 scope global; systemctl enable --now systemd-networkd
+        echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/assume-yes; dpkg -i /srv/shared/baton_*.deb`);
+      await waitUpToAMinute(`${node.name} has a lease`, () => node.run('ip -4 address show eth0').includes('dynamic'));
+    }
+    await this.followSection(DNS_SERVERS[this.#server].section);
+  }
+
   /** Returns a line for each request of a client. */
   async followSection(heading: string): Promise<string[]> {
     const results: string[] = [];
@@ -166,7 +184,11 @@ export class DnsPair {
 
   #startOnLan(name: string, ...args: string[]): Program {
     const path = fileURLToPath(new URL(`dist/test/recipes/${name}.js`, packageRoot()));
-    const words = ['netns', 'exec', this.site.lan.name, process.execPath, path, ...args];
+    return this.#spawnOnLan(process.execPath, path, ...args);
+  }
+
+  #spawnOnLan(...command: string[]): Program {
+    const words = ['netns', 'exec', this.site.lan.name, ...command];
     const child = spawn('ip', words, { stdio: ['pipe', 'pipe', 'inherit'] });
     this.#clients.push(child);
     return child;

@@ -2,6 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
 import { withNoteOnAddingNicsByHand, type ConfigDraft } from '../setup/draft.js';
+import { withoutGeneratedTiming } from '../setup/pause-tolerance.js';
 import { importKeepalived } from '../setup/keepalived/import.js';
 import { KeepalivedError } from '../setup/keepalived/statement.js';
 import { EXIT, CommandFailure } from '../command.js';
@@ -42,7 +43,7 @@ export default class Import extends GenerateConfigCommand {
     const { argv, flags } = await this.parse(Import);
     try {
       const base: ConfigDraft = existsSync(flags.config)
-        ? { text: readClusterFile(flags.config).text, notes: [] }
+        ? { text: textToExtend(flags.config), notes: [] }
         : await this.generateInitialConfig(flags.config, flags.node);
       const imported = importKeepalived(base.text, parseCluster(base.text, flags.config), {
         files: argv as string[],
@@ -64,4 +65,10 @@ export default class Import extends GenerateConfigCommand {
         : error;
     }
   }
+}
+
+/** keepalived's own timing replaces the one that "baton discover" has chosen. */
+function textToExtend(path: string): string {
+  const { text, cluster } = readClusterFile(path);
+  return cluster.packages.length === 0 ? withoutGeneratedTiming(text) : text;
 }

@@ -1,20 +1,27 @@
 import { Args, Flags } from '@oclif/core';
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { parseCluster } from '../../config/parse.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
-import { addNodeToConfig, type ConfigDraft } from '../setup/draft.js';
+import type { Cluster, Package } from '../../config/cluster.js';
+import { ownAddresses } from '../../config/draft.js';
+import { addNodeToConfig, addNodeToPackages, type ConfigDraft } from '../setup/draft.js';
+import { isCreatedByInit } from '../setup/init-draft.js';
+import { localNodeOf } from '../setup/local-daemon.js';
+import { findPauseCause } from '../../host/pause-cause.js';
+import { readFileScript, replaceFileScript } from '../setup/remote-files.js';
+import { joinAndServe } from '../setup/serving-join.js';
 import { joinRunningCluster } from '../setup/node-join.js';
 import { joinAsTieBreaker, type TieBreakerJoinResult } from '../setup/tie-breaker-join.js';
 import { DEFAULT_CREDENTIALS_PATH } from '../../config/tie-breaker-credentials.js';
-import { shellQuote, shellWord } from '../../config/shell-quote.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { EXIT, CommandFailure } from '../command.js';
 import {
   GenerateConfigCommand,
+  interfaceFlag,
   nodeFlag,
   replaceFileWithBackup,
-  type GeneratedConfigResult,
+  type SetupResult,
 } from '../generate-config-command.js';
 import { createRemoteShell } from '../remote-shell.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
@@ -27,6 +34,7 @@ export default class Join extends GenerateConfigCommand {
   static override summary = 'Add this host to an existing cluster, as a node or as its tie-breaker';
   static override description = [
     'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. If the cluster is running without this node, the command also starts batond here and applies the file, which does not interrupt clients.',
+    'In a cluster that "baton init" created, or with --serve, the command also adds this host to the packages that list all other nodes, checks the host, and starts batond. It then overwrites no file on this host, and undoes its steps if one fails. Packages with programs are included only with --serve.',
     'With --tie-breaker, this host becomes the arbiter instead of a node. It receives neither the configuration file nor the cluster key, but only credentials of its own. The command starts baton-tie-breaker.service, checks that the node reaches it, adds it to the configuration file on the node and, if the cluster is running, applies that file without interrupting clients. Run the command again during a key rotation.',
   ].join('\n\n');
   static override examples = [
@@ -45,6 +53,14 @@ export default class Join extends GenerateConfigCommand {
   };
   static override flags = {
     node: nodeFlag,
+    interface: interfaceFlag("those that share a subnet with the cluster's nodes"),
+    serve: Flags.boolean({
+      description:
+        'Also add this host to the packages, and start batond (default: only if "baton init" created the cluster)',
+      allowNo: true,
+      exclusive: ['tie-breaker'],
+    }),
+    'no-start': Flags.boolean({ description: 'Do not start batond on this host', exclusive: ['tie-breaker'] }),
     ssh: Flags.string({ description: 'SSH command to use, including its options', default: 'ssh' }),
     sudo: Flags.boolean({ description: 'Use sudo to become root on the other node', default: false }),
     'tie-breaker': Flags.boolean({ description: "Make this host the cluster's tie-breaker instead of a node" }),
@@ -67,7 +83,7 @@ export default class Join extends GenerateConfigCommand {
     }),
   };
 
-  async run(): Promise<GeneratedConfigResult | TieBreakerJoinResult> {
+  async run(): Promise<SetupResult | TieBreakerJoinResult> {
     const { args, flags } = await this.parse(Join);
     const { host } = args;
     if (host.startsWith('-') && !(host === '-' && flags['tie-breaker']))
@@ -78,25 +94,46 @@ export default class Join extends GenerateConfigCommand {
       );
     const path = resolve(flags.config);
     const remote = createRemoteShell(host, { ...flags, withoutSsh: COPY_BY_HAND });
-    const remoteFile = remote(readFileScript(path, 'baton discover --write'));
+    const remoteFile = remote(readFileScript(path, 'baton init ADDRESS'));
     const text = decodeTextFile(remoteFile);
     const cluster = parseCluster(text, `${host}:${path}`);
     const isNew = !cluster.nodes.some(({ name }) => name === flags.node);
-    const draft: ConfigDraft | null = isNew
-      ? addNodeToConfig(text, cluster, flags.node, await this.surveyHost())
-      : { text, notes: [] };
-    if (draft === null)
-      throw new CommandFailure(
-        `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry. To make it the cluster's tie-breaker instead, add --tie-breaker.`,
-      );
+    const serves = flags.serve ?? isCreatedByInit(text);
+    const draft = isNew ? await this.draftWithNode(text, cluster, flags.node, flags.interface) : { text, notes: [] };
+    const added = serves && (isNew || flags.serve) ? packagesToJoin(cluster, flags.node, flags.serve === true) : [];
+    // The timing is the same on all nodes, and only a file from "baton init" leaves its choice to baton.
+    const pauseCause = isNew && isCreatedByInit(text) ? findPauseCause() : null;
+    if (added.length > 0) draft.text = addNodeToPackages(draft.text, added, flags.node, pauseCause);
+    if (isNew && cluster.packages.length > added.length)
+      draft.notes.push(`to let a package run on ${flags.node}, add ${flags.node} to the package's nodes list`);
     if (flags['dry-run']) return this.writeOrPrint(draft, null);
     this.assertValid(draft);
-    installKey(cluster.key, remote(readFileScript(cluster.key, 'baton keygen')).toString());
+    const key = remote(readFileScript(cluster.key, 'baton keygen')).toString();
+    const node = { host, shell: remote, config: path };
+    const self = localNodeOf(flags);
+    const joined = parseCluster(draft.text, path);
+    const starts = !flags['no-start'];
+    const log = (line: string): void => this.log(line);
+    if (serves) {
+      for (const note of draft.notes) this.logToStderr(`note: ${note}`);
+      await joinAndServe({
+        remote: node,
+        remoteFile,
+        self,
+        isNew,
+        text: draft.text,
+        cluster: joined,
+        key,
+        starts,
+        log,
+      });
+      return { ...draft, written: path, protection: await this.reportProtection(joined, self) };
+    }
+    installKey(cluster.key, key);
     if (isNew) remote(replaceFileScript(path, remoteFile), draft.text);
     const done = this.writeOrPrint(draft, path);
     if (isNew) this.log(`Also updated the file on ${host}.`);
-    const self = { name: flags.node, runDir: flags['run-dir'], cluster: parseCluster(draft.text, path) };
-    if (await joinRunningCluster({ host, shell: remote, config: path }, self, (line) => this.log(line))) return done;
+    if (await joinRunningCluster(node, { ...self, cluster: joined, starts }, log)) return done;
     if (isNew && cluster.nodes.length > 1)
       this.log(
         `To copy it to the other nodes, run on each of them: baton join ${shellWord(host)}${flags.sudo ? ' --sudo' : ''}`,
@@ -110,6 +147,35 @@ export default class Join extends GenerateConfigCommand {
     } else for (const line of startClusterAdvice(hasKeepalived)) this.log(line);
     return done;
   }
+
+  private async draftWithNode(
+    text: string,
+    cluster: Cluster,
+    node: string,
+    interfaces: string[] = [],
+  ): Promise<ConfigDraft> {
+    const peers = cluster.nodes.flatMap(({ name }) => ownAddresses(cluster, name));
+    const draft = addNodeToConfig(
+      text,
+      cluster,
+      node,
+      await this.surveyHost(peers, interfaces.length > 0 ? { interfaces, addresses: [] } : undefined),
+    );
+    if (draft !== null) return draft;
+    throw new CommandFailure(
+      `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry. To make it the cluster's tie-breaker instead, add --tie-breaker.`,
+    );
+  }
+}
+
+/** A package that omits a node was restricted on purpose, and a program may need data that this host lacks. */
+function packagesToJoin({ nodes, packages }: Cluster, node: string, withPrograms: boolean): Package[] {
+  return packages.filter(
+    (pkg) =>
+      nodes.every(({ name }) => name === node || pkg.nodes.includes(name)) &&
+      !pkg.nodes.includes(node) &&
+      (withPrograms || pkg.resources.every(({ kind }) => kind === 'address')),
+  );
 }
 
 /** Writes the cluster key to `path`. Throws `CommandFailure` if a different key is already there. */
@@ -119,36 +185,4 @@ function installKey(path: string, key: string): void {
     throw new CommandFailure(
       `${path} already exists and differs from the key of the cluster. If no other cluster needs it, remove it and retry.`,
     );
-}
-
-/**
- * Returns a shell script that prints the file, or explains why it cannot. `createCommand` is the command to suggest if
- * the file is missing.
- */
-function readFileScript(path: string, createCommand: string): string {
-  const refuse = (why: string): string => `{ echo ${shellQuote(why)} >&2; exit 1; }`;
-  const denied = refuse(`this user cannot read ${path}. Log in as root, or add --sudo.`);
-  return [
-    `f=${shellQuote(path)}; d=${shellQuote(dirname(path))}`,
-    `[ ! -d "$d" ] || [ -x "$d" ] || ${denied}`,
-    `[ -e "$f" ] || ${refuse(`${path} does not exist yet. Run on that host: ${createCommand}`)}`,
-    `[ -r "$f" ] || ${denied}`,
-    'cat "$f"',
-  ].join('; ');
-}
-
-/**
- * Returns a shell script that replaces the file with its standard input, provided that the file is unchanged. Like
- * `replaceFile`, it follows a symbolic link and keeps the mode, owner and group.
- */
-function replaceFileScript(path: string, before: Buffer): string {
-  const digest = createHash('sha256').update(before).digest('hex');
-  return [
-    `f=${shellQuote(path)}`,
-    `{ sha256sum < "$f" | grep -q ${digest} || { echo "$f was changed while baton join was running. Run the command again." >&2; exit 1; }; }`,
-    'cp -p "$f" "$f.before"',
-    'f=$(readlink -f "$f")',
-    'rm -f "$f.new"',
-    '{ cp -p "$f" "$f.new" && cat > "$f.new" && sync "$f.new" && mv "$f.new" "$f" || { rm -f "$f.new"; exit 1; }; }',
-  ].join(' && ');
 }

@@ -3,10 +3,12 @@
  * host to an existing one while keeping its comments and values.
  */
 import { subnetCidr } from '../../config/values/address.js';
-import type { Cluster, IpPrefix } from '../../config/cluster.js';
+import type { Cluster, IpPrefix, Package } from '../../config/cluster.js';
 import { assertNodeNameNotReserved } from '../../config/rules/reserved-names.js';
 import { ConfigEditor } from '../../config/editor.js';
-import type { DiscoveredNet, HostNetworkSurvey } from './survey.js';
+import type { PauseCause } from '../../host/pause-cause.js';
+import { toleratePauses } from './pause-tolerance.js';
+import { allNotes, type DiscoveredNet, type HostNetworkSurvey } from './survey.js';
 
 export interface ConfigDraft {
   text: string;
@@ -48,27 +50,47 @@ export function withNoteOnAddingNicsByHand(notes: readonly string[], node: strin
   return notes.length === 0 ? [] : [...notes, advice];
 }
 
-export function draftNewConfig(
-  cluster: string,
-  key: string,
-  node: string,
-  { nets, notes }: HostNetworkSurvey,
-): ConfigDraft {
+export interface NewClusterOptions {
+  cluster: string;
+  key: string;
+  node: string;
+  pauseCause: PauseCause | null;
+}
+
+export const networkName = (index: number): string => (index === 0 ? 'public' : `private${index}`);
+
+/** Fills an empty file with the settings of a cluster whose only node is this host. */
+export function describeHost(
+  file: ConfigEditor,
+  { cluster, key, node, pauseCause }: NewClusterOptions,
+  nets: readonly DiscoveredNet[],
+): void {
   assertNodeNameNotReserved(node);
-  const file = new ConfigEditor(`${HEADER}\ncluster: x\nkey: x\n`);
   file.set(['cluster'], cluster);
-  file.set(['key'], key, { comment: 'create this file with: baton keygen' });
+  file.set(['key'], key);
   file.set(['log'], { format: 'text' }, { isLine: true, comment: 'one readable line per message instead of JSON' });
-  const names = nets.map((_, i) => (i === 0 ? 'public' : `private${i}`));
+  toleratePauses(file, pauseCause);
   for (const [i, { gateway }] of nets.entries()) {
     const net = { heartbeat: i === 0 ? 'public' : 'private', ...(gateway && { targets: [gateway] }) };
-    file.set(['nets', names[i]!], net, {
+    file.set(['nets', networkName(i)], net, {
       isLine: true,
       ...(gateway && { comment: 'baton pings the gateway to verify that an interface works' }),
     });
   }
-  for (const [i, net] of nets.entries()) putNet(file, node, names[i]!, net);
-  return { text: file.text() + SAMPLE_SECTIONS, notes };
+  for (const [i, net] of nets.entries()) putNet(file, node, networkName(i), net);
+}
+
+export function draftNewConfig(
+  cluster: string,
+  key: string,
+  node: string,
+  survey: HostNetworkSurvey,
+  pauseCause: PauseCause | null = null,
+): ConfigDraft {
+  const file = new ConfigEditor(`${HEADER}\ncluster: x\nkey: x\n`);
+  describeHost(file, { cluster, key, node, pauseCause }, survey.nets);
+  file.set(['key'], key, { comment: 'create this file with: baton keygen' });
+  return { text: file.text() + SAMPLE_SECTIONS, notes: allNotes(survey) };
 }
 
 /**
@@ -89,13 +111,19 @@ export function addNodeToConfig(
   for (const net of nets) {
     const subnets = net.addresses.map(subnetCidr);
     const name = theirs.find(({ addresses }) => addresses.some((it) => subnets.includes(subnetCidr(it))))?.net;
-    if (name === undefined)
+    const shared = net.addresses.find(({ address }) =>
+      theirs.some(({ addresses }) => addresses.some((it) => it.address === address)),
+    );
+    if (shared !== undefined)
+      more.push(`${net.primary} was left out because another node has ${shared.address} too, as behind a NAT`);
+    else if (name === undefined)
       more.push(`${net.primary} was left out because no other node has an address in ${subnets.join(' or ')}`);
     else if (joined.has(name))
       more.push(`${net.primary} was left out because another interface with an address is already on network ${name}`);
     else {
       putNet(file, node, name, net);
       joined.add(name);
+      more.push(...net.notes);
     }
   }
   for (const { name } of cluster.nets) if (!joined.has(name)) more.push(`${node} has no interface on network ${name}`);
@@ -103,9 +131,19 @@ export function addNodeToConfig(
     file.remove(['quorum']);
     more.push('"quorum: none" was removed, because a majority of the three nodes decides which one serves');
   }
-  if (cluster.packages.length > 0)
-    more.push(`to let a package run on ${node}, add ${node} to the package's nodes list`);
   return joined.size === 0 ? null : { text: file.text(), notes: [...withNoteOnAddingNicsByHand(notes, node), ...more] };
+}
+
+export function addNodeToPackages(
+  text: string,
+  packages: readonly Package[],
+  node: string,
+  pauseCause: PauseCause | null,
+): string {
+  const file = new ConfigEditor(text);
+  for (const { name, nodes } of packages) file.append(['packages', name, 'nodes'], nodes, node);
+  toleratePauses(file, pauseCause);
+  return file.text();
 }
 
 /** Makes a tie-breaker the arbiter, and keeps the other quorum settings. */

@@ -17,18 +17,20 @@ export interface NewNode {
   runDir: string;
   /** The configuration that lists the new node. */
   cluster: Cluster;
+  /** Whether the command may start batond. */
+  starts: boolean;
 }
 
 /** Returns false, and does nothing, unless the cluster is running without this node. */
 export async function joinRunningCluster(
   remote: RemoteNode,
-  { name, runDir, cluster }: NewNode,
+  { name, runDir, cluster, starts }: NewNode,
   log: (line: string) => void,
 ): Promise<boolean> {
   const plan = planOnNode(remote);
   if (!plan?.joining.includes(name)) return false;
   if (configuredArbiter(cluster)?.kind === 'disk') remote.shell(batonCommandLine(remote, 'arbiter', 'init'));
-  if (hasSystemd() && remote.config === DEFAULT_PATHS.config.preset) {
+  if (starts && hasSystemd() && remote.config === DEFAULT_PATHS.config.preset) {
     await assertHostIsReady(cluster, name);
     // A daemon from an earlier attempt may have another file. It is not a member, and so serves nothing.
     enableService(UNIT, 'restart');

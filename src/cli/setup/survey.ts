@@ -2,7 +2,7 @@
  * A network discovered on a host. This file's pure functions determine which NICs share a segment, which of them has
  * the addresses, and where the gateway is.
  */
-import { prefixContains, isHostPrefix } from '../../config/values/address.js';
+import { prefixContains, isHostPrefix, subnetCidr } from '../../config/values/address.js';
 import type { IpPrefix } from '../../config/cluster.js';
 import type { DefaultGateway, HostNic } from '../../host/host.js';
 
@@ -15,17 +15,24 @@ export interface DiscoveredNet {
    */
   addresses: IpPrefix[];
   gateway?: string;
+  /** Notes that matter only if this network is used. */
+  notes: string[];
 }
 
 export interface HostNetworkSurvey {
-  /** The discovered networks. The ones with a gateway come first. */
+  /** The discovered networks. The ones that clients most likely use come first. */
   nets: DiscoveredNet[];
   /** Notes on what was left out and why, and on what the administrator has to do. */
   notes: string[];
 }
 
 /** Matches the names of the host-side interfaces of containers and virtual machines. */
-const GUEST_NIC_NAMES = /^(?:docker|br-[\da-f]{12}|virbr|lxcbr|lxdbr|podman|cni|flannel|cali|veth|vnet|tap)/;
+const GUEST_NIC_NAMES =
+  /^(?:docker|br-[\da-f]{12}|virbr|lxcbr|lxdbr|podman|cni|flannel|cali|veth|vnet|tap|fw(?:br|ln|pr)\d)/;
+/** The kinds of device that lead to no cable. */
+const HOST_ONLY_KINDS = ['tun', 'dummy', 'openvswitch', 'ifb'];
+/** VirtualBox, QEMU and vagrant-libvirt use these subnets for the NAT interface through which a guest is managed. */
+const NAT_SUBNETS = ['10.0.2.0/24', '192.168.121.0/24'];
 
 /** Returns why the NIC cannot be used in a configuration, or null if it can. */
 export function whyNicIsUnusable({ nic, master, kind, admin, carrier }: HostNic): string | null {
@@ -38,44 +45,84 @@ export function whyNicIsUnusable({ nic, master, kind, admin, carrier }: HostNic)
 
 export const isEthernet = ({ linkType, silent }: HostNic): boolean => linkType === 'ether' && !silent;
 
+/** Returns the devices whose cables carry the interface's frames. */
+function cablesOf(nic: HostNic | undefined, host: readonly HostNic[]): string[] {
+  if (nic === undefined || nic.isLocalPair || GUEST_NIC_NAMES.test(nic.nic)) return [];
+  if (HOST_ONLY_KINDS.includes(nic.kind ?? '')) return [];
+  if (nic.below !== undefined)
+    return cablesOf(
+      host.find((it) => it.nic === nic.below),
+      host,
+    );
+  const ports = host.filter(({ master }) => master === nic.nic);
+  return ports.length > 0 || nic.kind === 'bridge' ? ports.flatMap((port) => cablesOf(port, host)) : [nic.nic];
+}
+
 /**
  * Groups the host's NICs into networks. `pairs` lists the NIC pairs in which the second has received frames from the
- * first.
+ * first. If a NIC has several subnets, one that contains an address in `near` is preferred.
  */
 export function surveyHostNetworks(
   host: readonly HostNic[],
   pairs: readonly [string, string][],
   gateways: readonly DefaultGateway[],
+  near: readonly string[] = [],
 ): HostNetworkSurvey {
   const notes = host
     .filter(isEthernet)
     .flatMap((it) => (whyNicIsUnusable(it) ? `${it.nic} was left out because ${whyNicIsUnusable(it)}` : []));
   const nics = host.filter((it) => isEthernet(it) && whyNicIsUnusable(it) === null);
   const receives = (a: HostNic, b: HostNic): boolean => pairs.some(([from, to]) => from === b.nic && to === a.nic);
-  const free = nics.filter((it) => ownAddresses(it).length === 0);
-  const nets = nics
-    .filter((it) => !free.includes(it))
-    .map((primary): DiscoveredNet => {
-      const isLeased = primary.addresses.some(({ family, validS }) => family === 4 && validS !== undefined);
-      if (isLeased)
-        notes.push(
-          `${primary.nic} gets its address by DHCP, so it cannot have a standby interface; give it a static address, or at least reserve the address on the DHCP server`,
-        );
-      const beside = free.filter((it) => !isLeased && receives(it, primary) && receives(primary, it));
-      const addresses = ownAddresses(primary);
-      const routers = gateways.filter(({ nic }) => nic === primary.nic).map(({ address }) => address);
-      const gateway = routers.find((router) => isUsableTarget(router, addresses));
-      if (routers.length > 0 && gateway === undefined)
-        notes.push(
-          `the gateway ${routers[0]!} is outside the first subnet of ${primary.nic}, so it was not made a ping target; add a machine in that subnet to the network's targets`,
-        );
-      return { primary: primary.nic, standby: beside.map(({ nic }) => nic), addresses, ...(gateway && { gateway }) };
-    });
+  const unaddressed = nics.filter((it) => ownAddresses(it, near).length === 0);
+  const used = nics.filter((it) => !unaddressed.includes(it));
+  // A standby on the cable of the primary would fail with it.
+  const free = unaddressed.filter((it) => {
+    const cables = cablesOf(it, host);
+    const isShared = (primary: HostNic): boolean =>
+      receives(it, primary) && cablesOf(primary, host).some((cable) => cables.includes(cable));
+    if (cables.length > 0 && !used.some(isShared)) return true;
+    notes.push(`${it.nic} was left out because it has no address and no cable of its own`);
+    return false;
+  });
+  const nets = used.map((primary): DiscoveredNet => {
+    const addresses = ownAddresses(primary, near);
+    const netNotes: string[] = [];
+    const isLeased = primary.addresses.some((it) => it.family === 4 && it.validS !== undefined && !it.isEnding);
+    const beside = free.filter((it) => receives(it, primary) && receives(primary, it));
+    if (isLeased)
+      netNotes.push(
+        `${primary.nic} gets its address by DHCP, so it cannot have a standby interface; give it a static address, or at least reserve the address on the DHCP server`,
+      );
+    const routers = gateways.filter(({ nic }) => nic === primary.nic).map(({ address }) => address);
+    const gateway = routers.find((router) => isUsableTarget(router, addresses));
+    if (routers.length > 0 && gateway === undefined)
+      netNotes.push(
+        `the gateway ${routers[0]!} is outside the first subnet of ${primary.nic}, so it was not made a ping target; add a machine in that subnet to the network's targets`,
+      );
+    const standby = isLeased ? [] : beside.map(({ nic }) => nic);
+    return { primary: primary.nic, standby, addresses, ...(gateway && { gateway }), notes: netNotes };
+  });
   for (const { nic } of free.filter((it) => !nets.some(({ standby }) => standby.includes(it.nic))))
     notes.push(
       `${nic} was left out because it has no address and cannot reach an interface with a static address; to use it as a standby, connect it to the same layer 2 network as that interface (a switch port with spanning tree can take 30 seconds to forward)`,
     );
-  return { nets: nets.sort((a, b) => Number(b.gateway !== undefined) - Number(a.gateway !== undefined)), notes };
+  return { nets: nets.sort((a, b) => rankOf(a, gateways) - rankOf(b, gateways)), notes };
+}
+
+/** Orders the networks like their default routes. Those without one follow, and NAT interfaces come last. */
+function rankOf({ primary, addresses, gateway }: DiscoveredNet, gateways: readonly DefaultGateway[]): number {
+  if (addresses.some((it) => NAT_SUBNETS.includes(subnetCidr(it)))) return gateways.length + 1;
+  return gateway === undefined ? gateways.length : gateways.findIndex(({ nic }) => nic === primary);
+}
+
+/** Returns the notes on the host and on the survey's networks. */
+export const allNotes = ({ nets, notes }: HostNetworkSurvey): string[] => [
+  ...nets.flatMap((net) => net.notes),
+  ...notes,
+];
+
+export function subnetHolds(prefix: IpPrefix, address: string): boolean {
+  return prefix.family === (address.includes(':') ? 6 : 4) && prefixContains(prefix, address);
 }
 
 /**
@@ -91,13 +138,14 @@ function isUsableTarget(router: string, addresses: readonly IpPrefix[]): boolean
  * Returns the NIC's permanent addresses, one per family. IPv6 addresses from router advertisements are skipped because
  * they change, and a /32 or /128 is used only if there is no other.
  */
-function ownAddresses({ addresses }: HostNic): IpPrefix[] {
+function ownAddresses({ addresses }: HostNic, near: readonly string[]): IpPrefix[] {
   const lasting = addresses.filter(
     (it) => !it.linkLocal && !it.isEnding && (it.family === 4 || it.validS === undefined),
   );
   return ([4, 6] as const).flatMap((family) => {
     const all = lasting.filter((it) => it.family === family);
-    const own = all.find((it) => !isHostPrefix(it)) ?? all[0];
+    const subnets = all.filter((it) => !isHostPrefix(it));
+    const own = subnets.find((it) => near.some((address) => subnetHolds(it, address))) ?? subnets[0] ?? all[0];
     return own ? { family, address: own.address, prefixLength: own.prefixLength } : [];
   });
 }

@@ -4,7 +4,7 @@
  */
 import { shellWord } from '../shell-quote.js';
 
-const QUICK_START_HINT = 'baton uses its own format, which is described under "Quick start" in README.md';
+const QUICK_START_HINT = 'baton uses its own format, which is described in docs/reference/configuration.md';
 
 interface Foreign {
   sign: RegExp;

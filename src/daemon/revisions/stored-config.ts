@@ -1,4 +1,7 @@
 /** Reads the active configuration from the state directory, for when the file on disk cannot be used (rule F8). */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { STATE_FILE } from '../../../drivers/linux/state-store.js';
 import { readAcceptedConfig, type AcceptedConfig } from './accepted-config.js';
 import { RevisionStore } from './revision-store.js';
 
@@ -19,4 +22,9 @@ export async function readStoredConfig(stateDir: string): Promise<StoredConfig |
   } catch {
     return null;
   }
+}
+
+/** Returns whether a batond has run with this state directory. */
+export async function holdsClusterState(stateDir: string): Promise<boolean> {
+  return existsSync(join(stateDir, STATE_FILE)) || (await readStoredConfig(stateDir)) !== null;
 }

@@ -10,6 +10,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 
+const BOTH_NETS = ['--interface', 'eth0', '--interface', 'hb0'];
+
 describe.skipIf(!asRoot)('creating the first configuration file (needs root)', () => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-first-'));
   const spaces: Record<string, Namespace> = {};
@@ -58,7 +60,7 @@ describe.skipIf(!asRoot)('creating the first configuration file (needs root)', (
 
   test('following the advice of `baton discover` adds a standby NIC that was down', () => {
     spaces['alpha']!.ip('link set eth1 down');
-    const first = follow(baton('alpha', 'discover', '--cluster', 'shop').stderr, 'discover');
+    const first = follow(baton('alpha', 'discover', '--cluster', 'shop', ...BOTH_NETS).stderr, 'discover');
     expect([first.status, textOf('alpha').includes('standby')]).toEqual([0, false]);
     spaces['alpha']!.ip(/run: ip (.*)/.exec(first.stderr)![1]!);
     expect(follow(first.stderr, 'discover').status).toBe(0);
@@ -80,11 +82,12 @@ describe.skipIf(!asRoot)('creating the first configuration file (needs root)', (
     const { stdout, stderr } = baton('alpha', 'discover');
     spaces['alpha']!.ip('route replace default via 10.77.0.254');
     expect(parseCluster(stdout).nets[0]).toMatchObject({ name: 'public', targets: [] });
+    expect(stderr).toContain('hb0 (10.78.0.1/24) was left out');
     expect(stderr).toContain('the gateway 10.77.0.253 does not answer pings on eth0');
   }, 30_000);
 
   test('`baton discover --write` creates the configuration file and does not overwrite it later', () => {
-    expect(baton('alpha', 'discover', '--cluster', 'shop', '--write').status).toBe(0);
+    expect(baton('alpha', 'discover', '--cluster', 'shop', ...BOTH_NETS, '--write').status).toBe(0);
     expect(baton('alpha', 'discover', '--write').stderr).toContain('already exists and was not changed');
     expect(textOf('alpha')).toContain('targets: [ 10.77.0.254 ]');
   });

@@ -4,6 +4,8 @@ import { parseCluster } from '../../../src/config/parse.js';
 import type { HostAddress, HostNic } from '../../../src/host/host.js';
 import { draftNewConfig, addNodeToConfig, stripCommentedConfigSamples } from '../../../src/cli/setup/draft.js';
 import { ConfigEditor } from '../../../src/config/editor.js';
+import { chooseNetworks } from '../../../src/cli/setup/network-choice.js';
+import { withoutGeneratedTiming } from '../../../src/cli/setup/pause-tolerance.js';
 import { surveyHostNetworks } from '../../../src/cli/setup/survey.js';
 
 const address = (text: string, more = {}): HostAddress => {
@@ -50,8 +52,8 @@ test.each([
 );
 
 test('discovery assigns no standby NIC to a NIC with a DHCP address', () => {
-  const { nets, notes } = surveyHostNetworks([nic('eth0', [{ ...OWN, validS: 600 }]), nic('eth1')], BOTH_WAYS, []);
-  expect([nets[0]!.standby, notes[0]]).toEqual([[], expect.stringContaining('by DHCP')]);
+  const { nets } = surveyHostNetworks([nic('eth0', [{ ...OWN, validS: 600 }]), nic('eth1')], BOTH_WAYS, []);
+  expect([nets[0]!.standby, nets[0]!.notes[0]]).toEqual([[], expect.stringContaining('by DHCP')]);
 });
 
 test("discovery does not treat keepalived's virtual IPs or autoconfigured IPv6 addresses as the host's own addresses", () => {
@@ -99,7 +101,7 @@ test('a gateway outside the subnet of the first address is not made a ping targe
     [{ nic: 'eth0', address: '10.77.0.254' }],
   );
   expect(parseCluster(draftNewConfig('shop', '/key', 'alpha', found).text).nets[0]!.targets).toEqual([]);
-  expect(found.notes).toEqual([expect.stringContaining('the gateway 10.77.0.254 is outside')]);
+  expect(found.nets[0]!.notes).toEqual([expect.stringContaining('the gateway 10.77.0.254 is outside')]);
 });
 
 test('the commented samples of a new file are valid once they are filled in', () => {
@@ -130,4 +132,72 @@ test('a configuration file that uses every key keeps its meaning and comments wh
   const edited = new ConfigEditor(text).text();
   expect(parseCluster(edited)).toEqual(parseCluster(text));
   expect(edited.match(/# .*/g)).toEqual(text.match(/# .*/g));
+});
+
+test.each([
+  ['the firewall bridge of a guest', [nic('fwbr100i0', [], { kind: 'bridge' })], false],
+  [
+    'a bridge behind a veth pair',
+    [nic('b', [], { kind: 'bridge' }), nic('p', [], { master: 'b', isLocalPair: true })],
+    false,
+  ],
+  ['an end of a veth pair', [nic('b', [], { kind: 'veth', isLocalPair: true })], false],
+  ['a port of Open vSwitch', [nic('b', [], { kind: 'openvswitch' })], false],
+  ['a VLAN on the same cable', [nic('b', [], { kind: 'vlan', below: 'eno1' })], false],
+  ['a VLAN on another cable', [nic('b', [], { kind: 'vlan', below: 'eno2' }), nic('eno2')], true],
+  ['a bridge with another cable', [nic('b', [], { kind: 'bridge' }), nic('eno2', [], { master: 'b' })], true],
+])('whether %s becomes a standby depends on its cable', (_, others, isStandby) => {
+  const name = others[0]!.nic;
+  const host = [nic('vmbr0', [OWN], { kind: 'bridge' }), nic('eno1', [], { master: 'vmbr0' }), ...others];
+  const pairs: [string, string][] = [
+    ['vmbr0', name],
+    [name, 'vmbr0'],
+  ];
+  expect(surveyHostNetworks(host, pairs, []).nets[0]!.standby).toEqual(isStandby ? [name] : []);
+});
+
+const vagrantGuest = (last: number): HostNic[] => [
+  nic('eth0', [address('10.0.2.15/24', { validS: 600 })]),
+  nic('eth1', [address(`192.168.56.${last}/24`)]),
+  nic('eth2', [address(`10.1.0.${last}/24`), address(`10.2.0.${last}/24`)]),
+];
+
+function chooseInVagrant(interfaces: string[], addresses: string[]) {
+  const found = surveyHostNetworks(vagrantGuest(1), [], [{ nic: 'eth0', address: '10.0.2.2' }], addresses);
+  return chooseNetworks(found, vagrantGuest(1), { interfaces, addresses });
+}
+
+test.each([
+  [[], [], ['192.168.56.1']],
+  [[], ['10.0.2.100'], ['10.0.2.15']],
+  [[], ['10.2.0.100'], ['10.2.0.1']],
+  [['eth2', 'eth1'], ['10.0.2.100'], ['10.1.0.1', '192.168.56.1']],
+])(
+  'with the interfaces %j and the addresses %j, a Vagrant guest uses %j and suggests the rest',
+  (interfaces, addresses, expected) => {
+    const { nets, notes } = chooseInVagrant(interfaces, addresses);
+    expect(nets.map((net) => net.addresses[0]!.address)).toEqual(expected);
+    expect(notes).toEqual(Array(3 - expected.length).fill(expect.stringContaining('add --interface eth')));
+  },
+);
+
+test('an address in no subnet, and an unknown interface, are refused', () => {
+  expect(() => chooseInVagrant([], ['fd77::1'])).toThrow('fd77::1 is in no subnet of this host');
+  expect(() => chooseInVagrant(['eth9'], [])).toThrow('eth9 cannot be used, because it does not exist');
+});
+
+test('a joining host leaves out a NAT interface that has the same address as on another node', () => {
+  const { text } = draftNewConfig('shop', '/key', 'alpha', surveyHostNetworks(vagrantGuest(1), [], []));
+  const both = addNodeToConfig(text, parseCluster(text), 'beta', surveyHostNetworks(vagrantGuest(2), [], []))!;
+  expect(parseCluster(both.text).nodes[1]!.nets.map(({ primary }) => primary)).toEqual(['eth1', 'eth2']);
+});
+
+test('only a host that can pause gets a longer nodeTimeout, which an import removes unless it was edited', () => {
+  const found = surveyHostNetworks([nic('eth0', [OWN])], [], []);
+  const [plain = '', ...tolerant] = ([null, 'virtual-machine', 'no-real-time'] as const).map(
+    (cause) => draftNewConfig('shop', '/key', 'alpha', found, cause).text,
+  );
+  expect([plain, ...tolerant].map((text) => parseCluster(text).timing.nodeTimeoutMs)).toEqual([1000, 5000, 5000]);
+  expect(tolerant.map(withoutGeneratedTiming)).toEqual([plain, plain]);
+  expect(withoutGeneratedTiming(tolerant[0]!.replace('5s', '8s'))).toContain('8s');
 });

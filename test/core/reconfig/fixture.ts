@@ -24,6 +24,8 @@ export const nodesConfig = (names: string[], more = {}) =>
 
 interface Options {
   nodes?: string[];
+  /** The nodes whose daemons run from the start. The default is all of them. */
+  started?: string[];
   /** Overrides for the default configuration, which has the package web at 10.77.0.100. */
   cluster?: object;
   /** Additional keys for the scenario. */
@@ -36,7 +38,15 @@ interface Options {
 /** Starts a simulated cluster. `files` has the same format as the `files` key of a scenario. */
 export async function createChangeFixture(
   files: object,
-  { nodes = THREE_NODES, cluster = {}, story = {}, nics = { eth0: 'left' }, routes = {}, record = '' }: Options = {},
+  {
+    nodes = THREE_NODES,
+    started = nodes,
+    cluster = {},
+    story = {},
+    nics = { eth0: 'left' },
+    routes = {},
+    record = '',
+  }: Options = {},
 ) {
   const scenario = scenarioSchema.parse({
     title: 'change',
@@ -67,7 +77,7 @@ export async function createChangeFixture(
   const violated: string[] = [];
   new SimulatedClusterView(lab, (name, text) => violated.push(`${name}: ${text}`));
   onTestFinished(() => expect(violated).toEqual([]));
-  for (const node of nodes) await lab.startDaemon(node);
+  for (const node of started) await lab.startDaemon(node);
   await lab.runUntil(lab.now() + 4000);
   lab.begin();
   const status = async (node: string) => (await lab.status(node))!;

@@ -1,0 +1,52 @@
+/** The text of the file that `baton init` writes. Its first line shows where it came from. The functions are pure. */
+import { createHash } from 'node:crypto';
+import { ConfigEditor } from '../../config/editor.js';
+import type { CheckSetting } from './check-flag.js';
+import { describeHost, networkName, type NewClusterOptions } from './draft.js';
+import type { DiscoveredNet } from './survey.js';
+
+export const PACKAGE_NAME = 'vip';
+
+/** The checksum covers the rest of the file. */
+const STAMP = /^# Created by "baton init" \(([0-9a-f]{8})\)\..*\n/m;
+const HEADER = '# All keys are described in: man 5 baton-config\ncluster: x\nkey: x\n';
+
+const checksum = (body: string): string => createHash('sha256').update(body).digest('hex').slice(0, 8);
+
+const stamp = (body: string): string =>
+  `# Created by "baton init" (${checksum(body)}). After an edit, activate it on all nodes with: baton apply\n${body}`;
+
+export const isCreatedByInit = (text: string): boolean => STAMP.test(text);
+
+export const isUneditedSinceInit = (text: string): boolean => stamp(text.replace(STAMP, '')) === text;
+
+export interface FirstPackage {
+  /** Each virtual IP, with the network of the host that holds it. */
+  addresses: { address: string; net: DiscoveredNet }[];
+  checks: CheckSetting[];
+}
+
+export function draftFirstPackage(
+  options: NewClusterOptions,
+  nets: readonly DiscoveredNet[],
+  { addresses, checks }: FirstPackage,
+): string {
+  const file = new ConfigEditor(HEADER);
+  describeHost(file, options, nets);
+  file.set(['quorum'], 'none', {
+    comment: 'two nodes may both answer if they lose contact; on a third machine, run: baton join NODE --tie-breaker',
+  });
+  file.set(['packages', PACKAGE_NAME, 'nodes'], [options.node], { comment: 'in order of preference' });
+  const resources = addresses.map(({ address, net }) => ({ address, net: networkName(nets.indexOf(net)) }));
+  file.set(['packages', PACKAGE_NAME, 'resources'], resources);
+  return withChecks(file.text(), checks);
+}
+
+/** Replaces the health checks, and renews the checksum. */
+export function withChecks(text: string, checks: readonly CheckSetting[]): string {
+  const file = new ConfigEditor(text.replace(STAMP, ''));
+  const path = ['packages', PACKAGE_NAME, 'checks'];
+  if (checks.length > 0) file.set(path, checks);
+  else file.remove(path);
+  return stamp(file.text());
+}

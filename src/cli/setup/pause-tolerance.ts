@@ -1,0 +1,22 @@
+/** Gives a generated file a longer `nodeTimeout` on a host that can pause for longer than the default allows. */
+import type { ConfigEditor } from '../../config/editor.js';
+import { TIMING_PROFILES } from '../../config/timing.js';
+import { formatConfigDuration } from '../../config/values/duration.js';
+import type { PauseCause } from '../../host/pause-cause.js';
+
+const REASONS: Readonly<Record<PauseCause, string>> = {
+  'virtual-machine': 'a snapshot can pause a virtual machine',
+  'no-real-time': 'load can delay batond without real-time priority',
+};
+const TOLERANT = formatConfigDuration(TIMING_PROFILES.calm.nodeTimeoutMs);
+const HOW_TO_SHORTEN = `for a faster failover, set ${formatConfigDuration(TIMING_PROFILES.default.nodeTimeoutMs)} and run: baton apply`;
+const GENERATED_LINE = new RegExp(`^timing: \\{ nodeTimeout: ${TOLERANT} \\} # .*; ${HOW_TO_SHORTEN}\\n`, 'm');
+
+/** A file that already has a timing keeps it. */
+export function toleratePauses(file: ConfigEditor, cause: PauseCause | null): void {
+  if (cause === null || file.hasMapping(['timing']) || file.scalar(['timing']) !== undefined) return;
+  file.set(['timing'], { nodeTimeout: TOLERANT }, { isLine: true, comment: `${REASONS[cause]}; ${HOW_TO_SHORTEN}` });
+}
+
+/** Removes the line that `toleratePauses` wrote, unless it was edited. */
+export const withoutGeneratedTiming = (text: string): string => text.replace(GENERATED_LINE, '');

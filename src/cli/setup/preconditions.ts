@@ -1,0 +1,54 @@
+/** The checks that `baton init` and `baton join` make before they start batond. Each throws `CommandFailure`. */
+import type { Cluster } from '../../config/cluster.js';
+import { shellWord } from '../../config/shell-quote.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { holdsClusterState } from '../../daemon/revisions/stored-config.js';
+import { allHostFindings } from '../../host/host-check-result.js';
+import { checkHostAndFiles } from '../../host/host-check.js';
+import { listHostNics } from '../../host/host.js';
+import { findAddressOwner } from '../../host/network/address-probe.js';
+import { CommandFailure } from '../command.js';
+import { readStatus } from '../cutover/context.js';
+import type { LocalNode } from './local-daemon.js';
+
+/** batond would prefer the configuration in its state directory to a new file (rule F8). */
+export async function assertNoEarlierCluster(self: LocalNode): Promise<void> {
+  const status = await readStatus(self);
+  if (status !== null)
+    throw new CommandFailure(`batond is already running on this host, as a node of cluster ${status.cluster}`);
+  if (await holdsClusterState(self.stateDir))
+    throw new CommandFailure(
+      `${self.stateDir} holds the state of an earlier cluster\nIf that cluster no longer needs this host, run: rm -r ${shellWord(self.stateDir)}`,
+    );
+}
+
+/** Returns a sentence about a virtual IP that is configured on this host, or null. */
+export async function findLocalUse(virtualIps: readonly string[]): Promise<string | null> {
+  const host = await listHostNics();
+  for (const virtualIp of virtualIps) {
+    const holder = host.find(({ addresses }) => addresses.some(({ address }) => address === virtualIp));
+    if (holder) return `${virtualIp} is already in use on this host's interface ${holder.nic}`;
+  }
+  return null;
+}
+
+/** Returns a sentence about a virtual IP for which another machine answers, or null. */
+export async function findRemoteUse(cluster: Cluster, node: string): Promise<string | null> {
+  const host = await listHostNics();
+  const { nets } = cluster.nodes.find(({ name }) => name === node)!;
+  const uses = floatingAddresses(cluster).map(async ({ net, prefix: { address } }) => {
+    const nic = host.find((it) => it.nic === nets.find((own) => own.net === net)?.primary);
+    const mac = nic && (await findAddressOwner(nic, address));
+    return mac ? `${address} is already in use: the machine with the MAC address ${mac} answers on ${nic.nic}` : null;
+  });
+  return (await Promise.all(uses)).find((use) => use !== null) ?? null;
+}
+
+/** Makes the checks of `baton check --host`, and logs their warnings. */
+export async function assertHostIsReady(cluster: Cluster, self: LocalNode, log: (line: string) => void): Promise<void> {
+  const findings = allHostFindings(await checkHostAndFiles(self.config, cluster, self.name));
+  const linesOf = (wanted: string): string[] =>
+    findings.filter(({ severity }) => severity === wanted).map(({ text, fix }) => `${text}; ${fix}`);
+  for (const line of linesOf('warning')) log(`warning: ${line}`);
+  if (linesOf('error').length > 0) throw new CommandFailure(linesOf('error').join('\n'));
+}

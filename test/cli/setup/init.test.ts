@@ -1,0 +1,109 @@
+import { expect, test } from 'vitest';
+import { summarizeProtection } from '../../../src/cli/output/protection-text.js';
+import { parseCheckFlag } from '../../../src/cli/setup/check-flag.js';
+import { addNodeToConfig, addNodeToPackages, setTieBreakerInConfig } from '../../../src/cli/setup/draft.js';
+import { draftFirstPackage, isCreatedByInit, isUneditedSinceInit } from '../../../src/cli/setup/init-draft.js';
+import type { DiscoveredNet } from '../../../src/cli/setup/survey.js';
+import { allOrNothing } from '../../../src/cli/setup/undo.js';
+import { CommandFailure } from '../../../src/cli/command.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import type { NodeStatus, PackageStatus } from '../../../src/core/status.js';
+
+test.each([
+  ['dns:example.lan', { dns: 'example.lan' }],
+  ['tcp: 80', { tcp: '80' }],
+  ['https://localhost/up', { http: 'https://localhost/up' }],
+  ['http:http://127.0.0.1/up', { http: 'http://127.0.0.1/up' }],
+  ['http:/up', { http: 'http://127.0.0.1/up' }],
+  ['http:8080/up', { http: 'http://127.0.0.1:8080/up' }],
+  ['command:/usr/bin/dig @127.0.0.1 example.lan', { command: ['/usr/bin/dig', '@127.0.0.1', 'example.lan'] }],
+  ['command:sleep 0', { command: [expect.stringMatching(/^\/.*\/sleep$/), '0'] }],
+  ['command:ss -l | grep -q :53', { command: ['/bin/sh', '-c', 'ss -l | grep -q :53'] }],
+])('--check %s is parsed', (text, expected) => {
+  expect(parseCheckFlag(text)).toEqual(expected);
+});
+
+test.each([
+  ['sleep 0', "write: --check 'command:sleep 0'"],
+  ['dsn:example.lan', 'expected dns:NAME'],
+  ['command:no-such-program -q', 'no-such-program was not found'],
+])('--check %s is refused', (text, message) => {
+  expect(() => parseCheckFlag(text)).toThrow(message);
+});
+
+const netOf = (last: number): DiscoveredNet => ({
+  primary: 'eth0',
+  standby: [],
+  addresses: [{ family: 4, address: `10.77.0.${last}`, prefixLength: 24 }],
+  gateway: '10.77.0.254',
+  notes: [],
+});
+const NET = netOf(1);
+const SINGLE = draftFirstPackage({ cluster: 'shop', key: '/key', node: 'alpha', pauseCause: null }, [NET], {
+  addresses: [{ address: '10.77.0.100', net: NET }],
+  checks: [{ tcp: '80' }],
+});
+const PAIR = addNodeToPackages(
+  addNodeToConfig(SINGLE, parseCluster(SINGLE), 'beta', { nets: [netOf(2)], notes: [] })!.text,
+  parseCluster(SINGLE).packages,
+  'beta',
+  'virtual-machine',
+);
+const WITH_TIE_BREAKER = setTieBreakerInConfig(PAIR, '10.77.0.9');
+
+test('the file stays recognizable through later joins, and a joining virtual machine lengthens nodeTimeout', () => {
+  const files = [SINGLE, `${SINGLE}# note\n`, PAIR, WITH_TIE_BREAKER];
+  expect(files.map(isCreatedByInit)).toEqual([true, true, true, true]);
+  expect(files.map(isUneditedSinceInit)).toEqual([true, false, false, false]);
+  expect(files.map((text) => parseCluster(text).timing.nodeTimeoutMs)).toEqual([1000, 1000, 5000, 5000]);
+  expect(PAIR).toContain('nodes: [ alpha, beta ] # in order of preference');
+  expect(WITH_TIE_BREAKER).not.toContain('may both answer');
+});
+
+const FAILS_ON_BETA = { checks: { beta: { passes: false, fails: 'tcp 80' } } };
+const NO_STANDBY = { ready: { ok: false, blockers: [], why: ['beta is offline'] } };
+
+test.each<[string, string, Partial<PackageStatus>, string[], string[], string]>([
+  ['one server', SINGLE, {}, [], ['A failure of alpha'], 'baton join 10.77.0.1'],
+  ['a pair', PAIR, {}, ['A failed server', 'A failed service'], ['Split brain'], '--tie-breaker'],
+  [
+    'a failing check',
+    PAIR,
+    FAILS_ON_BETA,
+    ['A failed server'],
+    ['The service on beta', 'Split brain'],
+    '--tie-breaker',
+  ],
+  ['an offline standby', PAIR, NO_STANDBY, [], ['A failure of alpha', 'Split brain'], '--tie-breaker'],
+  ['a tie-breaker', WITH_TIE_BREAKER, {}, ['A failed server', 'A failed service', 'Split brain'], [], 'baton audit'],
+])('the summary for %s claims only what holds', (_, text, more, safe, unsafe, next) => {
+  const packages = [{ name: 'vip', state: 'running', node: 'alpha', addresses: ['10.77.0.100'], ...more }];
+  const status = { packages } as NodeStatus;
+  const facts = {
+    cluster: parseCluster(text),
+    node: 'alpha',
+    status,
+    startsAtBoot: true,
+    daemonFlags: [],
+    leasedAddress: null,
+  };
+  const beginnings = (starts: string[]): unknown[] =>
+    starts.map((start): unknown => expect.stringMatching(`^${start}`));
+  expect(summarizeProtection(facts)).toMatchObject({
+    protected: beginnings(safe),
+    unprotected: beginnings(unsafe),
+    next: expect.stringMatching(`${next}$`) as unknown,
+  });
+});
+
+test('a failure undoes the steps in reverse order, and reports one that cannot be undone', async () => {
+  const undone: number[] = [];
+  const work = allOrNothing(async (undo) => {
+    undo.add('first', () => void undone.push(1));
+    undo.add('the second step remains', () => Promise.reject(new Error('busy')));
+    undo.add('third', () => void undone.push(3));
+    throw new CommandFailure('it failed');
+  });
+  await expect(work).rejects.toThrow('it failed\nNot every step was undone.\nthe second step remains: busy');
+  expect(undone).toEqual([3, 1]);
+});

@@ -1,0 +1,53 @@
+/** Follows docs/getting-started/virtual-ip.md on two fresh Debian servers that run dnsmasq and get their addresses by DHCP. */
+import { readFileSync, rmSync } from 'node:fs';
+import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { isProgramInPath } from '../../drivers/program.js';
+import { waitUpToAMinute } from '../daemon/systemd.js';
+import type { DebianMachine } from '../deb/machine.js';
+import { parseSection } from '../deb/quick-start-text.js';
+import { assertTwoCommandsSuffice, follow } from '../deb/quick-start.js';
+import { buildBatonPackage, DnsPair, whyDnsPairUnavailable } from './dns-pair.js';
+
+const reason = whyDnsPairUnavailable() ?? (isProgramInPath('dnsmasq') ? null : 'needs the package dnsmasq-base');
+const serves = (node: DebianMachine): boolean => node.run('ip -o address').includes(' 10.77.0.100/');
+
+test.skipIf(reason !== null)(
+  `two commands make a DNS pair on DHCP that survives a stopped server, a reboot and a power loss ${reason ?? ''}`,
+  { timeout: 600_000 },
+  async () => {
+    const packageFolder = buildBatonPackage();
+    onTestFinished(() => rmSync(packageFolder, { recursive: true }));
+    const pair = new DnsPair('dnsmasq', 'baton', packageFolder);
+    onTestFinished(() => pair.destroy(), 120_000);
+    onTestFailed(() => console.log(pair.journals()));
+    const { site } = pair;
+    const { alpha, beta } = site;
+    await pair.installOnDhcp();
+
+    // A start that fails under systemd is undone.
+    alpha.run(`mkdir /run/systemd/system/batond.service.d; cd /run/systemd/system/batond.service.d
+      printf '[Service]\\nExecStartPre=/bin/false\\n' > broken.conf; systemctl daemon-reload`);
+    expect((await alpha.tryAsync('baton init 10.77.0.100')).text).toMatch(/did not start[^]*Nothing was changed\.$/);
+    expect(alpha.try('systemctl is-enabled batond baton-gate || systemctl is-active batond').text.split('\n')).toEqual([
+      'disabled',
+      'disabled',
+      'inactive',
+    ]);
+    expect(alpha.run('find /etc /var/lib /run -path "*/baton/*"')).toBe('');
+    alpha.run('rm -r /run/systemd/system/batond.service.d; systemctl daemon-reload');
+
+    const instructions = parseSection(readFileSync('docs/getting-started/virtual-ip.md', 'utf8'), 'Setting it up');
+    assertTwoCommandsSuffice(instructions);
+    for (const instruction of instructions) await follow(site, instruction);
+    expect([serves(alpha), serves(beta)]).toEqual([false, true]);
+    expect(await beta.runAsync('baton join alpha')).toContain('reserve 10.77.0.2 for beta');
+
+    await site.shutDown(alpha);
+    site.resetNetwork(alpha);
+    await alpha.boot();
+    await waitUpToAMinute('alpha is back', async () => (await alpha.tryAsync('baton status --check')).ok);
+    await site.cutPower(beta);
+    await follow(site, instructions.at(-1)!);
+    expect(serves(alpha)).toBe(true);
+  },
+);
